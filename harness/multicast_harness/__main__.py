@@ -1,4 +1,4 @@
-"""``python -m multicast_harness`` is ``mcast``."""
+"""Entry point for ``python -m multicast_harness``, which is equivalent to the ``mcast`` command."""
 
 from multicast_harness.cli import main
 

@@ -13,11 +13,17 @@ from typing import BinaryIO
 
 _DESCRIPTOR = re.compile(r"/dev/std(out|err)|/dev/fd/\d+|/proc/[\w-]+/fd/\d+")
 _NAME_LENGTH = 40
-"""Characters of the file name that the temporary name repeats. Each takes up to 4 of the 255 bytes."""
+"""The maximum number of characters of the target file name to include in a temporary file name.
+
+A file name is limited to 255 bytes, and each character takes up to 4 bytes.
+"""
 
 
 def is_stream(path: Path) -> bool:
-    """Return whether a path is a device, a pipe or an open descriptor, none of which can be replaced."""
+    """Return whether a path is a device, a pipe or an open file descriptor.
+
+    Such a path cannot be replaced by another file.
+    """
     if _DESCRIPTOR.fullmatch(str(path)):
         return True
     return path.exists() and not path.is_file() and not path.is_dir()
@@ -62,7 +68,11 @@ def replacing(path: Path, *, executable: bool = False) -> Iterator[BinaryIO]:
 
 
 def _copy_permissions(source: Path, destination: Path) -> None:
-    """Copy the owner and the mode of a file, if it exists, as far as the user and the file system allow."""
+    """Copy the owner and mode from the source file to the destination file.
+
+    Nothing is copied if the source does not exist. Changes that the user's privileges or the file system do
+    not allow are skipped.
+    """
     try:
         status = source.stat()
     except FileNotFoundError:

@@ -1,8 +1,8 @@
-"""Output files that the user names on the command line.
+"""Safe writing of the output files that the user names on the command line.
 
-A command never replaces one of its inputs. A command that declares the kind of its output also replaces only
-files of that kind, which protects the inputs that it does not know by name: included topologies and profiles,
-other scenarios, and the files of run folders.
+A command never overwrites its input files. If a command declares the type of its output, it overwrites only
+files of that type. This protects the inputs that the command does not know by name: included topologies and
+profiles, other scenarios, and the files in run folders.
 """
 
 from __future__ import annotations
@@ -25,21 +25,24 @@ class Kind:
 
     name: str
     mark: str = ""
-    """Text that appears near the beginning of the file."""
+    """A marker string that appears near the beginning of every output file of this type."""
     starts: tuple[bytes, ...] = (b"",)
-    """The file begins with one of these."""
+    """The byte prefixes that identify this type of output. A file must begin with one of the prefixes."""
     suffixes: tuple[str, ...] = ()
-    """A file with one of these suffixes may be replaced whatever it contains."""
+    """File name suffixes that allow an existing file to be overwritten, regardless of its contents."""
 
 
 class OverwriteError(HostError):
-    """Raised when an output would overwrite a file that must be preserved. This is a usage error."""
+    """Raised when a command's output would overwrite a file that must be preserved.
+
+    The error counts as a usage error.
+    """
 
     exit_code = ExitCode.BAD_INPUT
 
 
 def is_same_file(first: Path, second: Path) -> bool:
-    """Return whether two paths name one existing file, through any link or spelling."""
+    """Return whether two paths refer to the same existing file, directly or through links."""
     with suppress(OSError, ValueError):
         return first.samefile(second)
     return False

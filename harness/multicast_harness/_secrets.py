@@ -13,7 +13,10 @@ from functools import lru_cache
 
 HIDDEN = "<hidden>"
 _MAX_LENGTH = 1000
-"""The rest of a longer line is hidden, which bounds the time that the patterns take."""
+"""The maximum number of characters that are kept from a line.
+
+The rest of a longer line is redacted, which bounds the running time of the regular expressions.
+"""
 _MAX_READABLE_TOKEN = 28
 
 _WORD = re.compile(r"[A-Za-z][A-Za-z0-9_.-]*")
@@ -42,7 +45,10 @@ _HARMLESS_CONTEXT = re.compile(
     re.IGNORECASE,
 )
 _COMMAND_ONLY = frozenset({"message", "note", "location", "contact"})
-"""Words that are also common in log messages. They introduce free text only in a configuration command."""
+"""Keywords that introduce free text to redact, but only in a configuration command.
+
+The same words are common in log messages, where they do not trigger redaction.
+"""
 _FREE_TEXT_COMMAND = re.compile(r"\s*(?:$|(?:set|snmp\S*|lldp|system|/system)\s)")
 
 _POSITIONAL = re.compile(
@@ -56,10 +62,13 @@ _POSITIONAL = re.compile(
     r"|/snmp\s+community\s+(?:add|set))(?=\s)",
     re.IGNORECASE,
 )
-"""Commands whose arguments contain a secret that no keyword introduces."""
+"""Matches commands that take a secret as a positional argument, with no keyword before the secret."""
 _COMMENT = re.compile(r"^\s*(?:[#!;]+|//)|\s(?:#+|!|;;;)(?=\s)|\s#(?=[^\d\s])|/\*|<!--")
 _ATTACHED = re.compile(r"\s-[pP](?=[^\s-])|^\s*(?:shared|private|exec_[\w-]+)(?=:)")
-"""A password that is attached to its option, netplan's WireGuard keys and corosync's heuristics."""
+"""Matches the start of a secret that is not separated from its keyword by a space.
+
+This covers a password attached to a command-line option, netplan's WireGuard keys and corosync's heuristics.
+"""
 _URL_CREDENTIALS = re.compile(r"(?<=://)[^\s/]*(?::\S*)?(?=@)")
 _URL_QUERY = re.compile(r"(://[^\s?]{1,2000}\?)[^\s\"']+")
 _TOKEN = re.compile(r"(token[\"']?\s*[=:]\s*)(?![\"']?\d+\b)[^\s]+", re.IGNORECASE)
@@ -73,7 +82,10 @@ _READABLE_TOKEN = re.compile(
     r"|\d+(?i:[kmgt]?(?:bps|bits?|b|pps|base[a-z]{0,3}\d?)|[mun]?s(?:ec)?|bytes)|0x[0-9a-fA-F]{8}"
     r"|(?i:[a-z]{0,8}(?:ipv[46]|ip6|v[1-6]|dot1[a-z]|l[23]|layer[23]\+[34])[a-z]{0,12})"
 )
-"""Long tokens with digits that are not opaque: numbered names, interfaces, quantities and protocol terms."""
+"""Matches long alphanumeric tokens that are harmless and must not be redacted as possible keys.
+
+These tokens are numbered names, interface names, quantities and protocol terms.
+"""
 _DEVICE_NAME = re.compile(r"\s*(?:(?:set system )?host-?name|sysname|switchname|name:|ring\d_addr:) \S+$")
 _ASSIGNED_VALUE = re.compile(r"""=(?:"(?:[^"\\]|\\.)*"|'[^']*'|<hidden>)(?=[\s/>]|$)""")
 _NOTHING = re.compile(r"[\s{};:=\"'\\]*")
@@ -83,7 +95,7 @@ _XML_TEXT_ATTRIBUTE = re.compile(
     r"""(\s(?!(?:name|addr|transport|interface|agent|encoding|\w*mode)=)[\w:.-]+=)"""
     r"""(?!["'](?:[\d.]{0,15}|yes|no|on|off)["'])(?:"[^"]*"|'[^']*')"""
 )
-"""An attribute whose value may be free text, such as the options of a fence agent."""
+"""Matches an XML attribute whose value may be free text, such as the options of a fence agent."""
 
 _ROUTEROS_COMMAND = re.compile(r"\s*(?:add|set)\s")
 _ROUTEROS_ATTRIBUTE = re.compile(r"(?<![\w-])([a-z][a-z0-9-]*)=")
@@ -168,7 +180,10 @@ def _delimited(lines: Sequence[str], redacted: Sequence[str]) -> Iterator[int]:
 
 
 def _closing_delimiter(line: str, *, is_secret: bool) -> str:
-    """Return the text that ends the multi-line value that a line starts, or "" if it starts none."""
+    """Return the closing delimiter of a multi-line value that starts on the given line.
+
+    Return an empty string if the line does not start a multi-line value.
+    """
     if (banner := _BANNER.match(line)) is not None:
         text = banner[1].strip()
         if not text:
@@ -187,7 +202,10 @@ def _closing_delimiter(line: str, *, is_secret: bool) -> str:
 
 
 def _dependent(lines: Sequence[str], redacted: Sequence[str]) -> Iterator[int]:
-    """Yield the indexes of the lines that continue a secret line or belong to a section of secrets."""
+    """Yield the indexes of the configuration lines that must be redacted because of the preceding lines.
+
+    Such a line either continues a line that contains a secret, or belongs to a section of secrets.
+    """
     section_indent: int | None = None
     in_secret_menu = continues = may_wrap = False
     for index, line in enumerate(lines):
@@ -210,7 +228,7 @@ def _dependent(lines: Sequence[str], redacted: Sequence[str]) -> Iterator[int]:
 
 
 def _starts_section(line: str) -> bool:
-    """Return whether the lines that are indented below a line with a keyword can be part of its value."""
+    """Return whether a line with a secret keyword opens an indented block that may contain the secret."""
     words = line.split()
     return line.rstrip()[-1] in "{[:|>-" or any(_SECRET_PART.fullmatch(word) for word in words[:4])
 
@@ -220,7 +238,10 @@ def _hide_whole(line: str) -> str:
 
 
 def _hide_routeros_values(line: str) -> str:
-    """Hide scripts, and ``name=`` in a command that could belong to the menu ``/snmp community``."""
+    """Redact scripts and possible SNMP community names in a RouterOS command.
+
+    The ``name=`` attribute is redacted if the command could belong to the ``/snmp community`` menu.
+    """
     if not _ROUTEROS_COMMAND.match(line) and not line.startswith("/"):
         return line
     attributes = list(_ROUTEROS_ATTRIBUTE.finditer(line))
@@ -232,7 +253,11 @@ def _hide_routeros_values(line: str) -> str:
 
 
 def _hide_after_keywords(line: str) -> str:
-    """Hide the quoted value of each ``keyword="value"``, and everything after any other keyword."""
+    """Redact the values that follow secret keywords in a configuration line.
+
+    If the keyword is assigned a quoted value, only that value is redacted. Otherwise, the rest of the line is
+    redacted.
+    """
     kept: list[str] = []
     position = 0
     for word in _WORD.finditer(line):
@@ -271,7 +296,7 @@ def _hide_from(line: str, position: int) -> str:
 
 
 def _hide_if_encoded(match: re.Match[str]) -> str:
-    """Hide a run of Base64 or hexadecimal digits, but not a long path."""
+    """Replace a matched Base64 or hexadecimal string with a placeholder, unless it is a file path."""
     text = match[0]
     is_path = text.count("/") >= 3 and text == text.lower()
     return text if is_path else HIDDEN

@@ -13,7 +13,11 @@ from contextlib import contextmanager
 from contextvars import ContextVar
 
 _CONTROLS = r"\x00-\x08\x0b-\x1f\x7f-\x9f\u202a-\u202e\u2066-\u2069\udc80-\udc9f"
-"""C0 except tab and newline, DEL, C1, bidirectional overrides, and C1 bytes of an undecodable file name."""
+"""The characters that are unsafe to print on a terminal, as regular expression ranges.
+
+The ranges cover the C0 controls except tab and newline, DEL, the C1 controls, bidirectional overrides, and
+the C1 bytes of an undecodable file name.
+"""
 _SEQUENCE = re.compile(
     r"(?:\x1b\[|\x9b)[0-?]*[ -/]*[@-~]"  # control sequence
     r"|(?:\x1b[\]PX^_]|[\x90\x98\x9d-\x9f])[^\x00-\x1f\x80-\x9f]*(?:\x07|\x1b\\|\x9c)"  # control string
@@ -21,7 +25,11 @@ _SEQUENCE = re.compile(
     rf"|[{_CONTROLS}]"
 )
 _OWN_OR_CONTROL = re.compile(rf"(?P<own>\x1b\[3[1-3]m[^{_CONTROLS}]*\x1b\[0m|\A\r\x1b\[K|\r\n)|[{_CONTROLS}]")
-"""The commands themselves colour single words, and erase the progress line at the start of a write."""
+"""Matches either a control character or an escape sequence that the harness itself prints.
+
+The harness uses escape sequences to colour single words and to erase the progress line at the start of a
+write.
+"""
 _CONTROL = re.compile(f"[{_CONTROLS}]")
 _IS_RAW: ContextVar[bool] = ContextVar("is_raw", default=False)
 
@@ -34,7 +42,10 @@ def strip_controls(text: str) -> str:
 
 
 def escape_controls(text: str) -> str:
-    r"""Return output with each control character written as ``\uXXXX``, which also keeps JSON valid."""
+    """Escape each control character in the text as a JSON-style Unicode escape sequence.
+
+    Text that is valid JSON remains valid.
+    """
     if _IS_RAW.get() or _CONTROL.search(text) is None:
         return text
     return _OWN_OR_CONTROL.sub(lambda match: match["own"] or f"\\u{ord(match[0]):04x}", text)

@@ -11,42 +11,57 @@ from dataclasses import dataclass
 from enum import Enum, StrEnum, auto
 
 MAX_SHOWN = 6
-"""The number of assumptions that a summary prints. A longer list would hide the important ones."""
+"""The maximum number of assumptions that a summary prints.
+
+A longer list would hide the important assumptions.
+"""
 
 SHARED_QUERIER_STATE = "share one querier state"
-"""The phrase that identifies the assumption about a snooping Linux bridge with several VLANs.
+"""The phrase that identifies the assumption that all VLANs of a Linux bridge share one querier state.
 
-``mcast import`` writes it into a scenario file, where ``mcast fix`` looks for it.
+The assumption applies to a snooping bridge with several VLANs. ``mcast import`` writes the phrase into a
+scenario file, and ``mcast fix`` searches the file for the phrase.
 """
 
 
 class AssumptionKind(StrEnum):
-    """The reason that a result does not cover part of its input. Summaries list the kinds in this order."""
+    """The reason why the simulated network may differ from the input files.
+
+    Summaries list assumptions in the order of these members.
+    """
 
     NOT_MODELLED = "not-modelled"
     """A setting was parsed, but the simulation does not use it."""
     STAND_IN = "stand-in"
-    """A simpler mechanism replaces the real one, for example udpu instead of kronosnet."""
+    """The simulation replaces a real mechanism with a simpler mechanism, such as kronosnet with udpu."""
     GUESS = "guess"
-    """The input does not specify a value, such as a link, and the importer chose one."""
+    """The input does not specify a value, such as a link, so the importer guessed the value."""
     NOT_PARSED = "not-parsed"
-    """A line or file was not understood, and no rule shows that it is irrelevant."""
+    """An input line or file could not be parsed and may be relevant to the result."""
     VENDOR_DEFAULT = "vendor-default"
-    """The outcome depends on a platform default that has not been verified."""
+    """The outcome depends on a default setting of a switch platform, and that default has not
+    been verified.
+    """
 
 
 class AssumptionTopic(Enum):
-    """A subject that code needs to recognise in the assumptions of a draft, whatever their wording."""
+    """A machine-readable tag for an assumption that the importer made.
+
+    Code uses the tag to recognise the assumption without depending on its wording.
+    """
 
     MULTICAST_CONTROL = auto()
-    """A filter, querier or IGMP setting that can turn a change of snooping or queriers into an outage."""
+    """The assumption concerns a filter, querier or IGMP setting.
+
+    Such a setting can cause an outage when the snooping or querier configuration is changed.
+    """
     VXLAN = auto()
-    """An overlay, which can carry the cluster's traffic across routers."""
+    """The assumption concerns a VXLAN overlay, which can carry the cluster's traffic across routers."""
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class Assumption:
-    """One gap between the input and the evaluated network.
+    """One difference between the input files and the network that was evaluated.
 
     ``line`` counts from 1, and is 0 if the assumption concerns the whole file. ``text`` quotes the input
     line, with its secrets already removed.
@@ -64,7 +79,9 @@ class Assumption:
         return f"{self.file}:{self.line}" if self.line else self.file
 
     def with_topic(self, topic: AssumptionTopic | None) -> Assumption:
-        """Return a copy that has a topic, or this assumption if ``topic`` is None."""
+        """Return a copy of the assumption that is tagged with ``topic``, or the assumption itself if
+        ``topic`` is None.
+        """
         if topic is None:
             return self
         return _AssumptionWithTopic(
@@ -72,7 +89,10 @@ class Assumption:
         )
 
     def has_topic(self, topic: AssumptionTopic) -> bool:
-        """Return whether the importer gave this assumption a topic. Scenario files do not store topics."""
+        """Return whether the importer tagged this assumption with the given topic.
+
+        Scenario files do not store topics.
+        """
         return isinstance(self, _AssumptionWithTopic) and self.topic is topic
 
     def as_data(self) -> dict[str, str | int]:
@@ -88,7 +108,10 @@ class Assumption:
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class _AssumptionWithTopic(Assumption):
-    """An assumption of a draft. It is a subclass because plans serialise every field of ``Assumption``."""
+    """An assumption that the importer has tagged with a topic.
+
+    The topic is defined in a subclass because plans serialise every field of ``Assumption``.
+    """
 
     topic: AssumptionTopic
 

@@ -1,4 +1,7 @@
-"""The location of reproducible data in the user's cache directory, which is safe to delete."""
+"""Locates the harness's folders in the user's cache directory.
+
+The cached data can be regenerated, so the folders are safe to delete.
+"""
 
 from __future__ import annotations
 

@@ -85,10 +85,10 @@ class HostError(HarnessError):
 
 
 def write_error(what: object, error: OSError, *, option: str = "--folder DIR") -> HostError:
-    """Return the error for a file that could not be created or written.
+    """Return the error to raise for a file that could not be created or written.
 
-    ``option`` is how the user of this command chooses another location, such as ``-o FILE``. The default
-    suits the files of a run. Pass an empty string if the command has no such option.
+    ``option`` is the command-line option with which the user can choose another location, such as ``-o
+    FILE``. The default is the option for run folders. Pass an empty string if the command has no such option.
     """
     cure = f"use another folder: {option}" if option else "use another folder"
     if error.errno in _FULL:
@@ -97,7 +97,10 @@ def write_error(what: object, error: OSError, *, option: str = "--folder DIR") -
 
 
 class LabError(HarnessError):
-    """Raised when building or running a lab fails. The message names the step and the last observation."""
+    """Raised when building or running a lab fails.
+
+    The message names the step that failed and the last state that was observed.
+    """
 
 
 class RuleRejectedError(LabError):
@@ -107,4 +110,4 @@ class RuleRejectedError(LabError):
 
 
 class HostRefusedError(HostError, LabError):
-    """Raised when a lab fails because this host's kernel or one of its tools rejected a step."""
+    """Raised when a lab fails because the host's kernel or a system tool rejected an operation."""

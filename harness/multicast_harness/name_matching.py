@@ -16,7 +16,7 @@ class UnknownNameError(HarnessError):
 
 
 def resolve_name(word: str, names: Iterable[str], what: str) -> str:
-    """Return the name that equals ``word``, or else the only name that starts with it.
+    """Resolve a possibly abbreviated name: return an exact match for ``word``, or else its only prefix match.
 
     ``what`` is the noun for error messages, such as "node". Raises UnknownNameError.
     """

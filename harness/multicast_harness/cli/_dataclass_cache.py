@@ -2,10 +2,10 @@
 
 ``@dataclass`` writes each method as source text and compiles it on every start, which takes about a quarter
 of the time of a short command. This module stores the compiled code in ``__pycache__``, like a ``.pyc`` file.
-The key is the complete source text, so an entry can never be out of date.
+The cache key is the complete source text, so a cache entry can never be out of date.
 
-It works by shadowing ``exec`` in the ``dataclasses`` module, so only the ``mcast`` entry point enables it. If
-a Python version stops calling ``exec`` there, the cache stays empty and nothing else changes.
+The cache works by shadowing ``exec`` in the ``dataclasses`` module, so only the ``mcast`` entry point enables
+it. If a Python version stops calling ``exec`` there, the cache stays empty and nothing else changes.
 """
 
 from __future__ import annotations
@@ -22,12 +22,19 @@ from typing import Any
 from zlib import crc32
 
 _MAX_ENTRIES = 20_000
-"""Several times the number of generated methods. A larger cache consists mostly of obsolete entries."""
+"""The maximum number of entries in the cache of compiled dataclass methods.
+
+The limit is several times the number of generated methods. A larger cache would consist mostly of obsolete
+entries.
+"""
 
 
 @contextmanager
 def cached_dataclasses(path: Path | None = None) -> Iterator[None]:
-    """Use the cache in ``path`` for the dataclasses that the block defines, and save any new entries."""
+    """Cache the bytecode of the dataclasses that are defined within the ``with`` block.
+
+    ``path`` is the cache file. Newly compiled methods are saved to this file.
+    """
     path = path or Path(cache_from_source(__file__)).with_suffix(".marshal")
     compiled = _read(path)
     count = len(compiled)
@@ -51,7 +58,10 @@ def _header(body: bytes) -> bytes:
 
 
 def _read(path: Path) -> dict[str, bytes]:
-    """Return the entries of a cache file, or none if it is missing, damaged or for another Python."""
+    """Return the entries of a bytecode cache file.
+
+    Return an empty dictionary if the file is missing, is damaged or was written by another Python version.
+    """
     try:
         data = path.read_bytes()
     except OSError:

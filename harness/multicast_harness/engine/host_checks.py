@@ -27,7 +27,11 @@ if TYPE_CHECKING:
     from multicast_harness.engine.netns.links.fabric import Fabric
 
 FDS_PER_NODE = 6
-"""File descriptors per node: namespace, netlink, tap, and the sockets of two streams and a mesh."""
+"""The number of file descriptors that a lab needs per node.
+
+The descriptors are used for the network namespace, a netlink socket, a capture socket, and the sockets of two
+streams and of full-mesh traffic.
+"""
 _RESERVED_FDS = 64
 _MANY_NODES = 1000
 _SYSTEM_PATH = "/usr/local/sbin:/usr/sbin:/sbin"
@@ -204,7 +208,7 @@ def _isolated() -> tuple[Finding, ...]:
 
 
 def _probe_kernel() -> Iterator[Finding]:
-    """Check privileges, networking, packet sockets and nftables. Each check depends on the previous one."""
+    """Check privileges, networking, packet sockets and nftables. Each check depends on the previous check."""
     from multicast_harness.engine.netns.linux import namespaces, userns  # noqa: PLC0415  only the child loads the backend
     from multicast_harness.engine.runner import workers  # noqa: PLC0415
 

@@ -1,1 +1,1 @@
-"""Parsers for device configurations and command output, and the scenarios drafted from them."""
+"""Parsers for device configurations and command output, and generation of scenarios from the parsed data."""

@@ -25,9 +25,12 @@ from multicast_harness.scenario.source.decoding import decode
 
 STDIN = "-"
 _MAX_BYTES = 16_000_000
-"""The configuration of a chassis with a thousand ports is a few megabytes long."""
+"""The maximum size of an input file, in bytes.
+
+The configuration of a chassis with a thousand ports is a few megabytes long.
+"""
 _OUTPUTS = Platform(name="outputs", title="outputs", read=lambda _ledger, _device: None, marks=())
-"""Placeholder platform for a file that contains outputs but no configuration."""
+"""A placeholder for the device platform of an input file that contains only command output."""
 
 
 class InputFileError(HarnessError):
@@ -38,14 +41,16 @@ class InputFileError(HarnessError):
 
 @dataclass(slots=True, kw_only=True)
 class ParsedInputs:
-    """The parsed input: device configurations, the cluster configuration, and evidence from outputs."""
+    """The parsed input files: device configurations, the cluster configuration, and data from
+    command output.
+    """
 
     devices: list[Configuration] = field(default_factory=list)
     cluster: ClusterConfig | None = None
     cluster_text: str = ""
     evidence: Evidence = field(default_factory=Evidence)
     pasted: list[str] = field(default_factory=list)
-    """Files with outputs that only ``mcast read`` can parse."""
+    """The names of the files that contain command output that only ``mcast read`` can parse."""
     unknown: list[str] = field(default_factory=list)
     output_lines: dict[str, frozenset[int]] = field(default_factory=dict)
     """For each file, the numbers of the lines that belong to firewall listings or neighbour tables."""
@@ -77,7 +82,10 @@ def parse_input_file(found: ParsedInputs, name: str, platform: str) -> None:
 
 
 def _has_used_lines(configuration: Configuration) -> bool:
-    """Return whether any line was used. An output can resemble a configuration without being one."""
+    """Return whether the parser used any line of a configuration.
+
+    If no line was used, the input may be command output that only resembles a configuration.
+    """
     ledger = configuration.ledger
     # An excerpt may refer to VLANs only by names that it does not define.
     is_excerpt = configuration.platform.names_vlans and any(
@@ -89,7 +97,10 @@ def _has_used_lines(configuration: Configuration) -> bool:
 def _parse_remainder(
     beside: Outputs, lines: Sequence[Line], name: str, platform: str
 ) -> tuple[Configuration, ...]:
-    """Parse a file with its outputs removed. The remainder may not be a configuration."""
+    """Parse the configuration that remains in a file after the command output is removed.
+
+    The remaining text is not necessarily a configuration.
+    """
     rest = "\n".join("" if line.number in beside.lines else line.text for line in lines)
     if detect_platform(rest) is not None and (parsed := read_all(rest, name, platform)):
         return parsed
@@ -101,7 +112,9 @@ def _parse_remainder(
 
 
 def _add_output_coverage(beside: Outputs, lines: Sequence[Line], ledger: LineCoverage) -> None:
-    """Add the output lines to the line coverage of the surrounding configuration."""
+    """Record the lines of command output in the line coverage of the configuration file that
+    contains them.
+    """
     if not beside.lines:
         return
     numbers = {line.number for line in ledger.lines}
@@ -118,7 +131,10 @@ def _add_output_coverage(beside: Outputs, lines: Sequence[Line], ledger: LineCov
 
 
 def _text(name: str) -> str:
-    """Return a file's text with undecodable bytes replaced. Raises InputFileError."""
+    """Return a file's text with undecodable bytes replaced.
+
+    Raises InputFileError if the file cannot be read as input.
+    """
     try:
         if name == STDIN:
             data = sys.stdin.buffer.read(_MAX_BYTES + 1)

@@ -1,5 +1,5 @@
-"""Plans: scenario variants with all names, ports, addresses and times resolved, and their text form.
+"""Build plans and format them as text.
 
-The package is pure: it uses no I/O, clock or randomness. It depends on the scenario language and the vendor
-profiles.
+A plan is a scenario variant in which all names, ports, addresses and times are resolved. The package is pure:
+it uses no I/O, clock or randomness. It depends on the scenario language and the vendor profiles.
 """

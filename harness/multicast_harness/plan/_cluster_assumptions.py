@@ -1,4 +1,6 @@
-"""The differences between a planned corosync cluster and the cluster that a scenario describes."""
+"""Record, as assumptions, how the simulated corosync cluster differs from the cluster that the scenario file
+describes.
+"""
 
 from __future__ import annotations
 
@@ -48,7 +50,10 @@ _Found = Assumption | ConditionalAssumption
 
 @dataclass(frozen=True, slots=True)
 class _Source:
-    """The settings of the whole cluster, or of one node under ``except``, and their file location."""
+    """A set of corosync settings and their location in the scenario file.
+
+    The settings apply either to the whole cluster or to one node that is listed under ``except``.
+    """
 
     variant: LoadedVariant
     loc: Loc
@@ -59,12 +64,16 @@ class _Source:
         return _NO_CONFIG if self.written.config is None else audit(self.written.config)
 
     def value(self, key: str) -> str | None:
-        """Return a value of the embedded configuration, or None if it is not set."""
+        """Return the value of a key in the embedded corosync.conf, or None if the key is not set."""
         setting = self.audit.settings.get(key)
         return None if setting is None else setting.value
 
     def at_key(self, key: str, reason: str, kind: AssumptionKind = AssumptionKind.NOT_MODELLED) -> Assumption:
-        """Return an assumption located at a key in the scenario or configuration, or else at its parent."""
+        """Create an assumption about a corosync setting, located at the setting's key in the scenario file.
+
+        The key may also be in the corosync.conf that is embedded in the scenario file. If the key appears in
+        neither place, the assumption is located at the enclosing scenario entry.
+        """
         if key in self.written.model_fields_set:
             where = self.variant.where((*self.loc, key), key=True)
             text = quote(key, self.variant.text((*self.loc, key)))
@@ -78,7 +87,7 @@ class _Source:
         return Assumption(kind=kind, file=str(where.file), line=where.line, text=text, reason=reason)
 
     def at_gap(self, gap: Gap) -> Assumption:
-        """Return an assumption at a line of the embedded configuration."""
+        """Return an assumption that points to a line of the corosync.conf embedded in the scenario file."""
         where = self.variant.where((*self.loc, "config"))
         line = where.line + gap.line
         # Only a block scalar has one file line per configuration line. In a quoted string that line
@@ -93,7 +102,7 @@ class _Source:
 
 
 def cluster_assumptions(variant: LoadedVariant, plan: Plan, name: str) -> Iterator[_Found]:
-    """Yield the assumptions about the corosync traffic with this name."""
+    """Yield the modelling assumptions for the corosync cluster in the named ``traffic`` entry."""
     written = variant.scenario.traffic[name]
     tool = next(tool for tool in plan.tools if tool.name == name)
     assert isinstance(written, CorosyncUse)
@@ -137,7 +146,11 @@ def _when(
 
 
 def _unless_installed(assumption: Assumption, tool: PlanCorosync) -> _Found:
-    """Limit an assumption about the built-in implementation to the runs that use it."""
+    """Make an assumption about the built-in corosync model conditional if the scenario runs the installed
+    corosync.
+
+    The assumption then applies only to predictions, which use the built-in model.
+    """
     return _when(AssumptionCondition.PREDICTED, assumption, tool) if tool.made is Made.SYSTEM else assumption
 
 
@@ -153,7 +166,9 @@ def _transport(source: _Source, tool: PlanCorosync, plan: Plan) -> Iterator[_Fou
 
 
 def _installed_knet(source: _Source, tool: PlanCorosync, plan: Plan) -> Iterator[_Found]:
-    """Yield the ways in which a lab differs from a real network for the installed kronosnet."""
+    """Yield an assumption for each difference between a lab and a real network that affects the installed
+    kronosnet library.
+    """
     if "netmtu" in source.written.model_fields_set or source.value("netmtu") is not None:
         yield _when(AssumptionCondition.IN_LAB, source.at_key("netmtu", _LAB_NETMTU), tool)
     ports = (port for switch in plan.switches for port in switch.ports if port.peer in tool.hosts)
@@ -169,10 +184,11 @@ def _installed_knet(source: _Source, tool: PlanCorosync, plan: Plan) -> Iterator
 
 
 def _addresses(source: _Source, tool: PlanCorosync, plan: Plan) -> Iterator[Assumption]:
-    """Yield the address settings that select another network than the one that the plan uses.
+    """Yield an assumption for each corosync address setting that conflicts with the simulated cluster
+    network.
 
-    The plan uses the interfaces that the scenario names. That is equivalent unless a node has several
-    interfaces, or the configuration uses the other IP version.
+    The simulation runs the cluster on the interfaces that the scenario names. The corosync configuration can
+    select a different network only if a node is multihomed or the configuration uses the other IP version.
     """
     addresses = source.audit.addresses
     wrong_version = f"ipv{6 if tool.version == 4 else 4}"
@@ -196,7 +212,11 @@ def _addresses(source: _Source, tool: PlanCorosync, plan: Plan) -> Iterator[Assu
 
 
 def _mismatches(common: _Source, node: _Source, *, judges_quorum: bool) -> Iterator[Assumption]:
-    """Yield the differences between a node's configuration and the cluster's that the plan ignores."""
+    """Yield an assumption for each node-specific corosync setting that the simulation ignores.
+
+    In such a setting, one node's configuration differs from the rest of the cluster, but the difference is
+    not modelled.
+    """
     if node.audit.encryption != common.audit.encryption:
         key = next(
             (key for key in ("crypto_cipher", "crypto_hash") if node.value(key) != common.value(key)),

@@ -1,4 +1,7 @@
-"""The assumptions that planning adds: substitutes for real protocols, and ignored cluster settings."""
+"""Add assumptions to a plan that record how the simulation simplifies the scenario.
+
+The assumptions state where a substitute replaces a real protocol, and which cluster settings are ignored.
+"""
 
 from __future__ import annotations
 
@@ -27,9 +30,10 @@ _BOND_HASH = (
 def with_assumptions(
     plan: Plan, variant: LoadedVariant, names: Names, made: Iterable[Assumption] = ()
 ) -> Plan:
-    """Return the plan with the assumptions of its scenario file and those of the planner.
+    """Return a copy of the plan that lists the assumptions from the scenario file and the assumptions made
+    during planning.
 
-    ``made`` holds the assumptions of the earlier planning stages.
+    ``made`` holds the assumptions that earlier planning stages have made.
     """
     written = (entry.as_assumption() for entry in variant.scenario.assumptions or ())
     found = (
@@ -47,7 +51,10 @@ def with_assumptions(
 
 
 def _traffic(variant: LoadedVariant, plan: Plan) -> Iterator[Assumption | ConditionalAssumption]:
-    """Yield the assumptions about the traffic that at least one expectation evaluates."""
+    """Yield the assumptions about a scenario's traffic.
+
+    Only traffic that is evaluated by at least one expectation is considered.
+    """
     evaluated = _evaluated_traffic(plan)
     tools = {tool.name: tool for tool in plan.tools}
     for name, written in variant.scenario.traffic.items():

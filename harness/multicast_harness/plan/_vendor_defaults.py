@@ -1,4 +1,4 @@
-"""The unverified profile values that the switches of a plan use.
+"""Find the unverified default values from vendor profiles that the switches in a plan rely on.
 
 ``analysis.verdicts._vendor_defaults`` later selects the values that a verdict depends on.
 """
@@ -50,7 +50,10 @@ _QUERIER = "querier_defaults."
 
 
 def unverified_defaults(variant: LoadedVariant, names: Names, plan: Plan) -> Iterator[ConditionalAssumption]:
-    """Yield each unverified profile value with the switches for which the scenario does not override it."""
+    """Yield an assumption for each unverified vendor profile value, naming the switches that use it.
+
+    A switch does not use the value if the scenario overrides it.
+    """
     network = variant.scenario.network
     entries = {
         chassis: entry
@@ -120,7 +123,10 @@ def _shown(value: object) -> str:
 
 
 def _overridden(entry: Switch, switch: PlanSwitch, dialect: Dialect) -> set[str]:
-    """Return the profile settings that the scenario replaces, or that do not apply to the protocol."""
+    """Return the names of the vendor profile settings that have no effect on a switch.
+
+    These are the settings that the scenario overrides or that do not apply to the protocol (IGMP or MLD).
+    """
     layers = [settings for settings, _ in settings_of(entry, switch.vlan, ())]
     if dialect is Dialect.IGMP or switch.platform in SHARED_SETTINGS_PLATFORMS:
         return {"mld_snooping", *_keys(layers)}

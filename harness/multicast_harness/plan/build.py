@@ -1,8 +1,8 @@
-"""Build a plan from a variant by resolving names to ports and addresses, and times to seconds.
+"""Build a plan from a scenario variant by resolving names to ports and addresses, and times to seconds.
 
-Planning uses no I/O, clock or randomness, so a file produces the same plan on every host. The individual
-stages are in the other modules of this package. Each stage collects its errors, and all errors are raised
-together.
+Planning uses no I/O, clock or randomness, so a scenario file produces the same plan on every host. The
+individual planning stages are in the other modules of this package. Each stage collects its errors, and all
+errors are raised together.
 """
 
 from __future__ import annotations
@@ -40,7 +40,7 @@ from multicast_harness.scenario.loader import LoadedVariant, examine
 from multicast_harness.scenario.source.duration import text as seconds
 
 MIN_MARGIN_S = 1.0
-"""The minimum time that a scenario runs past the last time it refers to."""
+"""The minimum time, in seconds, that a run continues after the latest time mentioned in the scenario."""
 
 
 def build_all(path: Path) -> tuple[Plan, ...]:
@@ -139,9 +139,10 @@ def _duration_s(
     expectations: Expectations,
     mistakes: ErrorCollector,
 ) -> float:
-    """Return the duration given in the file.
+    """Return the duration of the run, in seconds.
 
-    The default is the time that the expectations need, plus one period of the slowest stream.
+    If the scenario file specifies no duration, the default is the time needed to evaluate all expectations,
+    plus one send interval of the slowest stream.
     """
     horizon_s, period_s = expectations.horizon_s(streams)
     written_s = variant.scenario.duration

@@ -1,9 +1,9 @@
-"""Steps that the user applies to a running network, written in timeline syntax.
+"""Timeline steps that the user applies interactively to a running network.
 
-``sw1.querier=on`` is short for ``set: {switch: sw1, querier: on}``. Anything else is a step as it would
-appear in a file, such as ``link_down: n3`` or ``link_down=n3``. New steps are appended to the earlier ones
-and the whole scenario is planned again. Validation and the reactions of the spanning tree and bonds therefore
-use the same code as for a file.
+``sw1.querier=on`` is short for ``set: {switch: sw1, querier: on}``. Any other input is a step as it would
+appear in a scenario file, such as ``link_down: n3`` or ``link_down=n3``. New steps are appended to the
+earlier steps and the whole scenario is planned again. Interactive steps and steps in a scenario file
+therefore share the code for validation and for the reactions of the spanning tree and bonds.
 """
 
 from __future__ import annotations
@@ -33,16 +33,20 @@ _EXAMPLES = "use a setting such as sw1.querier=on, or a timeline step such as 'l
 
 
 class StepError(HarnessError):
-    """Raised when a step is invalid, or invalid for this network. The message has one line per error."""
+    """Raised when a live step is malformed or cannot be applied to the running network.
+
+    The message has one line per error.
+    """
 
     exit_code = ExitCode.BAD_INPUT
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class LiveScenario:
-    """A variant whose network is running, and the steps applied since it started.
+    """A scenario variant whose network is running, with the steps that the user has applied so far.
 
-    If ``at_rest`` is true, the file's own timeline is ignored and no traffic starts or stops by itself.
+    If ``at_rest`` is true, the timeline in the scenario file is ignored and no traffic starts or stops
+    automatically.
     """
 
     variant: LoadedVariant
@@ -50,9 +54,10 @@ class LiveScenario:
     steps: tuple[Mapping, ...] = ()
 
     def with_steps(self, texts: Iterable[str], at_s: float, plan: Plan) -> LiveScenario:
-        """Return the scenario with more steps, all at ``at_s``. ``plan`` is the plan before these steps.
+        """Return a copy of the scenario with additional steps, all scheduled at ``at_s``.
 
-        Raises StepError for an invalid step and UnknownNameError for an unknown name.
+        ``plan`` is the plan from before the new steps. Raises StepError for an invalid step and
+        UnknownNameError for an unknown name.
         """
         at_s = min(at_s, MAX_DURATION_S)  # a fast lab can outlive the longest valid duration
         steps = tuple(_read(text, plan, at_s) for text in texts)
@@ -74,11 +79,16 @@ class LiveScenario:
             raise StepError("\n".join(dict.fromkeys(map(_format_problem, step_problems)))) from error
 
     def text(self) -> str:
-        """Format the added steps as timeline entries."""
+        """Format the steps that the user added to the running network as timeline entries for a scenario
+        file.
+        """
         return "".join(f"  - {{{flow(step)}}}\n" for step in self.steps)
 
     def _apply_steps(self, tree: Mapping) -> Mapping:
-        """Return the tree with the steps appended and the duration and expectations removed."""
+        """Return the scenario's YAML tree with the live steps appended to the timeline.
+
+        The duration and the expectations are removed.
+        """
         changed: Node = tree
         for name in ("expect", "duration", *(("timeline",) if self.at_rest else ())):
             changed = put(changed, (name,), _null(tree))
@@ -95,13 +105,13 @@ class LiveScenario:
 
 
 def all_link_ends(plan: Plan) -> tuple[Cable, ...]:
-    """Return all links of a network, in the same form as ``Plan.relayed``."""
+    """Return every link in the network as a pair of link ends, the form that ``Plan.relayed`` uses."""
     own = (host_cable(host) for host in plan.hosts if not plan.switch(host.switch).is_bond)
     return (*own, *map(link_cable, plan.links))
 
 
 def _without_schedule(tree: Node) -> Node:
-    """Remove the probe tools, and the start and stop times of streams and meshes."""
+    """Remove the probe tools and all traffic start and stop times from a scenario's YAML tree."""
     traffic = tree.get("traffic") if isinstance(tree, Mapping) else None
     if not isinstance(traffic, Mapping):
         return tree
@@ -123,7 +133,7 @@ def _null(node: Node) -> Scalar:
 
 
 def _read(text: str, plan: Plan, at_s: float) -> Mapping:
-    """Parse one step. Raises StepError."""
+    """Parse the text of one live step. Raises StepError if the step is invalid."""
     place = Path(text)
     try:
         match = _SHORT.fullmatch(text)
@@ -141,7 +151,7 @@ def _read(text: str, plan: Plan, at_s: float) -> Mapping:
 
 
 def _expand_shorthand(place: str, value: Node, plan: Plan) -> Node:
-    """Convert the ``place=value`` shorthand to a step."""
+    """Expand shorthand such as ``sw1.querier=on`` or ``link_down=n3`` to a full timeline step."""
     empty = Mapping(entries=(), where=value.where)
     if place in ACTIONS:
         return put(empty, (place,), value)
@@ -156,7 +166,10 @@ def _expand_shorthand(place: str, value: Node, plan: Plan) -> Node:
 
 
 def _split_target(place: str, devices: tuple[str, ...]) -> tuple[str, str]:
-    """Split e.g. ``sw1.20.querier`` into device and setting. Names may contain dots or be abbreviated."""
+    """Split a target such as ``sw1.20.querier`` into a device name and a setting name.
+
+    Device names may contain dots or be abbreviated.
+    """
     found = max((name for name in devices if place.startswith(f"{name}.")), key=len, default="")
     if found:
         return found, place[len(found) + 1 :]

@@ -32,9 +32,14 @@ from multicast_harness.scenario.tools import CorosyncUse
 from multicast_harness.scenario.traffic import version_of
 
 LONG_S = 120.0
-"""A warning is issued if the file sets no speed and a lab would take at least this much real time."""
+"""The lab run time, in real seconds, at which a scenario without a ``speed`` setting gets a warning about its
+length.
+"""
 _FAST, _FAST_WITH_BRIDGES = 100, 30
-"""The highest speeds that typical timers allow. The kernel bridge sends at most one query per second."""
+"""The highest speed-up factors that typical timers allow, for networks without and with Linux bridges.
+
+The limit is lower with Linux bridges because the kernel sends at most one query per second.
+"""
 _TTL_ZERO = (
     'with "ttl: 0", datagrams to an IPv4 group never leave the sender; use "ttl: 1" to reach the subnet'
 )
@@ -61,7 +66,7 @@ def warnings_of(variant: LoadedVariant, names: Names, plan: Plan) -> Iterator[Pl
 
 
 def _clusters(scenario: Scenario) -> Iterator[PlanWarning]:
-    """Warn about parts of a cluster configuration that the cluster software accepts silently."""
+    """Warn about likely errors in a corosync configuration that corosync itself accepts silently."""
     for name, written in scenario.traffic.items():
         if isinstance(written, CorosyncUse) and written.config is not None:
             from multicast_harness.scenario.cluster_config.read import read  # noqa: PLC0415  most scenarios have none
@@ -77,7 +82,10 @@ def _clusters(scenario: Scenario) -> Iterator[PlanWarning]:
 
 
 def _without_a_profile(network: Network) -> Iterator[PlanWarning]:
-    """Warn about switches without a profile. Users often do not know that these are Linux bridges."""
+    """Warn about switches that have no vendor profile.
+
+    Such a switch is a Linux bridge, which users often do not expect.
+    """
     for name, switch in network.switches.items():
         if not {"profile", "emulated"} & switch.model_fields_set:
             message = (
@@ -89,14 +97,14 @@ def _without_a_profile(network: Network) -> Iterator[PlanWarning]:
 
 
 def _renamed(network: Network) -> Iterator[PlanWarning]:
-    """Warn about old profile names, with the reason for the rename."""
+    """Warn about switches that use the old name of a renamed profile, and give the reason for the rename."""
     for name, switch in network.switches.items():
         if message := renamed(switch.profile):
             yield ("network", "switches", name, "profile"), message
 
 
 def _access_vlans_of_trunks(network: Network) -> Iterator[PlanWarning]:
-    """Warn about a trunk whose only VLAN setting is one that trunks ignore."""
+    """Warn about trunk ports that set only the access VLAN (``vlan``), which has no effect on a trunk."""
     for section, switches in (("switches", network.switches), ("bridges", network.bridges)):
         for name, switch in switches.items():
             for label, port in switch.ports.items():
@@ -106,7 +114,7 @@ def _access_vlans_of_trunks(network: Network) -> Iterator[PlanWarning]:
 
 
 def _surplus_switches(network: Network, names: Names) -> Iterator[PlanWarning]:
-    """Warn about entries that list more switches than they have hosts."""
+    """Warn when a node or router definition lists more switches to connect to than it defines hosts."""
     hosts = [(("network", "nodes", name), name, entry.on) for name, entry in network.nodes.items()]
     hosts += [
         (("network", "routers", name), name, (router.on,))
@@ -172,7 +180,9 @@ def _duplicate_querier_addresses(network: Network, names: Names, plan: Plan) -> 
 
 
 def _limits_without_effect(network: Network, names: Names, plan: Plan) -> Iterator[PlanWarning]:
-    """Warn about membership limits on nodes where no socket ever joins a second group."""
+    """Warn about limits on group memberships that have no effect because no socket on the node joins more
+    than one group.
+    """
     shared = find_socket_sharing_streams(plan.streams)
     joins = {(action.target, action.stream) for action in plan.actions if action.kind is ActionKind.JOIN}
     joins |= {(host, stream.number) for stream in plan.streams for host in stream.receivers}
@@ -212,7 +222,7 @@ def _protocol_mismatches(variant: LoadedVariant, names: Names, plan: Plan) -> It
 def _igmp_only_settings(
     variant: LoadedVariant, settings: SwitchSettings, loc: Loc, switch: PlanSwitch, *, only_6: bool
 ) -> Iterator[PlanWarning]:
-    """Warn about a switch's IGMP settings that were probably intended for MLD."""
+    """Warn about switch settings that apply only to IGMP but were probably intended for MLD."""
     mld = switch.behaviour.get(Dialect.MLD)
     if switch.platform in SHARED_SETTINGS_PLATFORMS or mld is None:
         return
@@ -231,7 +241,10 @@ def _igmp_only_settings(
 
 
 def _igmp_only_message(variant: LoadedVariant, settings: SwitchSettings, loc: Loc, key: str, why: str) -> str:
-    """Return the warning message for a switch setting. Compound values are abbreviated to "..."."""
+    """Return the warning that a switch setting applies only to IGMP.
+
+    The message quotes the setting's value, and abbreviates a list or mapping to "...".
+    """
     has_parts = isinstance(getattr(settings, key), QuerierTimes | tuple)
     value = "..." if has_parts else variant.text((*loc, key))
     return f'{key} applies only to IGMP, and {why}; for MLD, use "mld: {{{key}: {value}}}"'
@@ -306,9 +319,9 @@ def _unfailing_bounds(bounds: Loss | Load, loc: Loc) -> Iterator[PlanWarning]:
 
 
 def _real_time(variant: LoadedVariant, plan: Plan) -> Iterator[PlanWarning]:
-    """Warn if a lab would take minutes because no speed is set.
+    """Warn if a lab run would take minutes because the scenario sets no speed.
 
-    Scenarios that run installed programs are exempt, because those need real time.
+    Scenarios that run installed programs are exempt, because installed programs must run in real time.
     """
     if "speed" in variant.scenario.model_fields_set or plan.duration_s < LONG_S:
         return
@@ -327,7 +340,10 @@ def _real_time(variant: LoadedVariant, plan: Plan) -> Iterator[PlanWarning]:
 
 
 def _duration_location(variant: LoadedVariant) -> Loc:
-    """Return the location that determines the scenario's duration, or else the location of its title."""
+    """Return the location of the value in the scenario file that determines the duration of the run.
+
+    If no single value determines the duration, return the location of the scenario's title.
+    """
     if variant.scenario.duration is not None:
         return ("duration",)
     ends = [

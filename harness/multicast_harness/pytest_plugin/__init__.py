@@ -1,9 +1,10 @@
-"""The pytest plugin, which collects ``*.scenario.yaml`` files and runs their labs ahead of time,
-concurrently.
+"""The pytest plugin, which collects ``*.scenario.yaml`` files and runs their scenarios.
 
-The plugin is loaded into every pytest run in its environment, so it starts by importing only pytest.
-Everything else is imported when a scenario file is collected. Other tests, and ``*.scenario.yaml``
-files that belong to other tools, are not affected.
+The labs run concurrently, and start before pytest reaches the corresponding test items.
+
+The plugin is loaded into every pytest run in its environment, so at first it imports only pytest. Everything
+else is imported when a scenario file is collected. Other tests, and ``*.scenario.yaml`` files that belong to
+other tools, are not affected.
 """
 
 from __future__ import annotations
@@ -24,7 +25,10 @@ MARKERS = (
     "control: a scenario variant that serves as a baseline for comparison",
 )
 _ASSUMPTIONS = "harness_assumptions"
-"""The attribute of a test report that holds the scenario's assumptions as plain data, for xdist."""
+"""The name of the test report attribute that holds a scenario's assumptions.
+
+The assumptions are stored as plain data so that xdist can send them between processes.
+"""
 LEFT_OUT_KEY: pytest.StashKey[dict[Path, None]] = pytest.StashKey()
 """Config stash key for files that are named like scenarios but belong to another tool."""
 _WORKER_MESSAGES = "harness_told"
@@ -143,7 +147,7 @@ def _check_backends(wanted: list[str], compare: str | None) -> None:
 
 
 def pytest_collect_file(file_path: Path, parent: pytest.Collector) -> pytest.Collector | None:
-    """Collect scenario files of this harness."""
+    """Return a collector for a file if it is a multicast-harness scenario file. Otherwise, return None."""
     if not file_path.name.endswith(SUFFIX):
         return None
     from multicast_harness.scenario.ownership import is_scenario_file  # noqa: PLC0415  needed only for scenario files
@@ -159,7 +163,7 @@ def pytest_collect_file(file_path: Path, parent: pytest.Collector) -> pytest.Col
 
 @pytest.hookimpl(tryfirst=True)
 def pytest_runtestloop(session: pytest.Session) -> None:
-    """Start the labs of the selected items before pytest's own loop runs the items."""
+    """Start the labs of the selected test items before pytest's own test loop runs."""
     if session.config.option.collectonly or _collection_failed(session) or _is_worker(session.config):
         return
     for item in session.items:
@@ -170,7 +174,10 @@ def pytest_runtestloop(session: pytest.Session) -> None:
 
 @pytest.hookimpl(tryfirst=True)
 def pytest_runtest_protocol(item: pytest.Item, nextitem: pytest.Item | None) -> None:
-    """In an xdist worker, which receives items one by one, start the labs of this item and the next."""
+    """In an xdist worker, start the labs of the current and the next test item.
+
+    A worker receives its items one at a time, so it cannot start all labs in advance.
+    """
     if not _is_worker(item.config):
         return
     for near in (item, nextitem):
@@ -183,7 +190,7 @@ def pytest_runtest_protocol(item: pytest.Item, nextitem: pytest.Item | None) -> 
 def pytest_runtest_makereport(
     item: pytest.Item, call: pytest.CallInfo[None]
 ) -> Generator[None, pytest.TestReport, pytest.TestReport]:
-    """Attach the assumptions of a scenario to its report."""
+    """Attach the assumptions of a scenario to its pytest report."""
     report = yield
     outcome = getattr(item, "outcome", None) if START_KEY in item.stash else None
     if outcome is not None and outcome.status is not None and call.when == "call":
@@ -192,7 +199,10 @@ def pytest_runtest_makereport(
 
 
 def pytest_sessionfinish(session: pytest.Session) -> None:
-    """Cancel and reap the labs that are still outstanding, for example after ``-x`` or Ctrl-C."""
+    """Cancel the labs that are still queued or running, and wait for their processes to exit.
+
+    Labs remain after ``-x`` or Ctrl-C, for example.
+    """
     runner = session.config.stash.get(RUNNER_KEY, None)
     if runner is not None:
         runner.close()
@@ -203,14 +213,20 @@ def pytest_sessionfinish(session: pytest.Session) -> None:
 
 @pytest.hookimpl(optionalhook=True)
 def pytest_testnodedown(node: Any) -> None:
-    """Collect an xdist worker's summary messages. A crashed worker has none."""
+    """Collect the terminal summary messages of an xdist worker that has exited.
+
+    A worker that crashed provides no messages.
+    """
     tell(node.config, *getattr(node, "workeroutput", {}).get(_WORKER_MESSAGES, ()))
 
 
 def pytest_terminal_summary(
     terminalreporter: pytest.TerminalReporter, exitstatus: int, config: pytest.Config
 ) -> None:
-    """Print remarks, including those of passing runs, so that a retry is never hidden."""
+    """Print the notes about scenario runs, such as retries, in pytest's terminal summary.
+
+    Notes about passing runs are included, so that a retry is never hidden.
+    """
     found = {
         f"{report.nodeid}: {value}": None
         for reports in terminalreporter.stats.values()

@@ -16,15 +16,18 @@ if TYPE_CHECKING:
 
 SUFFIX = ".scenario.yaml"
 REMARK = "remark"
-"""The name of the user property for remarks that the summary must show."""
+"""The name of the pytest user property that holds a remark about a run, shown in the terminal summary."""
 RUNNER_KEY: pytest.StashKey[Runner] = pytest.StashKey()
 """Config stash key for the session's runner."""
 PART_KEY: pytest.StashKey[LocalShard] = pytest.StashKey()
-"""Config stash key for this machine's part of the selection. It is set only in a sharded session."""
+"""Config stash key for the shard of the selected scenarios that this machine runs.
+
+The key is set only in a sharded session.
+"""
 TOLD_KEY: pytest.StashKey[dict[str, None]] = pytest.StashKey()
 """Config stash key for the messages in the terminal summary, including those from xdist workers."""
 START_KEY: pytest.StashKey[Callable[[], None]] = pytest.StashKey()
-"""Item stash key for the callable that starts the item's lab ahead of time."""
+"""The item stash key for the callable that starts a test item's lab before pytest runs the item."""
 
 
 def tell(config: pytest.Config, *sentences: str) -> None:

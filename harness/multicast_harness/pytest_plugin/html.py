@@ -1,7 +1,7 @@
-"""``--harness-html FILE``: write the session's scenario results as one HTML page.
+"""The ``--harness-html FILE`` option, which writes the session's scenario results as one HTML page.
 
 This plugin is registered only if the option is given. Each result is attached to its test report as plain
-data, so that it also arrives from xdist workers.
+data, so that results from xdist workers also reach the main process.
 """
 
 from __future__ import annotations
@@ -26,10 +26,16 @@ _ATTRIBUTE = "harness_run"
 
 
 class HtmlReportPlugin:
-    """Collects the results of a session and writes them when the session ends, for whatever reason."""
+    """Collects the scenario results of a pytest session and writes the HTML report.
+
+    The report is written even if the session ends early.
+    """
 
     def __init__(self, file: Path) -> None:
-        """Raise UsageError, before anything runs, if the file must not be overwritten."""
+        """Check the path of the HTML report before any test runs.
+
+        Raises UsageError if the path refers to a file that must not be overwritten.
+        """
         try:
             target.check(file, option="--harness-html")
         except HostError as error:
@@ -55,7 +61,10 @@ class HtmlReportPlugin:
         return test_report
 
     def pytest_runtest_logreport(self, report: pytest.TestReport) -> None:
-        """Collect a scenario's result from its report. If the item was rerun, the last result counts."""
+        """Collect a scenario's result from a pytest test report.
+
+        If the test item was rerun, the last result is kept.
+        """
         data: dict[str, Any] | None = getattr(report, _ATTRIBUTE, None)
         if data is not None:
             folder = Path(data["folder"]) if data["folder"] else None
@@ -63,7 +72,7 @@ class HtmlReportPlugin:
 
     @pytest.hookimpl(trylast=True)
     def pytest_sessionfinish(self, session: pytest.Session) -> None:
-        """Write the page, including the items that never ran."""
+        """Write the HTML report at the end of the pytest session, including the test items that never ran."""
         if hasattr(session.config, "workerinput") or session.config.option.collectonly:
             return
         items = [item for item in getattr(session, "items", ()) if isinstance(item, ScenarioItem)]
@@ -80,7 +89,7 @@ class HtmlReportPlugin:
             self._summary = f"the report was not written: {error}"
 
     def pytest_terminal_summary(self, terminalreporter: pytest.TerminalReporter) -> None:
-        """Print the path of the page, or the reason why it was not written."""
+        """Print the path of the HTML report, or the reason why the report was not written."""
         if self._summary:
             terminalreporter.line(self._summary)
 

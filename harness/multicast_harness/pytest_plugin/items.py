@@ -30,7 +30,10 @@ from multicast_harness.scenario import source
 
 
 class DeliveryFailedError(Exception):
-    """Raised when a scenario fails its expectations. This is the only failure that ``xfail`` should name."""
+    """Raised when a scenario fails its expectations.
+
+    This is the only exception that should be passed to ``xfail`` as an expected failure.
+    """
 
     def __init__(self, outcome: Outcome) -> None:
         self.outcome = outcome
@@ -39,7 +42,10 @@ class DeliveryFailedError(Exception):
 
 
 class InconclusiveError(Exception):
-    """Raised when host load disturbed a run and both of its exclusive retries, so there is no verdict."""
+    """Raised when host load invalidated a run and both of its retries, so that there is no verdict.
+
+    Each retry runs while no other lab is running.
+    """
 
     def __init__(self, outcome: Outcome) -> None:
         self.outcome = outcome
@@ -64,7 +70,10 @@ class ScenarioFile(pytest.File):
     """The collector for one ``*.scenario.yaml`` file."""
 
     def collect(self) -> Iterable[pytest.Item]:
-        """Return the items of all variants. Raises CollectError with all errors in the file."""
+        """Return the pytest items for all variants in the scenario file.
+
+        If the file is invalid, raises a CollectError that lists all errors.
+        """
         names = self.config.getoption("--harness-backend") or [backends.DEFAULT]
         file = _shown(self.path)
         try:
@@ -105,7 +114,10 @@ class ScenarioFile(pytest.File):
         )
 
     def _plans(self, file: Path) -> tuple[Plan, ...]:
-        """Return the plans of all variants. Raises ScenarioError with the errors of all of them."""
+        """Return the plans of all variants in the file.
+
+        Raises ScenarioError listing the errors of every variant.
+        """
         seed = self.config.getoption("--harness-seed")
         return tuple(plan if seed is None else replace(plan, seed=seed) for plan in build_all(file))
 
@@ -115,7 +127,7 @@ _PROPERTIES = ("backend", "seed", "kernel", "run_folder", REMARK, "compared", "a
 
 
 class ScenarioItem(pytest.Item):
-    """One variant on one backend."""
+    """A pytest item that runs one scenario variant on one backend."""
 
     def __init__(self, *, request: RunRequest, runner: Runner, line: int, **rest: Any) -> None:
         super().__init__(**rest)
@@ -134,7 +146,7 @@ class ScenarioItem(pytest.Item):
             self._runner.enqueue(self.nodeid, self.request)
 
     def runtest(self) -> None:
-        """Wait for the run, and raise an exception unless it passed."""
+        """Wait for the scenario run to finish, and raise an exception unless the scenario passed."""
         self.start()
         strict = self.config.getoption("--harness-strict")
         outcome = self.outcome = replace(self._runner.wait(self.nodeid), strict=strict)
@@ -163,7 +175,10 @@ class ScenarioItem(pytest.Item):
             raise _UnverifiedError(f"the scenario passed but depends on {counted(outcome.assumptions)}")
 
     def _compared(self, outcome: Outcome) -> Iterator[tuple[str, object]]:
-        """Yield user properties for the result of a comparison and, if it passed, for its remarks."""
+        """Yield the pytest user properties that record a comparison between two backends.
+
+        If the comparison passed, its details are also yielded as a remark.
+        """
         if outcome.comparison is not None:
             yield "compared", f"{outcome.comparison.right}: {outcome.comparison.agreement.value}"
             if outcome.comparison.passes and (lines := comparison.lines(outcome.comparison)):
@@ -210,6 +225,6 @@ def _runner(config: pytest.Config) -> Runner:
 
 
 def _shown(path: Path) -> Path:
-    """Return the path relative to the current directory if it is below it, and unchanged otherwise."""
+    """Return a path for display, made relative if it is inside the current directory."""
     shown = relative_path(path)
     return path if ".." in shown.parts else shown

@@ -1,6 +1,7 @@
-"""Manage the runs of a pytest session, which are queued ahead of time and awaited by their items.
+"""Manage the scenario runs of a pytest session.
 
-The runner is independent of collection and reporting. It is closed when the session ends for any reason.
+Runs are queued in advance, and each test item waits for the result of its run. The runner is independent of
+collection and reporting. It is closed when the session ends for any reason.
 """
 
 from __future__ import annotations
@@ -28,18 +29,21 @@ def runs_folder(config: pytest.Config) -> Path:
 
 
 class Runner:
-    """Tracks runs by item ID. An item that has already received its outcome gets a new run if it is rerun."""
+    """Tracks the scenario runs of a pytest session by item ID.
+
+    If pytest reruns an item that has already received its outcome, a new run is started.
+    """
 
     def __init__(self, config: pytest.Config) -> None:
         part = config.stash.get(PART_KEY, None)
         self.parent = runs_folder(config) if part is None else part.folder
         self._measured = None if part is not None else _measured(config)
-        """The measured durations.
+        """The run durations measured in this session, or None in a sharded session.
 
-        A shard only reads durations, so that all shards are partitioned identically.
+        A shard reads stored durations but never updates them, so that all shards compute the same partition.
         """
         self.problem = ""
-        """The reason why the durations could not be stored, if any."""
+        """The reason why the measured run durations could not be saved, or an empty string."""
         self._jobs: int | None = config.getoption("--harness-jobs")
         worker: dict[str, Any] | None = getattr(config, "workerinput", None)
         if worker is not None:
@@ -47,7 +51,7 @@ class Runner:
             self._jobs = max(1, (self._jobs or slot_count()) // int(worker["workercount"]))
         self._runs = Runs(jobs=self._jobs)
         self._keys: dict[str, str] = {}
-        """The key of each item's run."""
+        """Maps each pytest item ID to the key under which its run was submitted."""
         self._count = 0
 
     def enqueue(self, key: str, request: RunRequest) -> None:
@@ -58,14 +62,19 @@ class Runner:
             self._runs.submit(self._keys[key], request)
 
     def wait(self, key: str) -> Outcome:
-        """Wait for a queued run and return its outcome. Raises KeyboardInterrupt."""
+        """Wait for a queued run and return its outcome.
+
+        Raises KeyboardInterrupt if the user interrupts the wait.
+        """
         outcome = self._runs.wait(self._keys.pop(key))
         if self._measured is not None:
             self._measured.add(key, outcome)
         return outcome
 
     def close(self) -> None:
-        """Cancel the remaining runs, wait for their teardown, and store the durations."""
+        """Cancel the remaining scenario runs, wait for their teardown, and save the measured run
+        durations.
+        """
         self._runs.close()
         if self._measured is not None:
             self.problem = self._measured.close()

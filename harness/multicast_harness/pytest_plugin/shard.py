@@ -1,7 +1,8 @@
 """``--harness-shard 3/10``: partition the selected scenarios and record the results of this shard.
 
-This plugin is registered only if the option is given. Other tests are not partitioned, so every shard runs
-them. The controller passes its durations to the xdist workers, so that they all compute the same partition.
+This plugin is registered only if the option is given. Tests that are not scenarios are not partitioned, so
+every shard runs them. The xdist controller passes the stored run durations to its workers, so that all
+workers compute the same partition.
 """
 
 from __future__ import annotations
@@ -28,7 +29,10 @@ class ShardPlugin:
     """Restricts a session to the scenarios of one shard."""
 
     def __init__(self, config: pytest.Config, wanted: str) -> None:
-        """Raise UsageError if the shard is invalid or its record cannot be written."""
+        """Validate the shard option.
+
+        Raises UsageError if it is invalid or the shard's results cannot be written.
+        """
         worker: dict[str, Any] | None = getattr(config, "workerinput", None)
         self._records = not config.option.collectonly
         self._is_worker = worker is not None
@@ -47,18 +51,23 @@ class ShardPlugin:
 
     @pytest.hookimpl(optionalhook=True)
     def pytest_configure_node(self, node: Any) -> None:
-        """Pass the durations to an xdist worker."""
+        """Pass the stored run durations to an xdist worker, which needs them to compute the partition."""
         known = self._durations
         node.workerinput[_KNOWN] = {"seconds": dict(known.seconds), "problem": known.problem}
 
     def pytest_collectreport(self, report: pytest.CollectReport) -> None:
-        """Remember scenario files that cannot be loaded, because the session may continue without them."""
+        """Record the scenario files that cannot be loaded, because the pytest session may continue without
+        them.
+        """
         if report.failed and report.nodeid.endswith(SUFFIX):
             self._collection_errors[report.nodeid] = report.longreprtext
 
     @pytest.hookimpl(tryfirst=True)
     def pytest_collection_finish(self, session: pytest.Session) -> None:
-        """Partition the items that remain after -k, -m, --lf and other plugins have made their selection."""
+        """Divide the selected test items among the shards.
+
+        This happens after -k, -m, --lf and other plugins have made their selection.
+        """
         found = {
             item.nodeid: (item.request.plan, item.request.backend)
             for item in session.items
@@ -116,7 +125,7 @@ class ShardPlugin:
 
     @pytest.hookimpl(tryfirst=True)
     def pytest_sessionfinish(self, session: pytest.Session, exitstatus: int) -> None:
-        """Exit with 0 if all selected scenarios belong to other shards."""
+        """Set pytest's exit status to 0 if all selected scenarios belong to other shards."""
         tell(session.config, self._part.told, self._part.recorder.problem)
         if exitstatus == pytest.ExitCode.NO_TESTS_COLLECTED and session.config.stash[TOLD_KEY]:
             session.exitstatus = pytest.ExitCode.OK

@@ -1,4 +1,7 @@
-"""The ``assumptions`` key of a scenario file, which lists input that the scenario does not represent."""
+"""The ``assumptions`` key of a scenario file.
+
+The key lists the parts of the imported configurations that the scenario does not represent.
+"""
 
 from __future__ import annotations
 
@@ -9,7 +12,10 @@ from multicast_harness.scenario.strict import Strict
 
 
 class AssumptionEntry(Strict):
-    """Input that was ignored, guessed or approximated. Delete the entry to accept the assumption."""
+    """One item of imported configuration that was ignored, guessed or approximated.
+
+    To accept the assumption, delete this item from the scenario file.
+    """
 
     model_config = ConfigDict(coerce_numbers_to_str=True)
 
@@ -22,5 +28,5 @@ class AssumptionEntry(Strict):
     )
 
     def as_assumption(self) -> Assumption:
-        """Return the entry in the form that plans and reports use."""
+        """Convert this entry of a scenario file to the ``Assumption`` object that plans and reports use."""
         return Assumption(kind=self.kind, file=self.file, line=self.line, text=self.text, reason=self.reason)

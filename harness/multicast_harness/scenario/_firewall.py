@@ -30,7 +30,7 @@ class Firewall(Strict):
 
 
 class ForwardFirewall(Firewall):
-    """The firewall of a bridge's host, as it applies to the IP packets that the bridge forwards."""
+    """The firewall rules that a bridge's host applies to IP packets forwarded by the bridge."""
 
     host: DeviceName | None = Field(
         None,

@@ -59,7 +59,11 @@ _PortRanges = Annotated[
 
 
 class AclEntry(Strict):
-    """One entry of an IPv4 ACL. The first match decides, and a packet that matches no entry is denied."""
+    """One entry of an IPv4 access control list (ACL).
+
+    The first matching entry determines whether a packet is permitted. A packet that matches no entry is
+    denied.
+    """
 
     action: Literal["permit", "deny"] = Field(description="The action for matching packets.")
     protocol: _Protocol = Field(

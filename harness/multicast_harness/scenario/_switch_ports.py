@@ -1,4 +1,4 @@
-"""Scenario models for the named ports of a switch, as its configuration describes them."""
+"""Scenario models for switch ports that are named and configured as in a real switch configuration."""
 
 from __future__ import annotations
 
@@ -63,7 +63,10 @@ _NUMBER_OR_TEXT = {"type": ["string", "integer"]}
 PortName = Annotated[str, AfterValidator(_check_port_name)]
 AclName = Annotated[str, BeforeValidator(_number_as_text), WithJsonSchema(_NUMBER_OR_TEXT)]
 SourceLines = dict[str, str]
-"""The configuration line (``alder.cfg:20``) from which each key was transcribed."""
+"""Maps each scenario key to the switch configuration line that it was imported from, e.g.
+
+``alder.cfg:20``.
+"""
 _ONE_OR_MORE = WithJsonSchema({"anyOf": [_NUMBER_OR_TEXT, {"type": "array", "items": _NUMBER_OR_TEXT}]})
 _VlanRanges = Annotated[tuple[tuple[int, int], ...], BeforeValidator(parse_vlan_ranges), _ONE_OR_MORE]
 _Members = Annotated[tuple[PortName, ...], BeforeValidator(_parse_members), _ONE_OR_MORE]
@@ -78,7 +81,11 @@ _Lacp = Annotated[
 
 
 class SwitchPort(Strict):
-    """A physical port or a port-channel. A mismatch with the far end is a fault, not a validation error."""
+    """A physical switch port or a port-channel.
+
+    If the port's settings do not match the port at the other end of the link, the mismatch is simulated as a
+    network fault and is not a validation error.
+    """
 
     elsewhere: ClassVar[Mapping[str, str]] = {
         "shutdown": 'use "state: down" instead',
@@ -123,7 +130,7 @@ class SwitchPort(Strict):
     )
 
     def allows(self, vlan: int) -> bool:
-        """Return whether ``vlans`` includes a VLAN."""
+        """Return whether a VLAN is in the port's list of allowed VLANs (``vlans``)."""
         return any(first <= vlan <= last for first, last in self.vlans)
 
     @model_validator(mode="after")

@@ -18,7 +18,7 @@ from multicast_harness.scenario.strict import Strict
 
 MAX_MEMBER_LINKS = 8
 MAX_RESEND_IGMP = 255
-"""The maximum value of resend_igmp."""
+"""The maximum value of the bonding option resend_igmp."""
 
 
 class BondMode(StrEnum):
@@ -111,7 +111,11 @@ class Bond(Strict):
         return self.interfaces[0] if self.primary is None else self.interfaces[self._link_index(self.primary)]
 
     def _link_index(self, primary: str) -> int:
-        """Return the index of the link identified by its name or its far end, or -1 if no single link is."""
+        """Return the index of the bond's member link that ``primary`` identifies.
+
+        ``primary`` is an interface name, or the switch or port at the far end. Return -1 unless exactly one
+        link matches.
+        """
         named = [
             number
             for number, (interface, end) in enumerate(zip(self.interfaces, self.on, strict=True))

@@ -1,9 +1,9 @@
-"""Recover the valid parts of an invalid tree, so that semantic errors can be reported too.
+"""Recover the valid parts of an invalid scenario file, so that semantic errors can be reported too.
 
 A file may contain both an invalid value and an unknown name, and the user wants to see both errors at once.
-The smallest possible parts are therefore removed until the rest is structurally valid. The result is never
-run. :class:`ValidationGaps` records what can no longer be validated, so that errors which may just be a
-consequence of a removal are suppressed.
+The smallest possible parts of the YAML tree are therefore removed until the rest is structurally valid. The
+result is never run. :class:`ValidationGaps` records the checks that have become unreliable, so that errors
+that may only be a consequence of a removal are suppressed.
 """
 
 from __future__ import annotations
@@ -21,7 +21,10 @@ from multicast_harness.scenario.timeline import Step
 from multicast_harness.scenario.values import split_vlan
 
 _MAX_ROUNDS = 12
-"""The maximum number of repair rounds. Removing a value can leave a required key missing."""
+"""The maximum number of passes that remove invalid values from a scenario.
+
+Several passes may be needed, because removing a value can leave a required key missing.
+"""
 _PLACEHOLDERS = {
     "scenario": "missing",
     "source": "missing",
@@ -30,33 +33,45 @@ _PLACEHOLDERS = {
     "result": "all",
     "within": "0",
 }
-"""Placeholder values for required keys, so that the names next to them can still be checked."""
+"""Placeholder values for required scenario keys that are missing or invalid.
+
+With a placeholder in place, the device and stream names next to the invalid key can still be validated.
+"""
 _COMPLETIONS = {"switch": ("querier", "none"), "load": ("at_most", "100%"), "heals": ("after", "0")}
-"""The key and value to add to each kind of underspecified expectation."""
+"""Placeholders for missing expectation keys, so that the rest of the expectation can be validated.
+
+Each expectation type maps to the (key, value) pair to insert.
+"""
 _KINDS = {"network": "device", "topology": "device", "traffic": "stream", "timeline": "step"}
-"""Maps each section to the kind of name that it defines."""
+"""Maps each section of a scenario file to the kind of name that it defines: device, stream or step."""
 _DEVICES = {
     "switches": frozenset(Switch.model_fields),
     "bridges": frozenset(Switch.model_fields),
     "routers": frozenset(Router.model_fields),
     "nodes": frozenset(Nodes.model_fields),
 }
-"""Maps each network section to the valid keys of its devices."""
+"""Maps each device section of a network (switches, bridges, routers, nodes) to the valid keys for its
+devices.
+"""
 _VLAN_PATH_LENGTH = 2
-"""The length of the path ``vlans, 20``, which is a whole VLAN rather than one of its settings."""
+"""The length of a YAML key path that refers to a whole VLAN, such as ``("vlans", "20")``.
+
+A longer path refers to one of the VLAN's settings.
+"""
 _ORDER = ("network", "traffic", "timeline", "expect")
-"""The sections in dependency order. Each may refer to the preceding ones."""
+"""The sections of a scenario file in dependency order. A section may refer to the sections before it."""
 
 Path = tuple[str | int, ...]
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class ValidationGaps:
-    """The validation gaps of a tree: the checks that are unreliable because invalid parts were removed.
+    """Records which validation checks are unreliable because invalid parts were removed from a scenario.
 
-    ``lost`` holds the kinds of name (device, stream, step) of which any may be missing. ``names`` holds
-    specific names that are missing or expand to fewer items than they should. ``touched`` holds the sections
-    that lost something, and ``altered`` holds the (line, column) of each expectation that did.
+    ``lost`` holds the categories (device, stream, step) in which any name may have been removed. ``names``
+    holds specific names that were removed or that now expand to too few items. ``touched`` holds the scenario
+    sections from which something was removed. ``altered`` holds the (line, column) of each expectation from
+    which something was removed.
     """
 
     lost: frozenset[str] = frozenset()
@@ -65,15 +80,19 @@ class ValidationGaps:
     altered: frozenset[tuple[int, int]] = frozenset()
 
     def affects_name(self, kind: str, name: str) -> bool:
-        """Return whether a name may refer to a removed item. An entry n can also define n1 and n1.20."""
+        """Return whether a name may refer to a definition that was removed from the scenario as invalid.
+
+        For example, a removed definition named n may also have defined names such as n1 and n1.20.
+        """
         switch, _ = split_vlan(name)
         return kind in self.lost or bool({name, switch, switch.rstrip("0123456789")} & self.names)
 
     def about(self, section: str, place: tuple[int, int], *, duration_written: bool) -> bool:
-        """Return whether an error in a section may just be a consequence of a removal.
+        """Return whether an error in a section may be a side effect of removing invalid parts of the
+        scenario.
 
         Expectations are independent of each other, except that they jointly determine the duration if the
-        file does not set it.
+        scenario file does not set a duration.
         """
         if section not in _ORDER:
             return False
@@ -96,12 +115,15 @@ class ValidationGaps:
 
 
 NO_NETWORK = ValidationGaps(lost=frozenset({"device"}), touched=frozenset({"network"}))
-"""The validation gaps of a scenario whose topology could not be read."""
+"""Marks all checks that depend on the network as unreliable, for a scenario with an unreadable topology."""
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class SalvagedScenario:
-    """A structurally valid scenario, its tree, and the parts of it that cannot be validated."""
+    """The structurally valid remainder of an invalid scenario.
+
+    It holds the scenario, its YAML tree, and a record of the checks that have become unreliable.
+    """
 
     scenario: Scenario
     tree: Mapping
@@ -110,22 +132,29 @@ class SalvagedScenario:
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class _Repair:
-    """A repair that inserts the placeholder entry ``put`` at ``path``, or removes ``path`` if it is None."""
+    """An edit that repairs an invalid scenario tree at ``path``.
+
+    The edit inserts the placeholder entry ``put``. If ``put`` is None, it removes the value at ``path``.
+    """
 
     path: Path
     put: tuple[str, str] | None = field(default=None)
 
     @property
     def order(self) -> tuple[tuple[tuple[int, int | str], ...], bool]:
-        """The sort key. Deeper paths and later list items come first, so that indexes stay valid."""
+        """The key by which edits to a scenario tree are sorted before they are applied.
+
+        Deeper paths and later list items come first, so that the list indexes of the remaining edits stay
+        valid.
+        """
         parts = ((0, -part) if isinstance(part, int) else (1, part) for part in self.path)
         return ((*parts, (2, "")), self.put is None)
 
 
 def salvage(tree: Mapping, doubts: ValidationGaps) -> SalvagedScenario | None:
-    """Return the valid remainder of an invalid tree, or None if nothing remains.
+    """Return the valid remainder of an invalid scenario tree, or None if nothing remains.
 
-    ``doubts`` holds the existing doubts, which are carried over to the result.
+    ``doubts`` records the checks that are already unreliable, and is carried over to the result.
     """
     rest: Mapping = tree
     for _ in range(_MAX_ROUNDS):
@@ -172,7 +201,10 @@ def _repaired(tree: Mapping, repair: _Repair) -> Mapping:
 
 
 def _with_entry(node: Node, path: Path, put: tuple[str, str]) -> Node:
-    """Return the tree with an entry added to the mapping at ``path``. Raises KeyError if there is none."""
+    """Return the tree with an entry added to the mapping at ``path``.
+
+    Raises KeyError if there is no mapping at that path.
+    """
     if path and isinstance(node, Mapping):
         entries = tuple(
             (key, _with_entry(value, path[1:], put) if key.text == path[0] else value)
@@ -192,7 +224,10 @@ def _with_entry(node: Node, path: Path, put: tuple[str, str]) -> Node:
 
 
 def find_validation_gaps(tree: Mapping) -> ValidationGaps:
-    """Return the validation gaps caused by errors in a base tree, which may lack required keys."""
+    """Return the checks that are unreliable because of errors in a base scenario.
+
+    Missing keys do not count as errors, because a variant may supply them.
+    """
     doubts = ValidationGaps()
     try:
         Scenario.model_validate(to_data(tree))
@@ -205,7 +240,7 @@ def find_validation_gaps(tree: Mapping) -> ValidationGaps:
 
 
 def gaps_from_removal(tree: Mapping, path: Path) -> ValidationGaps:
-    """Return the validation gaps caused by removing or replacing the part of a tree at ``path``."""
+    """Return the checks that become unreliable when the scenario value at ``path`` is removed or replaced."""
     doubts = ValidationGaps()
     match path:
         case ("network" | "topology" | "traffic" | "timeline" as section, *below) if not below:
@@ -248,7 +283,10 @@ def _network_gaps(tree: Mapping, below: Path) -> ValidationGaps:
 
 
 def _step_gaps(step: Node | None, below: Path) -> ValidationGaps:
-    """Return the validation gaps for an invalid step. If its name is invalid, any name may be missing."""
+    """Return the checks that become unreliable because of an invalid timeline step.
+
+    If the step's name is invalid, any reference to an unknown step may have meant this step.
+    """
     touched = frozenset({"timeline"})
     name = step.get("name") if isinstance(step, Mapping) else None
     match below:
@@ -265,7 +303,10 @@ def _step_gaps(step: Node | None, below: Path) -> ValidationGaps:
 
 
 def _unknown_key_gaps(tree: Mapping, name: str) -> ValidationGaps:
-    """Return the validation gaps for an unknown top-level key, which may be a misspelt section name."""
+    """Return the checks that become unreliable because of an unknown top-level key.
+
+    The key may be a misspelt section name.
+    """
     node = tree.get(name)
     absent = {section for section in _KINDS if tree.get(section) is None}
     if not absent >= {"network", "topology"} and not closest(name, absent & {"network", "topology"}):
@@ -281,7 +322,10 @@ def _unknown_key_gaps(tree: Mapping, name: str) -> ValidationGaps:
 
 
 def _names(node: Node | None) -> Iterator[str]:
-    """Yield every potential name under ``node``: all keys, and the values of ``name`` keys."""
+    """Yield every string in a YAML subtree that could be a user-defined name.
+
+    The candidates are all mapping keys and the values of ``name`` keys.
+    """
     match node:
         case Mapping():
             for key, value in node.entries:

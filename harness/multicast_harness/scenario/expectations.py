@@ -131,7 +131,10 @@ class Window(Strict):
 
     @property
     def opens(self) -> tuple[str, Moment] | None:
-        """The key that specifies the start of the window and its value, or None if it is omitted."""
+        """The start of the time window, as a pair of the key used (``from`` or ``after``) and its value.
+
+        The result is None if the expectation specifies no start.
+        """
         if self.from_ is not None:
             return "from", self.from_
         return None if self.after is None else ("after", self.after)
@@ -203,7 +206,10 @@ class Heals(Window):
 
 
 class Silence(Window):
-    """Expect bounds on the longest gap in which a receiver gets no datagram of a stream from any sender."""
+    """Expect the longest reception gap of a stream to be within bounds.
+
+    A gap is a period in which a receiver gets no datagram of the stream from any sender.
+    """
 
     elsewhere: ClassVar[Mapping[str, str]] = {
         **Window.elsewhere,
@@ -233,7 +239,9 @@ class Silence(Window):
 
 
 class Load(Window):
-    """Expect bounds on the percentage of other nodes' traffic that reaches non-members."""
+    """Expect the percentage of other nodes' multicast traffic that reaches non-members to be
+    within bounds.
+    """
 
     load: Audience = Field(description="The nodes to check: non-members, router-ports, members, or names.")
     stream: Name | None = Field(None, description="The stream to check. Defaults to all streams combined.")
@@ -315,7 +323,7 @@ class OrInteger:
     def __get_pydantic_json_schema__(
         self, core_schema: CoreSchema, handler: GetJsonSchemaHandler
     ) -> JsonSchemaValue:
-        """Return a schema that accepts both forms."""
+        """Return a JSON Schema that accepts either a plain integer or a mapping of bounds."""
         return {"anyOf": [{"type": "integer", "minimum": 0}, handler(core_schema)]}
 
 
@@ -393,7 +401,11 @@ class Queries(Window):
 
 
 class Reports(Strict):
-    """The expected final statistics of a probe tool, as reported by the ``to`` nodes about ``senders``."""
+    """The expected final statistics of a probe tool.
+
+    ``to`` selects the nodes that report the statistics, and ``senders`` selects the peers that the statistics
+    describe.
+    """
 
     elsewhere: ClassVar[Mapping[str, str]] = {
         "result": 'to check a tool\'s report, use a key such as "loss: {at_most: 1%}"',

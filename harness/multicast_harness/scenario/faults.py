@@ -1,8 +1,8 @@
 """Generate the fault catalogue, ``docs/guides/faults.md``, from the descriptions in the scenario files.
 
-Run ``python -m multicast_harness.scenario.faults [PAGE]`` to write it. Each folder represents a cause. The
-index is built from the files' symptoms, and each file gets an entry that lists its variants. No scenarios are
-run or evaluated.
+Run ``python -m multicast_harness.scenario.faults [PAGE]`` to write the page. Each scenario folder represents
+one cause of faults. The index is built from the symptoms listed in the files, and each file gets an entry
+that lists its variants. No scenarios are run or evaluated.
 """
 
 from __future__ import annotations
@@ -75,7 +75,7 @@ class _Entry:
 
     @property
     def folder(self) -> str:
-        """The top-level folder, which identifies the cause."""
+        """The top-level folder of the scenario file. Each folder represents one cause of faults."""
         return self.path.parts[0]
 
     @property
@@ -89,7 +89,7 @@ class _Entry:
 
     @property
     def cause(self) -> str:
-        """The heading under which the entry appears."""
+        """The heading of the fault catalogue section that lists this scenario file."""
         return CAUSES.get(self.folder, self.folder.replace("-", " ").capitalize())
 
 
@@ -133,7 +133,10 @@ def _sections(entries: list[_Entry]) -> Iterator[str]:
 
 
 def _lines(entry: _Entry) -> Iterator[str]:
-    """Yield an entry's title, description and symptoms, the command to run it, its variants and sources."""
+    """Yield the Markdown lines for one scenario in the fault catalogue.
+
+    The lines give the title, description, symptoms, run command, variants and sources.
+    """
     yield f"### {entry.name}\n"
     yield _wrapped(" ".join((f"**{entry.texts('scenario')[0]}.**", *entry.texts("about")))) + "\n"
     if symptoms := entry.texts("symptom"):

@@ -1,6 +1,6 @@
 """Annotated types for the values of the scenario language, used by pydantic and by editors.
 
-Each combines a Python type, a parser function and a JSON Schema.
+Each annotated type combines a Python type, a parser function and a JSON Schema.
 """
 
 from __future__ import annotations
@@ -79,7 +79,7 @@ class OrListOfVlans:
     def __get_pydantic_json_schema__(
         self, core_schema: CoreSchema, handler: GetJsonSchemaHandler
     ) -> JsonSchemaValue:
-        """Return a schema that accepts both forms."""
+        """Return a JSON Schema that accepts either a mapping of VLANs or a list of VLAN IDs."""
         return {"anyOf": [handler(core_schema), {"type": "array", "items": _VLAN, "uniqueItems": True}]}
 
 
@@ -88,11 +88,11 @@ VLANS = (BeforeValidator(parse_vlans), OrListOfVlans())
 Duration = Annotated[
     float, BeforeValidator(parse_duration), _text(r"^\d+(\.\d+)?(ms|s|m|h)$|^0$", "250ms", "4s", "2m")
 ]
-"""Seconds of scenario time."""
+"""A duration in seconds of scenario time, written with a unit such as ``250ms`` or ``4s``."""
 Length = Annotated[
     float, BeforeValidator(parse_length), _text(r"^\d+(\.\d+)?(ms|s|m|h)$", "250ms", "4s", "2m")
 ]
-"""Seconds of scenario time, greater than 0."""
+"""A duration in seconds of scenario time that must be greater than 0."""
 
 
 class Moment(BaseModel):
@@ -142,15 +142,15 @@ Count = Annotated[
 """A number of identical devices. ``1000 / 47`` means 1000 divided by 47, rounded up."""
 OnOff = Annotated[bool, BeforeValidator(parse_on_off), _ON_OFF]
 OnOffOrSettings = Annotated[bool, BeforeValidator(parse_on_off_or_settings), _ON_OFF]
-"""The on/off short form of an option whose long form is a mapping of settings."""
+"""A boolean written as on or off, for an option that also accepts a mapping of settings."""
 Rate = Annotated[float, BeforeValidator(parse_rate), _text(r"^\d+(\.\d+)?/(ms|s|m|h)$", "1/s", "10/s", "6/m")]
-"""Datagrams per second of scenario time."""
+"""A send rate in datagrams per second of scenario time."""
 Share = Annotated[float, BeforeValidator(parse_percentage), _text(r"^\d+(\.\d+)?%$", "0%", "1%", "12.5%")]
 """A fraction from 0 to 1, written as a percentage."""
 Bandwidth = Annotated[
     float, BeforeValidator(parse_bandwidth), _text(r"^\d+(\.\d+)? ?[kMG]?bit/s$", "64kbit/s", "10Mbit/s")
 ]
-"""Bits per second of scenario time."""
+"""A bandwidth in bits per second of scenario time."""
 Mtu = Annotated[int, Field(ge=SMALLEST_MTU, le=LARGEST_MTU)]
 Mtus = Annotated[
     tuple[int, int],
@@ -205,7 +205,7 @@ HostAddress6 = Annotated[IPv6Address, BeforeValidator(parse_host_address6), With
 QuerySource6 = Annotated[
     IPv6Address, BeforeValidator(parse_query_source6), WithJsonSchema({**_IPV6, "examples": ["fe80::1"]})
 ]
-"""A link-local address, or :: for no address."""
+"""The source address of MLD queries: a link-local address, or :: for the unspecified address."""
 Subnet6 = Annotated[
     IPv6Network,
     BeforeValidator(parse_subnet6),
@@ -216,7 +216,7 @@ _ONE_OR_MORE = {"anyOf": [{"type": "string"}, {"type": "array", "items": {"type"
 Names = Annotated[tuple[str, ...], BeforeValidator(parse_names), WithJsonSchema(_ONE_OR_MORE)]
 """One or more names."""
 RouterPlace = Annotated[str, BeforeValidator(parse_router_place)]
-"""A switch or a switch port."""
+"""The switch or switch port that a router connects to."""
 LinkName = Annotated[tuple[str, ...], BeforeValidator(parse_link), WithJsonSchema(_ONE_OR_MORE)]
 """A link, identified by a node, a port (sw1:p3) or both of its ends."""
 Texts = Annotated[tuple[str, ...], BeforeValidator(parse_texts), WithJsonSchema(_ONE_OR_MORE)]
@@ -225,13 +225,16 @@ HostSelection = Annotated[
     BeforeValidator(parse_host_selection),
     WithJsonSchema({**_ONE_OR_MORE, "examples": ["all", "none", "n1", ["n1", "n2"], "all but n3"]}),
 ]
-"""Node names. "all" is not expanded, and may be followed by a "-name" item for each exclusion."""
+"""A selection of nodes by name.
+
+The keyword "all" is kept unexpanded, and may be followed by a "-name" item for each excluded node.
+"""
 Pair = Annotated[
     tuple[str, ...],
     BeforeValidator(parse_pair),
     WithJsonSchema({"type": "array", "minItems": 2, "maxItems": 2, "items": {"type": "string"}}),
 ]
-"""Two names."""
+"""The names of the two ends of a link."""
 Audience = Annotated[
     tuple[str, ...],
     BeforeValidator(parse_host_selection),
@@ -239,6 +242,10 @@ Audience = Annotated[
         {**_ONE_OR_MORE, "examples": ["members", "non-members", "router-ports", "n1", ["n1", "n2"]]}
     ),
 ]
-"""Either "members", "non-members" or "router-ports" as a single item, or the names of nodes and routers."""
+"""The receivers that an expectation applies to.
+
+The value is either one of the keywords "members", "non-members" and "router-ports", or a list of node and
+router names.
+"""
 ExpectedQuerier = Annotated[IPv4Address | Literal["none"], BeforeValidator(parse_expected_querier)]
 Parameter = Annotated[Any, WithJsonSchema({"type": ["string", "number", "boolean"]})]

@@ -10,10 +10,16 @@ from multicast_harness.net.wire.membership import Address
 from multicast_harness.scenario.values import parse_group
 
 MAX_GROUPS = 256
-"""The limit per stream. Each group needs a socket on every receiver and an entry in every switch."""
+"""The maximum number of groups per stream.
+
+Each group needs a socket on every receiver and an entry in every switch.
+"""
 _EXAMPLE = "expected a range of groups such as 239.1.1.1-239.1.1.33, or a list of groups"
 _DASHES = str.maketrans("\u2013\u2212", "--")
-"""Converts the dashes that word processors substitute for a hyphen."""
+"""The translation table that converts typographic dashes back to the hyphen in a group range.
+
+Word processors often substitute these dashes for a hyphen.
+"""
 
 
 def parse_groups(value: Any) -> tuple[Address, ...]:

@@ -76,7 +76,10 @@ class EmulatedHost(Strict):
 
     @model_validator(mode="after")
     def _reject_ineffective_keys(self) -> Self:
-        """Reject keys that another key makes ineffective, because the user expects them to have an effect."""
+        """Reject settings that have no effect because another setting of the emulated host disables them.
+
+        Ignoring such a setting silently would mislead the user.
+        """
         silent = {"version", "mld_version", "answers_queries", "leaves", "reports_to", "router_alert", "ttl"}
         answers = {"extra_delay", "ignores_queries"}
         for off, idle in (("reports", silent | answers), ("answers_queries", answers)):
@@ -96,7 +99,7 @@ class ForgedPacket(Strict):
 
     @property
     def dialect(self) -> Dialect:
-        """The packet's protocol. Any IPv6 packet counts as MLD."""
+        """The protocol of the forged packet: MLD if any of its addresses is IPv6, and IGMP otherwise."""
         return Dialect.MLD if any(address.version == 6 for address in self.addresses()) else Dialect.IGMP
 
     def addresses(self) -> Iterator[Address]:
@@ -142,12 +145,14 @@ class ForgedFrame(ForgedPacket):
 
     @property
     def spoken_version(self) -> int:
-        """The effective protocol version."""
+        """The IGMP or MLD version of the forged message, with the default applied if no version
+        is specified.
+        """
         return self.dialect.leaves_version if self.version is None else self.version
 
     @property
     def has_records(self) -> bool:
-        """Whether the version uses group records with sources (IGMPv3 or MLDv2)."""
+        """Whether the forged message uses IGMPv3 or MLDv2, which have group records with source lists."""
         return self.spoken_version == self.dialect.records_version
 
     def addresses(self) -> Iterator[Address]:
@@ -253,7 +258,10 @@ MESSAGES = ("query", "report", "leave", "pim_hello")
 
 
 class Forge(Strict):
-    """A packet that a node sends without using its network stack, once or at the interval ``every``."""
+    """A forged packet that a node sends directly, bypassing its network stack.
+
+    The packet is sent once, or repeatedly if ``every`` sets an interval.
+    """
 
     node: DeviceName = Field(description="The node or router that sends the packet.")
     query: ForgedQuery | None = Field(
@@ -274,7 +282,7 @@ class Forge(Strict):
 
     @property
     def message(self) -> str:
-        """The key that specifies the packet."""
+        """The scenario key that selects the type of the forged packet, such as "query" or "report"."""
         return next(key for key in MESSAGES if getattr(self, key) is not None)
 
     @property

@@ -1,7 +1,7 @@
 """Look up the valid keys at a location in a scenario, using the pydantic models.
 
-This is for code that refers to scenario locations from outside the file. Locations contain only the file's
-keys, without the union tags that pydantic inserts into its error locations.
+The functions serve code that refers to a scenario's values from outside the scenario file. A location is a
+path of the file's keys, without the union tags that pydantic inserts into its error locations.
 """
 
 from __future__ import annotations
@@ -16,7 +16,11 @@ from multicast_harness.scenario.model import Scenario
 
 
 def known_keys(loc: Sequence[str | int]) -> tuple[str, ...]:
-    """Return the valid keys at a location. The result is empty for user-defined names or a plain value."""
+    """Return the valid keys at a location in a scenario file.
+
+    The result is empty if the keys at that location are user-defined names, or if the location holds a scalar
+    value.
+    """
     found = (
         field.alias or name
         for annotation in _annotations(Scenario, tuple(loc))

@@ -1,8 +1,9 @@
-"""Scenario models for link impairments: loss, delay, duplication and rate limits, by frame and direction.
+"""Scenario models for link impairments: loss, delay, duplication and rate limits.
 
-The same keys are used under ``impair`` on a node, router or link, where they apply from the start, and on the
-timeline. Sizes are IP packet sizes in bytes, and durations are in scenario time. This module also has the
-models for the spanning tree and for flapping links.
+An impairment can be limited to one kind of frame or one direction. An impairment under the ``impair`` key of
+a node, router or link applies from the start of the scenario. Timeline steps use the same keys. Sizes are IP
+packet sizes in bytes, and durations are in scenario time. This module also has the models for the spanning
+tree and for flapping links.
 """
 
 from __future__ import annotations
@@ -76,7 +77,10 @@ class Impairment(Frames):
 
 
 class CableImpairment(Impairment):
-    """An impairment that applies from the start to the link of a node or router, or between two switches."""
+    """An impairment that applies to a link from the start of the scenario.
+
+    The link may belong to a node or router, or connect two switches.
+    """
 
     from_: str | None = Field(
         None, alias="from", description="Impair only the direction in which this end is the sender."
@@ -136,11 +140,17 @@ class Silence(CableDirection, Frames):
 
 
 class Impair(CableDirection, Impairment):
-    """An impairment that applies to a link from this time on, in addition to any existing impairments."""
+    """A timeline step that adds an impairment to a link.
+
+    Existing impairments of the link remain in effect.
+    """
 
 
 class Flap(Strict):
-    """A link flap: the link is down for ``down`` and then up for ``up``, repeated ``times`` times."""
+    """A link that repeatedly goes down and comes back up.
+
+    ``down`` and ``up`` are the durations of the two phases, and ``times`` is the number of cycles.
+    """
 
     elsewhere: ClassVar[Mapping[str, str]] = {
         "between": 'a flap always affects both directions, so use "link: [n1, sw1]"'

@@ -52,7 +52,10 @@ Change = Callable[[Mapping], Mapping]
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class LoadedVariant:
-    """A variant merged over its base. ``tree`` holds the position of each value."""
+    """A scenario variant merged over the base scenario.
+
+    ``tree`` is the YAML tree, which holds the file position of each value.
+    """
 
     file: Path
     name: str
@@ -61,20 +64,23 @@ class LoadedVariant:
     scenario: Scenario
     tree: Mapping
     written: Mapping
-    """``tree`` before its topology was expanded."""
+    """The variant's YAML tree before the topology reference was expanded."""
     profiles: dict[str, Profile] = field(default_factory=dict)
     """The user's custom profiles, keyed by their paths as written. Unreadable profiles are omitted."""
     warnings: tuple[Problem, ...] = ()
     """Warnings that result from comparing the variants with each other."""
     doubts: ValidationGaps | None = None
-    """None if the variant is structurally valid.
+    """The checks that are unreliable for this variant, or None if the variant is structurally valid.
 
-    Otherwise, invalid parts were removed so that the rest could be checked, and this records what can no
-    longer be validated. Such a variant is never run.
+    If the variant is invalid, the invalid parts were removed so that the rest could be checked. Such a
+    variant is never run.
     """
 
     def where(self, loc: Sequence[str | int], *, key: bool = False) -> FilePosition:
-        """Return the position of the deepest existing part of ``loc``, or of its key if ``key`` is true."""
+        """Return the file position of the value at ``loc``, or of its key if ``key`` is true.
+
+        If the value does not exist, return the position of its nearest existing ancestor.
+        """
         return find(self.tree, loc, key=key)
 
     def text(self, loc: Sequence[str | int], *, leave_out: frozenset[str] = frozenset()) -> str:
@@ -162,8 +168,9 @@ def _with_warnings(tree: Mapping, variants: list[LoadedVariant]) -> list[LoadedV
 def revise_variant(variant: LoadedVariant, *, early: Change, late: Change) -> LoadedVariant:
     """Return the variant with programmatic changes applied and validated as if they were in the file.
 
-    ``early`` transforms the tree before its topology is expanded, and ``late`` transforms it afterwards.
-    Raises ScenarioError listing all structural errors, at the positions stored in the new nodes.
+    ``early`` transforms the YAML tree before the topology is expanded, and ``late`` transforms the tree
+    afterwards. Raises ScenarioError listing all structural errors, at the positions stored in the new tree
+    nodes.
     """
     problems: list[Problem] = []
     result = _variant(variant.file, variant.name, early(variant.written), None, problems, late)
@@ -193,7 +200,11 @@ def files(paths: Iterable[Path]) -> tuple[Path, ...]:
 
 
 def _merged(tree: Mapping, problems: list[Problem]) -> list[tuple[str, Mapping, ValidationGaps | None]]:
-    """Return each variant's name, its tree before topology expansion, and any validation gaps."""
+    """Merge each variant over the base scenario.
+
+    For each variant, return its name, its YAML tree before topology expansion, and a record of any checks
+    that errors have made unreliable.
+    """
     base = _without(tree, frozenset({"variants"}))
     variants = tree.get("variants")
     if variants is None or (isinstance(variants, Scalar) and variants.value is None):
@@ -223,7 +234,7 @@ def _merge_over(base: Mapping, change: Node) -> Mapping:
 
 
 def _variant_gaps(base: Mapping, change: Node, wrong: tuple[str, ...]) -> ValidationGaps:
-    """Return the parts of a variant that cannot be validated once its invalid keys are removed."""
+    """Return the checks that become unreliable when a variant's invalid keys are removed."""
     if not isinstance(change, Mapping):
         return _all_section_gaps(base)
     doubts = ValidationGaps()
@@ -233,7 +244,10 @@ def _variant_gaps(base: Mapping, change: Node, wrong: tuple[str, ...]) -> Valida
 
 
 def _all_section_gaps(tree: Mapping) -> ValidationGaps:
-    """Return the validation gaps for a variant that could have added to any section."""
+    """Mark the validation checks of all scenario sections as unreliable.
+
+    This is needed for an invalid variant, which may have been meant to change any section.
+    """
     doubts = ValidationGaps()
     for section in ("network", "traffic", "timeline"):
         doubts |= gaps_from_removal(tree, (section,))
@@ -252,10 +266,10 @@ def _name_errors(key: Scalar) -> tuple[Problem, ...]:
 
 
 def _validate_change(change: Node, problems: list[Problem]) -> tuple[Node, tuple[str, ...] | None]:
-    """Validate an unmerged variant, and return it without its invalid keys, together with those keys.
+    """Validate a variant before it is merged over the base scenario.
 
-    A key is invalid if it is unknown or its value has the wrong type. The second item is None if the variant
-    is valid.
+    Return the variant without its invalid keys, and the names of those keys. A key is invalid if it is
+    unknown or its value has the wrong type. For a valid variant, None is returned in place of the names.
     """
     if isinstance(change, Scalar) and change.value is None:
         return change, None
@@ -352,7 +366,10 @@ def _check(tree: Mapping, problems: list[Problem]) -> Scenario | None:
 
 
 def _with_network(tree: Mapping, base: Node) -> Mapping:
-    """Merge the tree's network over a topology's network. The ``topology`` key is kept for display."""
+    """Merge a scenario's ``network`` section over the network from its topology file.
+
+    The ``topology`` key is kept for display.
+    """
     own = tree.get("network")
     if own is not None and not isinstance(own, Mapping):
         return tree
@@ -363,7 +380,7 @@ def _with_network(tree: Mapping, base: Node) -> Mapping:
 
 
 def _normalise(node: Node) -> Node:
-    """Convert the topology and VLANs of a scenario or variant to their long forms."""
+    """Expand the shorthand for the topology and for VLAN lists to mappings, in a scenario or variant."""
     if not isinstance(node, Mapping):
         return node
     entries = tuple((key, _long_form(key.text, value)) for key, value in node.entries)
@@ -385,7 +402,7 @@ def _is_null(node: Node) -> bool:
 
 
 def _without(tree: Mapping, names: frozenset[str]) -> Mapping:
-    """Return the tree without the given top-level keys, and with its topology in the long form."""
+    """Return the YAML tree without the given top-level keys, and with topology shorthand expanded."""
     normal = _normalise(tree)
     if not isinstance(normal, Mapping):
         raise AssertionError("expected the transformed tree to be a mapping")

@@ -58,7 +58,10 @@ TreeSetting = Annotated[
 
 MAX_NICS = 16
 NicName = Annotated[str, Field(pattern=r"^[A-Za-z][A-Za-z0-9_-]{0,14}$")]
-"""A valid Linux interface name. Dots are not allowed, because they separate node and interface."""
+"""A valid Linux interface name.
+
+Dots are not allowed, because a dot separates the node name from the interface name, as in n1.eth1.
+"""
 _ACCESS = "The access VLAN of the switch port, if the switch has VLANs. Equivalent to on: sw1.20."
 
 
@@ -132,7 +135,10 @@ class Plugged(Strict):
 
 
 def _validate_attachment(on: tuple[str, ...], info: ValidationInfo) -> tuple[str, ...]:
-    """Validate an interface's ``on``, which is required unless the interface has a bond."""
+    """Validate the ``on`` key, which names an interface's switch.
+
+    The key is required unless the interface has a bond.
+    """
     bond = info.data.get("bond", ...)
     if on and isinstance(bond, Bond):
         raise ValueError(
@@ -168,7 +174,7 @@ class RouterNic(Plugged):
 
 
 def _check_nics(entry: Nodes | Router) -> None:
-    """Raise ValueError if an entry with ``nics`` sets a per-interface key at its top level."""
+    """Raise ValueError if a node or router with ``nics`` sets a per-interface key outside ``nics``."""
     for key in ("on", *Plugged.model_fields):
         if key in entry.model_fields_set:
             raise ValueError(
@@ -256,13 +262,16 @@ class Nodes(Plugged):
 
     @property
     def default_nic(self) -> str:
-        """The interface that shares the node's name. It is eth0 if the node has no ``nics``."""
+        """The name of the node's default interface, which the plan refers to by the node's name.
+
+        It is eth0 if the node has no ``nics``.
+        """
         return self.default_route or next(iter(self.nics or ("eth0",)))
 
     @field_validator("on")
     @classmethod
     def _require_attachment(cls, on: tuple[str, ...], info: ValidationInfo) -> tuple[str, ...]:
-        """Require ``on`` unless the node has ``nics``."""
+        """Require the ``on`` key, which names the node's switch, unless the node has ``nics``."""
         return _validate_attachment(on, info) if info.data.get("nics", ...) is None else on
 
     @model_validator(mode="after")
@@ -284,7 +293,9 @@ class Nodes(Plugged):
 
     @model_validator(mode="after")
     def _reject_kernel_settings(self) -> Self:
-        """Reject kernel settings on a node whose emulated host replaces the kernel."""
+        """Reject kernel IGMP and MLD settings on a node that uses an emulated host stack instead of the
+        kernel's.
+        """
         for key, hint in _EMULATED_HOST_HINTS.items():
             if self.host is not None and getattr(self, key) is not None:
                 message = (
@@ -296,9 +307,9 @@ class Nodes(Plugged):
 
 
 class Router(Strict):
-    """A multicast router as seen from its network: it sends queries, and its port becomes a router port.
+    """A multicast router. The router sends queries, so its switch port becomes a router port.
 
-    A router with several interfaces routes between their networks.
+    A router with several interfaces routes between the attached networks.
     """
 
     elsewhere: ClassVar[Mapping[str, str]] = {
@@ -345,7 +356,7 @@ class Router(Strict):
     @field_validator("on", mode="before")
     @classmethod
     def _require_attachment(cls, on: Any, info: ValidationInfo) -> Any:
-        """Require ``on`` unless the router has ``nics``."""
+        """Require the ``on`` key, which names the router's switch, unless the router has ``nics``."""
         if on == "" and info.data.get("nics", ...) is None:
             raise PydanticCustomError("missing", "Field required")
         return on
@@ -408,10 +419,11 @@ class Link(Strict):
 
 
 class Layout(StrEnum):
-    """A layout that connects all switches, in the order in which they appear in the file.
+    """A predefined topology that connects all switches in the order in which the scenario file lists them.
 
-    A star has the first switch at its centre. In a tree, each entry is one level below the previous entry,
-    and its switches are assigned to the switches of that entry in turn.
+    A star has the first switch at its centre. In a tree, each switch definition forms one level, and its
+    ``count`` sets the number of switches in that level. The switches of each level are connected round-robin
+    to the switches of the level above.
     """
 
     CHAIN = "chain"

@@ -1,8 +1,9 @@
 """Decide which ``*.scenario.yaml`` files belong to this harness, since other tools use that suffix too.
 
 A file belongs to the harness if it has at least three of ``KEYS`` at its top level. Every scenario with a
-network has three, and most have five, so errors are still reported for a file that lacks one or two. Keys
-that other scenario languages also use (name, description, seed, timeline, steps) are not counted.
+network has three of those keys and most have five, so a file that lacks one or two is usually still
+recognised and its errors are reported. Keys that other scenario languages also use (name, description, seed,
+timeline, steps) are not counted.
 
 The check applies to files discovered by ``pytest`` or by a command that is given a folder. A file passed
 explicitly to a command is always treated as a scenario.
@@ -50,7 +51,10 @@ def _has_enough_keys(keys: list[str]) -> bool:
 
 
 def _keys(text: str, path: Path) -> list[str]:
-    """Parse the top-level keys, for files that are in flow style or indented as a whole."""
+    """Return a file's top-level keys by parsing it as YAML.
+
+    Parsing is needed for files that use flow style or in which every line is indented.
+    """
     try:
         tree = parse(text, path)
     except ScenarioError:

@@ -34,9 +34,9 @@ Shape = Literal["stream", "discovery"]
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class Pattern:
-    """A traffic type with its default keys.
+    """A named traffic pattern: a traffic type and default values for its scenario keys.
 
-    ``asked`` maps each key that the user must supply to the error message shown if it is missing.
+    ``asked`` maps each key that the user must supply to the error message shown if the key is missing.
     """
 
     shape: Shape
@@ -49,7 +49,7 @@ def _stream(**keys: Any) -> Pattern:
 
 
 def _single_sender(**keys: Any) -> Pattern:
-    """Return a pattern with a single sender, such as a clock, a microphone or a master."""
+    """Return a traffic pattern with a single sender, such as a clock, a microphone or a master device."""
     return Pattern(
         shape="stream",
         keys=keys,
@@ -102,7 +102,10 @@ PATTERNS: Mapping[PatternName, Pattern] = {
 
 
 def shape_of(written: Mapping[str, Any]) -> Shape | None:
-    """Return the traffic type of an entry's pattern, or None if it has no known pattern."""
+    """Return the traffic type of the named pattern that a traffic definition uses.
+
+    Return None if the definition does not name a known pattern.
+    """
     found = _pattern(written)
     return None if found is None else found.shape
 
@@ -113,7 +116,7 @@ def _pattern(written: Mapping[str, Any]) -> Pattern | None:
 
 
 class Patterned(Strict):
-    """Traffic that can take the defaults for its omitted keys from a named pattern."""
+    """A traffic definition whose omitted keys can be filled in from a named traffic pattern."""
 
     pattern: PatternName | None = Field(
         None,

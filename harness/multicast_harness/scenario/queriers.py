@@ -104,7 +104,7 @@ class MldQuerier(QuerierTimes):
 
 
 def settings_or_switch(value: Any) -> str:
-    """Return the union tag for a value that is either on/off or a mapping of settings."""
+    """Return the pydantic union tag that distinguishes an on/off value from a mapping of settings."""
     return "settings" if isinstance(value, dict | Strict) else "switch"
 
 

@@ -1,7 +1,7 @@
-"""Check that a file's expectations distinguish its faults from its fixes.
+"""Check that a scenario's expectations distinguish its fault variants from its fix variants.
 
-A fault variant expects the symptom, and its fix expects the opposite. If both have the same expectations,
-either both pass or one always fails, and the file proves nothing.
+A fault variant expects the symptom, and the corresponding fix variant expects the opposite. If both have the
+same expectations, either both variants pass or one variant always fails, and the scenario proves nothing.
 """
 
 from __future__ import annotations
@@ -13,7 +13,9 @@ from multicast_harness.scenario.model import Scenario, VariantRole
 
 
 def find_indistinguishable_fixes(variants: Sequence[tuple[str, Scenario]]) -> Iterator[tuple[str, str]]:
-    """Yield (name, warning) for each fix that has the same expectations as a fault."""
+    """Yield (variant name, warning) for each fix variant that has the same expectations as a
+    fault variant.
+    """
     faults = [
         (name, _expected(scenario)) for name, scenario in variants if scenario.role is VariantRole.FAULT
     ]

@@ -1,7 +1,7 @@
 """Scenario models for multicast forwarding on routers: enabled for all groups, or by static routes.
 
-PIM is not modelled. Like the static routes that an administrator configures, these forward traffic whether or
-not it has receivers.
+PIM is not modelled. Like the static routes that an administrator configures, the modelled routes forward
+traffic whether or not there are receivers.
 """
 
 from __future__ import annotations

@@ -25,7 +25,10 @@ Schema = dict[str, Any]
 _DIALECT = "https://json-schema.org/draft/2020-12/schema"
 _REFERENCE = "#/$defs/"
 _RELAXED = "Changed"
-"""The name prefix for the copy of a definition that has no required keys."""
+"""The name prefix for the JSON Schema definitions used inside scenario variants.
+
+These definitions are copies of the normal definitions with all keys optional.
+"""
 _NEVER_RELAXED = frozenset(
     {
         "AssumptionEntry",
@@ -45,7 +48,10 @@ _NEVER_RELAXED = frozenset(
         "Loss",
     }
 )
-"""The items of lists that a variant appends to. They must be complete, so they are not relaxed."""
+"""The JSON Schema definitions whose required keys stay required inside a variant.
+
+They describe list items that a variant appends, and each appended item must be complete.
+"""
 
 
 _VALUES: dict[str, Any] = {
@@ -132,7 +138,7 @@ def _pointing_to_values(schema: Any, values: dict[str, Schema]) -> Any:
 
 
 def _restrict_key_names(schema: Any) -> Any:
-    """Make mappings that are keyed by name reject keys that are not valid names."""
+    """Make a JSON Schema reject invalid names as keys in mappings that are keyed by name."""
     match schema:
         case {"patternProperties": _, **rest}:
             inside = {key: _restrict_key_names(value) for key, value in schema.items()}
@@ -146,7 +152,10 @@ def _restrict_key_names(schema: Any) -> Any:
 
 
 def _relaxed(definitions: dict[str, Schema]) -> dict[str, Schema]:
-    """Return copies of the object definitions that have no required keys and refer to each other."""
+    """Return copies of the JSON Schema object definitions in which all keys are optional.
+
+    References inside the copies point to the other copies.
+    """
     relaxed: dict[str, Schema] = {}
     for name, definition in definitions.items():
         if definition.get("type") != "object" or name in _NEVER_RELAXED or name == "Variant":

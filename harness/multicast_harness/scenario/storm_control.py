@@ -15,7 +15,10 @@ _RATE = TypeAdapter(Rate).json_schema()
 
 
 def parse_storm_control(value: Any) -> Any:
-    """Normalise the setting to a mapping from port name to rate. A single rate applies to all ports."""
+    """Normalise a storm control setting to a mapping from port name to rate.
+
+    A single rate applies to all ports.
+    """
     if isinstance(value, dict):
         return value
     return {} if value in ("off", False) else {EVERY_PORT: value}
@@ -30,4 +33,4 @@ StormControl = Annotated[
     BeforeValidator(parse_storm_control),
     WithJsonSchema({"anyOf": [_RATE, {"enum": ["off"]}, {"type": "object", "additionalProperties": _RATE}]}),
 ]
-"""Multicast packets per second, keyed by port name or ``all``."""
+"""The storm control limits in multicast packets per second, keyed by port name or ``all``."""

@@ -14,4 +14,7 @@ class Strict(BaseModel):
     model_config = ConfigDict(frozen=True, extra="forbid", str_strip_whitespace=True, defer_build=True)
 
     elsewhere: ClassVar[Mapping[str, str]] = {}
-    """Maps keys that users often misplace here to a hint about where they belong."""
+    """Error hints for keys that users often put in the wrong section of a scenario file.
+
+    Each hint states where the key belongs.
+    """

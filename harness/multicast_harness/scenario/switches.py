@@ -32,7 +32,7 @@ from multicast_harness.scenario.strict import Strict
 from multicast_harness.scenario.values import parse_words
 
 MAX_SWITCHES = 9999
-"""The limit imposed by the four decimal digits of the switch number in port MAC addresses."""
+"""The maximum number of switches. A port's MAC address has four decimal digits for the switch number."""
 _MAX_NAMED_PORTS = 5000
 _LINES = "The configuration line (alder.cfg:12) of each key, which reports cite."
 

@@ -114,7 +114,7 @@ class Step(Strict):
 
     @property
     def action(self) -> str:
-        """The key of the step's action."""
+        """The scenario key that names the step's action, such as ``link_down``."""
         return next(action for action in ACTIONS if getattr(self, action) is not None)
 
     @model_validator(mode="after")

@@ -55,7 +55,7 @@ class ToolUse(Strict):
 
 
 class OmpingUse(ToolUse):
-    """Run omping on each of these nodes. The nodes query each other."""
+    """Run omping on each of the listed nodes. The nodes query each other."""
 
     elsewhere: ClassVar[Mapping[str, str]] = {
         **_COMMON_HINTS,
@@ -112,7 +112,10 @@ class _SsmpingClient(ToolUse):
 
 
 class SsmpingUse(_SsmpingClient):
-    """Run ssmping on these nodes. They query the server and receive multicast from that source only."""
+    """Run ssmping on the listed nodes.
+
+    Each node queries the server and accepts multicast only from the server.
+    """
 
     elsewhere: ClassVar[Mapping[str, str]] = {
         **_SsmpingClient.elsewhere,
@@ -124,7 +127,7 @@ class SsmpingUse(_SsmpingClient):
 
 
 class AsmpingUse(_SsmpingClient):
-    """Run asmping on these nodes. They query the server and join a group for any source."""
+    """Run asmping on the listed nodes. Each node queries the server and joins a group for any source."""
 
     asmping: HostSelection = Field(description="The client nodes that run asmping.")
     group: Group = Field(
@@ -136,7 +139,7 @@ class AsmpingUse(_SsmpingClient):
 
 
 class McfirstUse(ToolUse):
-    """Run mcfirst on these nodes. They listen to a group and send no requests."""
+    """Run mcfirst on the listed nodes. Each node listens to a group and sends no requests."""
 
     elsewhere: ClassVar[Mapping[str, str]] = {
         **_COMMON_HINTS,
@@ -194,7 +197,10 @@ class CorosyncSettings(Strict):
 
 
 class CorosyncUse(ToolUse, CorosyncSettings):
-    """Run corosync on these nodes. They form a ring, and each node's application sends to all nodes."""
+    """Run corosync on the listed nodes.
+
+    The nodes form a ring, and an application on each node sends messages to all nodes.
+    """
 
     elsewhere: ClassVar[Mapping[str, str]] = {
         **_COMMON_HINTS,

@@ -1,6 +1,7 @@
-"""Find, validate and parameterise topology files, which are either near the scenario or bundled.
+"""Find and validate topology files, and substitute their parameters.
 
-The result is a tree like the one under ``network:`` in a scenario, with positions in the topology file.
+A topology file is either stored near the scenario file or bundled with the package. The result is a YAML tree
+with the same structure as a scenario's ``network:`` section, with source positions in the topology file.
 """
 
 from __future__ import annotations

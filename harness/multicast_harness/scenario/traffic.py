@@ -59,7 +59,7 @@ class Stream(Patterned):
     @model_validator(mode="before")
     @classmethod
     def _take_first_group(cls, value: Any) -> Any:
-        """Set ``group`` to the first of ``groups`` if those are given instead."""
+        """Set a stream's ``group`` to the first item of ``groups`` if only ``groups`` is specified."""
         if not isinstance(value, dict) or value.get("groups") is None:
             return value
         if value.get("group") is not None:
@@ -72,7 +72,9 @@ class Stream(Patterned):
 
 
 class Mesh(Strict):
-    """Every node pings all others by multicast and by unicast, as omping does."""
+    """Full-mesh test traffic, in which every node pings all other nodes by multicast and unicast, as omping
+    does.
+    """
 
     elsewhere: ClassVar[Mapping[str, str]] = {
         "rate": 'for a mesh, use "interval: 1s"',

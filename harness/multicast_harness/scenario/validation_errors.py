@@ -43,11 +43,17 @@ _KINDS = {
     "mapping": "a mapping",
     "bool": "true or false",
 }
-"""Describes the expected type, keyed by the first word of a pydantic error type (``int_parsing``)."""
+"""Descriptions of expected value types, for use in error messages.
+
+The key is the first word of a pydantic error type, such as ``int`` for ``int_parsing``.
+"""
 
 
 def problems(error: ValidationError, tree: Node, model: type[BaseModel]) -> tuple[Problem, ...]:
-    """Convert all errors that pydantic found in the data of ``tree``, keeping their order."""
+    """Convert pydantic's validation errors to problems with file positions, keeping their order.
+
+    ``tree`` is the YAML tree of the validated data.
+    """
     return tuple(_problem(detail, tree, model) for detail in error.errors(include_url=False))
 
 
@@ -81,7 +87,10 @@ def _unknown_key(name: str, model: type[BaseModel], loc: Location) -> str:
 
 
 def _without_last_tag(loc: Location) -> Location:
-    """Strip an expectation's union tag, so that errors point to its start and not to its first value."""
+    """Remove the trailing union tag from the error location of an expectation.
+
+    The error then points to the start of the expectation instead of to its first value.
+    """
     return loc[:-1] if len(loc) == 3 and loc[0] == "expect" and loc[-1] in EXPECTATIONS else loc
 
 
@@ -161,7 +170,10 @@ def _unknown_expectation(given: object) -> str:
 
 
 def _keys(model: type[BaseModel], loc: Location) -> tuple[str, ...]:
-    """Return the keys of the model at ``loc``, inherited keys last. Empty if there is no model."""
+    """Return the keys of the pydantic model at ``loc``, with inherited keys last.
+
+    Return an empty tuple if there is no model at that location.
+    """
     for found in _models(model, loc):
         fields = sorted(found.model_fields.items(), key=lambda field: field[0] not in found.__annotations__)
         return tuple(field.alias or name for name, field in fields)
@@ -169,7 +181,10 @@ def _keys(model: type[BaseModel], loc: Location) -> tuple[str, ...]:
 
 
 def _models(annotation: Any, loc: Location) -> Iterator[type[BaseModel]]:
-    """Yield the models at ``loc`` by following annotations. Only untagged unions can yield several."""
+    """Yield the pydantic models that apply at the location ``loc``, by following type annotations.
+
+    Several models are yielded only for an untagged union.
+    """
     origin = get_origin(annotation)
     if origin is Annotated:
         arm, *marks = get_args(annotation)

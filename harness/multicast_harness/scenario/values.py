@@ -20,12 +20,18 @@ _IN_A_VLAN = re.compile(r"(?P<switch>.+)\.(?P<vlan>[0-9]+)")
 _SECONDS_PER_UNIT = {"ms": 0.001, "s": 1.0, "m": 60.0, "h": 3600.0}
 
 MAX_RATE_PER_S = 10_000
-"""The maximum rate. A single process cannot send and record more without falling behind."""
+"""The maximum send rate, in datagrams per second.
+
+At a higher rate, a single process cannot send and record the datagrams without falling behind.
+"""
 LAST_VLAN = 4094
 _THIS_NETWORK = IPv4Network("0.0.0.0/8")
 SHORTEST_PREFIX, LONGEST_PREFIX = 8, 29
 SMALLEST_MTU, LARGEST_MTU = 68, 65520
-"""The minimum from RFC 791, and nearly the maximum that a virtual Ethernet device supports."""
+"""The smallest and largest supported MTU.
+
+The minimum comes from RFC 791. The maximum is just below the limit of a virtual Ethernet device.
+"""
 _BITS = {"": 1, "k": 1e3, "M": 1e6, "G": 1e9}
 
 
@@ -79,7 +85,10 @@ def parse_on_off(value: Any) -> bool:
 
 
 def parse_on_off_or_settings(value: Any) -> bool:
-    """Parse the on/off form of an option. Its other form, a mapping of settings, is parsed elsewhere."""
+    """Parse the on/off form of an option that also accepts a mapping of settings.
+
+    The mapping form is parsed by the option's model.
+    """
     try:
         return parse_on_off(value)
     except ValueError as error:
@@ -134,7 +143,10 @@ def parse_mtus(value: Any) -> tuple[int, int]:
 
 
 def parse_count(value: Any) -> Any:
-    """Parse a device count. ``1000 / 47`` means enough devices for 1000 items at up to 47 each."""
+    """Parse a device count, which may be written as a division that is rounded up.
+
+    For example, ``1000 / 47`` is the number of devices needed for 1000 items at up to 47 items per device.
+    """
     if not isinstance(value, str) or "/" not in value:
         return value
     first, *dividers = (part.strip() for part in value.split("/"))
@@ -290,7 +302,10 @@ def parse_pair(value: Any) -> tuple[str, ...]:
 
 
 def parse_router_place(value: Any) -> Any:
-    """Reject a list as a router's ``on``. Unlike an entry for several nodes, it must name one place."""
+    """Validate a router's ``on`` key, which must name a single switch or switch port.
+
+    Unlike the ``on`` key of a definition for several nodes, this key does not accept a list.
+    """
     if isinstance(value, list | tuple):
         raise ValueError(
             f"an interface connects to only one switch; specify a single switch, or define an interface "
@@ -300,7 +315,10 @@ def parse_router_place(value: Any) -> Any:
 
 
 def parse_words(value: Any) -> Any:
-    """Accept a single keyword in place of a list. The model validates the keywords."""
+    """Wrap a single keyword in a tuple, so that it is accepted wherever a list of keywords is expected.
+
+    The keywords themselves are validated by the pydantic model.
+    """
     return (value,) if isinstance(value, str) else value
 
 

@@ -11,7 +11,10 @@ from ipaddress import AddressValueError, IPv6Address, IPv6Network
 from typing import Any
 
 SHORTEST_PREFIX6, LONGEST_PREFIX6 = 16, 96
-"""The supported prefix lengths. The device number occupies the last 32 bits."""
+"""The shortest and longest supported IPv6 prefix length.
+
+The last 32 bits of an address are reserved for the device number.
+"""
 _WITH_PORT = re.compile(r"(?:\[([0-9a-fA-F:]+)\]|([0-9]+(?:\.[0-9]+){3})):([0-9]+)")
 """Matches an address with a port, as programs print it: ``[ff15::1]:5405`` or ``239.192.3.20:5405``."""
 _RESERVED_SCOPE, _INTERFACE_SCOPE = 0, 1
@@ -77,7 +80,10 @@ def parse_host_address6(value: Any) -> IPv6Address:
 
 
 def parse_query_source6(value: Any) -> IPv6Address:
-    """Parse an MLD query source: a link-local address (RFC 9777 section 5.1.14), or ``::`` for none."""
+    """Parse the source address of MLD queries.
+
+    The value must be a link-local address (RFC 9777 section 5.1.14) or the unspecified address ``::``.
+    """
     address = parse_address6(value)
     if not address.is_link_local and not address.is_unspecified:
         msg = (

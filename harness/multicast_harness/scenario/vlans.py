@@ -1,8 +1,8 @@
-"""Expand the short form of a switch's VLANs, ``vlans: [10, 20]``, to a mapping before merging.
+"""Expand the short form of a switch's VLANs, ``vlans: [10, 20]``, to a mapping before variants are merged.
 
-A variant merges mappings key by key but replaces lists. With the long form, a variant can change one VLAN
-without affecting the others. Every node keeps its position. A list that is not a valid VLAN list is left
-unchanged for the models to report.
+Merging combines mappings key by key but replaces lists. With the mapping form, a variant can therefore change
+one VLAN without affecting the others. Every tree node keeps its source position. An invalid VLAN list is left
+unchanged, so that model validation reports the error.
 """
 
 from __future__ import annotations
@@ -16,7 +16,7 @@ _SECTIONS = frozenset({"switches", "bridges"})
 
 
 def with_vlans_as_mappings(network: Node) -> Node:
-    """Return the network with the VLANs of all switches and bridges in the long form."""
+    """Return the network with the VLAN list of every switch and bridge expanded to a mapping."""
     return _map_values(network, lambda key, section: _section(section) if key in _SECTIONS else section)
 
 

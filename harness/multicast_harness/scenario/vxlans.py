@@ -12,7 +12,7 @@ from multicast_harness.scenario.strict import Strict
 
 
 class Vxlan(Strict):
-    """A VXLAN, which joins bridges on several hypervisors into an overlay on the hypervisors' network."""
+    """A VXLAN overlay that connects bridges on several hypervisors across the hypervisors' own network."""
 
     elsewhere: ClassVar[Mapping[str, str]] = {
         "between": 'use "endpoints: {h1: br1, h2: br2}" instead, which maps each hypervisor to its bridge',

@@ -1,6 +1,7 @@
-"""Validation of a draft, so that every scenario that ``mcast import`` writes passes ``mcast check``.
+"""Validate a draft scenario, so that every file that ``mcast import`` writes passes ``mcast check``.
 
-A value that the scenario language or the lab rejects is left out, and the draft gets an assumption about it.
+If the scenario language or the lab rejects a value, the value is omitted and the omission is recorded as an
+assumption in the draft.
 """
 
 from __future__ import annotations
@@ -28,7 +29,7 @@ _MAX_ROUNDS = 30
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class ValidDraft:
-    """A draft without secrets, and the highest speed at which a lab can run it."""
+    """A validated draft scenario with secrets removed, and the highest speed at which a lab can run it."""
 
     draft: Draft
     speed: int
@@ -63,9 +64,10 @@ def valid_draft(draft: Draft, configurations: Sequence[Configuration]) -> ValidD
 
 
 def validate_text(text: str, beside: Path | None = None) -> tuple[Problem, ...]:
-    """Return the errors that ``mcast check`` would report for a text. Raises HostError.
+    """Return the errors that ``mcast check`` would report for the text of a scenario.
 
-    Relative paths in the text are resolved from the folder of ``beside``, and errors name that file.
+    Relative paths in the text are resolved from the folder that contains the file ``beside``, and errors are
+    attributed to that file. Raises HostError if a temporary file cannot be written.
     """
     folder = None if beside is None else beside.parent
     try:

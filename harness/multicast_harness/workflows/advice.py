@@ -1,6 +1,7 @@
-"""Advice for a customer whose network fails: the fix, its commands, and the loss until it is applied.
+"""Build advice for a customer with a network fault.
 
-Fixes defined in the scenario are preferred. If there are none, a fix is searched for.
+The advice covers the fix, its configuration commands, and the packet loss to expect until the fix is applied.
+A fix that the scenario file defines is preferred. If the file defines no fix, the module searches for a fix.
 """
 
 from __future__ import annotations
@@ -38,7 +39,11 @@ class _Remedy:
 
     @property
     def doubts(self) -> tuple[bool, bool]:
-        """Whether any change has no command, and whether any command is unverified."""
+        """Two flags that describe the weaknesses of a fix's configuration commands.
+
+        The first flag is true if any change has no known command, and the second is true if any command is
+        unverified.
+        """
         steps = [part.steps for part in self.parts]
         return any(part_steps.without for part_steps in steps), not all(
             part_steps.is_verified for part_steps in steps
@@ -70,7 +75,11 @@ def advice_for(outcome: Outcome) -> tuple[Advice, Plan] | None:
 
 
 def _source(outcome: Outcome) -> LoadedFile:
-    """Load the copy of the scenario that was run, or else the original, which can find adjacent profiles."""
+    """Load the scenario file of a run, preferring the copy in the run folder.
+
+    If the copy cannot be loaded, use the original file, from which relative paths to custom profiles can be
+    resolved.
+    """
     copy = (outcome.folder or Path()) / SOURCE
     try:
         return load(copy)
@@ -81,7 +90,10 @@ def _source(outcome: Outcome) -> LoadedFile:
 
 
 def _declared_fix(file: LoadedFile, variant: LoadedVariant) -> _Remedy | None:
-    """Return the file's own fix for this variant, preferring one with complete and verified commands."""
+    """Return a fix that the scenario file defines for a variant.
+
+    A fix whose commands are complete and verified is preferred.
+    """
     found = [
         remedy
         for candidate in file.variants

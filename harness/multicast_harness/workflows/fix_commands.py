@@ -36,17 +36,23 @@ from multicast_harness.workflows.rollout.transition import (
 )
 
 _STATIC_KEYS = frozenset({"ports", "acls", "state", "svi", "forward_firewall"})
-"""The switch settings that no timeline step can change."""
+"""The switch settings that a timeline step cannot change.
+
+A fix that changes one of these settings cannot be simulated on a running network.
+"""
 _MAX_COMPARED = 50
-"""Commands are looked up only for this many of the lowest-risk fixes, since users read no further."""
+"""The maximum number of fixes for which configuration commands are looked up.
+
+The lowest-risk fixes are chosen, because users are unlikely to read further down the list.
+"""
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class FixCommands:
     """Generates configuration commands for the fixes of a variant.
 
-    The variant's own expectations apply unless ``expect`` is given. ``platform`` is used for switches whose
-    profile has no platform. ``by`` runs the predictions.
+    The variant's own expectations apply unless ``expect`` is given. ``platform`` is the fallback for switches
+    whose profile has no command templates. ``by`` is the batch executor that runs the predictions.
     """
 
     variant: LoadedVariant
@@ -62,8 +68,10 @@ class FixCommands:
         return replace(found, fixes=(*ranked, *rest))
 
     def instructions_for(self, fix: Fix) -> Iterator[str]:
-        """Yield the commands for a fix, the precautions to take first, and the loss to expect in the
-        meantime.
+        """Yield the instructions for applying a fix.
+
+        The instructions consist of the commands, the precautions to take first, and the packet loss to expect
+        while the fix is applied.
         """
         parts = self._parts(fix)
         prepared = self._prepared(parts, fix)
@@ -86,7 +94,9 @@ class FixCommands:
             yield from format_transition(found)
 
     def _prepared(self, parts: tuple[DeviceCommands, ...], fix: Fix) -> dict[Precaution, PrecautionCommands]:
-        """Return the applicable precautions with their commands."""
+        """Return the precautions that can reduce packet loss while a fix is applied, each with
+        its commands.
+        """
         newer = igmpv3_commands(parts)
         found = {
             Precaution.VERSION_3: newer if newer and self._works_with_version_3(fix) else None,
@@ -96,7 +106,10 @@ class FixCommands:
         return {precaution: prepared for precaution, prepared in found.items() if prepared is not None}
 
     def _bridges_off(self, parts: tuple[DeviceCommands, ...], fix: Fix) -> PrecautionCommands | None:
-        """Return the command that disables snooping on the bridges, unless the fix already handles them."""
+        """Return the command that disables snooping on the hosts' Linux bridges as a precaution.
+
+        Return None if there are no such bridges, or if the fix already handles the bridges.
+        """
         kinds = {step.kind for part in parts for step in part.steps.steps}
         if not _has_bridges(fix.plan) or kinds & {Kind.VLAN_SNOOPING_ON, Kind.QUERIER_OFF}:
             return None
@@ -125,7 +138,10 @@ class FixCommands:
 def _precaution_lines(
     way: TransitionResult, prepared: PrecautionCommands, plain: TransitionResult
 ) -> Iterator[str]:
-    """Yield the precaution to take before the change, and the loss with and without it."""
+    """Yield the text that recommends a precaution before a configuration change.
+
+    The text compares the packet loss with and without the precaution.
+    """
     yield f"Do this first: {way.first}{'' if prepared.verified else ' (unverified)'}"
     yield from (f"       {line}" for line in prepared.lines)
     if way.first is Precaution.FAST_ANSWERS:
@@ -145,7 +161,10 @@ def _is_bridge(switch: PlanSwitch) -> bool:
 
 
 def _is_live(fix: Fix) -> bool:
-    """Return whether the model can apply a fix to a running network, to predict the loss in the meantime."""
+    """Return whether the simulator can apply a fix to a running network.
+
+    Only then can the packet loss during the change be predicted.
+    """
     return all(_STATIC_KEYS.isdisjoint(place[3:]) for move in fix.moves for place, _ in move.changes)
 
 

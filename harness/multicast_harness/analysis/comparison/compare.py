@@ -108,7 +108,10 @@ class _Pair:
             yield from (step.at_s for step in history.steps)
 
     def _initial_flood_times(self) -> Iterator[float]:
-        """Yield time 0 if a native switch knew a querier then, since it may still be flooding silently."""
+        """Yield time 0 if a Linux bridge or Open vSwitch already knew of a querier when the scenario started.
+
+        Such a switch may still be flooding multicast at that time, without reporting the flooding.
+        """
         genuine = {
             switch.name for switch in self._plan.switches if switch.data_plane is not DataPlane.EMULATED
         }
@@ -187,7 +190,10 @@ class _Pair:
                 )
 
     def _host_drops(self, difference: Difference) -> str:
-        """Describe drops on the test host that could have caused the difference. Empty if there are none."""
+        """Describe packet drops on the test host that could have caused a difference between two runs.
+
+        Return an empty string if there were no such drops.
+        """
         receivers = frozenset(difference.hosts[1:]) if len(difference.hosts) > 1 else None
         if difference.subject is DifferenceKind.VERDICT:
             receivers = None
@@ -195,7 +201,10 @@ class _Pair:
         return next((text for text in found if text), "")
 
     def _ordered(self, differences: list[Difference]) -> tuple[Difference, ...]:
-        """Sort the differences by time, but start with the one that explains the first diverging datagram."""
+        """Sort the differences between two runs by time.
+
+        The difference that explains the first diverging datagram is moved to the front.
+        """
         order = list(DifferenceKind)
         differences.sort(key=lambda difference: (difference.at_s, order.index(difference.subject)))
         datagram = next((difference for difference in differences if len(difference.hosts) == 2), None)

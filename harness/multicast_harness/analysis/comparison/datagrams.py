@@ -1,8 +1,9 @@
-"""Detection of unequal delivery rows in two runs, for each stream, sender and host.
+"""Detection of datagram delivery counts that differ between two runs, per stream, sender and host.
 
 A datagram reaches a host's socket or, if the host has not joined, only its interface. It arrives once, never,
-or more than once. Only datagrams sent in both runs are compared. Nearly all rows are equal, and each of those
-costs a single bytes comparison.
+or more than once. Only datagrams sent in both runs are compared. The counts for each stream, sender and host
+are stored in a byte string. Nearly all of these strings are equal in both runs, which takes only a single
+bytes comparison to confirm.
 """
 
 from __future__ import annotations
@@ -39,7 +40,10 @@ class UnequalRows:
     sent: Spans
 
     def differing(self, *, once: bool) -> tuple[tuple[int, int], ...]:
-        """Return the ranges of datagrams that differ. With ``once``, duplicates are ignored."""
+        """Return the ranges of datagrams whose delivery counts differ between the two runs.
+
+        If ``once`` is true, duplicate deliveries are ignored.
+        """
         table = _ONCE_OR_MORE if once else _TIMES
         ours, theirs = self.left.translate(table), self.right.translate(table)
         width = len(ours)
@@ -48,19 +52,23 @@ class UnequalRows:
         return intersect(runs, self.sent)
 
     def spans(self, *, once: bool) -> tuple[Span, ...]:
-        """Return the differences as time spans, each from the due time of its first datagram to its last."""
+        """Return the time spans in which the deliveries of the two runs differ.
+
+        Each span lasts from the scheduled send time of its first datagram to the scheduled send time of its
+        last datagram.
+        """
         return tuple(
             Span(from_s=self.stream.sent_at(first), until_s=self.stream.sent_at(end - 1))
             for first, end in self.differing(once=once)
         )
 
     def missing(self, row: bytes) -> int:
-        """Return how many of the datagrams sent in both runs are missing from ``row``."""
+        """Count the datagrams that both runs sent but that the delivery counts in ``row`` show as lost."""
         return sum(row.count(0, first, end) for first, end in self.sent)
 
 
 def unequal_rows(plan: Plan, left: History, right: History, until_s: float) -> Iterator[UnequalRows]:
-    """Yield the rows of every sender and host for which the two runs differ."""
+    """Yield the delivery counts of each sender/host pair whose deliveries differ between two runs."""
     for stream in plan.streams:
         known = due(stream, 0.0, until_s)
         for sender in stream.senders:
@@ -95,7 +103,11 @@ def _of_flow(
 def sent_by_one(
     plan: Plan, left: History, right: History, until_s: float
 ) -> Iterator[tuple[PlanStream, str, bool, Spans]]:
-    """Yield (stream, sender, sent by the left run, datagrams) for datagrams that only one run sent."""
+    """Yield the datagrams that were sent in only one of the two runs.
+
+    Each item contains the stream, the sender, a flag that is true if the left run sent the datagrams, and the
+    ranges of datagram numbers.
+    """
     for stream in plan.streams:
         known = due(stream, 0.0, until_s)
         for sender in stream.senders:

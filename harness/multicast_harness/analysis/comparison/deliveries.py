@@ -20,7 +20,10 @@ from multicast_harness.plan.types.model import Plan, PlanStream
 
 @dataclass(slots=True, kw_only=True)
 class _LossTotals:
-    """A host's losses of one stream in both runs, summed over the senders subject to random loss."""
+    """The number of datagrams of one stream that a host lost in each of two runs.
+
+    The totals are summed over the senders whose datagrams are subject to random loss.
+    """
 
     stream: PlanStream
     host: str
@@ -38,7 +41,10 @@ class _LossTotals:
 
 
 class Deliveries:
-    """Compares the deliveries of two runs. ``loose`` names the switches whose tables depend on randomness."""
+    """Compares the datagram deliveries of two runs.
+
+    ``loose`` names the switches whose tables depend on random events.
+    """
 
     def __init__(
         self,
@@ -63,7 +69,7 @@ class Deliveries:
         self._shares: dict[tuple[int, str, bool], _LossTotals] = {}
 
     def differences(self) -> Iterator[Difference]:
-        """Yield the delivery differences. Those based on loss ratios come last."""
+        """Yield the delivery differences between the two runs. Differences in loss ratio come last."""
         for rows in unequal_rows(self._plan, self._left, self._right, self._until_s):
             spans = rows.spans(once=False)
             if not spans:
@@ -129,7 +135,10 @@ class Deliveries:
 def _describe_deliveries(
     rows: UnequalRows, row: bytes, sent: tuple[tuple[int, int], ...], until_s: float | None = None
 ) -> str:
-    """Describe how many of the datagrams a host got in one run. ``until_s`` selects the long form."""
+    """Describe how many datagrams a host received in one run.
+
+    The description is more detailed if the end time ``until_s`` is given.
+    """
     total, missing = size(sent), sum(row.count(0, first, end) for first, end in sent)
     twice = total - missing - sum(row.count(1, first, end) for first, end in sent)
     verb = "delivers" if rows.by_socket else "floods"

@@ -1,6 +1,8 @@
-"""Localisation of a delivery difference, between the host and the last point passed in both runs.
+"""Locates the part of a datagram's path on which two runs diverged.
 
-A datagram is known to have passed a switch in both runs if another host on that switch received it in both.
+The divergence lies between the receiving host and the last switch that the datagram passed in both runs. A
+datagram is known to have passed a switch in both runs if another host on that switch received the datagram in
+both runs.
 """
 
 from __future__ import annotations
@@ -13,7 +15,7 @@ from multicast_harness.plan.types.model import End
 
 
 class PathsOfRuns:
-    """The paths of datagrams through the network of two runs."""
+    """Finds the network paths of datagrams in two runs that are being compared."""
 
     def __init__(self, left: History, right: History) -> None:
         self._plan = left.plan
@@ -21,11 +23,17 @@ class PathsOfRuns:
         self._scene = NetworkState(left)
 
     def ends(self, sender: str, host: str, at_s: float) -> tuple[End, ...]:
-        """Return the link ends through which a datagram leaves the sender and each switch on its path."""
+        """Return the egress interfaces on a datagram's path: the sender's interface and each
+        switch's port.
+        """
         return tuple(cable.near for cable in path_between(self._scene, sender, host, at_s))
 
     def where_lost(self, one: UnequalRows, number: int) -> str:
-        """Describe where the runs diverged for datagram ``number``: at a link, or between two devices."""
+        """Describe where on the path of a datagram the two runs diverged.
+
+        The location is either a link or the section of the path between two devices. ``number`` is the
+        sequence number of the datagram.
+        """
         ends = self.ends(one.sender, one.host, one.stream.sent_at(number))
         last = max((i for i, end in enumerate(ends) if self._passed(one, number, end.device)), default=0)
         if not ends:

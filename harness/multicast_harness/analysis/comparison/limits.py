@@ -1,8 +1,8 @@
-"""Criteria for differences that last too long or recur too often to be random.
+"""Criteria that decide whether a difference between two runs is significant or merely random.
 
 A difference is significant if it lasts longer than the tolerance, if it recurs repeatedly, or if neither run
 has a nearby change whose timing could explain it. A table entry that is removed and restored can cause two or
-three differences in a row, since each change may be off by the tolerance.
+three consecutive differences, since the time of each change may be off by the tolerance.
 """
 
 from __future__ import annotations
@@ -13,12 +13,19 @@ from collections.abc import Sequence
 from multicast_harness.analysis.comparison.series import Span
 
 _MIN_RECURRENCES = 4
-"""This many differences are significant if at most one tolerance apart and spanning over three tolerances."""
+"""The number of short differences between two runs that together count as significant.
+
+The gaps between the differences must not exceed the time tolerance, and the series must span more than three
+times the tolerance.
+"""
 _SAME_S = 1e-6
 
 
 class Limits:
-    """Assesses differences using a tolerance and the times at which either run changed state."""
+    """Decides whether a difference between two runs is significant.
+
+    The decision uses a time tolerance and the times at which either run changed state.
+    """
 
     def __init__(self, tolerance_s: float, changes_s: Sequence[float]) -> None:
         self.tolerance_s = tolerance_s
@@ -26,11 +33,14 @@ class Limits:
 
     @property
     def anything_changes(self) -> bool:
-        """Return whether either run changed anything while the scenario ran."""
+        """Return whether the state of either run changed at any time during the scenario."""
         return bool(self._changes_s)
 
     def first(self, spans: Sequence[Span]) -> Span | None:
-        """Return the first significant difference among the spans of one item, or None."""
+        """Return the first of the given time spans in which two runs differ significantly.
+
+        All spans must belong to the same compared item. Return None if no span is significant.
+        """
         for index, span in enumerate(spans):
             if span.length_s > self.tolerance_s + _SAME_S or not self._has_change_near(span):
                 return span

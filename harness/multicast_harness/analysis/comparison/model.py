@@ -16,31 +16,39 @@ class Agreement(Enum):
     ALIKE = "alike"
     DIFFERENT = "parted"
     INCONCLUSIVE = "inconclusive"
-    """A run did not finish, or the test host disturbed a run at a point where the two differ."""
+    """The comparison is inconclusive because a run did not finish, or because packet drops or delays on the
+    test host could have caused the differences.
+    """
 
 
 class DifferenceKind(Enum):
-    """The aspect in which two runs differ. Earlier kinds can explain later ones."""
+    """The aspect in which two runs differ.
+
+    The members are ordered so that a difference of an earlier kind can explain a difference of a later kind.
+    """
 
     TABLE = "table"
     SENDING = "sending"
     DELIVERY = "delivery"
     SHARE = "share"
-    """The loss ratio, where losses are random."""
+    """The two runs differ in their loss ratio on a path with random packet loss."""
     REPORT = "report"
-    """The final statistics of a probe tool."""
+    """The two runs differ in the final statistics that a probe tool reported."""
     VERDICT = "verdict"
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class Tolerance:
-    """How long two runs may differ through randomness alone. ``parts`` lists (seconds, reason) terms."""
+    """The length of time for which two runs may differ through randomness alone.
+
+    ``parts`` lists the terms of the sum as (seconds, reason) pairs.
+    """
 
     parts: tuple[tuple[float, str], ...]
 
     @property
     def seconds(self) -> float:
-        """Return the total tolerance."""
+        """Return the total time, in seconds, for which two runs may differ."""
         return sum(seconds for seconds, _ in self.parts)
 
 
@@ -65,10 +73,11 @@ class Difference:
 class Comparison:
     """The result of comparing two runs of one plan.
 
-    ``left`` and ``right`` name the backends. ``differences`` starts with the most explanatory one: the
-    earliest and, among those, the furthest upstream. ``doubts`` lists differences that the test host may have
-    caused. ``chance`` describes the items that were skipped or compared statistically because the plan makes
-    them random. ``quirk`` is the scenario's reason why the runs may differ.
+    ``left`` and ``right`` name the backends. ``differences`` starts with the difference that best explains
+    the others: the earliest, with ties going to the furthest upstream. ``doubts`` lists differences that the
+    test host may have caused. ``chance`` describes the items that were skipped or compared statistically
+    because they depend on random events. ``quirk`` is the reason, declared in the scenario, why the runs may
+    differ.
     """
 
     left: str
@@ -81,7 +90,11 @@ class Comparison:
 
     @property
     def agreement(self) -> Agreement:
-        """Return the overall result, regardless of whether the scenario declares a quirk."""
+        """Return the overall result of the comparison.
+
+        The result does not depend on whether the scenario declares a known difference between backends (a
+        quirk).
+        """
         if self.differences:
             return Agreement.DIFFERENT
         return Agreement.INCONCLUSIVE if self.doubts else Agreement.ALIKE
@@ -93,5 +106,9 @@ class Comparison:
 
     @property
     def passes(self) -> bool:
-        """Return whether the runs agree, or the scenario's quirk explains their differences."""
+        """Return whether the comparison of two runs passes.
+
+        The comparison passes if the runs agree, or if they differ and the scenario declares a known
+        difference between backends (a quirk).
+        """
         return self.agreement is Agreement.ALIKE or bool(self.differences and self.quirk)

@@ -1,8 +1,8 @@
-"""Randomness that is part of a plan: links that lose or duplicate frames, or are rate-limited.
+"""Sources of randomness in a plan: links that lose or duplicate frames, or are rate-limited.
 
 Datagrams that cross such a link are compared by loss ratio instead of individually. If queries or reports
-cross it, the tables behind it are random too. A table entry is excluded from the comparison if members or a
-querier are on the other side of the link.
+cross the link, the snooping tables behind the link are random too. A table entry is excluded from the
+comparison if members or a querier are on the other side of the link.
 """
 
 from __future__ import annotations
@@ -15,13 +15,14 @@ from multicast_harness.plan.types.impairment import FrameKind, Impairment, kinds
 from multicast_harness.plan.types.model import Cast, End, ImpairedEnd, Plan, PlanStream
 
 _SIGMAS = 5.0
-"""Threshold in standard deviations of the difference of two binomials.
+"""The number of standard deviations by which the loss counts of two runs may differ.
 
-Exceeded by chance 1 in 1.7 million.
+The standard deviation is that of the difference of two binomial variables. The probability of exceeding the
+threshold by chance is 1 in 1.7 million.
 """
 _IP_AND_UDP = {4: 28, 6: 48}
 _LARGEST_CONTROL = 64
-"""Size in bytes of an IGMP or MLD packet for one or two groups."""
+"""The size in bytes of an IGMP or MLD packet that lists one or two groups."""
 _CONTROL = frozenset(FrameKind) - {FrameKind.UNICAST}
 
 Cable = tuple[End, End]
@@ -29,14 +30,16 @@ Cable = tuple[End, End]
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class RandomImpairments:
-    """The link ends with random behaviour, grouped by their effect on datagrams and tables."""
+    """The interfaces that have random impairments, grouped by their effect on datagrams and
+    snooping tables.
+    """
 
     lossy: tuple[ImpairedEnd, ...]
     doubling: frozenset[End]
     control: frozenset[End]
 
     def loses(self, stream: PlanStream, ends: Iterable[End]) -> bool:
-        """Return whether a stream's datagrams are subject to random loss at any of these egress ends."""
+        """Return whether any of the given egress interfaces randomly drops a stream's datagrams."""
         way = frozenset(ends)
         return any(
             impaired.end in way
@@ -47,12 +50,15 @@ class RandomImpairments:
         )
 
     def doubles(self, ends: Iterable[End]) -> bool:
-        """Return whether frames are subject to random duplication at any of these egress ends."""
+        """Return whether any of the given egress interfaces randomly duplicates frames."""
         return any(end in self.doubling for end in ends)
 
 
 def find_random_impairments(plan: Plan) -> RandomImpairments:
-    """Collect the plan's random impairments, both initial and added by the timeline."""
+    """Collect the link impairments of a plan that have random effects.
+
+    The result includes the impairments that apply from the start and the impairments that timeline steps add.
+    """
     ends = (*plan.impaired, *(impaired for action in plan.actions for impaired in action.impaired))
     lossy = (
         impaired for impaired in ends if any(_is_lossy(impairment) for impairment in impaired.impairments)
@@ -73,7 +79,10 @@ def find_random_impairments(plan: Plan) -> RandomImpairments:
 
 
 def _towards_storm_control(plan: Plan) -> Iterator[ImpairedEnd]:
-    """Yield the link ends that feed a port with storm control, where the choice of drops is random."""
+    """Yield the interfaces that send to a switch port with storm control.
+
+    These interfaces count as lossy, because it is random which frames storm control drops.
+    """
     some = Impairment(kind=FrameKind.MULTICAST, loss=0.5)
     for switch in plan.switches:
         later = (action.behaviour for action in plan.actions if action.target == switch.name)
@@ -128,9 +137,9 @@ class LossyLinkSides:
         )
 
     def is_random(self, device: str, port: str) -> bool:
-        """Return whether a device's entry for a port depends on such a link.
+        """Return whether a snooping table entry depends on a link that randomly loses queries and reports.
 
-        An empty port means the querier.
+        ``device`` and ``port`` identify the entry. An empty port name selects the device's querier entry.
         """
         return any(self._depends(device, port, cable, far) for cable, far in self._beyond)
 

@@ -19,15 +19,21 @@ from multicast_harness.plan.types.model import Plan
 from multicast_harness.plan.types.tools import PlanTool
 
 _IN_FLIGHT_ALLOWANCE = 2
-"""Allowance for replies in flight when a tool started listening and when it exited."""
+"""The number of probe replies by which two runs may differ because replies were still in flight.
+
+Replies can be in flight when the probe tool starts listening and when it exits.
+"""
 _RANDOM_LOSS_ALLOWANCE = 0.1
-"""The fraction by which losses may differ if a link loses frames randomly."""
+"""The fraction by which the reply loss of two runs may differ if a link drops frames at random."""
 
 
 def report_differences(
     plan: Plan, left: History, right: History, tolerance_s: float, until_s: float
 ) -> Iterator[Difference]:
-    """Yield the significant differences in the reports of tools that exited in both runs."""
+    """Yield the significant differences between the probe tool results of two runs.
+
+    Only tools that exited in both runs are compared.
+    """
     for tool in plan.tools:
         for host in tool.hosts:
             ends = (left.tools.ended(tool.number, host), right.tools.ended(tool.number, host))
@@ -43,7 +49,7 @@ def report_differences(
 
 
 class _Pair:
-    """One host's reports about one peer in both runs."""
+    """The probe tool statistics that one host reported about one peer in each of the two runs."""
 
     def __init__(self, tool: PlanTool, host: str, peer: str, cast: str, sides: tuple[_Side, _Side]) -> None:
         self._tool, self._host, self._peer, self._cast = tool, host, peer, cast
@@ -52,7 +58,10 @@ class _Pair:
         self.differs = abs(losses[0] - losses[1]) * max(side.asked for side in sides)
 
     def difference(self, until_s: float) -> Difference:
-        """Return the difference, starting at the last reply of the run whose replies stopped first."""
+        """Return the difference between the probe tool statistics of the two runs.
+
+        The difference starts at the last reply of the run in which the replies stopped first.
+        """
         last = [side.heard.last_s for side in self._sides if side.heard.last_s is not None]
         at_s = self._tool.start_s if len(last) < len(self._sides) else min(last)
         ours, theirs = (side.told(self._tool, self._cast, self._peer) for side in self._sides)
@@ -68,7 +77,7 @@ class _Pair:
 
 
 class _Side:
-    """One host's report about one peer in a single run."""
+    """The probe tool statistics that one host reported about one peer in a single run."""
 
     def __init__(self, heard: PeerAnswers, asked: Spans) -> None:
         self.heard = heard
@@ -76,7 +85,7 @@ class _Side:
         self.loss = heard.loss(asked)
 
     def told(self, tool: PlanTool, cast: str, peer: str) -> str:
-        """Describe the loss."""
+        """Describe the fraction of a peer's responses that the host lost."""
         return (
             f"lost {phrases.share(self.loss)} of {phrases.count(self.asked, f'{cast} response')} from "
             f"{peer} ({tool.name})"
@@ -104,7 +113,7 @@ def _of_status(tool: PlanTool, host: str, statuses: list[int], until_s: float) -
 
 
 def _allowed(plan: Plan, tool: PlanTool, tolerance_s: float) -> float:
-    """Return how many more replies one run may lose than the other."""
+    """Return the number of lost probe replies by which two runs may differ."""
     requests = (min(tool.stop_s, tool.asks_until_s) - tool.start_s) / tool.period_s
     ends = (*plan.impaired, *(end for action in plan.actions for end in action.impaired))
     by_chance = any(

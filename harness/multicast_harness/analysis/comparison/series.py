@@ -1,7 +1,8 @@
-"""Table entries as time series of states with their causes, and the spans in which two runs differ.
+"""Time series of snooping table entries, used to find when two runs differ.
 
-A state lasts until the next one, and an absent entry has the state None. Events before time 0 determine the
-state at time 0. ``Limits`` decides whether a span of difference is significant.
+Each series lists the states of one entry and the cause of each change. A state lasts until the next change,
+and an absent entry has the state None. Events before time 0 determine the state at time 0. ``Limits`` decides
+whether a period in which the runs differ is significant.
 """
 
 from __future__ import annotations
@@ -27,7 +28,7 @@ class TableKey:
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class StateChange:
-    """A change to ``state`` at ``at_s``, with the cause recorded by the run."""
+    """A change of a table entry to ``state`` at time ``at_s``, with the cause that the run recorded."""
 
     at_s: float
     state: str | None
@@ -39,38 +40,41 @@ NEVER = StateChange(at_s=0.0, state=None)
 
 @dataclass(slots=True)
 class Series:
-    """The states of one entry in one run, in chronological order. The last change at a given time wins."""
+    """The states of one snooping table entry in one run, in chronological order.
+
+    If several changes have the same timestamp, the last change takes precedence.
+    """
 
     turns: list[StateChange] = field(default_factory=list)
 
     def add(self, turn: StateChange) -> None:
-        """Append a state change, ignoring it if the state stays the same."""
+        """Append a state change to the time series, unless the new state equals the previous state."""
         if self.turns and turn.at_s <= self.turns[-1].at_s:
             self.turns.pop()
         if (self.turns[-1].state if self.turns else None) != turn.state:
             self.turns.append(turn)
 
     def at(self, at_s: float) -> StateChange:
-        """Return the change that is in effect at ``at_s``."""
+        """Return the table entry's most recent state change at or before ``at_s``."""
         index = bisect_right(self.turns, at_s, key=lambda turn: turn.at_s)
         return self.turns[index - 1] if index else NEVER
 
     def after(self, at_s: float) -> StateChange | None:
-        """Return the first change after ``at_s``, or None."""
+        """Return the first state change after ``at_s``, or None if the state does not change again."""
         index = bisect_right(self.turns, at_s, key=lambda turn: turn.at_s)
         return self.turns[index] if index < len(self.turns) else None
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class Span:
-    """A time interval, or a run of datagrams, in which two runs differ."""
+    """A time interval, or a range of consecutive datagrams, in which two runs differ."""
 
     from_s: float
     until_s: float
 
     @property
     def length_s(self) -> float:
-        """Return the duration in seconds."""
+        """Return the duration of the time span in seconds."""
         return self.until_s - self.from_s
 
 
@@ -104,9 +108,10 @@ def read(records: Iterable[Record]) -> dict[TableKey, Series]:
 
 
 def _state(record: TableUpdate, series: Series) -> str | None:
-    """Return an entry's state after a record: the filter of a member, or the address of a querier.
+    """Return the state of a table entry after a table update.
 
-    Removing a querier other than the current one leaves the state unchanged.
+    The state is the source filter for a member entry, or the address for a querier entry. Removing a querier
+    other than the current querier leaves the state unchanged.
     """
     if record.table != "querier":
         return record.filter if record.present else None

@@ -19,7 +19,7 @@ from multicast_harness.plan.types.model import Plan
 from multicast_harness.scenario.profiles import DataPlane
 
 _ALL_SNOOPERS = "ff02::6a"
-"""RFC 4286 section 7"""
+"""The IPv6 All-Snoopers multicast address (RFC 4286 section 7)."""
 _MODES = {
     "off": "has snooping disabled",
     "flood": "has snooping enabled and floods unregistered groups",
@@ -30,7 +30,7 @@ _MODES = {
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class TableDifference:
-    """A table entry that differs, with the time span and each run's state."""
+    """A snooping table entry that differs between two runs, with the time span and the state in each run."""
 
     line: TableKey
     span: Span
@@ -45,7 +45,10 @@ def table_differences(
     limits: Limits,
     until_s: float,
 ) -> tuple[TableDifference, ...]:
-    """Return all entries that differ significantly, ordered by time and then by device in plan order."""
+    """Return the snooping table entries that differ significantly between two runs.
+
+    The entries are sorted by time, and then by the order of the devices in the plan.
+    """
     devices = (*(switch.name for switch in plan.switches), *(host.name for host in plan.hosts))
     order = {name: index for index, name in enumerate(devices)}
     genuine = {switch.name for switch in plan.switches if switch.data_plane is not DataPlane.EMULATED}
@@ -76,9 +79,9 @@ def table_differences(
 
 
 def groups_of_bridges(plan: Plan) -> Iterator[str]:
-    """Yield the groups that Linux bridges with an IPv6 address join as hosts.
+    """Yield the multicast groups that Linux bridges join themselves because they have an IPv6 address.
 
-    Bridges in the model do not act as hosts.
+    A real bridge joins these groups like a host, but a simulated bridge does not.
     """
     for switch in plan.switches:
         own = switch.querier_ready.get(Dialect.MLD)
@@ -88,7 +91,9 @@ def groups_of_bridges(plan: Plan) -> Iterator[str]:
 
 
 def _has(line: TableKey, series: Series, at_s: float, until_s: float) -> str:
-    """Describe one run's state at ``at_s``, including when and why it began and ended."""
+    """Describe a table entry's state at ``at_s`` in one run, including when and why the state began and
+    ended.
+    """
     now, then = series.at(at_s), series.after(at_s)
     since = f" since {phrases.format_time(now.at_s)}{in_brackets(now.cause)}" if now.at_s > 0 else ""
     next_at = (

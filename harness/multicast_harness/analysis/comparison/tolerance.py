@@ -1,10 +1,10 @@
-"""The length of time for which two runs of one plan may differ without it being significant.
+"""The time tolerance for comparing two runs of one plan. Shorter differences are not significant.
 
 Hosts respond to a query at a random time within its maximum response time (RFC 9776 section 5.2) and repeat a
 join within the Unsolicited Report Interval (section 8.11). A table entry can therefore last that much longer
 in one run than in the other. Queriers also send queries up to one response time before time 0. A lab adds the
-test host's scheduling delays and the coarseness of kernel timers. These terms are summed, because each one
-can delay the effect of the previous one.
+test host's scheduling delays and the coarseness of kernel timers. These delays are summed, because each delay
+can postpone the effect of the previous delay.
 """
 
 from __future__ import annotations
@@ -21,21 +21,27 @@ from multicast_harness.plan.types.model import Plan
 from multicast_harness.scenario.profiles import DataPlane
 
 UNSOLICITED_V2_S = 10.0
-"""The Unsolicited Report Interval if a host or querier uses an older version (RFC 2236 section 8.10)."""
+"""The Unsolicited Report Interval, in seconds, of the older protocol versions (RFC 2236 section 8.10).
+
+The interval applies if a host or querier uses an older version of IGMP or MLD.
+"""
 _TIMER_WHEEL_SLACK = 1 / 8
 """Linux rounds a timer up by at most an eighth of its interval (kernel/time/timer.c)."""
 _NOTABLE_S = 1e-3
 SETTLES_IN_REAL_S = 0.03
-"""The time a lab needs to settle, apart from host response times. Any excess is reported as lateness."""
-TICK_REAL_S = 0.01
-"""The kernel timer tick, at most 10 ms (HZ=100).
+"""The real time, in seconds, that a lab needs to reach a steady state, excluding host response times.
 
-A lab's Open vSwitch advances in steps of the same length.
+If the lab takes longer, the extra time is reported as a delay.
+"""
+TICK_REAL_S = 0.01
+"""The maximum length of a kernel timer tick, which is 10 ms at HZ=100.
+
+The clock of Open vSwitch in a lab advances in steps of the same length.
 """
 
 
 def tolerance_of(plan: Plan, left: History, right: History) -> Tolerance:
-    """Return how long the two runs may differ, with the reasons."""
+    """Return the length of time for which two runs may differ, and the reasons for this tolerance."""
     parts = (
         (max_report_delay_s(plan), "hosts send and repeat their reports after random delays"),
         (
@@ -84,7 +90,10 @@ def _late_s(plan: Plan, history: History) -> float:
 
 
 def _bridge_lateness_s(plan: Plan) -> float:
-    """Return the maximum lateness of a native Linux bridge's member, router port and querier timers."""
+    """Return the maximum time, in seconds, by which the snooping timers of a real Linux bridge expire late.
+
+    This covers the membership, router port and querier timers.
+    """
     longest_s = 0.0
     for switch in plan.switches:
         if switch.data_plane is not DataPlane.LINUX_BRIDGE:
@@ -100,7 +109,10 @@ def _bridge_lateness_s(plan: Plan) -> float:
 
 
 def _open_vswitch_lateness_s(plan: Plan) -> float:
-    """Return how late the expiry of a native Open vSwitch entry can be, given its clock and polling."""
+    """Return the maximum delay with which a table entry of a real Open vSwitch is seen to expire.
+
+    The delay results from the resolution of the switch's clock and from polling.
+    """
     genuine = any(switch.data_plane is DataPlane.OPENVSWITCH for switch in plan.switches)
     return 1.0 + 2 * TICK_REAL_S * plan.speed if genuine else 0.0
 

@@ -19,7 +19,10 @@ _DOMAIN = re.compile(r"(?<![\w.-])[\w.-]+\.\d+\b(?!:\w|\.\d)")
 
 
 def with_configured_names(scene: NetworkState, hop: Hop) -> Hop:
-    """Return a hop whose text uses configured names. ``device`` and ``port`` keep their internal names."""
+    """Return a copy of a hop whose description uses the switch and port names from the configuration files.
+
+    The ``device`` and ``port`` fields keep the plan's internal names.
+    """
     if not scene.labelled_chassis:
         return hop
     plan = scene.plan
@@ -37,7 +40,10 @@ def with_configured_names(scene: NetworkState, hop: Hop) -> Hop:
 
 
 def with_port_names(scene: NetworkState, text: str) -> str:
-    """Replace the port references in a text that also name their switch, such as ``alder.40:p3``."""
+    """Replace internal port references, such as ``alder.40:p3``, with the configured port names.
+
+    Only references that include the switch name are replaced.
+    """
 
     def qualified(match: re.Match[str]) -> str:
         switch = scene.switches.get(match["switch"])

@@ -20,7 +20,10 @@ from multicast_harness.plan.types.model import Cast, End
 
 
 def filter_hop(case: TracedDatagram, came_in: End, port: str) -> Hop | None:
-    """Return the hop for a switch whose filters drop the datagram, or None if they let it pass."""
+    """Return a hop that explains why a switch's packet filters drop the traced datagram.
+
+    Return None if the filters permit the datagram.
+    """
     stream, hosts = case.stream, case.scene.hosts
     if stream.cast is Cast.UNICAST:
         source, target = (hosts[name].unicast_for(stream.group) for name in (case.sender, case.receiver))
@@ -46,7 +49,10 @@ def filter_hop(case: TracedDatagram, came_in: End, port: str) -> Hop | None:
 
 
 def _source_port(case: TracedDatagram) -> int:
-    """Return the datagram's UDP source port. With multicast, corosync sends from the port below its own."""
+    """Return the UDP source port of the traced datagram.
+
+    With the multicast transport, corosync sends from port ``mcastport - 1``.
+    """
     stream = case.stream
     tool = next((tool for tool in case.scene.plan.tools if tool.name == stream.name), None)
     if tool is not None:
@@ -60,7 +66,10 @@ def _source_port(case: TracedDatagram) -> int:
 def explain_filtered_reports(
     case: TracedDatagram, path: Sequence[DirectedLink], index: int, *, records: bool
 ) -> str:
-    """Name the filter that keeps the receiver's reports from crossing a link of their path, if any."""
+    """Describe the packet filter that drops the receiver's membership reports at one link of a path.
+
+    Return an empty string if no filter drops the reports.
+    """
     group = case.stream.group
     packet = report_packet(report_source(case.scene.hosts[case.receiver], group), group, records=records)
     subject = f"the membership reports from {case.receiver}"
@@ -70,7 +79,10 @@ def explain_filtered_reports(
 def explain_filtered_queries(
     case: TracedDatagram, path: Sequence[DirectedLink], index: int, querier: QuerierConfig | None
 ) -> str:
-    """Name the filter that keeps a querier's queries from crossing a link of their path, if any."""
+    """Describe the packet filter that drops IGMP or MLD queries at one link of a path.
+
+    Return an empty string if no filter drops the queries.
+    """
     if querier is None:
         return ""
     sender = path[0].near.device
@@ -80,7 +92,10 @@ def explain_filtered_queries(
 
 
 class _Traffic:
-    """The packets that one device sends. Each method returns a root cause, or "" if the packets pass."""
+    """Checks the packets from one device against the packet filters of the switches on their path.
+
+    Each method returns the reason why a filter drops the packets, or an empty string if no filter drops them.
+    """
 
     def __init__(self, case: TracedDatagram, packet: Packet, sender: str, subject: str) -> None:
         self._case = case
@@ -89,12 +104,14 @@ class _Traffic:
         self._subject = subject
 
     def crossing(self, path: Sequence[DirectedLink], index: int) -> str:
-        """Check both ends of one link of a path."""
+        """Return the reason why a packet filter at either end of a link drops the packets, or an empty
+        string.
+        """
         ingress = path[index - 1].far.port if index else ""
         return self.sent(ingress, path[index].near) or self.received(path[index].far)
 
     def received(self, end: End) -> str:
-        """Check the port at which the packets arrive."""
+        """Return the reason why a filter on a switch's ingress port drops the packets, or an empty string."""
         switch = self._case.scene.switches.get(end.device)
         if switch is None:
             return ""
@@ -102,7 +119,10 @@ class _Traffic:
         return self._first_drop(end.device, filters, end.port, "") or self._blocked(end)
 
     def sent(self, ingress: str, end: End) -> str:
-        """Check the port through which the packets leave. ``ingress`` is empty for the switch's own."""
+        """Return the reason why a filter on a switch's egress port drops the packets, or an empty string.
+
+        ``ingress`` is the ingress port, and is empty for packets that the switch itself generates.
+        """
         switch = self._case.scene.switches.get(end.device)
         if switch is None:
             return ""
@@ -172,7 +192,10 @@ class _Traffic:
 
 
 def describe_port(case: TracedDatagram, switch: str, name: str, *keys: str) -> str:
-    """Format a port with its peer and the line of the first of these settings that has one."""
+    """Format a switch port with the name of the connected device and a reference to a configuration line.
+
+    ``keys`` names port settings. The first setting whose configuration line is known provides the reference.
+    """
     port = next(port for port in case.scene.switches[switch].ports if port.name == name)
     lines = dict(port.lines)
     line = next((lines[key] for key in keys if key in lines), port.line)

@@ -11,12 +11,17 @@ from multicast_harness.plan.types.model import Plan
 
 
 def separating_faults(case: TracedDatagram) -> tuple[str, ...]:
-    """Return the settings that keep the sender from reaching the receiver at the start of the run."""
+    """Describe the port and VLAN settings that disconnect the sender from the receiver at the start of the
+    run.
+    """
     return tuple(map(str, find_separating_faults(case.scene.plan, case.sender, case.receiver)))
 
 
 def port_vlans(case: TracedDatagram) -> Iterator[str]:
-    """Yield the access VLAN of the sender's and the receiver's port, for each port that has a name."""
+    """Describe the access VLANs of the switch ports to which the sender and the receiver are connected.
+
+    Ports that have no configured name are skipped.
+    """
     for name in (case.sender, case.receiver):
         host = case.scene.hosts[name]
         switch = case.scene.switches[host.switch]
@@ -30,6 +35,10 @@ def port_vlans(case: TracedDatagram) -> Iterator[str]:
 
 
 def inactive_vlan_interface(plan: Plan, switch: str) -> str:
-    """Return the setting that takes away a switch's address in a VLAN, or an empty string."""
+    """Describe the setting that disables a switch's VLAN interface (SVI), leaving the switch without an
+    address in that VLAN.
+
+    Return an empty string if there is no such setting.
+    """
     faults = (fault for fault in plan.disconnections if fault.kind is DisconnectionKind.SVI_DOWN)
     return next((str(fault) for fault in faults if fault.domain == switch), "")

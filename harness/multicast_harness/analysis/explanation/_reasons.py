@@ -1,9 +1,9 @@
-"""Reasons that contribute to the stated cause of a loss, and the assembly of that statement.
+"""Summarises the cause of a datagram's loss from a list of reasons.
 
-A chain of reasons leads from a switch's decision back through its tables, reports and queries. The whole
-chain is shown as evidence. The code that finds a reason also marks its role, because only that code knows
-whether the records prove it: a *root cause* is a setting or event that started the failure, and a
-*consequence* is its effect on a switch. Unmarked reasons are evidence only.
+The reasons lead from a switch's forwarding decision back through its snooping tables, membership reports and
+queries. All reasons are shown as evidence. The code that finds a reason also marks its role, because only
+that code knows whether the records prove the reason. A *root cause* is a setting or event that started the
+failure, and a *consequence* is the effect on a switch. Unmarked reasons are evidence only.
 """
 
 from __future__ import annotations
@@ -19,7 +19,10 @@ if TYPE_CHECKING:
 
 
 class _RootCause(str):
-    """A line of evidence that identifies a root cause. ``statement`` is its wording for the summary."""
+    """A line of evidence that identifies the root cause of a datagram's loss.
+
+    ``statement`` is the wording to use in the summary of the explanation.
+    """
 
     __slots__ = ("includes_effect", "statement")
     statement: str
@@ -27,17 +30,21 @@ class _RootCause(str):
 
 
 class _Consequence(str):
-    """A line of evidence that shows an effect. ``statement`` is its wording for the summary."""
+    """A line of evidence that describes how the root cause of a datagram's loss affected a switch.
+
+    ``statement`` is the wording to use in the summary of the explanation.
+    """
 
     __slots__ = ("statement",)
     statement: str
 
 
 def root_cause(text: str, rule: str = "", *, statement: str = "", includes_effect: bool = False) -> str:
-    """Return ``text`` with its citation, marked as a root cause.
+    """Append the citation for ``rule`` to ``text``, and mark the result as a root cause.
 
-    The summary uses ``statement``, or ``text`` if there is none. Set ``includes_effect`` if the statement
-    already describes the effect, so that the summary does not repeat it.
+    The summary of the explanation uses ``statement``, or ``text`` if no statement is given. Set
+    ``includes_effect`` if the statement already describes the effect, so that the summary does not repeat the
+    effect.
     """
     reason = _RootCause(text + in_brackets(rule))
     reason.statement, reason.includes_effect = statement or text, includes_effect
@@ -45,21 +52,27 @@ def root_cause(text: str, rule: str = "", *, statement: str = "", includes_effec
 
 
 def consequence(text: str, rule: str = "", *, statement: str) -> str:
-    """Return ``text`` with its citation, marked as an effect of a root cause later in the chain."""
+    """Return ``text`` with its citation, marked as the consequence of a root cause.
+
+    The root cause appears later in the same list of reasons.
+    """
     reason = _Consequence(text + in_brackets(rule))
     reason.statement = statement
     return reason
 
 
 def root_causes(scene: NetworkState, reasons: Iterable[str]) -> str:
-    """Return the root causes in a chain as sentences. Return an empty string if it has none."""
+    """Return the root causes among the given reasons, formatted as sentences.
+
+    Return an empty string if no reason is marked as a root cause.
+    """
     return sentences(scene, *(reason.statement for reason in reasons if isinstance(reason, _RootCause)))
 
 
 def cause_of_drop(scene: NetworkState, decision: str, reasons: Sequence[str]) -> str:
     """State why a switch drops a datagram: the root causes, followed by their most direct consequence.
 
-    If the chain has no root cause, state the switch's ``decision`` and admit that the cause is unknown.
+    If ``reasons`` contains no root cause, state the switch's ``decision`` and add that the cause is unknown.
     """
     causes = [reason for reason in reasons if isinstance(reason, _RootCause)]
     effects = [reason.statement for reason in reasons if isinstance(reason, _Consequence)]

@@ -1,8 +1,8 @@
 """Explanations for a Linux bridge that has one querier state for all VLANs.
 
-The bridge stops flooding in every VLAN as soon as it knows any querier, including its own, whose queries are
-untagged. The reasons are derived from the queries recorded in all VLANs, so they also apply to a native
-bridge, which records no causes.
+The bridge stops flooding multicast in every VLAN as soon as it knows of any querier. This includes the
+bridge's built-in querier, which sends untagged queries. The explanations are derived from the queries
+recorded in all VLANs, so they also work for a real Linux bridge, which does not record why its tables change.
 """
 
 from __future__ import annotations
@@ -20,7 +20,10 @@ _RULE = "mcast_vlan_snooping is off"
 
 
 def explain_pruning_without_queries(case: TracedDatagram, switch: str) -> tuple[str, ...]:
-    """Return the reasons if a bridge prunes because of queries that the receiver does not get."""
+    """Explain that a bridge stopped flooding multicast because of queries that never reach the receiver.
+
+    Return an empty tuple if this explanation does not apply.
+    """
     config = case.behaviour(switch)
     if config is None or config.vlan_snooping or not case.tables(switch).querier:
         return ()
@@ -69,9 +72,10 @@ def explain_pruning_without_queries(case: TracedDatagram, switch: str) -> tuple[
 
 
 def explain_untagged_queries(case: TracedDatagram, bridge: str, goal: str = "") -> str:
-    """Explain why a bridge's own queries do not reach ``goal`` (default: the receiver) in its VLAN.
+    """Explain why the untagged queries of a Linux bridge do not reach a device in a tagged VLAN.
 
-    Return an empty string if the bridge tags its queries, or the VLAN is untagged on the port to ``goal``.
+    ``goal`` names the device, and defaults to the receiver. Return an empty string if the bridge tags its
+    queries, or if the VLAN is untagged on the port that leads to the device.
     """
     goal = goal or case.receiver
     config = case.behaviour(bridge) if bridge in case.scene.switches else None
@@ -117,7 +121,9 @@ def _is_tagged(case: TracedDatagram, switch: str, port: str) -> bool:
 
 
 def _last_query_to_receiver(case: TracedDatagram, switch: str) -> float | None:
-    """Return the time of the last query that entered the VLAN between a switch and the receiver."""
+    """Return the time of the last query that entered the receiver's VLAN on the path from a switch to the
+    receiver.
+    """
     times = []
     for link in path_between(case.scene, switch, case.receiver, case.at_s):
         device = link.near.device
@@ -130,7 +136,10 @@ def _last_query_to_receiver(case: TracedDatagram, switch: str) -> float | None:
 
 
 def _elected_query(case: TracedDatagram, switch: str) -> Igmp | None:
-    """Return the elected querier's last query in any VLAN, or None if the bridge is the querier itself."""
+    """Return the last query that a bridge received from the elected querier, in any VLAN.
+
+    Return None if the bridge itself is the querier.
+    """
     config, address = case.behaviour(switch), case.tables(switch).querier
     received = [query for query in case.bridge_queries(switch) if not query.sent and query.source == address]
     last = max(received, key=lambda query: (query.at_s, query.switch == switch), default=None)
@@ -141,7 +150,10 @@ def _elected_query(case: TracedDatagram, switch: str) -> Igmp | None:
 
 
 def _sending_switch(case: TracedDatagram, query: Igmp) -> str:
-    """Return the switch that sent a query, or an empty string. Several switches may send from 0.0.0.0."""
+    """Return the name of the switch that sent a query, or an empty string if the sender is unknown.
+
+    The source address may not identify the sender, because several switches may send from 0.0.0.0.
+    """
     until_s = query.at_s + case.scene.history.guard_s
     candidates = [
         (record.at_s, name)
@@ -154,7 +166,10 @@ def _sending_switch(case: TracedDatagram, query: Igmp) -> str:
 
 
 def _first_query(case: TracedDatagram, switch: str, there: str) -> Iterator[str]:
-    """Yield the time since which the bridge has known the querier, unless that is the start of the run."""
+    """Yield a sentence that states when a bridge learned of the current querier.
+
+    Yield nothing if the bridge has known of the querier since the start of the run.
+    """
     lines = case.querier_lines(switch)
     if lines and lines[-1].at_s > 0:
         chassis = case.scene.switches[switch].chassis

@@ -23,7 +23,7 @@ _WITHOUT_VLAN = re.compile(r"fails over to (?P<interface>\S+), whose switch port
 
 
 def is_standby(link: PlanLink, steps: Iterable[Step]) -> bool:
-    """Return whether a bond's member link is on standby after these steps."""
+    """Return whether a bond's member link is on standby after the given timeline steps."""
     last = _last_change(link.a[0], steps)
     if last is None:
         return link.blocked
@@ -81,7 +81,10 @@ def _faults_of_member(plan: Plan, bond: str, interface: str) -> Iterable[str]:
 
 
 def last_failover(host: str, steps: Iterable[Step]) -> tuple[float, str] | None:
-    """Return the time of a host's last bond failover and its effect on reports, or None if there was none."""
+    """Return the time of a host's last bond failover and the failover's effect on membership reports.
+
+    Return None if the bond has never failed over.
+    """
     done = tuple(steps)
     last = _last_change(bond_name(host), done)
     if last is None:

@@ -1,7 +1,6 @@
-"""The effect of a host's firewall on the datagram, on incoming queries and on outgoing reports.
+"""Explains how a host's firewall affects the traced datagram, incoming queries and outgoing reports.
 
-The user's rules are evaluated by ``HostFirewall``. Rules that it does not support are quoted without drawing
-a conclusion.
+``HostFirewall`` evaluates the user's rules. Unsupported rules are quoted without drawing a conclusion.
 """
 
 from __future__ import annotations
@@ -59,7 +58,10 @@ def drops_queries(case: TracedDatagram, name: str, querier: str, group: str = ""
 
 
 def drops_reports(case: TracedDatagram, name: str) -> str | None:
-    """Return the firewall rule that drops a host's outgoing reports, in the manner of ``drops_datagram``."""
+    """Return the firewall rule that drops a host's outgoing membership reports.
+
+    Return an empty string if the reports pass, or None if the rules cannot be evaluated.
+    """
     host = case.scene.hosts[name]
     source = host.address if case.protocol == "igmp" else host.link_local or IPv6Address(0)
     kind = _IGMP_RECORDS if case.protocol == "igmp" else _MLD_RECORDS
@@ -104,7 +106,10 @@ def _addresses(case: TracedDatagram, host: PlanHost) -> tuple[OwnAddress, ...]:
 
 
 def describe_firewall(host: PlanHost) -> str:
-    """Quote a host's firewall rules, preferring those that drop. Return an empty string if it has none."""
+    """Quote a host's firewall rules, preferring the rules that drop packets.
+
+    Return an empty string if the host has no firewall rules.
+    """
     if not host.firewall:
         return ""
     dropping = [command for command in host.firewall if _DROPS.search(f"{command} {command.text}")]

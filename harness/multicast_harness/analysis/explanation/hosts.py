@@ -1,6 +1,6 @@
-"""Explanations for the end hosts: sending the datagram, accepting it, and sending membership reports.
+"""Explains whether the end hosts send a datagram, accept the datagram and send membership reports.
 
-Even if the plan has a host send, receive or respond, the host's firewall may prevent it.
+A host's firewall may block traffic even if the plan specifies that the host sends, receives or responds.
 """
 
 from __future__ import annotations
@@ -29,7 +29,11 @@ from multicast_harness.scenario.source.duration import text as seconds
 
 
 def sender_hop(case: TracedDatagram, number: int) -> Hop:
-    """Return the sender's hop for datagram ``number``, which is the last one due, or -1 if none was due."""
+    """Return the first hop of an explanation, which describes whether the sender sent the datagram.
+
+    ``number`` is the sequence number of the most recently scheduled datagram, or -1 if no datagram was
+    scheduled yet.
+    """
     stream, sender = case.stream, case.sender
     hop = Hop(kind=HopKind.SENDER, device=sender, port="eth0", passes=True, why=_describe_sending(case))
     if sender not in stream.senders:
@@ -71,10 +75,10 @@ def _describe_sending(case: TracedDatagram) -> str:
 
 
 def receiver_hop(case: TracedDatagram, *, unwanted: str, reached: bool, delivered: bool | None) -> Hop:
-    """Return the receiver's hop. ``unwanted`` is the reason, if any, why it does not want the datagram.
+    """Return the last hop of an explanation, which describes whether the receiver accepted the datagram.
 
-    If every earlier hop passes and the datagram was not delivered, the remaining suspect is the receiver's
-    firewall.
+    ``unwanted`` is the reason, if any, why the receiver does not want the datagram. If every earlier hop
+    forwards the datagram and it was not delivered, the remaining suspect is the receiver's firewall.
     """
     host = case.scene.hosts[case.receiver]
     hop = Hop(kind=HopKind.RECEIVER, device=host.name, port="eth0", passes=True, why="")
@@ -97,7 +101,10 @@ def receiver_hop(case: TracedDatagram, *, unwanted: str, reached: bool, delivere
 
 
 def explain_reverse_path_drop(case: TracedDatagram, source: str) -> str:
-    """Explain why the receiver's reverse path filter drops packets from ``source``. Empty if it does not."""
+    """Explain why the receiver's reverse path filter drops packets from ``source``.
+
+    Return an empty string if the filter accepts the packets.
+    """
     host = case.scene.hosts[case.receiver]
     address = ip_address(source)
     if not host.strict_reverse_path or case.scene.routes.answers(host, address):
@@ -114,7 +121,10 @@ def _host_config(case: TracedDatagram) -> HostConfig | None:
 
 
 def explain_no_reports(case: TracedDatagram) -> str:
-    """Explain why no reports leave the receiver. Return an empty string if they do or if this is unknown."""
+    """Explain why the receiver sends no membership reports.
+
+    Return an empty string if the receiver does send reports, or if this cannot be determined.
+    """
     stack = _host_config(case)
     if stack is not None:
         silent = f"{case.receiver} never sends membership reports (host setting `reports: off`)"
@@ -125,7 +135,10 @@ def explain_no_reports(case: TracedDatagram) -> str:
 
 
 def explain_failed_header_check(case: TracedDatagram, switch: str) -> str:
-    """Describe the switch's header check that the receiver's reports fail. Empty if they pass."""
+    """Describe the IP header check on a switch that rejects the receiver's membership reports.
+
+    Return an empty string if the reports pass the switch's checks.
+    """
     stack, config = _host_config(case), case.behaviour(switch)
     if stack is None or config is None or not config.snooping:
         return ""
@@ -161,10 +174,10 @@ def _header_defect(check: HeaderCheck, stack: HostConfig) -> str:
 
 
 def explain_unanswered_queries(case: TracedDatagram, querier: str, group: str = "") -> Iterator[str]:
-    """Yield the reason why the receiver does not respond to a querier, or nothing if it should respond.
+    """Yield the reason why the receiver does not respond to a querier.
 
-    If ``group`` is given, the queries are group-specific and addressed to that group (RFC 2236 section 9, RFC
-    2710 section 8).
+    Yield nothing if the receiver is expected to respond. If ``group`` is given, the queries are
+    group-specific and addressed to that group (RFC 2236 section 9, RFC 2710 section 8).
     """
     stack, receiver = _host_config(case), case.receiver
     named = case.named(querier)
@@ -195,7 +208,10 @@ def explain_unanswered_queries(case: TracedDatagram, querier: str, group: str = 
 
 
 def _answer_delay(case: TracedDatagram) -> str:
-    """Describe the receiver's extra delay in answering queries. Return an empty string if it has none."""
+    """Describe the receiver's extra delay in answering queries.
+
+    Return an empty string if there is no delay.
+    """
     stack = _host_config(case)
     if stack is None or not stack.extra_delay_s:
         return ""

@@ -1,8 +1,8 @@
-"""Explanations of why a switch port is not a member port although a host behind it wants the group.
+"""Explains why a switch port is not a member port although a host behind the port wants the group.
 
-Either the entry was removed and no report has renewed it, or no report ever arrived. Each function yields a
-chain of sentences in which each explains the previous one. The chain ends at the root cause or where the
-records give no further evidence.
+Either the snooping entry was removed and no report has renewed it, or no report ever arrived. Each function
+yields a chain of sentences in which each sentence explains the previous sentence. The chain ends at the root
+cause or where the records give no further evidence.
 """
 
 from __future__ import annotations
@@ -49,12 +49,15 @@ from multicast_harness.scenario.source.duration import text as seconds
 _AGED = frozenset({CauseKind.MEMBER_AGED, CauseKind.SOURCE_AGED, CauseKind.MEMBER_AGED_IN_TURN})
 _UNANSWERED = frozenset({CauseKind.LEAVE_UNANSWERED, CauseKind.SOURCE_UNANSWERED})
 _MAX_LEAVE_LATENCY_S = 20.0
-"""Upper bound on the time from a leave to the removal of the entry, for any default querier settings."""
+"""An upper bound on the time from a leave message to the removal of the snooping entry.
+
+The bound holds for all default querier settings.
+"""
 _RESTORING_ACTIONS = frozenset({ActionKind.LINK_UP, ActionKind.RESTORE, ActionKind.REPAIR})
 
 
 def explain_missing_member(case: TracedDatagram, switch: str, port: str) -> Iterator[str]:
-    """Explain why a port is not a member port for the case's group."""
+    """Explain why a switch port is not a member port for the traced datagram's group."""
     if why := explain_not_reported(case):
         yield root_cause(why)
         return
@@ -69,7 +72,7 @@ def explain_missing_member(case: TracedDatagram, switch: str, port: str) -> Iter
 
 
 def _explain_removal(case: TracedDatagram, switch: str, line: TableUpdate) -> Iterator[str]:
-    """Explain why an entry was removed and why it has not been restored."""
+    """Explain why a snooping table entry was removed and has not been restored."""
     config, kind = case.behaviour(switch), line.cause.kind
     place = case.towards(switch, line.port)
     if kind is CauseKind.FAST_LEAVE:
@@ -101,7 +104,10 @@ def _explain_removal(case: TracedDatagram, switch: str, line: TableUpdate) -> It
 
 
 def _step_at(case: TracedDatagram, switch: str, line: TableUpdate) -> Step | None:
-    """Return the timeline step that could have removed an entry from a native switch's table, or None."""
+    """Return the timeline step that could have removed a snooping entry from a Linux bridge or Open vSwitch.
+
+    Return None if there is no such step.
+    """
     if line.cause.kind not in UNEXPLAINED:
         return None
     ended = case.last_step(switch, ActionKind.RESTART_SWITCH, ActionKind.CONFIGURE)
@@ -112,7 +118,9 @@ def _step_at(case: TracedDatagram, switch: str, line: TableUpdate) -> Step | Non
 
 
 def _may_have_left(case: TracedDatagram, switch: str, line: TableUpdate) -> bool:
-    """Return whether a native switch received a leave recently enough for it to have removed the entry."""
+    """Return whether a recent leave message could have removed an entry from a native switch's snooping
+    table.
+    """
     config = case.behaviour(switch)
     leaves = case.messages_at(switch, line.port, "leave")
     if config is None or not leaves or line.cause.kind not in UNEXPLAINED:
@@ -166,9 +174,11 @@ def _left_without_answer(case: TracedDatagram, switch: str, line: TableUpdate) -
 
 
 def _leaver(case: TracedDatagram, switch: str, line: TableUpdate) -> tuple[str, float]:
-    """Return the host that left shortly before an entry was removed, and the time of its leave.
+    """Return the host that left a group shortly before a snooping entry was removed, and the time of the
+    leave.
 
-    Hosts that use group records send no leave message, so they are found in the membership log.
+    IGMPv3 and MLDv2 hosts send no separate leave message, so their leave is looked up in the run's membership
+    history.
     """
     leaves = [leave for leave in case.messages_at(switch, line.port, "leave") if leave.at_s <= line.at_s]
     if leaves:
@@ -188,7 +198,9 @@ def _leaver(case: TracedDatagram, switch: str, line: TableUpdate) -> tuple[str, 
 
 
 def _not_reported_since(case: TracedDatagram, switch: str, since_s: float) -> Iterator[str]:
-    """Explain why the receiver has not reported since its entry was lost or its path was restored."""
+    """Explain why the receiver has sent no report since its snooping entry was lost or its path to the switch
+    was restored.
+    """
     for cable in report_path(case, switch):
         if why := case.scene.describe_outage(cable, case.at_s):
             yield root_cause(why)
@@ -201,14 +213,18 @@ def _not_reported_since(case: TracedDatagram, switch: str, since_s: float) -> It
 
 
 def _if_explained(event: str, reasons: Iterator[str]) -> Iterator[str]:
-    """Yield an event, then the reasons why no report followed. Without any, the event is only evidence."""
+    """Yield the description of an event, followed by the reasons why no membership report was sent
+    afterwards.
+
+    If there are no such reasons, the event is yielded as plain evidence and is not marked as a cause.
+    """
     known = tuple(reasons)
     yield event if known else str(event)
     yield from known
 
 
 def _awaits_query(case: TracedDatagram, switch: str, since_s: float) -> Iterator[str]:
-    """Explain why no query has made the receiver report since ``since_s``."""
+    """Explain why no query has triggered a membership report from the receiver since ``since_s``."""
     if shared := _pruned_for_another_querier(case, switch):
         yield from shared
         return
@@ -229,7 +245,11 @@ def _awaits_query(case: TracedDatagram, switch: str, since_s: float) -> Iterator
 
 
 def _pruned_for_another_querier(case: TracedDatagram, switch: str) -> tuple[str, ...]:
-    """Return the reasons if a bridge's shared querier state is the cause, including why queries ended."""
+    """Explain a missing snooping entry if the cause is a bridge that shares one querier state between VLANs.
+
+    If the switch received queries earlier, the reasons also explain why the queries stopped. Return an empty
+    tuple if the shared state is not the cause.
+    """
     reasons = explain_pruning_without_queries(case, switch)
     received = [query for query in case.queries(switch) if not query.sent] if reasons else []
     return (*explain_no_query_since(case, switch, received[-1]), *reasons) if received else reasons
@@ -254,7 +274,7 @@ def _no_query(case: TracedDatagram, switch: str) -> Iterator[str]:
 
 
 def _not_renewed(case: TracedDatagram, switch: str, line: TableUpdate, interval_s: float) -> Iterator[str]:
-    """Explain why no report renewed an entry in the interval before it aged out."""
+    """Explain why no membership report refreshed a snooping entry before the entry aged out."""
     if unread := tuple(explain_unsupported_reports(case, switch, line.port)):
         yield from unread
         return
@@ -287,7 +307,7 @@ def _not_renewed(case: TracedDatagram, switch: str, line: TableUpdate, interval_
 
 
 def _query_interval_too_long(case: TracedDatagram, switch: str, lives_s: float) -> tuple[str, ...]:
-    """Return a reason if the query interval is at least as long as the lifetime of an entry."""
+    """Return an explanation if the query interval is at least as long as the timeout of a snooping entry."""
     queries, config = case.queries(switch), case.behaviour(switch)
     device = (switch if queries[-1].sent else case.scene.device_with(queries[-1].source)) if queries else ""
     querier = case.scene.querier_of(device, case.at_s, case.protocol) if device else None
@@ -304,11 +324,11 @@ def _query_interval_too_long(case: TracedDatagram, switch: str, lives_s: float) 
 
 
 def _query_without_report(case: TracedDatagram, switch: str, querier: str, lives_s: float) -> Iterator[str]:
-    """Explain why a querier's queries produced no report, using the first reason that applies.
+    """Explain why a querier's queries produced no membership report, using the first reason that applies.
 
-    The queries may have been lost on the way to the receiver, the receiver may not have responded, or its
-    report may have been suppressed or lost. If no reason applies, the query may have been sent only to
-    another port whose link had just come up.
+    The queries may have been lost on the way to the receiver, the receiver may not have responded, or the
+    receiver's report may have been suppressed or lost. If none of these reasons applies, the query may have
+    been sent only to another port whose link had just come up.
     """
     for reasons in (
         _queries_not_flooded(case, switch, querier),
@@ -327,7 +347,8 @@ def _query_without_report(case: TracedDatagram, switch: str, querier: str, lives
 def _unanswered_or_suppressed(case: TracedDatagram, switch: str, querier: str) -> Iterator[str]:
     """Explain why the receiver does not answer general queries.
 
-    A delayed answer still refreshes the entry, so a delay is a cause only together with report suppression.
+    A delayed membership report still refreshes the snooping entry, so a delay counts as a cause only in
+    combination with report suppression.
     """
     for reason in explain_unanswered_queries(case, querier):
         if reason == _answer_delay(case):
@@ -337,7 +358,9 @@ def _unanswered_or_suppressed(case: TracedDatagram, switch: str, querier: str) -
 
 
 def _queries_not_flooded(case: TracedDatagram, switch: str, querier: str) -> Iterator[str]:
-    """Yield a reason if the port misses other devices' queries because it is excluded from all flooding."""
+    """Yield an explanation if a switch port is excluded from all flooding and therefore misses other devices'
+    queries.
+    """
     config, path = case.behaviour(switch), report_path(case, switch)
     if (
         config is None
@@ -375,7 +398,10 @@ def _never_learned(case: TracedDatagram, switch: str, port: str) -> Iterator[str
 
 
 def _why_rejected(case: TracedDatagram, switch: str, port: str, config: SnoopingConfig) -> str:
-    """Explain why a switch received a report but added no entry. Return an empty string if unknown."""
+    """Explain why a switch received a membership report but added no snooping entry.
+
+    Return an empty string if the cause is unknown.
+    """
     planned = case.scene.switches[switch]
     if (
         not config.any_source_in_ssm
@@ -427,7 +453,9 @@ def _no_report(case: TracedDatagram, switch: str) -> Iterator[str]:
 
 
 def _no_report_yet(case: TracedDatagram, switch: str) -> Iterator[str]:
-    """Explain when the path opened for reports, and why the receiver has not reported since then."""
+    """Explain when the path to a switch started to carry reports, and why the receiver has sent no report
+    since then.
+    """
     opened: list[tuple[float, str]] = []
     for index, cable in enumerate(report_path(case, switch)):
         for step in case.scene.until(case.at_s):

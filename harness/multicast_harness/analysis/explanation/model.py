@@ -21,17 +21,17 @@ class HopKind(Enum):
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class Hop:
-    """One forwarding decision about the datagram.
+    """One forwarding decision on the path of a traced datagram.
 
-    ``port`` is the egress port of a switch, the egress interface of a router or, for a link, the port of
-    ``device`` that it is connected to. It is empty if there is none. ``passes`` is None if the outcome is
-    random, so that only some datagrams pass.
+    ``port`` is the egress port of a switch or the egress interface of a router. For a link, it is the port of
+    ``device`` to which the link is connected. The field is empty if no port applies. ``passes`` is None if
+    the outcome is random, so that only some datagrams pass.
 
-    ``why`` describes the decision. For a host or router it omits the subject, which is ``device``. ``rule``
-    cites the RFC section or profile setting behind the decision, and is empty for purely physical causes.
-    ``because`` is the evidence, as a chain of reasons that leads to the root cause. ``knew`` summarises a
-    switch's table entries for the group at that time. ``cause`` states the cause of the decision in complete
-    sentences, and may be empty if the hop passes the datagram.
+    ``why`` describes the decision. For a host or router, the description omits the subject, which is
+    ``device``. ``rule`` cites the RFC section or profile setting behind the decision, and is empty for purely
+    physical causes. ``because`` is the evidence, as a sequence of reasons that leads to the root cause.
+    ``knew`` summarises a switch's table entries for the group at that time. ``cause`` states the cause of the
+    decision in complete sentences, and may be empty if the hop forwards the datagram.
     """
 
     kind: HopKind
@@ -44,17 +44,20 @@ class Hop:
     knew: str = ""
     cause: str = ""
     label: str = ""
-    """The switch and port as the configuration names them, if the switch has named ports."""
+    """The switch and port names as they appear in the switch configuration.
+
+    The field is empty unless the switch has named ports.
+    """
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class Explanation:
-    """The outcome of the datagram of ``stream`` that was due at ``at_s``, and the reasons for it.
+    """The explanation of why one datagram was or was not delivered.
 
-    ``group`` is the destination address, which for a unicast stream is the receiver's. ``delivered`` comes
-    from the records. It is True if the datagram reached the receiver (or the interface of a host that had not
-    joined), False if it did not, and None if this was not observed. ``summary`` states the cause of that
-    outcome in complete sentences.
+    The datagram belongs to ``stream`` and was scheduled for ``at_s``. ``group`` is the destination address,
+    which for a unicast stream is the receiver's address. ``delivered`` comes from the records. It is True if
+    the datagram reached the receiver (or the interface of a host that had not joined), False if it did not,
+    and None if this was not observed. ``summary`` states the cause of that outcome in complete sentences.
     """
 
     stream: str
@@ -73,5 +76,5 @@ class Explanation:
 
     @property
     def passes(self) -> bool:
-        """Return whether every hop is certain to pass the datagram, so that none explains a loss."""
+        """Return whether every hop on the path is certain to forward the datagram."""
         return all(hop.passes for hop in self.hops)

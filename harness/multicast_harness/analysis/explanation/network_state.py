@@ -50,13 +50,18 @@ class Step:
 
     @property
     def when(self) -> str:
-        """The time of the step, followed by its source: ``60.0 s ("r1: querier off", line 14)``."""
+        """The time of a timeline step and its location in the scenario file: ``60.0 s ("r1: querier off",
+        line 14)``.
+        """
         return f'{format_time(self.at_s)} ("{self.action.text}", line {self.action.line})'
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class DirectedLink:
-    """A link traversed from ``near`` to ``far``. The impairments of the ``near`` end apply."""
+    """A link in one direction, from the ``near`` end to the ``far`` end.
+
+    Frames in this direction are subject to the impairments of the ``near`` end.
+    """
 
     near: End
     far: End
@@ -68,18 +73,24 @@ class DirectedLink:
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class Frames:
-    """The frame properties that link impairments match on. ``size`` is the size of the IP packet."""
+    """The frame properties that determine whether a link impairment applies to a frame.
+
+    ``size`` is the size of the IP packet.
+    """
 
     multicast: bool = True
     protocol: str = ""
-    """Either "igmp" or "mld" for membership messages, otherwise empty."""
+    """The protocol of a membership message, "igmp" or "mld". The field is empty for all other frames."""
     size: int = 0
     hops: int = 1
     headers: bytes = b""
-    """The headers that a bond hashes. If empty, impairments of individual member links are ignored."""
+    """The packet headers that a bond hashes to select a member link.
+
+    If the headers are empty, impairments of individual member links are ignored.
+    """
 
     def is_affected_by(self, impairment: Impairment) -> bool:
-        """Return whether an impairment applies to these frames."""
+        """Return whether a link impairment applies to frames with these properties."""
         if impairment.cable is not None and not (self.headers and impairment.cable.takes(self.headers)):
             return False
         if impairment.larger_than is not None and self.size <= impairment.larger_than:
@@ -106,7 +117,7 @@ def _down_since(step: Step) -> str:
 
 
 def links_by_switch(plan: Plan) -> dict[str, tuple[DirectedLink, ...]]:
-    """Return each switch's links to other switches, in file order."""
+    """Return each switch's links to other switches, in the order in which the links are defined."""
     found: dict[str, list[DirectedLink]] = {switch.name: [] for switch in plan.switches}
     for link in plan.links:
         near, far = (End(device=name, port=port) for name, port in (link.a, link.b))
@@ -140,7 +151,7 @@ class NetworkState:
 
     @cached_property
     def labelled_chassis(self) -> frozenset[str]:
-        """The physical switches that have named ports."""
+        """The names of the physical switches whose ports have configured names, such as ``Gi1/0/3``."""
         faults = (fault for fault in self.plan.disconnections if fault.port)
         named = (switch.chassis for switch in self.plan.switches if any(port.label for port in switch.ports))
         return frozenset((*named, *(name for fault in faults for name in (fault.chassis, fault.peer))))
@@ -151,14 +162,16 @@ class NetworkState:
 
     @cached_property
     def device_names(self) -> frozenset[str]:
-        """The names of all hosts and switches, including the physical devices that they are part of."""
+        """The names of all hosts and switches, and of the physical devices to which they belong."""
         nodes = (host.node for host in self.plan.hosts if host.node)
         chassis = (switch.chassis for switch in self.plan.switches)
         return frozenset((*self.hosts, *self.switches, *nodes, *chassis))
 
     @cached_property
     def exits(self) -> dict[str, tuple[DirectedLink, ...]]:
-        """Each switch's links to other switches, in file order."""
+        """The inter-switch links of each switch, keyed by switch name and listed in the order of their
+        definition.
+        """
         return links_by_switch(self.plan)
 
     @cached_property
@@ -172,9 +185,10 @@ class NetworkState:
         return NextHops(self.plan.hosts, self.plan.links)
 
     def peer(self, device: str, port: str) -> str:
-        """Return the device connected to a port, or the owning node for a bond.
+        """Return the name of the device that is connected to a port.
 
-        Empty if it is unconnected.
+        If the port is connected to a bond, return the node that owns the bond. Return an empty string if the
+        port is unconnected.
         """
         far = self._far.get(End(device=device, port=port))
         return "" if far is None else owner_of(far.device)
@@ -190,7 +204,7 @@ class NetworkState:
         return name in self.hosts
 
     def edge(self, host: str) -> End:
-        """Return the switch end of a host's link."""
+        """Return the switch port to which a host is connected."""
         return self._far[End(device=host, port="eth0")]
 
     def mtu(self, end: End) -> int:
@@ -228,7 +242,7 @@ class NetworkState:
     # --- effects of the timeline ----------------------------------------------------------------------------
 
     def until(self, at_s: float) -> Iterator[Step]:
-        """Yield the steps carried out up to and including ``at_s``."""
+        """Yield the timeline steps that were executed at or before ``at_s``."""
         return (step for step in self.steps if step.at_s <= at_s)
 
     def down(self, cable: DirectedLink, at_s: float) -> str:
@@ -267,7 +281,10 @@ class NetworkState:
         return "" if host.up else self._inactive(cable, "unplugged since the start")
 
     def _inactive(self, cable: DirectedLink, default: str) -> str:
-        """Describe a link that starts inactive, with the port setting that causes it if there is one."""
+        """Describe a link that is inactive at the start of the run.
+
+        If a port setting makes the link inactive, the description includes that setting.
+        """
         ends = {cable.near.device, cable.far.device}
         devices = ends | {self.switches[name].chassis for name in ends if name in self.switches}
         for fault in self.plan.disconnections:
@@ -276,7 +293,10 @@ class NetworkState:
         return default
 
     def impairments(self, end: End, at_s: float) -> tuple[tuple[Impairment, ...], Step | None]:
-        """Return the egress impairments of a link end and the step that set them (None for initial ones)."""
+        """Return the egress impairments of an interface and the timeline step that set them.
+
+        The step is None if the impairments have been in place since the start of the run.
+        """
         found = next(
             (impaired_end.impairments for impaired_end in self.plan.impaired if impaired_end.end == end), ()
         )
@@ -289,7 +309,10 @@ class NetworkState:
         return found, since
 
     def behaviour(self, switch: str, at_s: float, protocol: str) -> SnoopingConfig | None:
-        """Return a switch's "igmp" or "mld" configuration at ``at_s``, or None if it does not support MLD."""
+        """Return a switch's snooping configuration for "igmp" or "mld" at time ``at_s``.
+
+        Return None if the protocol is MLD and the switch does not support MLD.
+        """
         dialect = Dialect(protocol)
         found = self.switches[switch].behaviour.get(dialect)
         for step in self.until(at_s):
@@ -298,7 +321,9 @@ class NetworkState:
         return found
 
     def querier_of(self, device: str, at_s: float, protocol: str) -> QuerierConfig | None:
-        """Return the querier that a device is configured to run at ``at_s``, or None."""
+        """Return the configuration of a device's querier at ``at_s``, or None if the device runs
+        no querier.
+        """
         if device in self.switches:
             config = self.behaviour(device, at_s, protocol)
             return None if config is None else config.querier
@@ -327,7 +352,7 @@ class NetworkState:
 
 
 def _carried_out(history: History) -> Iterator[Step]:
-    """Yield the recorded steps in chronological order, with the times at which they were carried out."""
+    """Yield the timeline steps that a run executed, in chronological order and with their actual times."""
     done = {(acted.at_s, acted.text): acted.at_s + acted.late_s for acted in history.steps}
     steps = [
         Step(at_s=done[action.at_s, action.text], action=action)

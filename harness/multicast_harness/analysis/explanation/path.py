@@ -1,8 +1,8 @@
-"""Path finding between devices, preferring links that are up.
+"""Find the path between two devices, preferring links that are up.
 
-A loop-free network has one path between any two devices, and in a ring the spanning tree leaves one. If the
-only path includes a link that is blocked or down, it is still returned so that the explanation can point out
-that link.
+A loop-free network has exactly one path between any two devices, and the spanning tree reduces a ring to a
+single path. If the only path includes a link that is blocked or down, that path is still returned so that the
+explanation can point out the link.
 """
 
 from __future__ import annotations
@@ -15,9 +15,10 @@ from multicast_harness.plan.types.model import End, Plan
 
 
 def path_between(scene: NetworkState, start: str, goal: str, at_s: float) -> tuple[DirectedLink, ...]:
-    """Return the links from ``start`` to ``goal`` in order. Empty if they are unconnected or the same switch.
+    """Return the links on the path from device ``start`` to device ``goal``, in order.
 
-    If there are several paths, return the first one with the fewest links that are down or blocked.
+    The result is empty if the devices are not connected or are the same switch. If there are several paths,
+    return the first path with the fewest links that are down or blocked.
     """
     first = () if start in scene.switches else (_out_of(scene, start),)
     last = () if goal in scene.switches else (_reversed(_out_of(scene, goal)),)
@@ -53,9 +54,10 @@ def exits(plan: Plan, sender: str, receiver: str) -> tuple[tuple[str, str], ...]
 
 
 def _between(scene: NetworkState, start: str, goal: str, at_s: float) -> tuple[DirectedLink, ...] | None:
-    """Return the path between two switches with the fewest broken links, or None if there is no path.
+    """Return the path between two switches that has the fewest links that are down or blocked.
 
-    Standby members of a bond are never used, regardless of other failures.
+    Return None if there is no path. Standby member links of a bond are never used, even if other links have
+    failed.
     """
     exits_of = {
         name: tuple(cable for cable in cables if not scene.is_standby_link(cable, at_s))
@@ -70,7 +72,10 @@ def _shortest(
     goal: str,
     broken: Callable[[DirectedLink], bool],
 ) -> tuple[DirectedLink, ...] | None:
-    """Return the shortest of the paths with the fewest broken links, or None if there is no path."""
+    """Return the path with the fewest broken links, preferring the shortest path if there is a tie.
+
+    Return None if there is no path.
+    """
     came_by: dict[str, DirectedLink | None] = {}
     reached: deque[tuple[str, DirectedLink | None]] = deque([(start, None)])
     later: list[tuple[str, DirectedLink | None]] = []

@@ -1,8 +1,8 @@
-"""Explanations of missing queries: there is no querier, it has stopped, or its queries are lost.
+"""Explanations of missing queries: there is no querier, the querier has stopped, or its queries are lost.
 
-Hosts report when they join and when they are queried, so without queries all table entries expire (RFC 2236
-section 3, RFC 2710 section 4). Each function yields a chain of sentences in which each explains the previous
-one.
+Hosts send reports when they join a group and when they are queried, so without queries all table entries
+expire (RFC 2236 section 3, RFC 2710 section 4). Each function yields a sequence of sentences, in which each
+sentence explains the previous sentence.
 """
 
 from __future__ import annotations
@@ -27,7 +27,7 @@ from multicast_harness.plan.types.model import ActionKind, Forgery
 from multicast_harness.scenario.source.duration import text as seconds
 
 _DEFAULT_RESPONSE_S = 10.0
-"""RFC 2236 section 8.3, RFC 2710 section 7.3."""
+"""The default Query Response Interval, in seconds (RFC 2236 section 8.3, RFC 2710 section 7.3)."""
 
 
 def explain_never_queried(case: TracedDatagram, switch: str) -> Iterator[str]:
@@ -61,7 +61,7 @@ def explain_never_queried(case: TracedDatagram, switch: str) -> Iterator[str]:
 
 
 def _other_domain(case: TracedDatagram, switch: str, device: str) -> str:
-    """Explain why the querier on a device in another broadcast domain does not serve a switch."""
+    """Explain why a querier in another broadcast domain does not serve a switch."""
     scene = case.scene
     there = device if device in scene.switches else scene.hosts[device].switch
     place = device if device == there else f"{device} (attached to {there})"
@@ -92,7 +92,7 @@ def describe_querier_change(case: TracedDatagram, device: str) -> str:
 
 
 def _queries_not_received(case: TracedDatagram, switch: str, device: str) -> Iterator[str]:
-    """Explain why a switch does not receive the queries of a device that runs a querier."""
+    """Explain why a switch does not receive the queries that another device's querier sends."""
     if why := explain_untagged_queries(case, device, switch) or explain_silent_querier(case, device):
         yield why
         return
@@ -101,7 +101,10 @@ def _queries_not_received(case: TracedDatagram, switch: str, device: str) -> Ite
 
 
 def explain_silent_querier(case: TracedDatagram, device: str) -> str:
-    """Explain why a device's querier sends no queries. Empty if it does send them or the cause is unknown."""
+    """Explain why a device's querier sends no queries.
+
+    Return an empty string if the querier does send queries or if the cause is unknown.
+    """
     querier = case.scene.querier_of(device, case.at_s, case.protocol)
     if querier is None:
         return ""
@@ -124,16 +127,19 @@ def explain_silent_querier(case: TracedDatagram, device: str) -> str:
 
 
 def _other_querier(case: TracedDatagram, device: str, own: QuerierConfig) -> TableUpdate | None:
-    """Return the device's latest querier entry if it names another querier, otherwise None."""
+    """Return a device's latest querier table update if it shows that another device is the querier.
+
+    Otherwise, return None.
+    """
     known = [line for line in case.querier_lines(device) if line.present]
     return known[-1] if known and known[-1].address != str(own.address) else None
 
 
 def _standby(case: TracedDatagram, switch: str, gone: str) -> str:
-    """Explain why a standby querier has not taken over from ``gone``. Empty if there is no standby.
+    """Explain why a standby querier has not taken over from the former querier ``gone``.
 
-    A standby waits for the Other Querier Present Interval (RFC 9776 section 8.5). An interval of 0 means that
-    it waits forever.
+    Return an empty string if there is no standby querier. A standby querier waits for the Other Querier
+    Present Interval (RFC 9776 section 8.5), or forever if that interval is 0.
     """
     domain = case.scene.domain(switch)
     for device in case.scene.queriers():
@@ -207,7 +213,10 @@ def lost_queries(case: TracedDatagram, device: str, goal: str) -> Iterator[str]:
 
 
 def _why_not_processed(case: TracedDatagram, device: str, querier: QuerierConfig, switch: str) -> str:
-    """Explain why a switch does not process a device's queries. Empty if it does, or if it is a host."""
+    """Explain why a switch does not process a device's queries.
+
+    Return an empty string if the switch does process the queries, or if ``switch`` names a host.
+    """
     config = case.behaviour(switch) if switch in case.scene.switches else None
     if config is None or not config.snooping or querier.router_alert:
         return ""
@@ -228,7 +237,7 @@ def _why_not_processed(case: TracedDatagram, device: str, querier: QuerierConfig
 
 
 def ignores_any_source(case: TracedDatagram, switch: str) -> str:
-    """Return the reason for a switch that ignores any-source joins of a source-specific group."""
+    """Explain that a switch ignores any-source joins for a group in the source-specific multicast range."""
     return root_cause(
         f"{switch} ignores any-source joins for {case.group} because the group is in the "
         "source-specific multicast (SSM) range",
@@ -237,9 +246,10 @@ def ignores_any_source(case: TracedDatagram, switch: str) -> str:
 
 
 def explain_missing_sources(case: TracedDatagram, switch: str) -> Iterator[str]:
-    """Yield the reasons if a switch ignores the receiver's reports because they list no sources.
+    """Yield an explanation if a switch ignores the receiver's reports because the reports list no sources.
 
-    Any querier with an older protocol version makes hosts omit sources, even if it is not the elected one.
+    Hosts omit the source list when they receive queries of an older protocol version, even from a querier
+    that lost the election.
     """
     config = case.behaviour(switch)
     wants_sources = config is not None and not config.any_source_in_ssm and source_specific(case.stream.group)
@@ -268,7 +278,7 @@ def explain_missing_sources(case: TracedDatagram, switch: str) -> Iterator[str]:
 
 
 def explain_no_query_since(case: TracedDatagram, switch: str, last: Igmp) -> Iterator[str]:
-    """Explain why no query followed the last one that a switch received."""
+    """Explain why a switch has received no further query since the query ``last``."""
     if forged := forgery_of(case, last):
         forger, line = forged.action.target, forged.action.line
         yield root_cause(
@@ -309,7 +319,9 @@ def _querier_silent_since(case: TracedDatagram, switch: str, device: str, last: 
 
 
 def _describe_stop(case: TracedDatagram, device: str) -> str:
-    """Describe the querier step or switch configuration step that stopped a device's querier."""
+    """Describe the timeline step that stopped a device's querier, either directly or by reconfiguring the
+    switch.
+    """
     own = case.scene.last_querier_step(device, case.at_s, case.protocol)
     configured = case.last_step(device, ActionKind.CONFIGURE)
     steps = [step for step in (own, configured) if step is not None]
@@ -319,7 +331,10 @@ def _describe_stop(case: TracedDatagram, device: str) -> str:
 
 
 def _single_query(case: TracedDatagram, switch: str, last: Igmp) -> Iterator[str]:
-    """Explain a query from 0.0.0.0, sent by a switch without an address or after a topology change."""
+    """Explain the origin of a query whose source address is 0.0.0.0.
+
+    A switch sends such a query if it has no IP address, or after a topology change.
+    """
     for device in sorted(case.scene.domain(switch)):
         querier = case.scene.querier_of(device, case.at_s, case.protocol)
         if querier is not None and querier.address.is_unspecified:
@@ -342,7 +357,7 @@ def _real_querier_silent(case: TracedDatagram, switch: str) -> Iterator[str]:
 
 
 def forgery_of(case: TracedDatagram, query: Igmp) -> Step | None:
-    """Return the step that forged a query, or None if it was not forged."""
+    """Return the timeline step that forged a query, or None if the query was not forged."""
     found = None
     for step in case.scene.until(query.at_s + case.scene.history.guard_s):
         forgery: Forgery | None = step.action.forgery

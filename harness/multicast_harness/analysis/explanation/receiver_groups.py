@@ -1,4 +1,4 @@
-"""The receiver's memberships by group and stream, which determine whether it wants the datagram."""
+"""Determines from the receiver's group and stream memberships whether the receiver wants a datagram."""
 
 from __future__ import annotations
 
@@ -8,9 +8,10 @@ from multicast_harness.plan.types.model import Cast, PlanStream
 
 
 def explain_not_reported(case: TracedDatagram) -> str:
-    """Explain why the receiver's reports do not request this datagram. Return an empty string if they do.
+    """Explain why the receiver's membership reports do not request the traced datagram.
 
-    Reports cover all of a host's sockets, so it may have joined the group for another stream.
+    Return an empty string if the reports do request the datagram. Reports cover all of a host's sockets, so
+    the host may have joined the group for another stream.
     """
     others = _other_memberships(case)
     if _is_joined_by_stack(case) or any(_is_for_source(case, other) for other in others):
@@ -19,7 +20,10 @@ def explain_not_reported(case: TracedDatagram) -> str:
 
 
 def explain_not_wanted(case: TracedDatagram) -> str:
-    """Explain why the receiver does not want this stream, omitting its name. Empty if it does want it."""
+    """Explain why the receiver does not want the traced stream, as a phrase without the receiver's name.
+
+    Return an empty string if the receiver does want the stream.
+    """
     intervals = case.scene.history.members.intervals(case.stream.number, case.receiver)
     if any(start <= case.at_s < end for start, end in intervals):
         return _join_error(case) or _program_mismatch(case)
@@ -55,7 +59,9 @@ def _join_error(case: TracedDatagram) -> str:
 
 
 def _program_mismatch(case: TracedDatagram) -> str:
-    """Describe the setting of the receiving program, if any, that makes it miss the sender's datagrams."""
+    """Describe the setting, if any, that prevents the receiving program from receiving the sender's
+    datagrams.
+    """
     tools = case.scene.plan.tools
     tool = next((planned_tool for planned_tool in tools if planned_tool.number == case.stream.number), None)
     return "" if tool is None else tool.not_heard(case.sender, case.receiver)
@@ -67,7 +73,9 @@ def _is_joined_by_stack(case: TracedDatagram) -> bool:
 
 
 def _other_memberships(case: TracedDatagram) -> tuple[PlanStream, ...]:
-    """Return the other streams for which the receiver is a member of the group at the case's time."""
+    """Return the other streams for which the receiver is a member of the traced datagram's group at the
+    traced time.
+    """
     members = case.scene.history.members
     return tuple(
         stream

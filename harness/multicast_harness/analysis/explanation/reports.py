@@ -25,9 +25,10 @@ from multicast_harness.plan.types.model import End
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class ReportLoss:
-    """The point where reports are lost, as either a chain of reasons or a port that needs explaining.
+    """The point at which the receiver's membership reports are lost on their way to a switch.
 
-    ``unlisted`` is a switch port on the path that should be a member port for the receiver but is not.
+    The loss is described either by a list of ``reasons`` or by ``unlisted``, a switch port on the path that
+    should be a member port for the receiver but is not.
     """
 
     reasons: tuple[str, ...] = ()
@@ -80,7 +81,7 @@ def _lost(
 
 
 def _has_records(case: TracedDatagram, cables: tuple[DirectedLink, ...]) -> bool:
-    """Return whether the receiver's reports use group records (IGMPv3, MLDv2), judging by those recorded."""
+    """Return whether the receiver's recorded membership reports are IGMPv3 or MLDv2 reports."""
     newest = "report v3" if case.protocol == "igmp" else "report v2"
     edge = next(cable.far for cable in cables if not case.scene.switches[cable.far.device].is_bond)
     reports = case.messages_at(edge.device, edge.port, "report")
@@ -96,7 +97,7 @@ def _snoops(case: TracedDatagram, switch: str) -> bool:
 
 
 def _relays(case: TracedDatagram, switch: str, port: str, records: bool) -> bool:
-    """Return whether a switch forwards reports through a port at the case's time."""
+    """Return whether a switch forwards membership reports through a port when the traced datagram is sent."""
     config = case.behaviour(switch)
     if config is None or not _snoops(case, switch):
         return True
@@ -110,7 +111,9 @@ def _relays(case: TracedDatagram, switch: str, port: str, records: bool) -> bool
 def _explain_not_relayed(
     case: TracedDatagram, switch: str, inward: str, onward: DirectedLink
 ) -> Iterator[str]:
-    """Explain that a switch does not forward reports because the onward port is not a router port."""
+    """Explain that a switch does not forward membership reports because the egress port is not a
+    router port.
+    """
     far = onward.far
     yield consequence(
         f"{switch} has {case.receiver} as a member on port {inward}, but forwards reports only to router "
@@ -134,16 +137,19 @@ def _explain_not_relayed(
 
 
 def _is_down(case: TracedDatagram, switch: str, port: str) -> bool:
-    """Return whether a port's link is down. Queries that the switch sent itself have no port or link."""
+    """Return whether the link on a switch port is down.
+
+    A query that the switch itself sent has no ingress port, and therefore no link that could be down.
+    """
     cable = case.scene.link_at(switch, port)
     return cable is not None and bool(case.scene.down(cable, case.at_s))
 
 
 def explain_report_suppression(case: TracedDatagram, switch: str) -> Iterator[str]:
-    """Yield the reason, if any, why the receiver suppresses its own reports.
+    """Yield the reason, if any, why the receiver suppresses its own membership reports.
 
-    Hosts that use older protocol versions do so when they receive another member's report (RFC 2236 section
-    3).
+    Hosts that use older protocol versions suppress their report when they receive another member's report
+    (RFC 2236 section 3).
     """
     cables = report_path(case, switch)
     if _has_records(case, cables):

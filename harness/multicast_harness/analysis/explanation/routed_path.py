@@ -1,7 +1,7 @@
-"""The networks that a datagram crosses, and the decisions of the routers between them.
+"""Explains the path of a routed datagram: the networks it crosses and the decisions of the routers.
 
-Each network is explained as a separate case. The datagram enters through a router interface with its
-remaining TTL, and the receiver of the case is the next router or the final receiver.
+Each network is traced separately. The datagram enters a network through a router interface with its remaining
+TTL, and its destination in that network is the next router or the final receiver.
 """
 
 from __future__ import annotations
@@ -20,14 +20,20 @@ _TTL = "RFC 1812 section 5.3.1"
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class RouterCrossing:
-    """A router on the path, with its ingress (``heard``) and egress (``out``) interfaces."""
+    """A router on a datagram's path, with its ingress interface (``heard``) and egress interface
+    (``out``).
+    """
 
     heard: PlanHost
     out: PlanHost
 
 
 def networks(case: TracedDatagram) -> tuple[tuple[TracedDatagram, RouterCrossing | None], ...]:
-    """Return the case for each network with the router that follows it (None for the last network)."""
+    """Split a traced datagram into one trace for each network that the datagram crosses.
+
+    Each trace is paired with the router through which the datagram leaves that network. The router is None
+    for the last network.
+    """
     found: list[tuple[TracedDatagram, RouterCrossing | None]] = []
     here = case
     for crossing in _crossings(case):
@@ -42,7 +48,11 @@ def _decrement_ttl(case: TracedDatagram) -> PlanStream:
 
 
 def _crossings(case: TracedDatagram) -> tuple[RouterCrossing, ...]:
-    """Return the routers along the group's multicast routes or, failing that, along the shortest path."""
+    """Return the routers between the sender and the receiver.
+
+    The path follows the group's multicast routes if those routes reach the receiver. Otherwise, the shortest
+    path is used.
+    """
     scene = case.scene
     if not any(host.forwards for host in scene.plan.routers):
         return ()
@@ -59,7 +69,10 @@ def _by_hops(case: TracedDatagram) -> Iterator[RouterCrossing]:
 
 
 def _by_routes(case: TracedDatagram) -> tuple[RouterCrossing, ...] | None:
-    """Return the first path of multicast routes that reaches the receiver's network, or None."""
+    """Return the routers that a datagram crosses when it follows multicast routes to the receiver's network.
+
+    The first path found is used. Return None if the multicast routes do not reach that network.
+    """
     scene, group = case.scene, case.stream.group
     goal = scene.domain(scene.hosts[case.receiver].switch)
     waiting: list[tuple[str, tuple[RouterCrossing, ...]]] = [(scene.hosts[case.sender].switch, ())]
@@ -77,7 +90,10 @@ def _by_routes(case: TracedDatagram) -> tuple[RouterCrossing, ...] | None:
 
 
 def router_hop(case: TracedDatagram, crossing: RouterCrossing) -> Hop:
-    """Return a router's decision about the datagram. ``case`` is the case for the ingress network."""
+    """Return a router's forwarding decision for a datagram.
+
+    ``case`` is the trace of the datagram in the router's ingress network.
+    """
     ingress, out = crossing.heard, crossing.out
     router = ingress.node or ingress.name
     between = f"from {ingress.interface} to {out.interface}"
@@ -100,7 +116,10 @@ def router_hop(case: TracedDatagram, crossing: RouterCrossing) -> Hop:
 
 
 def _why_not_forwarded(case: TracedDatagram, crossing: RouterCrossing, between: str) -> tuple[str, str]:
-    """Return why a router does not forward the datagram, and the rule. Both are empty if it forwards it."""
+    """Return the reason why a router does not forward a datagram, and a citation of the applicable rule.
+
+    Both strings are empty if the router forwards the datagram.
+    """
     group, ttl = case.stream.group, case.stream.ttl
     hops = "TTL" if group.version == 4 else "hop limit"
     if stays_on_link(group):

@@ -1,7 +1,8 @@
-"""Explanations of why a port is not a router port: queries there are absent, ignored or too old.
+"""Explains why a switch port is not a router port: queries on the port are absent, ignored or too old.
 
-A switch uses router ports for traffic with no known members and, above all, for the reports that the switches
-behind them need (RFC 4541 section 2.1.1 (1), and section 3 for MLD).
+A switch forwards traffic for groups without known members to its router ports. More importantly, it forwards
+membership reports there, and upstream switches depend on these reports (RFC 4541 section 2.1.1 (1), and
+section 3 for MLD).
 """
 
 from __future__ import annotations
@@ -27,7 +28,7 @@ from multicast_harness.scenario.source.duration import text as seconds
 
 
 def explain_missing_router_port(case: TracedDatagram, switch: str, port: str) -> Iterator[str]:
-    """Explain why a port is not a router port at the case's time."""
+    """Explain why a switch port is not a router port when the traced datagram is sent."""
     line = case.last_router_line(switch, port)
     here = case.queries(switch, port=port)
     if line is not None and not line.present:
@@ -88,7 +89,7 @@ def _explain_removal(
 
 
 def _is_recent(case: TracedDatagram, switch: str, query: Igmp) -> bool:
-    """Return whether a router port that was learned from this query would still exist."""
+    """Return whether a query is recent enough that the router port learned from it has not yet timed out."""
     config = case.behaviour(switch)
     return config is not None and case.at_s - query.at_s < config.router_port_interval_s
 

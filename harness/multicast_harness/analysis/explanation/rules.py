@@ -14,7 +14,9 @@ from multicast_harness.plan.types.model import PlanSwitch
 from multicast_harness.scenario.profiles import is_file, load
 
 AGEING = {"igmp": "RFC 2236 section 8.4", "mld": "RFC 2710 section 7.4"}
-"""The Group Membership Interval (IGMP) and the Multicast Listener Interval (MLD)."""
+"""The RFC sections that define the Group Membership Interval (IGMP) and the Multicast Listener Interval
+(MLD).
+"""
 ELECTION = {"igmp": "RFC 2236 section 3", "mld": "RFC 2710 section 5"}
 REPORTS_TO_ROUTERS = {"igmp": "RFC 4541 section 2.1.1 (1)", "mld": "RFC 4541 section 3"}
 NO_ROUTER_AT_ZERO = {"igmp": "RFC 4541 section 2.1.1 (2)", "mld": "RFC 4541 section 3"}
@@ -23,13 +25,13 @@ MEMBERS_AND_ROUTERS = {"igmp": "RFC 4541 section 2.1.2 (1)", "mld": "RFC 4541 se
 LINK_GROUPS = {"igmp": "RFC 4541 section 2.1.2 (2)", "mld": "RFC 4541 section 3"}
 SOURCES = {"igmp": "RFC 9776 section 6.2", "mld": "RFC 9777 section 7.2"}
 OLDER_QUERIER = {"igmp": "RFC 9776 section 7.2.1", "mld": "RFC 3810 section 8.2.1"}
-"""A host uses the oldest protocol version in which it has been queried."""
+"""The RFC sections that require a host to fall back to the oldest protocol version that a querier uses."""
 SSM_RANGE = "RFC 4604 section 3"
 LEAVES = {"igmp": "RFC 2236 section 3", "mld": "RFC 2710 section 4"}
 SET_BY_SCENARIO = "set by the scenario"
 HEADERS = {"igmp": "RFC 9776 section 4", "mld": "RFC 9777 section 5"}
 QUERIES_OF_MLD = "RFC 9777 section 6.2"
-"""Specifies which queries a host must drop."""
+"""The RFC section that specifies which MLD queries a host must drop."""
 
 
 def setting(switch: PlanSwitch, config: SnoopingConfig, name: str, *fields: str) -> str:

@@ -11,10 +11,10 @@ from multicast_harness.plan.types.model import Cast, End, PlanStream
 
 
 def explain_storm_control(case: TracedDatagram, end: End) -> str:
-    """Explain why storm control drops some of the multicast entering a port. Empty if it drops none.
+    """Explain why storm control drops some of the multicast that enters a switch port.
 
-    Probe tool traffic is not counted. If the plan has probe tools, drops are therefore reported even when the
-    counted rate is below the limit.
+    Return an empty string if storm control drops nothing. Probe tool traffic is not counted. If the plan has
+    probe tools, drops are therefore reported even when the counted rate is below the limit.
     """
     config = case.scene.behaviour(end.device, case.at_s, Dialect.IGMP.value)
     limits = () if config is None else config.storm_control
@@ -37,7 +37,7 @@ def explain_storm_control(case: TracedDatagram, end: End) -> str:
 
 
 def _comes_in(case: TracedDatagram, stream: PlanStream, end: End) -> float:
-    """Return the rate at which a stream's datagrams enter a port, per second."""
+    """Return the number of a stream's datagrams that enter a switch port per second."""
     if stream.cast is not Cast.MULTICAST or not stream.start_s <= case.at_s < stream.stop_s:
         return 0.0
     ways = (path_between(case.scene, sender, end.device, case.at_s) for sender in stream.senders)

@@ -1,7 +1,7 @@
 """The datagram to be explained (sender, receiver, stream and time), and lookups in the switch logs.
 
-The lookups return facts from the records, such as the last table change or the last query. Reasons are
-derived elsewhere.
+The lookups return facts from the run's records, such as the last table change or the last query. Other
+modules derive the reasons from these facts.
 """
 
 from __future__ import annotations
@@ -30,9 +30,10 @@ _HEADERS = {4: 28, 6: 48}
 
 
 class BridgeAssumption(Enum):
-    """Whether native bridges are assumed to prune. They do not report this, so only deliveries reveal it.
+    """An assumption about whether real Linux bridges flood multicast or forward it only to members.
 
-    AS_RECORDED infers the state from the queries they received. Their timers fire up to an eighth late.
+    The bridges do not report this state, so only the deliveries reveal it. AS_RECORDED infers the state from
+    the queries that the bridges received. Bridge timers can expire late by up to an eighth of their interval.
     """
 
     AS_RECORDED = "as recorded"
@@ -42,7 +43,10 @@ class BridgeAssumption(Enum):
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class TracedDatagram:
-    """One datagram of ``stream``, explained using the state of tables and links at ``at_s``."""
+    """A datagram of ``stream`` whose path through the network is to be explained.
+
+    The explanation uses the state of the switch tables and links at time ``at_s``.
+    """
 
     scene: NetworkState
     stream: PlanStream
@@ -51,13 +55,19 @@ class TracedDatagram:
     at_s: float
     assumed: BridgeAssumption = BridgeAssumption.AS_RECORDED
     enters_at: str = ""
-    """The router interface through which the datagram enters this network. Empty in the sender's network."""
+    """The router interface through which the datagram enters the network that is being traced.
+
+    The field is empty in the sender's own network.
+    """
     tracer: Callable[[TracedDatagram], Iterator[Hop]] | None = None
-    """Yields the hops of a case, to trace the outer packet of a VXLAN. Without it, the packet passes."""
+    """A callback that yields the hops of a datagram, used to trace the outer packet of a VXLAN.
+
+    If the callback is None, the outer packet is assumed to be delivered.
+    """
 
     @property
     def group(self) -> str:
-        """Return the group's address."""
+        """Return the address of the datagram's multicast group."""
         return str(self.stream.group)
 
     @property
@@ -88,7 +98,7 @@ class TracedDatagram:
 
     @property
     def messages(self) -> Frames:
-        """Return the frame properties of reports and queries for the group."""
+        """Return the frame properties of the IGMP or MLD reports and queries for the datagram's group."""
         return Frames(protocol=self.protocol, size=32 if self.protocol == "igmp" else 76)
 
     def queries_of(self, querier: QuerierConfig | None) -> Frames:
@@ -99,7 +109,10 @@ class TracedDatagram:
         return replace(self.messages, headers=message_headers(querier.mac, querier.address, everybody))
 
     def reports(self, *, records: bool) -> Frames:
-        """Return the frame properties of the receiver's reports, with or without group records."""
+        """Return the frame properties of the receiver's membership reports.
+
+        ``records`` selects IGMPv3 or MLDv2 reports instead of reports of an older version.
+        """
         host, group = self.scene.hosts[self.receiver], self.stream.group
         igmp = group.version == 4
         routers = ALL_V3_ROUTERS if igmp else ALL_V2_ROUTERS
@@ -116,9 +129,10 @@ class TracedDatagram:
         return self.scene.behaviour(switch, self.at_s, self.protocol)
 
     def tables(self, switch: str) -> Tables:
-        """Return a switch's tables at ``at_s``.
+        """Return a switch's snooping tables at the time when the traced datagram is sent.
 
-        A native bridge does not report the expiry of a querier, so this infers it from the timeout.
+        A real Linux bridge does not report the expiry of a querier, so the expiry is inferred from the
+        timeout.
         """
         known = self.scene.history.switches.tables_at(switch, self.at_s, self.protocol)
         if not self.is_native(switch) or self.assumed is BridgeAssumption.PRUNES:
@@ -127,7 +141,10 @@ class TracedDatagram:
         return replace(known, querier="") if forgotten else known
 
     def is_native(self, switch: str) -> bool:
-        """Return whether a switch is a Linux bridge or Open vSwitch, which log less than emulated ones."""
+        """Return whether a switch is a Linux bridge or Open vSwitch.
+
+        These switches log less than emulated switches.
+        """
         return self.scene.switches[switch].data_plane is not DataPlane.EMULATED
 
     def _querier_is_forgotten(self, switch: str) -> bool:
@@ -145,13 +162,19 @@ class TracedDatagram:
                 yield event
 
     def last_member_line(self, switch: str, port: str, group: str = "") -> TableUpdate | None:
-        """Return the last change to a port's membership, or None if it was never a member."""
+        """Return the last change to a switch port's membership of a group.
+
+        Return None if the port was never a member.
+        """
         wanted = group or self.group
         lines = [line for line in self._lines(switch, "member") if (line.port, line.group) == (port, wanted)]
         return lines[-1] if lines else None
 
     def last_router_line(self, switch: str, port: str) -> TableUpdate | None:
-        """Return the last change to a port's router port status, or None if it was never a router port."""
+        """Return the last table update that added or removed a switch port as a router port.
+
+        Return None if the port was never a router port.
+        """
         lines = [line for line in self._lines(switch, "router-port") if line.port == port]
         return lines[-1] if lines else None
 
@@ -174,7 +197,11 @@ class TracedDatagram:
         )
 
     def _may_send_from(self, switch: str, address: str) -> bool:
-        """Return whether an address is unknown, or belongs to a switch or a VLAN that shares its querier."""
+        """Return whether a switch could have sent a query with the given source address.
+
+        This is the case if the owner of the address is unknown, is the switch itself, or is a VLAN that
+        shares the switch's querier.
+        """
         owner, switches = self.scene.device_with(address), self.scene.switches
         if owner in {"", switch}:
             return True
@@ -182,7 +209,9 @@ class TracedDatagram:
         return bool(group) and owner in switches and switches[owner].querier_group == group
 
     def bridge_queries(self, switch: str) -> tuple[Igmp, ...]:
-        """Like ``queries``, but include all VLANs that share their querier state with ``switch``."""
+        """Return the general queries of all VLANs on a bridge that share their querier state with
+        ``switch``.
+        """
         config = self.behaviour(switch)
         if config is None or config.vlan_snooping:
             return self.queries(switch)
@@ -192,9 +221,10 @@ class TracedDatagram:
         return tuple(sorted(queries, key=lambda query: query.at_s))
 
     def messages_at(self, switch: str, port: str, start: str) -> tuple[Igmp, ...]:
-        """Return the messages for the group received at a port. ``start`` is "report" or "leave".
+        """Return the reports or leave messages for the datagram's group that a switch port received.
 
-        Reports that only refresh an existing entry may be missing from the records.
+        ``start`` selects the message type, "report" or "leave". Reports that only refresh an existing entry
+        may be missing from the records.
         """
         return tuple(
             event
@@ -207,7 +237,7 @@ class TracedDatagram:
         )
 
     def last_step(self, device: str, *kinds: ActionKind) -> Step | None:
-        """Return the last step of the given kinds that was applied to a device, or None."""
+        """Return the last timeline step of the given kinds that was applied to a device, or None."""
         found = None
         for step in self.scene.until(self.at_s):
             if step.action.kind in kinds and device in step.action.devices:
@@ -215,7 +245,7 @@ class TracedDatagram:
         return found
 
     def last_step_at(self, end: End, *kinds: ActionKind) -> Step | None:
-        """Return the last step of the given kinds that was applied to one end of a link, or None."""
+        """Return the last timeline step of the given kinds that was applied to one end of a link, or None."""
         found = None
         for step in self.scene.until(self.at_s):
             if step.action.kind in kinds and end in step.action.ends:
@@ -228,7 +258,7 @@ class TracedDatagram:
         return f"{name} ({address})" if name else address
 
     def towards(self, switch: str, port: str) -> str:
-        """Format a port with its peer: ``p9 (to sw2)``."""
+        """Format a switch port with the name of the connected device, for example ``p9 (to sw2)``."""
         peer, label = self.scene.peer(switch, port), self.scene.label(switch, port)
         return f"{label} (to {peer})" if peer else label
 
@@ -238,9 +268,10 @@ class TracedDatagram:
 
 
 def link_effect(case: TracedDatagram, cable: DirectedLink, frames: Frames) -> tuple[bool | None, str]:
-    """Return whether a link passes the frames at the case's time, and a description of its effect.
+    """Return whether a link forwards the given frames, and a description of the link's effect on them.
 
-    The first value is None if only some frames pass. The description is empty if the link has no effect.
+    The link is evaluated at the time of the traced datagram. The first value is None if only some frames
+    pass. The description is empty if the link has no effect.
     """
     if why := case.scene.describe_outage(cable, case.at_s):
         return False, why

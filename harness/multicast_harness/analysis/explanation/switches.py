@@ -1,8 +1,9 @@
-"""Explanations of a switch's decision at the egress port: the rule applied and the history of its tables.
+"""Explains a switch's forwarding decision for an egress port, using the history of its snooping tables.
 
-The tables at the time are reconstructed from the records and loaded into ``ForwardingTables``, which makes
-the decision. This module only describes it. A native Linux bridge floods until a querier is known but does
-not report this as a mode (docs/internals/kernel-quirks.md), so that behaviour is added here.
+The tables at the time of the datagram are reconstructed from the records and loaded into
+``ForwardingTables``, which makes the decision. This module only describes the decision. A native Linux bridge
+floods until a querier is known but does not report this as a mode (docs/internals/kernel-quirks.md), so that
+behaviour is added here.
 """
 
 from __future__ import annotations
@@ -47,9 +48,12 @@ from multicast_harness.scenario.profiles import DataPlane
 from multicast_harness.scenario.source.duration import text as seconds
 
 Finding = tuple[str, Iterator[str], str]
-"""A description of the decision, the chain of reasons behind it, and the cited rule."""
+"""A switch's forwarding decision as a tuple: its description, the reasons for it, and the cited rule."""
 _MAX_REASONS = 5
-"""The maximum number of reasons shown as evidence. The stated cause is derived from the whole chain."""
+"""The maximum number of reasons that are shown as evidence for a switch's forwarding decision.
+
+The cause in the summary is derived from all reasons, including the reasons that are not shown.
+"""
 
 
 def switch_hop(case: TracedDatagram, switch: str, port: str) -> Hop:
@@ -95,7 +99,7 @@ def _cause(case: TracedDatagram, rule: ForwardingRule, why: str, reasons: tuple[
 
 
 def forwarding(switch: PlanSwitch, config: SnoopingConfig, tables: Tables) -> ForwardingTables:
-    """Build a data plane populated with the given tables."""
+    """Build the forwarding tables of a switch from a snapshot of its snooping tables."""
     genuine_bridge = switch.data_plane is DataPlane.LINUX_BRIDGE
     filters = config.source_filtering or genuine_bridge
     plane = ForwardingTables(replace(config.forwarding, source_filtering=filters))
@@ -128,7 +132,10 @@ def forwarding(switch: PlanSwitch, config: SnoopingConfig, tables: Tables) -> Fo
 
 
 def read_filter(text: str) -> SourceFilter:
-    """Parse a recorded filter such as "include 10.77.0.3" or "exclude 10.77.0.3". Empty means all sources."""
+    """Parse a recorded source filter such as "include 10.77.0.3" or "exclude 10.77.0.3".
+
+    An empty string stands for a filter that accepts all sources.
+    """
     if not text:
         return ANY_SOURCE
     mode, *sources = text.split()
@@ -150,7 +157,7 @@ def _summarise_tables(case: TracedDatagram, tables: Tables, plane: ForwardingTab
 
 
 class _PortRules:
-    """Explains the forwarding rules at one switch port, and why they apply."""
+    """Explains which forwarding rules apply at one switch port, and why."""
 
     def __init__(
         self,
@@ -256,9 +263,9 @@ class _PortRules:
         return f"{switch} floods all groups{in_brackets(mode.cause)}", self._mode_since(), ""
 
     def _inferred_flooding(self) -> str:
-        """Infer why a Linux bridge floods without reporting it.
+        """Infer why a Linux bridge floods multicast although the bridge has not reported any flooding.
 
-        Empty if no cause is found or no querier is known.
+        Return an empty string if no cause is found or no querier is known.
         """
         room, known = self._config.most_groups, len(self._tables.groups)
         if 0 < room <= known:
@@ -339,7 +346,10 @@ class _PortRules:
         return why, self._since(line), self._setting("lookup")
 
     def _entry_history(self, line: TableUpdate | None) -> Iterator[str]:
-        """Yield when the port became a member and, if the entry outlived its timeout, the active querier."""
+        """Describe when the switch port became a member port.
+
+        If the snooping entry has lasted longer than its timeout, also name the active querier.
+        """
         yield from self._since(line)
         lives_s, queries = self._config.membership_interval_s, self._case.queries(self._switch)
         if line is not None and lives_s and self._case.at_s - line.at_s > lives_s and queries:
@@ -359,7 +369,9 @@ class _PortRules:
         return why, self._since(line), rules.SOURCES[self._protocol]
 
     def _excluded_from_flooding(self) -> Finding:
-        """Explain that ``no_unregistered_ports`` excludes the port from flooding."""
+        """Explain that the ``no_unregistered_ports`` setting excludes a switch port from
+        multicast flooding.
+        """
         if not self._plane.snooping:
             floods = "the switch is currently flooding all groups"
         elif self._config.never_prunes(self._case.stream.group):
@@ -370,7 +382,9 @@ class _PortRules:
         return why, self._why_not_egress(), rules.SET_BY_SCENARIO
 
     def _unregistered(self) -> Iterator[str]:
-        """Yield when the port's membership ended, if it had one, and why flooding continues."""
+        """Describe when the port stopped being a member port, if it ever was one, and why the switch still
+        floods the group.
+        """
         line = self._case.last_member_line(self._switch, self._port)
         if line is not None and not line.present:
             yield (
@@ -381,9 +395,10 @@ class _PortRules:
             yield f"{self._switch} floods unregistered groups until it learns a router port"
 
     def _why_not_egress(self) -> Iterator[str]:
-        """Explain why the port is not among the datagram's egress ports.
+        """Explain why the switch does not forward the datagram through this port.
 
-        If the port lost its router port status after its membership, the loss of that status is the cause.
+        If the port first stopped being a member port and later stopped being a router port, the loss of the
+        router port status is the cause.
         """
         case, switch, port = self._case, self._switch, self._port
         if case.scene.hosts[case.receiver].forwards and explain_not_wanted(case):

@@ -16,13 +16,19 @@ from multicast_harness.analysis.observations.phrases import format_time
 _MARKERS = {True: "ok", False: "STOP", None: "LOSS"}
 _NOT_REACHED = "--"
 _MAX_PASSING = 3
-"""If more switches than this simply forward the datagram, only the first and last are shown."""
+"""The maximum number of switches that forward a datagram normally and are still all listed in an explanation.
+
+If the path has more such switches, only the first and the last are shown.
+"""
 _INDENT = " " * 6
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class FormattedHop:
-    """A hop formatted for display. An empty ``place`` marks a placeholder for omitted hops."""
+    """One hop of a datagram's path, formatted for display.
+
+    If ``place`` is empty, the object is a placeholder for omitted hops.
+    """
 
     sign: str
     place: str
@@ -38,13 +44,13 @@ def lines(found: Explanation) -> tuple[str, ...]:
 
 
 def heading(found: Explanation) -> str:
-    """Format the heading: ``n1 -> n3  239.192.1.1 at 300.0 s: not delivered``."""
+    """Format the heading of an explanation, such as ``n1 -> n3 239.192.1.1 at 300.0 s: not delivered``."""
     outcome = {True: "delivered", False: "not delivered", None: "delivery not observed"}[found.delivered]
     return f"{found.sender} -> {found.receiver}  {found.group} at {format_time(found.at_s)}: {outcome}"
 
 
 def hop_lines(found: Explanation) -> tuple[str, ...]:
-    """Render one line per hop, with one line per reason below the deciding hop."""
+    """Render one line per hop. The reasons are listed below the hop that decided the datagram's outcome."""
     hops = format_hops(found)
     width = max(len(hop.place) for hop in hops)
     text: list[str] = []
@@ -77,7 +83,11 @@ def format_hops(found: Explanation) -> tuple[FormattedHop, ...]:
 
 
 def _sign(hop: Hop, found: Explanation) -> str:
-    """Return a hop's marker. A receiver is ``ok`` if the datagram reached its interface, even if unwanted."""
+    """Return the status marker that is displayed for a hop.
+
+    The receiver is marked ``ok`` if the datagram reached its interface, even if the receiver did not want the
+    datagram.
+    """
     return "ok" if hop.kind is HopKind.RECEIVER and found.delivered else _MARKERS[hop.passes]
 
 
@@ -88,7 +98,7 @@ def _reasons(hop: Hop) -> Iterator[str]:
 
 
 def contradiction_notes(found: Explanation) -> Iterator[str]:
-    """Yield a note if the observed outcome contradicts the hops."""
+    """Yield a note if the observed delivery result contradicts the hop-by-hop explanation."""
     stop = found.stopped_at
     if found.delivered and stop is not None and stop.kind is not HopKind.RECEIVER:
         yield f"The datagram was delivered, but the run's records do not show how it passed {_place(stop)}."
@@ -105,7 +115,11 @@ def _place(hop: Hop) -> str:
 
 
 def _shown(hops: Sequence[Hop], stop: Hop | None) -> list[Hop | int]:
-    """Select the hops to display, skipping links without effect and replacing omitted switches by a count."""
+    """Select the hops of a datagram's path to display.
+
+    Links that do not affect the datagram are skipped. An integer in the result gives the number of switches
+    omitted at that position.
+    """
     kept = [hop for hop in hops if hop.kind is not HopKind.CABLE or hop.why]
     passing = [hop for hop in kept if hop.kind is HopKind.SWITCH and hop is not stop]
     hidden = passing[1:-1] if len(passing) > _MAX_PASSING else []

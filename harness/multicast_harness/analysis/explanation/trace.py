@@ -1,7 +1,8 @@
 """Follow a datagram's path hop by hop and assemble the explanation.
 
-A datagram takes about a millisecond to cross a lab, so the tables it encountered may differ from those at its
-due time. If the tables contradict the observed outcome, slightly earlier and later times are tried too.
+A datagram takes about a millisecond to cross a lab, so the switch tables may change between its scheduled
+send time and its arrival at a switch. If the tables contradict the observed outcome, the trace is also tried
+at slightly earlier and later times.
 """
 
 from __future__ import annotations
@@ -31,13 +32,16 @@ from multicast_harness.plan.topology.bonds import HOST_PORT
 from multicast_harness.plan.types.model import Cast, End, Plan, PlanStream
 
 _TAG = 4
-"""An interface accepts this many bytes over its MTU, to allow for a VLAN tag (measured on Linux 6.18)."""
+"""The number of bytes by which a received frame may exceed the interface's MTU.
+
+The kernel allows this margin for a VLAN tag (measured on Linux 6.18).
+"""
 
 
 def explain(history: History, stream: PlanStream, sender: str, receiver: str, at_s: float) -> Explanation:
-    """Explain the outcome of the last datagram due at or before ``at_s``, or why there is no such datagram.
+    """Explain why the last datagram scheduled at or before ``at_s`` was or was not delivered.
 
-    Raises KeyError if a host is not in the plan.
+    If no datagram was scheduled by then, explain why. Raises KeyError if a host is not in the plan.
     """
     scene = NetworkState(history)
     number = _number(history, stream, at_s)
@@ -67,7 +71,11 @@ def explain(history: History, stream: PlanStream, sender: str, receiver: str, at
 
 
 def _alternatives(case: TracedDatagram) -> Iterator[TracedDatagram]:
-    """Yield variants of the case with slightly shifted times or other assumptions about native bridges."""
+    """Yield variations of a traced datagram to try if the trace contradicts the observed outcome.
+
+    Each variation has a slightly different time, or a different assumption about whether Linux bridges flood
+    multicast.
+    """
     for shift_s in (case.scene.history.guard_s, -case.scene.history.guard_s):
         yield replace(case, at_s=case.at_s + shift_s)
     if any(case.is_native(switch) for switch in case.scene.switches):
@@ -80,7 +88,10 @@ def _unicast(case: TracedDatagram) -> Address:
 
 
 def _number(history: History, stream: PlanStream, at_s: float) -> int:
-    """Return the number of the last datagram due at or before ``at_s``, or -1 if there is none."""
+    """Return the sequence number of the last datagram scheduled at or before ``at_s``.
+
+    Return -1 if no datagram is scheduled by then.
+    """
     most = first_due(stream, min(stream.stop_s, history.plan.duration_s))
     number = first_due(stream, at_s)
     if number >= most or stream.sent_at(number) > at_s:
@@ -89,7 +100,10 @@ def _number(history: History, stream: PlanStream, at_s: float) -> int:
 
 
 def _delivered(case: TracedDatagram, number: int) -> bool | None:
-    """Return whether the datagram reached the receiver's socket or interface, or None if not observed."""
+    """Return whether the datagram reached the receiver's socket or interface.
+
+    Return None if the run did not observe the outcome.
+    """
     history, stream = case.scene.history, case.stream
     if number < 0 or case.sender not in stream.senders:
         return None
@@ -106,7 +120,10 @@ def _delivered(case: TracedDatagram, number: int) -> bool | None:
 
 
 def _reaches(hops: tuple[Hop, ...], *, receiver_too: bool = False) -> bool:
-    """Return whether no hop drops the datagram before the receiver's interface or, optionally, its socket."""
+    """Return whether a datagram reaches the receiver's interface without being dropped by any hop.
+
+    With ``receiver_too``, the datagram must also reach the receiver's socket.
+    """
     return all(hop.passes is not False for hop in hops if receiver_too or hop.kind is not HopKind.RECEIVER)
 
 
@@ -186,7 +203,10 @@ def _cable_hop(case: TracedDatagram, cable: DirectedLink) -> Hop:
 
 
 def _no_path_hop(case: TracedDatagram) -> Hop:
-    """Return the hop for hosts in unconnected networks, which may be two VLANs of one physical network."""
+    """Return a hop which explains that there is no path between the sender's and the receiver's networks.
+
+    The two networks may be VLANs of one physical network.
+    """
     scene = case.scene
     here, there = scene.hosts[case.sender].switch, scene.hosts[case.receiver].switch
     why, faults = f"there is no layer 2 path from {here} to {there}", separating_faults(case)
@@ -216,7 +236,7 @@ def _why_unconnected(plan: Plan, here: str, there: str) -> Iterator[str]:
 
 
 def _summary(case: TracedDatagram, hops: tuple[Hop, ...], delivered: bool | None) -> str:
-    """State the cause of the observed outcome in complete sentences."""
+    """Explain in complete sentences why the datagram was or was not delivered."""
     stop = next((hop for hop in hops if hop.passes is False), None)
     if delivered:
         if stop is not None and stop is not hops[-1]:

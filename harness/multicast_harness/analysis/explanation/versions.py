@@ -1,7 +1,7 @@
-"""Explanations for messages whose protocol version is newer than a switch supports.
+"""Explanations for IGMP and MLD messages whose version is newer than a switch supports.
 
-The switch forwards them like any message of unknown type (RFC 4541 section 2.1.1 (3)). It learns neither
-members from such reports nor router ports from such queries.
+The switch forwards such messages like any message of unknown type (RFC 4541 section 2.1.1 (3)). It does not
+learn members from such reports, or router ports from such queries.
 """
 
 from __future__ import annotations
@@ -16,7 +16,10 @@ from multicast_harness.net.protocols.snooping_config import SnoopingConfig
 
 
 def explain_unsupported_reports(case: TracedDatagram, switch: str, port: str) -> Iterator[str]:
-    """Explain why a switch cannot parse the reports received at a port. Yield nothing if it can."""
+    """Explain why a switch cannot parse the membership reports received on a port.
+
+    Yield nothing if the switch supports the version of the reports.
+    """
     config, reports = case.behaviour(switch), case.messages_at(switch, port, "report")
     if config is None or not reports or not (spoken := _too_new(config, reports[-1].what)):
         return
@@ -39,9 +42,9 @@ def explain_unsupported_reports(case: TracedDatagram, switch: str, port: str) ->
 
 
 def describe_unsupported_queries(case: TracedDatagram, switch: str, device: str) -> str:
-    """Describe a device's query version if the switch does not support it.
+    """Describe the protocol version of a device's queries if the switch does not support that version.
 
-    Otherwise return an empty string.
+    Return an empty string if the version is supported.
     """
     config = case.behaviour(switch)
     querier = case.scene.querier_of(device, case.at_s, case.protocol)
@@ -51,7 +54,11 @@ def describe_unsupported_queries(case: TracedDatagram, switch: str, device: str)
 
 
 def _too_new(config: SnoopingConfig, report_kind: str) -> str:
-    """Return a recorded report's version, such as ``IGMPv3``, if it is unsupported. Otherwise empty."""
+    """Return the version of a recorded report, such as ``IGMPv3``, if the switch does not support that
+    version.
+
+    Return an empty string if the version is supported.
+    """
     version = int(report_kind.removeprefix("report v"))
     return _named(config, version) if version > config.newest_version else ""
 

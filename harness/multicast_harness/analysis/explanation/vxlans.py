@@ -51,7 +51,10 @@ def vxlan_hop(case: TracedDatagram, vxlan: PlanVxlan, came_in: str, port: str) -
 
 
 def lost_on_vxlan(case: TracedDatagram, switch: str, came_in: str, port: str) -> tuple[str, ...]:
-    """Return the reasons why a VXLAN loses reports and queries between two ports. Empty if it does not."""
+    """Return the reasons why a VXLAN loses membership reports and queries between two ports.
+
+    The result is empty if the VXLAN delivers these messages.
+    """
     vxlan = vxlan_of(case, switch)
     stop = None if vxlan is None else _underlay_drop(case, vxlan, came_in, port, to_many=True)
     if vxlan is None or stop is None:
@@ -66,7 +69,11 @@ def lost_on_vxlan(case: TracedDatagram, switch: str, came_in: str, port: str) ->
 
 
 def _know_each_other(case: TracedDatagram, vxlan: PlanVxlan, came_in: str, port: str) -> bool:
-    """Return whether the VXLAN's group passes either way between two hypervisors, at the start or now."""
+    """Return whether the VXLAN's multicast group is delivered in at least one direction between two
+    hypervisors.
+
+    Both the start of the run and the time being explained are checked.
+    """
     return any(
         _underlay_drop(replace(case, at_s=at_s), vxlan, near, other, to_many=True) is None
         for at_s in (0.0, case.at_s)
@@ -82,7 +89,7 @@ def _underlay_reasons(stop: Hop) -> tuple[str, ...]:
 def _underlay_drop(
     case: TracedDatagram, vxlan: PlanVxlan, came_in: str, port: str, *, to_many: bool
 ) -> Hop | None:
-    """Return the first underlay hop that does not reliably pass the outer packet, or None."""
+    """Return the first hop in the underlay network that may drop the outer VXLAN packet, or None."""
     stream = case.scene.plan.stream(vxlan.stream)
     if not to_many:
         stream = replace(stream, cast=Cast.UNICAST)

@@ -1,4 +1,4 @@
-"""The sentences that represent causes in ``run.jsonl``.
+"""The sentences that represent the causes of switch table changes in ``run.jsonl``.
 
 These sentences are part of the file format. Do not reword them: a sentence that is no longer recognised loads
 as a cause of kind UNKNOWN, which changes the explanations and verdicts of existing run folders. The wording
@@ -54,15 +54,17 @@ STORED_SENTENCES = {
     CauseKind.READ_FROM_OPEN_VSWITCH: "told by Open vSwitch",
 }
 VIA_VLAN = " via VLAN "
-"""Introduces the VLAN at the end of a sentence."""
+"""The separator that precedes the VLAN ID when the cause of a switch table change is stored as a sentence."""
 
 
 def stored_sentence(cause: Cause) -> str:
-    """Serialise a cause for ``run.jsonl``."""
+    """Return the sentence that represents the cause of a table change in ``run.jsonl``."""
     return fill_template(STORED_SENTENCES[cause.kind], cause)
 
 
 def fill_template(template: str, cause: Cause) -> str:
-    """Substitute the details of a cause for the placeholders in a template."""
+    """Fill in a sentence template with the details of why a switch table changed, such as the address and
+    port.
+    """
     text = template.format(address=cause.address, port=cause.port, queries=cause.queries, text=cause.text)
     return f"{text}{VIA_VLAN}{cause.vlan}" if cause.vlan else text

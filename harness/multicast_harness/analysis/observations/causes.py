@@ -1,4 +1,4 @@
-"""Format causes for display, and parse them from text.
+"""Format the causes of switch table changes for display, and parse such causes from text.
 
 The wording in this module is only shown to users and may change. ``run.jsonl`` uses the fixed wording in
 ``_stored_causes``.
@@ -67,17 +67,26 @@ _CACHE_SIZE = 4096
 
 
 def format_cause(cause: Cause) -> str:
-    """Format a cause, for example ``report from 10.77.0.3``. Return an empty string if there is no cause."""
+    """Format the cause of a switch table change, for example ``report from 10.77.0.3``.
+
+    Return an empty string if there is no cause.
+    """
     return fill_template(_DISPLAY_SENTENCES[cause.kind], cause)
 
 
 def after_colon(cause: Cause) -> str:
-    """Format a cause as a suffix, ``: port p2 down``. Return an empty string if it gives no reason."""
+    """Format the cause of a switch table change as a suffix, such as ``: port p2 down``.
+
+    Return an empty string if no reason for the change was recorded.
+    """
     return f": {format_cause(cause)}" if _has_reason(cause) else ""
 
 
 def in_brackets(cause: Cause) -> str:
-    """Format a cause in parentheses, `` (port p2 down)``. Return an empty string if it gives no reason."""
+    """Format the cause of a switch table change in parentheses, such as `` (port p2 down)``.
+
+    Return an empty string if no reason for the change was recorded.
+    """
     return f" ({format_cause(cause)})" if _has_reason(cause) else ""
 
 
@@ -87,7 +96,7 @@ def _has_reason(cause: Cause) -> bool:
 
 @lru_cache(_CACHE_SIZE)
 def parse_cause(text: str) -> Cause:
-    """Parse a cause from its stored or displayed sentence.
+    """Parse the cause of a switch table change from a sentence, in either the stored or the display wording.
 
     An unrecognised sentence is preserved in a cause of kind UNKNOWN.
     """

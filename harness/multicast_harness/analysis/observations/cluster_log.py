@@ -1,6 +1,7 @@
-"""The ring membership of each cluster node over time.
+"""The members of each cluster node's corosync ring over time.
 
-As in corosync's tools, a node that has lost its ring keeps the old members until a new ring is formed.
+As in corosync's own tools, a node that has lost its ring continues to list the old members until a new ring
+is formed.
 """
 
 from __future__ import annotations
@@ -12,27 +13,30 @@ from multicast_harness.analysis.observations.model import ClusterFormed, Cluster
 
 
 class ClusterLog:
-    """The rings of all clusters of a run."""
+    """The corosync ring membership history of every cluster in a run."""
 
     def __init__(self, records: Iterable[ToolRecord]) -> None:
         self._rings: dict[tuple[int, str], list[ClusterFormed]] = {}
         self.records = tuple(record for record in records if isinstance(record, ClusterFormed | ClusterLost))
-        """The records of all nodes, in their original order."""
+        """The ring formation and ring loss records of all cluster nodes, in their original order."""
         for record in self.records:
             if isinstance(record, ClusterFormed):
                 self._rings.setdefault((record.tool, record.host), []).append(record)
 
     def members(self, cluster: int, node: str, at_s: float) -> tuple[str, ...]:
-        """Return the members of a node's ring at ``at_s``, including the node.
+        """Return the members of a node's corosync ring at ``at_s``, including the node itself.
 
-        Empty before its first ring.
+        The result is empty until the node has joined its first ring.
         """
         rings = self._rings.get((cluster, node), ())
         index = bisect_right(rings, at_s, key=lambda ring: ring.at_s)
         return rings[index - 1].members if index else ()
 
     def together_s(self, cluster: int, node: str, other: str) -> float:
-        """Return when ``node`` first had ``other`` in its ring, or 0 if it never did."""
+        """Return the time at which ``other`` first became a member of the corosync ring of ``node``.
+
+        Return 0 if the two nodes never shared a ring.
+        """
         rings = self._rings.get((cluster, node), ())
         return next((ring.at_s for ring in rings if other in ring.members), 0.0)
 

@@ -38,12 +38,18 @@ from multicast_harness.plan.types.model import Cast, Plan, PlanStream
 from multicast_harness.plan.workloads.probe_replies import all_reply_streams, unicast_stream_number
 
 GUARD_REAL_S = 0.001
-"""Events this close in real time have no defined order, because frames take this long to cross the lab."""
+"""The real time, in seconds, that a frame needs to cross the lab.
+
+The order of two events that are closer together than this is undefined.
+"""
 REPORTED_EVERY_REAL_S = 0.2
-"""The maximum delay before arrivals and losses are reported (twice the lab's reporting interval)."""
+"""The maximum real time, in seconds, before a lab reports the arrival or loss of a datagram.
+
+The value is twice the lab's reporting interval.
+"""
 _MAX_COUNT = 255
 _INCREMENT = bytes(min(number + 1, _MAX_COUNT) for number in range(_MAX_COUNT + 1))
-"""A ``bytes.translate`` table that increments every count, saturating at 255."""
+"""A ``bytes.translate`` table that adds 1 to each datagram's delivery count, up to a maximum of 255."""
 
 
 @dataclass(slots=True)
@@ -68,7 +74,10 @@ class Flow:
 
 
 class History:
-    """All observations of a run. ``guard_s`` is GUARD_REAL_S converted to scenario time."""
+    """An index of all observations of a run.
+
+    ``guard_s`` is the safety margin ``GUARD_REAL_S``, converted from real time to scenario time.
+    """
 
     def __init__(self, records: Iterable[Record], plan: Plan) -> None:
         self.plan = plan
@@ -76,7 +85,7 @@ class History:
         self.started: Started | None = None
         self.ended: Ended | None = None
         self.queries: dict[str, list[Queried]] = {}
-        """Queries by receiving host."""
+        """The recorded IGMP and MLD queries, keyed by the name of the receiving host."""
         self.steps: tuple[StepExecuted, ...] = ()
         self.impairments: tuple[HostDisturbance, ...] = ()
         self.strays = 0
@@ -174,7 +183,10 @@ class History:
             )
 
     def _take_tools(self) -> None:
-        """Count the tools' requests and replies as datagrams of their reply streams."""
+        """Add the probe tools' requests and replies to the index of sent and delivered datagrams.
+
+        The replies of each probe tool are treated as a stream.
+        """
         sent: dict[tuple[int, str], list[tuple[int, int]]] = {}
         for (tool, host, peer), numbers in self.tools.all_requests():
             spans = [(first - 1, end - 1) for first, end in numbers]
@@ -200,7 +212,10 @@ class History:
         return normalise(span for found in spans for span in found)
 
     def answers(self, tool: int, cast: Cast) -> PlanStream | None:
-        """Return the stream that represents a tool's multicast or unicast replies, or None if it has none."""
+        """Return the stream that represents a probe tool's multicast or unicast replies.
+
+        Return None if the tool has no such stream.
+        """
         return self._streams.get(tool if cast is Cast.MULTICAST else unicast_stream_number(tool))
 
     def flow(self, stream: int, sender: str) -> Flow:
@@ -211,7 +226,10 @@ class History:
         return self._flows[stream, sender]
 
     def contested(self, stream: int) -> Spans:
-        """Return the datagrams due so close to a timeline step that their order relative to it is unknown."""
+        """Return the ranges of datagrams that were scheduled at almost the same time as a timeline step.
+
+        It is unknown whether these datagrams were sent before or after the step.
+        """
         return self._contested[stream]
 
     @property
@@ -229,11 +247,17 @@ class History:
 
     @property
     def _held_s(self) -> float:
-        """The extra reporting delay of a lab in virtual time, which loses pending reports if interrupted."""
+        """The extra delay, in seconds, with which a lab in virtual time reports its observations.
+
+        If such a lab is interrupted, the observations that are still buffered are lost.
+        """
         virtual = self.started is not None and self.started.backend.partition(":")[0] == "virtual"
         return VIRTUAL_TIME_BUFFER_S if virtual else 0.0
 
     def impaired_until(self, at_s: float) -> tuple[HostDisturbance, ...]:
-        """Return the test host's drops and delays up to ``at_s``, allowing for the reporting delay."""
+        """Return the packet drops and scheduling delays that occurred on the test host up to ``at_s``.
+
+        Such events are recorded with a delay, so the result also includes slightly later records.
+        """
         told_s = at_s + REPORTED_EVERY_REAL_S * self.plan.speed + self._held_s
         return tuple(record for record in self.impairments if record.at_s <= told_s)

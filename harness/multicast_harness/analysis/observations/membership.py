@@ -1,11 +1,12 @@
-"""Stream memberships over time, expressed as spans of datagrams.
+"""Tracks when each host is a member of each stream's multicast group, as ranges of datagram numbers.
 
-Membership reflects the host's intent, regardless of the switches' tables. It starts with the plan's initial
-receivers and follows the recorded joins and leaves.
+Membership reflects what the host requested, regardless of the switches' tables. It starts with the plan's
+initial receivers and follows the recorded joins and leaves.
 
-A datagram due while its receiver is joining or leaving is ``changing`` and counts for neither state. A change
-lasts from its scheduled time until it completes, plus a guard interval at both ends. A host that starts late
-joins shortly before its start time, and counts as a member from its start time.
+A datagram that is scheduled while its receiver is joining or leaving is classed as ``changing``, and the
+receiver counts as neither a member nor a non-member for that datagram. A join or leave lasts from its
+scheduled time until it completes, plus a guard interval at both ends. A host that starts late joins shortly
+before its start time, and counts as a member from its start time.
 """
 
 from __future__ import annotations
@@ -22,7 +23,10 @@ _CHANGES = (ActionKind.JOIN, ActionKind.LEAVE)
 
 
 class MembershipLog:
-    """The memberships of every node and stream. Streams not listed in the plan start without members."""
+    """A log of when each node was a member of each stream's multicast group.
+
+    A stream that the plan does not list starts without members.
+    """
 
     def __init__(
         self, plan: Plan, streams: Iterable[PlanStream], records: Iterable[Membership], guard_s: float
@@ -68,7 +72,9 @@ class MembershipLog:
         self._spans[key] = normalise(span for start, end in intervals for span in _due_in(stream, start, end))
 
     def _wanted_s(self, change: Membership) -> float:
-        """Return the scheduled time of a change, which may have been carried out late."""
+        """Return the time for which a join or leave was scheduled, which may be earlier than its
+        actual time.
+        """
 
         def asks_for_it(action: Action) -> bool:
             kind = ActionKind.JOIN if change.joined else ActionKind.LEAVE
@@ -78,7 +84,10 @@ class MembershipLog:
         return max((at_s for at_s in wanted if at_s <= change.at_s), default=change.at_s)
 
     def intervals(self, stream: int, node: str) -> tuple[tuple[float, float], ...]:
-        """Return the node's membership intervals as [from, until) in seconds. Open ends are infinite."""
+        """Return the half-open time intervals, in seconds, in which a node was a member of a stream.
+
+        An interval without a start or an end has an infinite bound.
+        """
         return self._intervals.get((stream, node), ())
 
     def is_refused(self, stream: int, node: str, at_s: float) -> bool:
@@ -87,11 +96,13 @@ class MembershipLog:
         return bool(before) and before[-1].error != ""
 
     def spans(self, stream: int, node: str) -> Spans:
-        """Return the datagrams that were due while the node was a member."""
+        """Return the ranges of datagrams that were scheduled while the node was a member of the stream."""
         return self._spans.get((stream, node), ())
 
     def changing(self, stream: int, node: str) -> Spans:
-        """Return the datagrams that were due while the node was joining or leaving."""
+        """Return the ranges of datagrams that were scheduled while the node was joining or
+        leaving the group.
+        """
         return self._changing.get((stream, node), ())
 
 

@@ -12,7 +12,11 @@ from dataclasses import dataclass, field
 from multicast_harness.net.protocols.causes import NO_CAUSE, Cause
 
 VIRTUAL_TIME_BUFFER_S = 30.0
-"""How long a lab in virtual time buffers arrivals and losses. Each report costs many system calls."""
+"""The time, in seconds, for which a virtual-time lab buffers datagram arrivals and losses before reporting
+them.
+
+Buffering is used because each report costs many system calls.
+"""
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -35,7 +39,10 @@ class Started:
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class Phase:
-    """The run entered a phase ("build", "settle", "run", "tear down"), ``real_s`` after it began."""
+    """A record that the run entered a phase: "build", "settle", "run" or "tear down".
+
+    ``real_s`` is the real time since the start of the run.
+    """
 
     name: str
     real_s: float
@@ -44,10 +51,10 @@ class Phase:
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class Sent:
-    """A run of ``count`` datagrams, numbered from ``first``. The last was sent at ``at_s``.
+    """A record that ``count`` consecutive datagrams were sent, starting with sequence number ``first``.
 
-    ``late_s`` is their worst delay relative to the plan. If the kernel rejected the send, ``error`` contains
-    its error and the datagrams do not count as sent.
+    The last datagram was sent at ``at_s``. ``late_s`` is the worst delay relative to the plan. If the kernel
+    rejected the send, ``error`` contains the kernel's error and the datagrams do not count as sent.
     """
 
     at_s: float
@@ -94,9 +101,10 @@ class Membership:
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class Igmp:
-    """An IGMP or MLD message seen at a switch port, or sent by the switch (``sent`` is set, ``port`` empty).
+    """An IGMP or MLD message that a switch received on a port or sent itself.
 
-    In this and the following records, ``protocol`` is "igmp" or "mld".
+    If the switch sent the message, ``sent`` is True and ``port`` is empty. ``protocol`` is "igmp" or "mld",
+    as in the other record types.
     """
 
     at_s: float
@@ -147,7 +155,10 @@ class TableUpdate:
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class Mode:
-    """How a switch forwards traffic that its member table does not cover (see ForwardingMode)."""
+    """A record of how a switch forwards multicast for groups that are not in its membership table.
+
+    See ``ForwardingMode``.
+    """
 
     at_s: float
     switch: str
@@ -159,9 +170,9 @@ class Mode:
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class StepExecuted:
-    """A timeline step was carried out, ``late_s`` behind schedule.
+    """A record that a timeline step was executed, ``late_s`` seconds after its scheduled time.
 
-    ``devices`` lists the affected switches and hosts. If it is empty, any device may be affected.
+    ``devices`` lists the affected switches and hosts. If the list is empty, any device may be affected.
     """
 
     at_s: float
@@ -173,7 +184,7 @@ class StepExecuted:
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class HostDisturbance:
-    """A drop or delay caused by the test host rather than by the scenario.
+    """A packet drop or delay caused by the test host rather than by the scenario.
 
     ``what`` is "backlog" (the kernel's per-CPU queue dropped ``count`` frames), "socket" (a receive buffer of
     ``host`` overflowed), "capture", or "late" (the lab's event loop ran ``late_s`` behind).
@@ -196,7 +207,10 @@ class Remark:
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class ToolRecord:
-    """Base class for the records of a tool on a host. ``tool`` is the tool's number."""
+    """Base class for the records that a probe tool produces on one host.
+
+    ``tool`` is the number that identifies the tool in the plan.
+    """
 
     at_s: float
     tool: int
@@ -205,7 +219,10 @@ class ToolRecord:
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class ToolRequests(ToolRecord):
-    """A probe tool sent ``count`` requests to ``peer``, numbered from ``first``, the last at ``at_s``."""
+    """A record that a probe tool sent ``count`` consecutive requests to ``peer``.
+
+    ``first`` is the sequence number of the first request, and ``at_s`` is the time of the last request.
+    """
 
     peer: str
     first: int
@@ -233,7 +250,7 @@ class ToolReplies(ToolRecord):
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class ToolStatistics(ToolRecord):
-    """A probe tool's final statistics for one peer and cast.
+    """A probe tool's final statistics for the unicast, multicast or broadcast replies of one peer.
 
     Round-trip times are in seconds on the tool's clock. ``first`` is the sequence number of the first reply.
     ``received`` does not include ``duplicates``.
@@ -253,7 +270,7 @@ class ToolStatistics(ToolRecord):
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class ToolOutputLine(ToolRecord):
-    """A line that a probe tool wrote, to standard error if ``error``."""
+    """A line of output from a probe tool. ``error`` is True if the line was written to standard error."""
 
     text: str
     error: bool = False
@@ -268,7 +285,10 @@ class ToolEnded(ToolRecord):
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class ClusterFormed(ToolRecord):
-    """A cluster node joined a new ring with these members. ``ring`` is the ring ID in corosync's format."""
+    """A record that a cluster node joined a new corosync ring.
+
+    ``members`` lists the nodes in the ring, and ``ring`` is the ring ID in corosync's format.
+    """
 
     ring: str
     members: tuple[str, ...]
@@ -276,14 +296,14 @@ class ClusterFormed(ToolRecord):
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class ClusterLost(ToolRecord):
-    """A cluster node gave up its ring and is trying to form a new one."""
+    """A record that a cluster node left its corosync ring and is trying to form a new ring."""
 
     why: str
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class Ended:
-    """The last record.
+    """The last record of a run, which states how the run ended.
 
     ``status`` is "complete", "interrupted" or "broken" (with the reason in ``detail``).
     """

@@ -1,4 +1,4 @@
-"""The requests, replies and statistics of probe tools, indexed by host, peer and cast."""
+"""The requests, replies and statistics of probe tools, indexed by host, peer and addressing mode."""
 
 from __future__ import annotations
 
@@ -15,16 +15,16 @@ from multicast_harness.analysis.observations.model import (
 from multicast_harness.analysis.observations.spans import Spans, normalise, size
 
 Key = tuple[int, str, str]
-"""Tool, host, peer."""
+"""The lookup key for probe requests: the tool's number, the host name and the peer name."""
 
 
 @dataclass(slots=True)
 class PeerAnswers:
-    """The replies that a host received from one peer with one cast.
+    """The unicast, multicast or broadcast probe replies that a host received from one peer.
 
     ``answers`` contains half-open ranges of sequence numbers, which start at 1. ``distances`` and ``sizes``
-    are the distinct values seen. ``first_s`` and ``last_s`` are the arrival times of the first and last
-    reply.
+    are the distinct hop counts and payload sizes seen. ``first_s`` and ``last_s`` are the arrival times of
+    the first and last reply.
     """
 
     figures: ToolStatistics | None = None
@@ -37,7 +37,7 @@ class PeerAnswers:
     _runs: list[tuple[int, int]] = field(default_factory=list)
 
     def add(self, record: ToolReplies) -> None:
-        """Add the replies in a record."""
+        """Add the probe replies from a ``ToolReplies`` record to the replies received from this peer."""
         if record.duplicate:
             self.duplicates += record.count
         else:
@@ -54,11 +54,17 @@ class PeerAnswers:
 
     @property
     def received(self) -> int:
-        """The number of distinct replies, from the tool's statistics if available, else from the records."""
+        """The number of distinct replies that a probe tool received from the peer.
+
+        The number comes from the tool's own statistics if available, and otherwise from the recorded replies.
+        """
         return size(self.answers) if self.figures is None else self.figures.received
 
     def sent(self, requests: Spans) -> int:
-        """Return the number of requests, from the tool's statistics if available, else from ``requests``."""
+        """Return the number of requests that a probe tool sent to the peer.
+
+        The number comes from the tool's own statistics if available, and otherwise from ``requests``.
+        """
         return size(requests) if self.figures is None else self.figures.sent
 
     def loss(self, requests: Spans) -> float:
@@ -105,7 +111,10 @@ class ToolLog:
         return self._heard.setdefault((tool, host, cast), {}).setdefault(peer, PeerAnswers())
 
     def heard(self, tool: int, host: str, cast: str) -> dict[str, PeerAnswers]:
-        """Return the replies that a host received with one cast, keyed by peer."""
+        """Return the probe replies that a host received, keyed by peer.
+
+        ``cast`` selects unicast, multicast or broadcast replies.
+        """
         return self._heard.get((tool, host, cast), {})
 
     def requests(self, tool: int, host: str, peer: str) -> Spans:
@@ -118,11 +127,14 @@ class ToolLog:
             yield key, normalise(runs)
 
     def all_replies(self) -> Iterable[tuple[tuple[int, str, str, str], PeerAnswers]]:
-        """Yield all received replies, keyed by tool, host, cast and peer."""
+        """Yield all received probe replies, keyed by tool, host, delivery type and peer.
+
+        The delivery type is unicast, multicast or broadcast.
+        """
         for (tool, host, cast), peers in self._heard.items():
             for peer, replies in peers.items():
                 yield (tool, host, cast, peer), replies
 
     def ended(self, tool: int, host: str) -> ToolEnded | None:
-        """Return the exit record of a tool on a host, or None if it has not exited."""
+        """Return the exit record of a probe tool on a host, or None if the tool has not exited."""
         return self._ended.get((tool, host))

@@ -67,13 +67,16 @@ KINDS: dict[str, type[Record]] = {
     "cluster-lost": ClusterLost,
     "ended": Ended,
 }
-"""The record classes, keyed by their name in the file."""
+"""The record classes, keyed by the short name that identifies each class in ``run.jsonl``."""
 FILE_NAME = "run.jsonl"
 FLUSH_EVERY_S = 0.1
-"""A write flushes the buffer if at least this much time has passed since the last flush."""
+"""The interval, in seconds, between flushes of the record buffer.
+
+The interval is checked only when a record is written.
+"""
 _MAX_BUFFERED_LINES = 4096
 _BINARY: int = getattr(os, "O_BINARY", 0)
-"""Keeps Windows from translating line endings."""
+"""The ``os.open`` flag that prevents Windows from translating line endings."""
 
 
 def _encode_cause(value: object) -> str:
@@ -192,7 +195,10 @@ class Reader:
 
 
 def _is_whole(line: bytes) -> bool:
-    """Return whether an unterminated line is valid JSON. A truncated JSON object never is."""
+    """Return whether a line that lacks a trailing newline is valid JSON.
+
+    A truncated JSON object is never valid, so a valid line is complete.
+    """
     try:
         _DECODE(line.decode("utf-8"))
     except ValueError:
@@ -208,7 +214,7 @@ Convert = Callable[[Any], Any]
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class _Form:
-    """The serialised form of one record class."""
+    """Describes how one record class is serialised in ``run.jsonl``."""
 
     kind: str
     make: type[Record]
@@ -270,7 +276,7 @@ _CONVERTS: dict[Any, Convert] = {
 
 
 _FORMS: dict[type[Record], _Form] = {}
-"""A cache of the forms of the classes written or read so far."""
+"""A cache of the serialisation formats of the record classes that have been written or read so far."""
 
 
 def _form_of(record: type[Record]) -> _Form:

@@ -12,7 +12,10 @@ _SAME_S = 1e-9
 
 
 def first_due(stream: PlanStream, at_s: float) -> int:
-    """Return the number of the first datagram due at or after ``at_s``, ignoring the stream's stop time."""
+    """Return the sequence number of a stream's first datagram that is scheduled at or after ``at_s``.
+
+    The stream's stop time is ignored.
+    """
     number = max(0, round((at_s - stream.start_s) / stream.period_s))
     while stream.sent_at(number) < at_s - _SAME_S:
         number += 1
@@ -22,13 +25,15 @@ def first_due(stream: PlanStream, at_s: float) -> int:
 
 
 def due(stream: PlanStream, from_s: float, until_s: float) -> Spans:
-    """Return the datagrams due in [from_s, until_s) while the stream runs."""
+    """Return the range of a stream's datagrams that are scheduled in [from_s, until_s), up to the stream's
+    stop time.
+    """
     start = first_due(stream, from_s)
     end = first_due(stream, min(until_s, stream.stop_s))
     return ((start, end),) if start < end else ()
 
 
 def near(stream: PlanStream, from_s: float, until_s: float) -> Spans:
-    """Return the datagrams due in the closed interval [from_s, until_s]."""
+    """Return the sequence numbers of the datagrams scheduled from ``from_s`` to ``until_s``, inclusive."""
     start, end = first_due(stream, from_s), first_due(stream, until_s + 2 * _SAME_S)
     return ((start, end),) if start < end else ()

@@ -9,7 +9,7 @@ from __future__ import annotations
 from collections.abc import Iterable
 
 Spans = tuple[tuple[int, int], ...]
-"""Half-open ranges, ascending and disjoint."""
+"""A set of datagram numbers, stored as disjoint half-open ranges in ascending order."""
 
 
 def normalise(ranges: Iterable[tuple[int, int]]) -> Spans:
@@ -58,5 +58,5 @@ def subtract(left: Spans, right: Spans) -> Spans:
 
 
 def size(spans: Spans) -> int:
-    """Return the total length of the spans."""
+    """Return the total number of values in a set of half-open ranges."""
     return sum(end - start for start, end in spans)

@@ -26,7 +26,7 @@ class Tables:
     groups: dict[str, tuple[str, ...]] = field(default_factory=dict)
     filters: dict[tuple[str, str], str] = field(default_factory=dict)
     deserted: tuple[str, ...] = ()
-    """Groups that still count as registered although they have no members left."""
+    """The multicast groups that the switch still treats as registered although they have no members left."""
     router_ports: tuple[str, ...] = ()
     querier: str = ""
     mode: Mode | None = None
@@ -87,9 +87,11 @@ class SwitchLog:
         return tuple(dict.fromkeys(at_s for at_s in moments if at_s >= from_s))
 
     def last_change(self, switch: str, at_s: float, protocols: Container[str]) -> TableUpdate | Mode | None:
-        """Return the last table or mode change for the given protocols up to ``at_s``, or None.
+        """Return a switch's last table or forwarding mode change for the given protocols at or before
+        ``at_s``.
 
-        Events of the initial setup are ignored, unless they show that snooping was off from the start.
+        Return None if there was no change. Events of the initial setup are ignored, unless they show that
+        snooping was off from the start.
         """
         for event in reversed(self.until(switch, at_s)):
             if not isinstance(event, TableUpdate | Mode) or event.protocol not in protocols:

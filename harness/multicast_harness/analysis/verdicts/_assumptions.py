@@ -1,4 +1,7 @@
-"""Select the conditional assumptions of a plan that a verdict depends on."""
+"""Select the conditional assumptions that a verdict depends on.
+
+A conditional assumption is relevant only if certain conditions hold during a run.
+"""
 
 from __future__ import annotations
 
@@ -31,11 +34,14 @@ if TYPE_CHECKING:
     from multicast_harness.plan.workloads.corosync import PlanCorosync
 
 _TOKEN_RETRANSMITS = 4.2
-"""Corosync retransmits the token after this fraction of the token timeout."""
+"""The number by which corosync divides its token timeout to obtain the token retransmission interval."""
 
 
 class Selector:
-    """Evaluates the conditions for one run. Expectations about the same traffic and window share the work."""
+    """Selects the conditional assumptions that apply to each expectation of one run.
+
+    Expectations about the same traffic and time window share intermediate results.
+    """
 
     def __init__(self, history: History) -> None:
         self._history = history
@@ -96,7 +102,11 @@ class Selector:
         return False
 
     def _lost_multicast(self, tool: PlanCorosync, expectation: Expectation) -> bool:
-        """Return whether a complete ring broke, or a switch stopped forwarding its group."""
+        """Return whether a corosync ring that was once complete later lost multicast.
+
+        This is the case if a node left the ring because it failed to receive multicast, or if a switch
+        withheld the cluster's group.
+        """
         until_s = end_time_s(expectation)
         was_whole = False
         for record in self._history.clusters.records:

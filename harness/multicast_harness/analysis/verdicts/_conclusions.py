@@ -1,4 +1,4 @@
-"""The one-sentence conclusion of a failed expectation about delivery."""
+"""Builds the sentence that summarises why a delivery expectation failed."""
 
 from __future__ import annotations
 
@@ -14,17 +14,23 @@ if TYPE_CHECKING:
 
 
 class _Pattern(Enum):
-    """The pattern of a pair's losses within the evaluated window."""
+    """The pattern of datagram losses between a sender and a receiver within the evaluated time window."""
 
     STOPS = auto()
-    """Datagrams arrive at first, and all later ones are lost."""
+    """Datagrams arrive at first, and all later datagrams are lost."""
     OUTAGE = auto()
-    """Any other single run of lost datagrams, which may cover the whole window."""
+    """Datagrams are lost during one continuous period, which may cover the whole evaluated time window.
+
+    This excludes the case in which delivery starts normally and then stops permanently.
+    """
     INTERMITTENT = auto()
 
 
 def delivery_conclusion(selection: Selection, violations: Sequence[Violation]) -> str:
-    """Describe the losses or the unexpected deliveries of the stream with the earliest violation."""
+    """Summarise a failed delivery expectation in terms of lost or unexpectedly delivered datagrams.
+
+    The summary covers only the stream with the earliest violation.
+    """
     first = min(violations, key=lambda violation: violation.at_s)
     stream = first.pair.stream
     pairs = [
@@ -122,7 +128,10 @@ def _pattern(pair: Pair) -> _Pattern:
 
 
 def _traffic(selection: Selection, pairs: Sequence[Pair]) -> str:
-    """Name the traffic of these pairs, and its senders unless the receivers are affected for all of them."""
+    """Describe the traffic of the given sender/receiver pairs.
+
+    The senders are named only if the receivers lose traffic from some senders but not from all senders.
+    """
     stream = pairs[0].stream
     failed = {(pair.sender, pair.receiver) for pair in pairs}
     receivers = {pair.receiver for pair in pairs}

@@ -1,4 +1,4 @@
-"""The switches and ports that the multicast of an expectation can use."""
+"""Finds the switches and ports that can carry the multicast traffic evaluated by an expectation."""
 
 from __future__ import annotations
 
@@ -9,16 +9,17 @@ from multicast_harness.plan.types.model import PeerKind, Plan
 
 
 def reachable_switches(plan: Plan, starts: Iterable[str]) -> frozenset[str]:
-    """Return the switches that are connected to these switches, counting links that are down."""
+    """Return the switches that are reachable from the ``starts`` switches, even over links that are down."""
     if plan.routes or plan.vxlans:
         return frozenset(switch.name for switch in plan.switches)
     return frozenset(_search(plan, starts))
 
 
 def egress_ports(plan: Plan, senders: Collection[str], receivers: Collection[str]) -> dict[str, set[str]]:
-    """Return, by switch, the ports through which datagrams travel from the senders to the receivers.
+    """Return each switch's egress ports on the paths from the senders to the receivers.
 
-    The result is exact for a tree. With loops, routers or tunnels it includes every port between switches.
+    The result is exact for a tree topology. With loops, routers or tunnels, it includes every port between
+    switches.
     """
     ports: dict[str, set[str]] = {}
     for name in receivers:
@@ -53,7 +54,10 @@ def egress_ports(plan: Plan, senders: Collection[str], receivers: Collection[str
 
 
 def _search(plan: Plan, starts: Iterable[str]) -> dict[str, tuple[str, str, str] | None]:
-    """Return the reachable switches, parents first, each with its uplink port, parent and parent's port."""
+    """Return a tree of the switches that are reachable from ``starts``, with parents before their children.
+
+    Each switch maps to its uplink port, its parent switch and the parent's port.
+    """
     neighbours: dict[str, list[tuple[str, str, str]]] = {}
     for link in plan.links:
         for (name, port), (peer, peer_port) in ((link.a, link.b), (link.b, link.a)):

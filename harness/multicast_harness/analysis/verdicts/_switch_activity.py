@@ -1,4 +1,4 @@
-"""Replay the log of a switch to find which of its mechanisms handled the traffic of an expectation."""
+"""Replay a switch's log to find which snooping features handled the traffic that an expectation checks."""
 
 from __future__ import annotations
 
@@ -15,21 +15,28 @@ _WAITS_FOR_QUERIER = {CauseKind.NO_QUERIER_KNOWN, CauseKind.FIRST_QUERY, CauseKi
 
 @dataclass(slots=True, kw_only=True)
 class Activity:
-    """The activity of one switch for one protocol. Forwarding counts only within the expectation's window."""
+    """A summary of how one switch handled the traffic that an expectation checks, for either IGMP or MLD.
+
+    Forwarding is considered only within the expectation's time window.
+    """
 
     withheld: bool = False
-    """A group was not forwarded to a port on the path."""
+    """Whether snooping stopped the switch from forwarding a group's traffic to a port that leads to a
+    receiver.
+    """
     unregistered: bool = False
-    """A group on the path had no members at this switch."""
+    """Whether the switch had no members for a group whose traffic passed through the switch."""
     needed_flooding: bool = False
-    """A port on the path received a group only because the switch flooded it."""
+    """Whether a group's traffic reached a port that leads to a receiver only because the switch
+    flooded it.
+    """
     awaited_querier: bool = False
-    """The switch flooded because it knew no querier or router port."""
+    """Whether the switch flooded multicast because it knew of no querier or router port."""
     lacked_querier: bool = False
     lacked_router_port: bool = False
     member_aged: bool = False
     lost_querier: bool = False
-    """A querier or a router port was removed."""
+    """Whether the switch removed a querier or a router port from its tables."""
     groups: set[str] = field(default_factory=set)
     """All groups that the switch has learned."""
 
@@ -63,7 +70,9 @@ class _Replay:
         self._changed.update(self._members)
 
     def observe(self) -> None:
-        """Record how the current tables forward the groups that changed since the last call."""
+        """Record how the switch currently forwards each group whose table entries changed since the last
+        call.
+        """
         activity, mode = self.activity, self._mode
         activity.lacked_querier |= not self._queriers
         activity.lacked_router_port |= not self._routers
@@ -83,7 +92,10 @@ class _Replay:
 def replay(
     events: Iterable[Event], protocol: str, groups: Collection[str], ports: Collection[str], from_s: float
 ) -> Activity:
-    """Return the activity in ``events`` for these groups and egress ports, from ``from_s`` on."""
+    """Replay a switch's events and summarise how the switch handled the given groups and egress ports.
+
+    Forwarding is considered from time ``from_s`` onwards.
+    """
     state = _Replay(groups, ports)
     now_s = max(from_s, 0.0)
     for event in events:

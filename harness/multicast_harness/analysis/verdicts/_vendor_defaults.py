@@ -1,10 +1,13 @@
-"""Decide which profile settings a verdict depends on.
+"""Decide which settings of a switch profile a verdict depends on.
 
 Running the scenario again with other values would multiply the cost of every run. Instead, the records show
-which mechanisms of each switch handled the traffic, and one rule per setting tests for its mechanism.
+which mechanisms of each switch handled the traffic. For each setting, a rule checks whether the corresponding
+mechanism was used.
 
-While a querier keeps all tables current, the rules trust a switch to relay reports as RFC 4541 requires, and
-to keep its entries for two query intervals if its profile says so. Otherwise every pass would list them.
+As long as a querier keeps all snooping tables up to date, the rules assume that a switch forwards reports as
+RFC 4541 requires. They also assume that the switch keeps its snooping entries for two query intervals if its
+profile specifies this. Without these two assumptions, every passing verdict would list the corresponding
+settings.
 """
 
 from __future__ import annotations
@@ -31,15 +34,24 @@ from multicast_harness.plan.types.model import Action, ActionKind, PlanStream
 from multicast_harness.scenario.profiles import DataPlane
 
 _SMALL_TABLE = 100
-"""No profile has a group limit below this number."""
+"""A lower bound on the number of multicast groups that a snooping table can hold.
+
+No switch profile has a lower group limit.
+"""
 _FIRST_RESPONSE_S = 10.0
-"""Some switches flood for the maximum response time after the first query."""
+"""The time, in seconds, for which some switches keep flooding after the first query.
+
+The value is the query's maximum response time.
+"""
 _LINK_LOCAL_MACS = (b"\x01\x00\x5e\x00\x00", b"\x33\x33\x00\x00\x00\x01")
 
 
 @dataclass(frozen=True, kw_only=True)
 class Evaluated:
-    """The multicast that an expectation evaluates. ``inspected`` are switches whose state it tests."""
+    """The multicast traffic that an expectation evaluates.
+
+    ``inspected`` names the switches whose state the expectation checks.
+    """
 
     groups: frozenset[Address] = frozenset()
     senders: frozenset[str] = frozenset()
@@ -51,7 +63,7 @@ class Evaluated:
 
 
 class Domain:
-    """The switches that are connected to the evaluated traffic, and their activity for one protocol."""
+    """The switches connected to the hosts that an expectation checks, and their IGMP or MLD activity."""
 
     def __init__(self, history: History, evaluated: Evaluated, dialect: Dialect) -> None:
         self._history = history
@@ -73,7 +85,7 @@ class Domain:
         self._ports = egress_ports(plan, evaluated.senders, evaluated.receivers) if self.groups else {}
 
     def depends_on(self, name: str, setting: str) -> bool:
-        """Return whether another value of a profile setting at this switch could change the verdict."""
+        """Return whether changing a profile setting on the named switch could change the verdict."""
         switch = self.switches.get(name)
         if switch is None:
             return False
@@ -85,7 +97,9 @@ class Domain:
 
     @cached_property
     def switches(self) -> dict[str, _Switch]:
-        """The switches of the domain that implement the protocol."""
+        """The switches that can carry the traffic checked by the expectation and that support its protocol
+        (IGMP or MLD).
+        """
         groups = [str(group) for group in self.groups]
         changes: dict[str, list[SnoopingConfig]] = {}
         for action in self.actions:
@@ -113,7 +127,10 @@ class Domain:
 
     @cached_property
     def actions(self) -> list[Action]:
-        """The timeline steps in the domain up to the end of the expectation's window."""
+        """The timeline steps that affect the part of the network that the expectation checks.
+
+        Steps after the end of the expectation's time window are excluded.
+        """
         devices = self._names | {host.name for host in self._hosts}
         return [
             action
@@ -126,12 +143,12 @@ class Domain:
         return {action.kind for action in self.actions}
 
     def saw(self, *kinds: ActionKind) -> bool:
-        """Return whether the timeline had a step of one of these kinds."""
+        """Return whether the timeline contained a step of any of the given kinds."""
         return not self._kinds.isdisjoint(kinds)
 
     @cached_property
     def queriers(self) -> list[QuerierConfig]:
-        """The queriers that run at some time."""
+        """The configurations of the queriers that are active at any time in this part of the network."""
         started = {action.target for action in self.actions if action.kind is ActionKind.START_QUERIER}
         on_hosts = [
             querier.config
@@ -142,7 +159,9 @@ class Domain:
 
     @cached_property
     def is_steady(self) -> bool:
-        """Whether a querier kept all tables up to date, so that the timers had no effect."""
+        """Whether a querier kept all snooping tables up to date, so that the switches' timeouts had no
+        effect.
+        """
         snooping = [switch.did for switch in self.switches.values() if switch.snoops]
         return (
             bool(self.queriers)
@@ -152,7 +171,7 @@ class Domain:
 
     @cached_property
     def is_timing_visible(self) -> bool:
-        """Whether the time of a query can decide the verdict."""
+        """Whether the timing of the queries can affect the verdict."""
         snooping = [switch for switch in self.switches.values() if switch.snoops]
         return (
             not self.is_steady
@@ -164,33 +183,39 @@ class Domain:
         )
 
     def is_tight(self, timeout_s: float) -> bool:
-        """Return whether a timeout is shorter than two query intervals."""
+        """Return whether a timeout is shorter than twice the query interval of any querier."""
         return any(0 < timeout_s < 2 * querier.query_interval_s for querier in self.queriers)
 
     def outlasts(self, timeout_s: float) -> bool:
-        """Return whether the expectation extends beyond half of a timeout. A timeout of 0 never expires."""
+        """Return whether more than half of the given timeout has elapsed by the end of the expectation's time
+        window.
+
+        A timeout of 0 never expires.
+        """
         return 2 * self._evaluated.until_s > timeout_s
 
     @cached_property
     def withheld(self) -> bool:
-        """Whether any switch withheld the traffic from a port on the path."""
+        """Whether snooping stopped any switch from forwarding the checked traffic to a port that leads to a
+        receiver.
+        """
         return any(switch.did.withheld for switch in self.switches.values())
 
     @cached_property
     def streams(self) -> list[PlanStream]:
-        """The streams to the evaluated groups."""
+        """The streams that are sent to the multicast groups that the expectation checks."""
         return [stream for stream in self._plan.streams if stream.group in self.groups]
 
     @cached_property
     def uses_sources(self) -> bool:
-        """Whether a receiver selects its sources."""
+        """Whether a receiver uses source-specific multicast for the evaluated traffic."""
         return any(stream.source_specific for stream in self.streams) or any(
             map(source_specific, self.groups)
         )
 
     @cached_property
     def shares_mac(self) -> bool:
-        """Whether an evaluated group has the MAC address of another group."""
+        """Whether an evaluated group maps to the same multicast MAC address as another group."""
         own = {multicast_mac(group) for group in self.groups}
         all_groups = {stream.group for stream in self._plan.streams} | {
             tool.heard_group for tool in self._plan.tools
@@ -203,7 +228,7 @@ class Domain:
 
     @cached_property
     def has_zero_querier(self) -> bool:
-        """Whether a query has the unspecified address as its source."""
+        """Whether any query is sent from the unspecified address (0.0.0.0 or ``::``)."""
         sources = [querier.address for querier in self.queriers]
         sources += [action.forgery.source for action in self.actions if action.forgery is not None]
         return any(source.is_unspecified for source in sources)
@@ -215,7 +240,7 @@ class Domain:
 
     @cached_property
     def has_unusual_headers(self) -> bool:
-        """Whether a message may lack a header field that the RFCs require."""
+        """Whether an IGMP or MLD message may lack a header field that the RFCs require."""
         return (
             self.saw(ActionKind.FORGE)
             or any(not querier.router_alert for querier in self.queriers)
@@ -224,7 +249,7 @@ class Domain:
 
     @cached_property
     def mixes_versions(self) -> bool:
-        """Whether a device is limited to an older protocol version."""
+        """Whether any device is limited to an older version of IGMP or MLD."""
         newest = self._dialect.records_version
         return any(host.emulated or host.forced_version for host in self._hosts) or any(
             config.newest_version < newest for switch in self.switches.values() for config in switch.configs
@@ -235,7 +260,9 @@ class Domain:
 class _Switch:
     name: str
     configs: tuple[SnoopingConfig, ...]
-    """The initial configuration, followed by those of the timeline."""
+    """The switch's initial snooping configuration, followed by the configurations that timeline
+    steps apply.
+    """
     on_path: bool
     is_native: bool
     did: Activity
@@ -250,11 +277,15 @@ class _Switch:
 
     @property
     def waited_visibly(self) -> bool:
-        """Whether a port on the path got the traffic only because the switch was waiting for a querier."""
+        """Whether traffic reached a port that leads to a receiver only because the switch floods until it
+        knows of a querier.
+        """
         return self.did.awaited_querier and self.did.needed_flooding
 
     def enabled_queriers(self) -> Iterator[QuerierConfig]:
-        """Yield the queriers that are configured, including those that stay silent."""
+        """Yield the queriers that are configured on the switch, including queriers that never
+        send a query.
+        """
         return (config.querier for config in self.configs if config.querier is not None)
 
 
@@ -302,7 +333,10 @@ def _router_port_interval(switch: _Switch, domain: Domain) -> bool:
 
 
 def _relays(switch: _Switch, domain: Domain) -> bool:
-    """Return whether it matters where the switch relays reports, which only other switches can notice."""
+    """Return whether the verdict can depend on the ports to which a switch forwards membership reports.
+
+    The choice of ports affects only other switches.
+    """
     others = [other for other in domain.switches.values() if other is not switch and other.snoops]
     relays_to_all = RelayTo.ALL in {switch.configs[0].relay_reports_to, switch.configs[0].relay_records_to}
     if relays_to_all:

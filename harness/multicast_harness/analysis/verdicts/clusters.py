@@ -19,7 +19,7 @@ _STOPPED = "lost in an established ring"
 
 
 def evaluate_cluster(history: History, expectation: ExpectCluster, slack_s: float = 0.0) -> Finding:
-    """Check that the rings match the expectation.
+    """Check that a cluster's corosync ring membership matches the expectation.
 
     A match within ``slack_s`` of the expected time also passes.
     """
@@ -86,14 +86,20 @@ def _state(history: History, expectation: ExpectCluster, cluster: PlanCorosync) 
 
 
 def _expects_split(expectation: ExpectCluster, cluster: PlanCorosync) -> bool:
-    """Return whether the expectation requires a broken ring, which drops on the test host can also cause."""
+    """Return whether the expectation requires the corosync ring to break.
+
+    Packet drops on the test host can also break a ring.
+    """
     parts = any(len(members) < len(cluster.hosts) for _, members in expectation.members or ())
     broken = expectation.new_rings is not None and expectation.new_rings[0] > 0
     return expectation.whole is False or parts or broken
 
 
 def _has_excess_members(history: History, expectation: ExpectCluster, cluster: PlanCorosync) -> bool:
-    """Return whether unexpected nodes share a ring or have quorum. Packet loss cannot cause this."""
+    """Return whether nodes share a corosync ring or have quorum contrary to the expectation.
+
+    Packet loss cannot cause either result.
+    """
     rings = {
         node: frozenset(history.clusters.members(cluster.number, node, expectation.at_s))
         for node in cluster.hosts
@@ -108,11 +114,12 @@ def _has_excess_members(history: History, expectation: ExpectCluster, cluster: P
 
 
 def _first_lost(history: History, cluster: PlanCorosync, at_s: float) -> Violation | None:
-    """Return a lost message between the pair of nodes whose loss broke the ring, or None.
+    """Return a lost message between the two nodes whose packet loss broke the corosync ring, or None.
 
-    A message waits for the token, so the network may still have been healthy when the first lost message was
-    due. Messages from other nodes are then delayed behind the lost one. Among the pairs that start losing at
-    about the same time, this therefore picks the pair with the most losses.
+    A node sends a message only when it holds the token, so the network may still have been healthy at the
+    scheduled time of the first lost message. The lost message then also delays the messages from other nodes.
+    If several node pairs start losing messages at about the same time, the pair with the most losses is
+    therefore chosen.
     """
     cast = Cast.MULTICAST if cluster.transport.needs_multicast else Cast.UNICAST
     stream = history.answers(cluster.number, cast)
@@ -142,9 +149,10 @@ def _first_lost(history: History, cluster: PlanCorosync, at_s: float) -> Violati
 
 
 def _with_failing_path(history: History, lost: Violation) -> Violation:
-    """Return the violation for the direction and kind of traffic that the network drops, if there is one.
+    """Return a violation that identifies the direction and type of corosync traffic that the network drops.
 
-    A fault in one direction, or one that affects only the unicast token, stops the messages in both.
+    A fault that affects only one direction, or only the unicast token, stops the messages in both directions.
+    The first lost message therefore does not necessarily show the faulty path.
     """
     from multicast_harness.analysis.explanation import explain  # noqa: PLC0415  only needed for failures
 
@@ -193,7 +201,7 @@ def _wanted(expectation: ExpectCluster, cluster: PlanCorosync) -> Iterator[str]:
 def _differences(
     history: History, expectation: ExpectCluster, cluster: PlanCorosync, at_s: float
 ) -> Iterator[str]:
-    """Yield a description of each way in which the state at ``at_s`` differs from the expectation."""
+    """Describe each difference between the cluster's state at ``at_s`` and the expected state."""
     rings = {node: history.clusters.members(cluster.number, node, at_s) for node in cluster.hosts}
     is_whole = all(set(members) == set(cluster.hosts) for members in rings.values())
     if expectation.whole is not None and expectation.whole is not is_whole:

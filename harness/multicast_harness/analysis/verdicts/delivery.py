@@ -1,4 +1,8 @@
-"""Evaluation of delivery expectations: a loss ratio per pair, or a sender/receiver matrix."""
+"""Evaluation of delivery expectations.
+
+Such an expectation specifies either a loss ratio for each sender/receiver pair, or a matrix of which
+receivers get each sender's datagrams.
+"""
 
 from __future__ import annotations
 
@@ -24,7 +28,7 @@ LOST, ARRIVED = "lost", "delivered"
 
 
 def evaluate_delivery(history: History, expectation: ExpectDelivery) -> Finding:
-    """Check that the loss ratio of every pair is within the expected bounds."""
+    """Check that the loss ratio of every sender/receiver pair is within the expected bounds."""
     least, most = expectation.loss_at_least, expectation.loss_at_most
     subject = expectation.subject
     expected = f"{_wanted(least, most)} {phrases.window(subject.from_s, subject.until_s)}"
@@ -50,12 +54,12 @@ def evaluate_delivery(history: History, expectation: ExpectDelivery) -> Finding:
 
 
 def lost(pair: Pair) -> Violation:
-    """Return a violation for the first datagram that the pair lost."""
+    """Return a violation for the first datagram that was lost between a sender and a receiver."""
     return Violation(pair=pair, number=pair.first_missing() or 0, arrived=False, what=LOST)
 
 
 def arrived(pair: Pair) -> Violation:
-    """Return a violation for the first datagram that was delivered to the pair's receiver."""
+    """Return a violation for the first datagram that was delivered from a sender to a receiver."""
     return Violation(pair=pair, number=pair.first_received() or 0, arrived=True, what=ARRIVED)
 
 
@@ -94,7 +98,9 @@ def _got(least: float, losses: Sequence[tuple[Pair, int]], violations: Sequence[
 
 
 def evaluate_matrix(history: History, expectation: ExpectMatrix) -> Finding:
-    """Check that each sender's datagrams all reach its listed receivers and none reach other hosts."""
+    """Check that all of each sender's datagrams reach the listed receivers, and that no datagram reaches
+    another host.
+    """
     hears = {sender: frozenset(names) for sender, names in expectation.hears}
     subject = replace(
         expectation.subject, senders=tuple(name for name in expectation.subject.senders if name in hears)

@@ -1,4 +1,6 @@
-"""Evaluation of node discovery: the peers each node has found some time after both have started."""
+"""Checks which peers each node has discovered within a given time after both the node and the peer have
+started.
+"""
 
 from __future__ import annotations
 
@@ -17,13 +19,19 @@ from multicast_harness.plan.workloads.discovery import PlanDiscovery
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class _Mismatch:
-    """A node that discovered ``peer`` unexpectedly, or failed to discover it in time."""
+    """A peer discovery result that contradicts the expectation.
+
+    The node either discovered ``peer`` unexpectedly, or failed to discover the peer in time.
+    """
 
     host: str
     peer: str
     found: bool
     after_s: float
-    """Time from when both nodes were running until the discovery. Infinite if it never happened."""
+    """The time, in seconds, that the node took to discover the peer, measured from when both were running.
+
+    The value is infinite if the peer was never discovered.
+    """
 
 
 def evaluate_discovery(history: History, expectation: ExpectFound, slack_s: float = 0.0) -> Finding:
@@ -110,7 +118,10 @@ def _describe_mismatches(wrong: tuple[_Mismatch, ...]) -> Iterator[str]:
 
 
 def _lost(history: History, tool: PlanDiscovery, missing: _Mismatch) -> Violation | None:
-    """Return the first message lost between two nodes: the request or, if that arrived, the reply."""
+    """Return the first discovery message that was lost between two nodes.
+
+    The lost message is the request, or the reply if the request arrived.
+    """
     host, peer = missing.host, missing.peer
     number = tool.first_request(host) - 1
     came = history.flow(tool.number, host).heard.get(peer)

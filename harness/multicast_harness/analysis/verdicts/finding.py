@@ -25,7 +25,7 @@ _AUDIENCES = {
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class Violation:
-    """A pair that contradicts the expectation, and the first offending datagram.
+    """A sender/receiver pair whose deliveries contradict the expectation, and the first offending datagram.
 
     ``arrived`` is True if the datagram was delivered unexpectedly, and False if it was lost.
     """
@@ -37,7 +37,7 @@ class Violation:
 
     @property
     def at_s(self) -> float:
-        """Return when the datagram was due."""
+        """Return the scheduled send time of the offending datagram."""
         return self.pair.stream.sent_at(self.number)
 
 
@@ -66,7 +66,9 @@ class Finding:
 
 
 def rejected_by_kernel(senders: tuple[str, ...], error: str, expected: str) -> Finding:
-    """Return the failure for senders whose kernel rejected all their datagrams with ``error``."""
+    """Return a failed result for senders that sent nothing because the kernel rejected their datagrams with
+    ``error``.
+    """
     return Finding(
         status=Status.FAILED,
         expected=expected,
@@ -79,7 +81,7 @@ def rejected_by_kernel(senders: tuple[str, ...], error: str, expected: str) -> F
 def finding_without_data(
     selection: Selection, subject: Subject, expected: str, *, demands: bool
 ) -> Finding | None:
-    """Return a finding if the selection contains nothing to evaluate, otherwise None.
+    """Return a finding that explains why there are no datagrams to evaluate, or None if there are datagrams.
 
     Set ``demands`` if the expectation requires delivery. A sender whose datagrams the kernel rejected then
     counts as a failure.
@@ -106,7 +108,10 @@ def finding_without_data(
 
 
 def describe_unevaluated_hosts(selection: Selection, subject: Subject, *, demands: bool) -> str:
-    """Describe the requested hosts that could not be evaluated. Return an empty string if there are none."""
+    """Describe the hosts that the expectation names but that could not be evaluated.
+
+    Return an empty string if every host was evaluated.
+    """
     if demands and selection.silent:
         silent = tuple(dict.fromkeys(source.sender for source in selection.silent))
         return f"{phrases.names(silent)} sent nothing"
@@ -127,9 +132,10 @@ def compose(
     rests_on_absence: bool,
     unjudged: str = "",
 ) -> Finding:
-    """Build the finding for all pairs.
+    """Combine the results of all sender/receiver pairs into one finding.
 
-    It fails if there are violations, and is otherwise inconclusive if a host could not be evaluated.
+    The status is failed if there are violations. Without violations, the status is inconclusive if a host
+    could not be evaluated.
     """
     status = Status.PASSED
     if violations:
@@ -151,7 +157,10 @@ def compose(
 
 
 def matrix_of(selection: Selection, violations: Sequence[Violation]) -> Matrix | None:
-    """Build the delivery matrix, combining all streams of each pair. Return None if there are no pairs."""
+    """Build the delivery matrix, combining all streams of each sender/receiver pair.
+
+    Return None if there are no pairs.
+    """
     if not selection.pairs:
         return None
     sums: dict[tuple[str, str], tuple[int, int]] = {}

@@ -1,11 +1,11 @@
-"""Effects of the test host on a run, and whether a finding remains reliable despite them.
+"""Effects of load on the test host, and whether an evaluation result remains reliable despite that load.
 
-Drops on the test host are indistinguishable from network losses. They cast doubt on a failure that consists
-only of missing datagrams and on a pass that depends on something not arriving. They never cast doubt on a
-failure caused by an unexpected delivery.
+Packet drops on the test host are indistinguishable from network losses. Such drops cast doubt on a failure
+that consists only of missing datagrams, and on a pass that depends on datagrams not arriving. They never cast
+doubt on a failure caused by an unexpected delivery.
 
-Scheduling delays cast doubt on a failure that would disappear if all times were off by that delay, or whose
-window is too short to leave anything to evaluate.
+A scheduling delay casts doubt on a failure that would disappear if all times were shifted by that delay. It
+also casts doubt on a failure whose time window is too short to leave anything to evaluate.
 """
 
 from __future__ import annotations
@@ -75,10 +75,10 @@ def scheduling_delay(slack_s: float) -> str:
 
 
 def describe_queue_overflow(history: History, slack_s: float) -> str:
-    """Return a message if a burst could have overflowed a rate-limited link, otherwise an empty string.
+    """Return a message if a burst of datagrams could have overflowed the queue of a rate-limited link.
 
-    After a scheduling delay, all overdue datagrams are sent at once. This can overflow a queue that is large
-    enough for the scheduled rate.
+    Otherwise return an empty string. After a scheduling delay, all overdue datagrams are sent at once. The
+    burst can overflow a queue that is large enough for the scheduled rate.
     """
     plan = history.plan
     ends = (*plan.impaired, *(end for action in plan.actions for end in action.impaired))
@@ -92,7 +92,10 @@ def describe_queue_overflow(history: History, slack_s: float) -> str:
 
 
 def describe_token_timeout(history: History, expectation: Expectation, slack_s: float) -> str:
-    """Return a message if a scheduling delay could have broken a ring, otherwise an empty string."""
+    """Return a message if a scheduling delay on the test host could have broken a corosync ring.
+
+    Otherwise, return an empty string.
+    """
     if not isinstance(expectation, ExpectCluster):
         return ""
     from multicast_harness.plan.workloads.corosync import PlanCorosync  # noqa: PLC0415  most plans have no cluster
@@ -108,7 +111,7 @@ def describe_token_timeout(history: History, expectation: Expectation, slack_s: 
 
 
 def end_time_s(expectation: Expectation) -> float:
-    """Return the latest time that an expectation examines."""
+    """Return the end of the time period that an expectation checks, in seconds."""
     if isinstance(expectation, ExpectTables | ExpectCluster):
         return expectation.at_s
     if isinstance(expectation, ExpectReport):
@@ -121,10 +124,11 @@ def end_time_s(expectation: Expectation) -> float:
 
 
 def relax_timing(expectation: Expectation, slack_s: float) -> Expectation:
-    """Return the expectation relaxed by a timing tolerance of ``slack_s``.
+    """Return a copy of the expectation with a timing tolerance of ``slack_s`` applied.
 
-    Windows shrink by that amount at both ends, and ranges grow by it. Kinds whose evaluation takes the
-    tolerance as an argument, such as ExpectTables, are returned unchanged.
+    Time windows shrink by that amount at both ends, and permitted time ranges grow by that amount.
+    Expectation types whose evaluation takes the tolerance as an argument, such as ExpectTables, are returned
+    unchanged.
     """
     match expectation:
         case ExpectTables() | ExpectQueries() | ExpectReport() | ExpectCluster() | ExpectFound():

@@ -160,7 +160,10 @@ def _find(  # noqa: PLR0911  one return per kind of expectation
 
 
 def _too_short(history: History, expectation: Expectation) -> str:
-    """Return a message if the run ended before the expectation did, otherwise an empty string."""
+    """Return a message if the run ended before the last time that the expectation examines.
+
+    Otherwise, return an empty string.
+    """
     needed_s = end_time_s(expectation)
     if history.complete or needed_s <= history.known_until_s + _SAME_S:
         return ""
@@ -173,9 +176,9 @@ def _too_short(history: History, expectation: Expectation) -> str:
 
 
 def _host_interference(history: History, expectation: Expectation, finding: Finding) -> str:
-    """Describe drops or delays on the test host that could have caused the finding.
+    """Describe packet drops or delays on the test host that could have caused an evaluation result.
 
-    Empty if there are none.
+    Return an empty string if there were no such drops or delays.
     """
     until_s = end_time_s(expectation)
     match finding.status:
@@ -203,9 +206,9 @@ def _host_interference(history: History, expectation: Expectation, finding: Find
 
 
 def _explained(history: History, first: Violation) -> Explanation:
-    """Explain the first offending datagram, or the one after it.
+    """Explain the first datagram that violates the expectation, or the following datagram.
 
-    A datagram lost just as a switch's tables change is explained by the tables after the change.
+    If a datagram is lost just as a switch's tables change, the explanation uses the tables after the change.
     """
     from multicast_harness.analysis.explanation import explain  # noqa: PLC0415  only needed for failures
 

@@ -21,11 +21,14 @@ class Status(Enum):
     PASSED = "passed"
     FAILED = "failed"
     INCONCLUSIVE = "inconclusive"
-    """The run, or conditions on the test host, did not allow a result."""
+    """No reliable result could be determined from the run, for example because the test host disturbed it."""
 
 
 class Reception(Enum):
-    """How many of a sender's evaluated datagrams a receiver got. The value is the symbol in the matrix."""
+    """Whether a receiver got all, some or none of a sender's evaluated datagrams.
+
+    Each value is the symbol that is shown in the delivery matrix.
+    """
 
     ALL = "#"
     SOME = "+"
@@ -35,9 +38,10 @@ class Reception(Enum):
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class Matrix:
-    """A delivery matrix, where ``rows[i][j]`` is the reception of ``senders[i]`` at ``receivers[j]``.
+    """A matrix that shows which receivers got the datagrams of which senders.
 
-    ``wrong`` lists the (sender, receiver) cells that contradict the expectation, in row order.
+    ``rows[i][j]`` describes how ``receivers[j]`` received the datagrams of ``senders[i]``. ``wrong`` lists
+    the (sender, receiver) cells that contradict the expectation, in row order.
     """
 
     senders: tuple[str, ...]
@@ -48,7 +52,10 @@ class Matrix:
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class OffendingDatagram:
-    """The first datagram that contradicts the expectation, with its due time and its outcome (``what``)."""
+    """The first datagram that contradicts the expectation.
+
+    ``at_s`` is the datagram's scheduled send time, and ``what`` describes its outcome.
+    """
 
     sender: str
     receiver: str
@@ -79,7 +86,10 @@ class Verdict:
     cause: str = ""
     machine: str = ""
     assumptions: tuple[Assumption, ...] = ()
-    """The conditional assumptions of the plan that this verdict depends on."""
+    """The conditional assumptions that this verdict depends on.
+
+    A conditional assumption is relevant only if certain conditions hold during the run.
+    """
     conclusion: str = ""
 
 

@@ -1,11 +1,13 @@
-"""Selection of the sender/receiver pairs to evaluate, and of the datagrams that count for each pair.
+"""Selects the sender/receiver pairs to evaluate, and the datagrams that count for each pair.
 
-A datagram is evaluated by its due time, and only if it was actually sent. It counts for the hosts in its
-audience at that time. Members are evaluated at their socket and all other hosts at their interface. A sender
-is never its own receiver.
+A datagram is assigned to a time window by its scheduled send time, and is evaluated only if it was actually
+sent. It counts for the receivers that the expectation selects at that time. For group members, delivery is
+checked at the socket. For all other hosts, it is checked at the interface. A sender is never its own
+receiver.
 
-Two kinds of datagrams are excluded: those due within one millisecond (real time) of a timeline step, because
-their order is unknown, and those due while the receiver was joining or leaving.
+Two kinds of datagrams are excluded: datagrams scheduled within one millisecond (real time) of a timeline
+step, because their order relative to the step is unknown, and datagrams scheduled while the receiver was
+joining or leaving.
 """
 
 from __future__ import annotations
@@ -20,12 +22,18 @@ from multicast_harness.analysis.observations.spans import Spans, intersect, norm
 from multicast_harness.plan.types.model import Audience, Cast, Plan, PlanStream, Subject
 
 Part = tuple[bytes | bytearray, int, int]
-"""A row of delivery counts and the half-open range of datagrams in it to evaluate."""
+"""An array of delivery counts, indexed by datagram number, with the start and end of the range to evaluate.
+
+The end of the range is exclusive.
+"""
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class Pair:
-    """One sender's datagrams of one stream, as seen by one receiver. ``parts`` is in chronological order."""
+    """The datagrams of one stream from one sender to one receiver.
+
+    ``parts`` contains the evaluated ranges of datagrams in chronological order.
+    """
 
     stream: PlanStream
     sender: str
@@ -72,7 +80,9 @@ class Pair:
         return self.parts[-1][2] - 1
 
     def narrowed(self, start: int, end: int) -> Pair:
-        """Return a copy of the pair restricted to the datagrams in [start, end)."""
+        """Return a copy of this sender/receiver pair that covers only the datagram numbers in
+        [start, end).
+        """
         cut = ((row, max(first, start), min(last, end)) for row, first, last in self.parts)
         parts = tuple(part for part in cut if part[1] < part[2])
         return Pair(
@@ -86,7 +96,10 @@ class Pair:
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class SilentSender:
-    """A sender that sent none of the datagrams due in the window. ``error`` is the kernel's error, if any."""
+    """A sender that did not send any of the datagrams scheduled in the evaluated time window.
+
+    ``error`` is the kernel's error, if any.
+    """
 
     stream: PlanStream
     sender: str
@@ -96,11 +109,11 @@ class SilentSender:
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class Selection:
-    """The data that an expectation is evaluated on.
+    """The sender/receiver pairs and datagrams that were selected for evaluating an expectation.
 
     ``pairs`` is ordered by stream, sender and host, and each pair has at least one evaluated datagram.
-    ``due`` and ``sent`` count the datagrams scheduled and actually sent in the window, across all senders.
-    ``hosts`` lists all hosts in plan order.
+    ``due`` and ``sent`` count the datagrams scheduled and actually sent in the time window, across all
+    senders. ``hosts`` lists all hosts in plan order.
     """
 
     hosts: tuple[str, ...]
@@ -111,10 +124,11 @@ class Selection:
 
 
 def select(history: History, subject: Subject, *, unasked: bool = False) -> Selection:
-    """Select the pairs of a subject.
+    """Select the sender/receiver pairs and the datagrams that an expectation evaluates.
 
-    With ``unasked``, consider only datagrams sent while a host was not a member, whatever the audience. The
-    audience MEMBERS then means the hosts that are members of any of the streams at any time.
+    With ``unasked``, consider only datagrams sent while a host was not a member, regardless of which
+    receivers the expectation selects. ``Audience.MEMBERS`` then means the hosts that are members of any of
+    the streams at any time.
     """
     pairs: list[Pair] = []
     silent: list[SilentSender] = []
@@ -149,7 +163,10 @@ def _silent(stream: PlanStream, sender: str, wanted: Spans, flow: Flow) -> Silen
 
 
 class _ReceiverSelector:
-    """Selects the receivers of one stream, caching the results that do not depend on the sender."""
+    """Selects the hosts to evaluate as receivers of one stream.
+
+    Intermediate results that do not depend on the sender are cached.
+    """
 
     def __init__(self, history: History, stream: PlanStream, subject: Subject, *, unasked: bool) -> None:
         self._history = history
@@ -184,7 +201,9 @@ class _ReceiverSelector:
             )
 
     def _split(self, host: str, judged: Spans) -> tuple[Spans, Spans]:
-        """Split the datagrams into those evaluated at the host's socket and those at its interface."""
+        """Split datagrams into two sets: those checked at the host's socket and those checked at the host's
+        interface.
+        """
         key = (host, judged)
         if key not in self._found:
             members = self._history.members

@@ -1,4 +1,4 @@
-"""Formatting of windows, ratios and bounds for verdicts, in addition to the helpers for observations."""
+"""Formats time windows, ratios and bounds for verdicts. This extends ``observations.phrases``."""
 
 from __future__ import annotations
 

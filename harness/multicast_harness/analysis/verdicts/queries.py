@@ -58,7 +58,11 @@ def evaluate_queries(history: History, expectation: ExpectQueries, slack_s: floa
 
 
 def _cause(history: History, expectation: ExpectQueries, hosts: Sequence[str]) -> str:
-    """Explain why hosts received no general query at all. Return an empty string if this does not apply."""
+    """Explain why the hosts received no general query at all.
+
+    Return an empty string if the expectation does not require general queries, or if no such explanation
+    applies.
+    """
     if expectation.group or not expectation.count[0]:
         return ""
     from multicast_harness.analysis.explanation.missing_queries import explain_missing_queries  # noqa: PLC0415  only for failures
@@ -74,7 +78,9 @@ def _cause(history: History, expectation: ExpectQueries, hosts: Sequence[str]) -
 
 
 def _holds(history: History, expectation: ExpectQueries, host: str, slack_s: float) -> bool:
-    """Return whether the count can be within bounds if each end of the window may be off by ``slack_s``."""
+    """Return whether a host's query count can be within bounds if each end of the time window may be off by
+    ``slack_s``.
+    """
     least, most = expectation.count
     fewest = _count(history, expectation, host, -slack_s)
     return fewest <= most and _count(history, expectation, host, slack_s) >= least
@@ -85,7 +91,10 @@ def _count(history: History, expectation: ExpectQueries, host: str, wider_s: flo
 
 
 def _received(history: History, expectation: ExpectQueries, host: str, wider_s: float) -> Sequence[Queried]:
-    """Return the protocol's queries that a host received in the window, padded by ``wider_s``."""
+    """Return the queries of the expected protocol that a host received in the expectation's time window.
+
+    The window is extended by ``wider_s`` at both ends.
+    """
     from_s, until_s = expectation.from_s - wider_s, expectation.until_s + wider_s
     return [
         query
@@ -112,9 +121,10 @@ def _describe_expected(expectation: ExpectQueries) -> str:
 
 
 def _describe_received(history: History, expectation: ExpectQueries, host: str) -> str:
-    """Describe how many matching queries arrived, and any other queries for the same group.
+    """Describe the queries that a host received, for comparison with a query expectation.
 
-    For example: ``received no matching queries, plus 3 IGMPv2 queries from r2 (10.77.255.2)``.
+    The text counts the queries that match the expectation, and any other queries for the same group. For
+    example: ``received no matching queries, plus 3 IGMPv2 queries from r2 (10.77.255.2)``.
     """
     scene, group = NetworkState(history), str(expectation.group or "")
     found = [query for query in _received(history, expectation, host, 0.0) if query.group == group]

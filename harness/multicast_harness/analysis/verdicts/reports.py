@@ -46,7 +46,10 @@ class _Report:
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class _OutOfRange:
-    """A statistic that is out of bounds. ``arrived`` is True if a received reply caused this."""
+    """A probe tool statistic that is outside the expected bounds.
+
+    ``arrived`` is True if the violation was caused by a reply that was received, rather than by a lost reply.
+    """
 
     report: _Report
     what: str
@@ -54,10 +57,10 @@ class _OutOfRange:
 
 
 def evaluate_report(history: History, expectation: ExpectReport, slack_s: float = 0.0) -> Finding:
-    """Check that all statistics are within bounds for every host and peer.
+    """Check that a probe tool's statistics are within the expected bounds for every host and peer.
 
-    ``slack_s`` is the scheduling delay to tolerate. Each report may be off by the number of requests due in
-    that time.
+    ``slack_s`` is the scheduling delay to tolerate. The counts may be off by the number of requests that are
+    scheduled in that time.
     """
     tool = next(
         planned_tool for planned_tool in history.plan.tools if planned_tool.number == expectation.tool
@@ -138,7 +141,10 @@ def _period_s(history: History, expectation: ExpectReport) -> float:
 
 
 def _loosened(expectation: ExpectReport, report: _Report, slack_s: float, missed: int) -> ExpectReport:
-    """Widen the bounds to allow for ``missed`` replies that the test host may have lost or delayed."""
+    """Widen the bounds of a probe expectation to allow for load on the test host.
+
+    ``missed`` is the number of replies that the test host may have lost or delayed.
+    """
     if not missed:
         return expectation
     if not report.asked and slack_s < expectation.ended_by_s / 2:
@@ -233,9 +239,10 @@ def _rests_on_absence(expectation: ExpectReport) -> bool:
 
 
 def _violation(history: History, expectation: ExpectReport, tool: PlanTool, wrong: _OutOfRange) -> Violation:
-    """Return the datagram that demonstrates the failure.
+    """Return the datagram that demonstrates why a probe tool's statistics are out of bounds.
 
-    This is the multicast reply, or the unicast exchange that it depends on if that failed too.
+    The datagram is the multicast reply. If the unicast exchange that the reply depends on also failed, a
+    datagram of that exchange is returned instead.
     """
     report = wrong.report
     number = _representative_number(report, arrived=wrong.arrived)
@@ -251,10 +258,10 @@ def _violation(history: History, expectation: ExpectReport, tool: PlanTool, wron
 
 
 def _representative_number(report: _Report, *, arrived: bool) -> int:
-    """Return the sequence number of the most informative reply.
+    """Return the sequence number of the probe reply that best illustrates a failure.
 
-    With ``arrived``, this is the first reply received. Otherwise it is the start of the permanent loss, if
-    there is one, or the first reply lost.
+    If ``arrived`` is true, choose the first reply that was received. Otherwise, choose the first reply of the
+    permanent loss. If the loss was not permanent, choose the first reply that was lost.
     """
     answers = report.heard.answers
     if arrived and answers:
@@ -266,7 +273,10 @@ def _representative_number(report: _Report, *, arrived: bool) -> int:
 
 
 def _unicast_fails(history: History, expectation: ExpectReport, report: _Report, number: int) -> bool:
-    """Return whether the unicast reply was lost too, which implicates the request or the return path."""
+    """Return whether the unicast reply to a probe request was lost as well as the multicast reply.
+
+    Such a loss suggests a fault in the request path or the return path.
+    """
     if expectation.cast == Cast.UNICAST.value or not report.asked:
         return True
     replies = history.tools.heard(expectation.tool, report.host, Cast.UNICAST.value).get(report.peer)
@@ -278,7 +288,10 @@ def _due(stream: PlanStream, number: int) -> int:
 
 
 def _matrix(reports: Sequence[_Report], wrong: Sequence[_OutOfRange]) -> Matrix | None:
-    """Build the matrix of replies received. Return None for listeners, which have no specific peers."""
+    """Build the sender/receiver matrix of the probe replies that were received.
+
+    Return None for tools that only listen, because they have no specific peers.
+    """
     cells = {(report.peer, report.host): _sign(report) for report in reports if report.peer}
     if not cells:
         return None
@@ -304,7 +317,11 @@ def _sign(report: _Report) -> model.Reception:
 
 
 def _conclusion(expectation: ExpectReport, tool: PlanTool, wrong: Sequence[_OutOfRange]) -> str:
-    """State the failure in one sentence. ``wrong`` is empty if only an exit status is unexpected."""
+    """State in one sentence how a probe tool's results failed an expectation.
+
+    ``wrong`` lists the statistics that are out of range. The list is empty if only the tool's exit status is
+    unexpected.
+    """
     if not wrong:
         return f"The {tool.program} probe exits with an unexpected status."
     most = 1.0 if expectation.loss is None else expectation.loss[1]
@@ -355,7 +372,7 @@ def _got(
 
 
 def _summary(reports: Sequence[_Report], expectation: ExpectReport) -> str:
-    """Summarise the evaluated statistics as ranges over all reports."""
+    """Summarise the evaluated probe statistics, each as a range across all hosts and peers."""
     parts = []
     if expectation.loss is not None and reports:
         losses = [

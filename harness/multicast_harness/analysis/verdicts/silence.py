@@ -1,8 +1,8 @@
 """Evaluation of the longest period in which a receiver got no datagrams from any sender.
 
-As elsewhere, a datagram counts at its due time. All senders of a stream send simultaneously, so a stream with
-a period of one second has one-second silences even without loss. A silence ends when the window or the stream
-ends, or when the receiver leaves the group. Datagrams that were never sent also cause silence.
+A datagram counts at its scheduled send time. All senders of a stream send simultaneously, so a stream with a
+period of one second has one-second gaps even without loss. A gap ends when the time window or the stream
+ends, or when the receiver leaves the group. Datagrams that were never sent also cause gaps.
 """
 
 from __future__ import annotations
@@ -26,10 +26,13 @@ from multicast_harness.plan.types.model import UNBOUNDED, Audience, Cast, Expect
 
 _ROUNDING_S = 1e-6
 _TICKS = 1_000_000
-"""Ticks per second. Times are counted in microseconds so that intervals can be stored as integer spans."""
+"""The number of microseconds in a second.
+
+Times are counted in microseconds so that time intervals can be stored as integer ranges.
+"""
 
 ReceptionKey = tuple[str, Cast, str, str]
-"""The stream name, cast, group and receiver that identify a sequence of receptions.
+"""Identifies the datagrams of one stream at one receiver: stream name, addressing mode, group and receiver.
 
 Senders that start later have a separate stream in the plan, but share the same key.
 """
@@ -53,7 +56,7 @@ class _Silence:
 
 
 def evaluate_silence(history: History, expectation: ExpectSilence) -> Finding:
-    """Check that the longest silence of every receiver is within the expected bounds."""
+    """Check that each receiver's longest period without datagrams is within the expected bounds."""
     subject = expectation.subject
     least_s, most_s = expectation.at_least_s, expectation.at_most_s
     expected = f"{_bounds(least_s, most_s)} {phrases.window(subject.from_s, subject.until_s)}"
@@ -116,7 +119,10 @@ def _got(longest: Sequence[_Silence], too_long: Sequence[_Silence], too_short: S
 def _silences(
     history: History, subject: Subject, key: ReceptionKey, pairs: Sequence[Pair]
 ) -> Iterator[_Silence]:
-    """Yield every silence of a receiver: the one before each reception, and the final one."""
+    """Yield every interval in which a receiver got no datagrams.
+
+    There is one interval before each received datagram, and one after the last datagram.
+    """
     streams = {pair.stream.number: pair.stream for pair in pairs}
     arrival_ticks = sorted(
         {at for stream in streams.values() for at in _arrival_ticks(history, subject, stream, key[3])}
@@ -130,7 +136,9 @@ def _silences(
 
 
 def _arrival_ticks(history: History, subject: Subject, stream: PlanStream, receiver: str) -> Iterator[int]:
-    """Yield the due times, in ticks, of the datagrams that the receiver got from any sender."""
+    """Yield the scheduled send times, in microseconds, of the datagrams that the receiver got from any
+    sender.
+    """
     together, size = 0, 0
     for sender in subject.senders:
         if sender not in stream.senders or sender == receiver:
@@ -148,7 +156,10 @@ def _arrival_ticks(history: History, subject: Subject, stream: PlanStream, recei
 def _listening_spans(
     history: History, subject: Subject, streams: Sequence[PlanStream], receiver: str
 ) -> Spans:
-    """Return the intervals in which the receiver was in the audience, each from its first due datagram."""
+    """Return the time intervals in which a receiver is checked for gaps in reception.
+
+    Each interval starts at the scheduled send time of its first datagram.
+    """
     until_s = min(subject.until_s, history.plan.duration_s, max(stream.stop_s for stream in streams))
     whole = _from_first(streams, subject.from_s, until_s)
     if streams[0].cast is Cast.UNICAST or subject.audience in {Audience.NAMED, Audience.ROUTER_PORTS}:
@@ -172,7 +183,10 @@ def _ticks(at_s: float) -> int:
 
 
 def _violation(silence: _Silence, pairs: Sequence[Pair], *, arrived: bool) -> Violation:
-    """Return the first datagram that should have ended a silence or, with ``arrived``, the one that did."""
+    """Return a violation for the first datagram that should have ended a gap in reception.
+
+    With ``arrived``, use the datagram that actually ended the gap.
+    """
     found: list[tuple[float, int, Pair]] = []
     for pair in pairs:
         stream = pair.stream

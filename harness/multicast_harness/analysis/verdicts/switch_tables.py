@@ -13,15 +13,14 @@ from multicast_harness.net.protocols.dialect import Dialect
 from multicast_harness.plan.types.model import ExpectTables
 
 _PREFIXES = {Dialect.IGMP: "", Dialect.MLD: "MLD "}
-"""The prefix for the table names of each protocol."""
+"""The prefix that is added to the names of snooping tables in messages, for each protocol."""
 
 
 def evaluate_tables(history: History, expectation: ExpectTables, slack_s: float = 0.0) -> Finding:
-    """Check that the tables match the expectation.
+    """Check that a switch's snooping tables match the expectation.
 
-    A match within ``slack_s`` of the expected time also passes.
-
-    The result is inconclusive if they matched only within one millisecond (real time) before or after.
+    A match within ``slack_s`` of the expected time also passes. The result is inconclusive if the tables
+    matched only within one millisecond (real time) before or after the expected time.
     """
     at = phrases.format_time(expectation.at_s)
     expected = f"{expectation.switch} at {at}: {'; '.join(_wanted(history, expectation))}"

@@ -1,8 +1,9 @@
 """Evaluation of when delivery stops and when it resumes.
 
-A pair stops after the due time of the last datagram received, and no later than the due time of the next
-evaluated datagram, which was lost. Nothing was sent in between, so the stop cannot be located more precisely.
-This interval must overlap the expected range. Every datagram before the stop must arrive, and none after it.
+Delivery from a sender to a receiver stops after the scheduled time of the last datagram received, and no
+later than the scheduled time of the next evaluated datagram, which was lost. Nothing was sent in between, so
+the stop cannot be located more precisely. This interval must overlap the expected time range. Every datagram
+before the stop must arrive, and no datagram may arrive after the stop.
 """
 
 from __future__ import annotations
@@ -38,19 +39,26 @@ _KINDS = {
     _LATE: "stopped late",
     _EARLY: "stopped early",
 }
-"""The description of a pair for each kind of violation, in display order."""
+"""Maps each way in which a delivery stop can violate the expectation to a descriptive phrase, in display
+order.
+"""
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class _Stop:
-    """The interval in which a pair stopped: after ``heard_s`` and no later than ``missed_s``."""
+    """The time interval in which delivery from a sender to a receiver stopped.
+
+    Delivery stopped after ``heard_s`` and no later than ``missed_s``.
+    """
 
     heard_s: float
     missed_s: float
 
 
 def evaluate_stop(history: History, expectation: ExpectStop) -> Finding:
-    """Check that every pair has full delivery, stops within the expected range, and does not resume."""
+    """Check that delivery for each sender/receiver pair is lossless, then stops within the expected time
+    range and does not resume.
+    """
     subject = expectation.subject
     between = f"{phrases.format_time(expectation.earliest_s)} and {phrases.format_time(expectation.latest_s)}"
     expected = f"all datagrams arrive until delivery stops between {between}"
@@ -92,7 +100,10 @@ def _stop_of(pair: Pair, expectation: ExpectStop) -> _Stop | Violation:
 
 
 def _first_late(pair: Pair, expectation: ExpectStop, last: int) -> int:
-    """Return the first datagram received after the expected range, or ``last`` if there is none."""
+    """Return the number of the first datagram that was received after the expected stop time.
+
+    Return ``last`` if no such datagram was received.
+    """
     late = pair.narrowed(
         first_due(pair.stream, expectation.latest_s + 2 * _SAME_S), last + 1
     ).first_received()
@@ -120,13 +131,19 @@ def _got_stop(stops: Sequence[_Stop], violations: Sequence[Violation]) -> str:
 
 
 def _stop_time_s(violation: Violation) -> float:
-    """Return the due time of the last datagram received (late stop) or the first one lost (early stop)."""
+    """Return the time at which delivery stopped for a violation.
+
+    For a late stop, this is the scheduled time of the last datagram received. For an early stop, it is the
+    scheduled time of the first datagram lost.
+    """
     number = violation.pair.last_received() if violation.arrived else violation.number
     return violation.pair.stream.sent_at(number or 0)
 
 
 def evaluate_recovery(history: History, expectation: ExpectHeal) -> Finding:
-    """Check that every pair receives all datagrams due from ``by_s`` onwards."""
+    """Check that every receiver gets all datagrams that are scheduled from the recovery deadline ``by_s``
+    onwards.
+    """
     by_s = max(expectation.by_s, expectation.subject.from_s)
     subject = replace(expectation.subject, from_s=by_s)
     expected = f"all datagrams arrive {phrases.window(by_s, subject.until_s)}"
@@ -171,7 +188,10 @@ def _got_heal(selection: Selection, whole: Selection, violations: Sequence[Viola
 
 
 def _recovered_s(pair: Pair) -> float | None:
-    """Return the due time from which all datagrams were received. Return None if the last one was lost."""
+    """Return the scheduled send time from which all further datagrams were received.
+
+    Return None if the last datagram was lost.
+    """
     lost = pair.last_missing()
     if lost is None:
         return pair.stream.sent_at(pair.first_evaluated())

@@ -21,11 +21,17 @@ MARKDOWN = Kind(
     name="Markdown report written by mcast", mark="<!-- mcast check-change -->", starts=(b"<!--",)
 )
 _MAX_MARKDOWN = 60_000
-"""GitHub rejects a comment of more than 65,536 characters."""
+"""The maximum length of a Markdown report, in characters.
+
+GitHub rejects a comment of more than 65,536 characters.
+"""
 
 
 def format_markdown(report: Report) -> str:
-    """Return a pull request comment. Text from the input appears only in indented code blocks."""
+    """Format the ``mcast check-change`` report as Markdown for a pull request comment.
+
+    Text from the input files appears only in indented code blocks.
+    """
     lines, length = [], 0
     for line in _markdown_lines(report):
         length += len(line) + 1
@@ -66,7 +72,11 @@ def _reasons(items: Sequence[Unverified]) -> Iterator[str]:
 
 
 def format_junit(report: Report) -> str:
-    """Return one test case for each simulated network and unevaluated change, and one for the verdict."""
+    """Format the ``mcast check-change`` report as JUnit XML.
+
+    There is one test case for each simulated network, one for each configuration change that could not be
+    evaluated, and one for the overall verdict.
+    """
 
     def case(name: str, state: str, reason: str = "", text: str = "", *, is_last: bool = False) -> RunResult:
         assumptions = report.result.assumptions if is_last else ()
@@ -96,7 +106,7 @@ def format_junit(report: Report) -> str:
 
 
 def format_html(report: Report) -> str:
-    """Return a self-contained page."""
+    """Format the ``mcast check-change`` report as a self-contained HTML page."""
     title = f"Network change check: {report.status}"
     return render_template(
         "change.html", title=title, styles=("change.css",), report=report, location=location

@@ -20,12 +20,15 @@ from multicast_harness.workflows.rollout.formatting import format_transition
 
 _MAX_RESPONSIBLE = 10
 _MAX_LISTED = 20
-"""The number of unverified lines that are listed without ``--all``."""
+"""The maximum number of unverified configuration lines that the report lists without ``--all``."""
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class Section:
-    """The report on one network. ``title`` contains no text from the input."""
+    """The section of a ``mcast check-change`` report that covers one network.
+
+    ``title`` never contains text from the input files.
+    """
 
     title: str
     lines: tuple[str, ...]
@@ -35,7 +38,7 @@ class Section:
 
 @dataclass(frozen=True, kw_only=True)
 class Report:
-    """A result after the user's acceptances have been applied."""
+    """The result of ``mcast check-change`` after the user's ``--accept`` options have been applied."""
 
     result: Result
     unverified: Sequence[Unverified]
@@ -44,12 +47,16 @@ class Report:
 
     @property
     def worse(self) -> list[Pair]:
-        """The pairs of all VLANs that lose more traffic."""
+        """The sender/receiver pairs, across all VLANs, that lose more traffic with the new configuration than
+        with the old configuration.
+        """
         return [pair for comparison in self.result.comparisons for pair in comparison.worse]
 
     @cached_property
     def sections(self) -> tuple[Section, ...]:
-        """One section for each rejected cluster configuration and each simulated network."""
+        """The sections of the report: one for each invalid cluster configuration and one for each simulated
+        network.
+        """
         rejected = (
             Section(
                 title="Cluster configuration",
@@ -72,12 +79,14 @@ class Report:
 
     @property
     def responsible(self) -> list[Culprit]:
-        """The changed lines that cause a failure."""
+        """The changed configuration lines that cause the check to fail."""
         return list(dict.fromkeys(line for section in self.sections for line in section.responsible))
 
     @property
     def notes(self) -> list[str]:
-        """Sentences about the scope of the comparison."""
+        """Notes that state the scope of the configuration comparison, such as the VLANs that were
+        excluded.
+        """
         skipped = self.result.skipped_vlans
         return [
             *self.result.notes,
@@ -91,7 +100,10 @@ class Report:
 
     @property
     def exit_code(self) -> ExitCode:
-        """A regression takes precedence over unverified lines."""
+        """The exit code of ``mcast check-change``.
+
+        A regression takes precedence over unverified configuration lines.
+        """
         if self.worse or self.result.rejections:
             return ExitCode.FAILED
         rests_on_assumptions = self.is_strict and self.result.assumptions
@@ -130,7 +142,7 @@ class Report:
 
     @property
     def verdict(self) -> str:
-        """The conclusion in one line."""
+        """The overall result of the configuration change check, as one line of text."""
         if self.result.rejections:
             return "FAILED: the cluster would not start with the new configuration"
         if self.worse:
@@ -154,7 +166,7 @@ def location(item: Unverified | Culprit) -> str:
 
 
 def describe_change(item: Unverified | Culprit) -> str:
-    """Return the location of a change, its kind and the changed line."""
+    """Format a changed configuration line with its location, the type of change and the text of the line."""
     return ": ".join(filter(None, (location(item), item.change, item.text)))
 
 
@@ -225,7 +237,7 @@ def _difference_lines(difference: Difference) -> Iterator[str]:
 
 
 def _pairs(pairs: Sequence[Pair]) -> str:
-    """Return ``n1 -> n2``, or the number of pairs with the first one as an example."""
+    """Format a single sender/receiver pair as ``n1 -> n2``, or several pairs as a count with one example."""
     (sender, receiver), *more = pairs
     return f"{len(pairs)} pairs, such as {sender} -> {receiver}" if more else f"{sender} -> {receiver}"
 

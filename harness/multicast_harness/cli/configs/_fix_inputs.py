@@ -20,7 +20,10 @@ _FOLDER_PREFIX = "mcast-fix-"
 
 @contextmanager
 def scenario_argument(files: tuple[str, ...], vlan: int | None) -> Iterator[str]:
-    """Yield the scenario to fix, as FILE[::VARIANT]. Configurations are imported into a temporary file."""
+    """Provide the scenario that ``mcast fix`` works on, as a ``FILE[::VARIANT]`` string.
+
+    If the arguments are configuration files, they are first imported into a temporary scenario file.
+    """
     if len(files) == 1 and _is_scenario(files[0]):
         if vlan is not None:
             raise click.UsageError("--vlan applies only to configuration files, not to a scenario")
@@ -35,7 +38,10 @@ def scenario_argument(files: tuple[str, ...], vlan: int | None) -> Iterator[str]
 
 
 def without_temporary_path(assumption: Assumption) -> Assumption:
-    """Replace a location in the temporary scenario, which the user cannot open, with a description."""
+    """Return the assumption with any reference to the temporary scenario file replaced by a generic label.
+
+    The user cannot open the temporary file, so its path would not be useful.
+    """
     is_temporary = Path(assumption.file).parent.name.startswith(_FOLDER_PREFIX)
     return replace(assumption, file="imported scenario", line=0) if is_temporary else assumption
 

@@ -1,4 +1,4 @@
-"""The result of ``mcast fix`` for one variant: its exit code and its JSON form."""
+"""The result of ``mcast fix`` for one scenario variant, with its exit code and JSON representation."""
 
 from __future__ import annotations
 
@@ -14,7 +14,10 @@ from multicast_harness.workflows.fix.search import SearchResult
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class LabProof:
-    """How the lab runs before and after the best fix ended. ``error`` is set if no lab could be built."""
+    """The statuses of the two lab runs that verify the best fix, one before and one after applying the fix.
+
+    ``error`` is set if no lab could be built.
+    """
 
     before: str = ""
     after: str = ""
@@ -37,7 +40,10 @@ def _outcome(status: str) -> str:
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class FixResult:
-    """``found`` is None if the network needs no fix, and ``proof`` is None if no lab was requested."""
+    """The result of ``mcast fix`` for one scenario variant.
+
+    ``found`` is None if the network needs no fix, and ``proof`` is None if no lab run was requested.
+    """
 
     plan: Plan
     assumptions: tuple[Assumption, ...]
@@ -51,7 +57,10 @@ class FixResult:
         return tuple(dict.fromkeys((*self.assumptions, *(self.proof.assumptions if self.proof else ()))))
 
     def exit_code(self, *, strict: bool) -> ExitCode:
-        """Return the exit code. In strict mode, a lab that does not confirm the fix leaves it unverified."""
+        """Return the exit code of ``mcast fix``.
+
+        In strict mode, the result is unverified if a lab run does not confirm the fix.
+        """
         if self.found is not None and not self.found.fixes:
             return ExitCode.FAILED
         is_unconfirmed = self.proof is not None and self.proof.after != Status.PASSED.value

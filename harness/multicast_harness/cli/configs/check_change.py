@@ -1,4 +1,4 @@
-"""``mcast check-change``: checks a change of configurations before it is rolled out."""
+"""``mcast check-change``: check a configuration change before it is rolled out."""
 
 from __future__ import annotations
 
@@ -50,7 +50,7 @@ Exit codes:
 
 @dataclass(frozen=True, slots=True)
 class _Acceptance:
-    """An ``--accept`` option: a file, with a range of lines or as a whole."""
+    """A parsed ``--accept`` option, which names either a whole file or a range of lines in a file."""
 
     option: str
     files: tuple[Path, ...]
@@ -62,7 +62,7 @@ class _Acceptance:
 
 @dataclass(frozen=True, slots=True)
 class _Output:
-    """A report file, with the option that names it."""
+    """A requested report file, with its format and the command-line option that specifies its path."""
 
     option: str
     path: Path
@@ -103,7 +103,7 @@ def command(  # noqa: PLR0913  one parameter for each option
     junit: Path | None = None,
     html: Path | None = None,
 ) -> ExitCode:
-    """Compare both sets of files, simulate the differences and print the result."""
+    """Compare the old and new configuration files, simulate the differences and print the result."""
     acceptances = [_acceptance(option, old, new) for option in accept]
     click.echo("check-change: reading the configurations", err=True)
     # These imports take most of a second, so they come after the first progress message.
@@ -154,7 +154,7 @@ def command(  # noqa: PLR0913  one parameter for each option
 
 
 def _outputs(markdown: Path | None, junit: Path | None, html: Path | None) -> list[_Output]:
-    """Return the requested report files."""
+    """Return the report files that the user requested with ``--markdown``, ``--junit`` and ``--html``."""
     if not (markdown or junit or html):
         return []
     from multicast_harness.cli.configs import _change_formats as formats  # noqa: PLC0415  slow to import
@@ -173,7 +173,8 @@ def _outputs(markdown: Path | None, junit: Path | None, html: Path | None) -> li
 def _acceptance(option: str, old: Path, new: Path) -> _Acceptance:
     """Parse an ``--accept`` option.
 
-    A file that does not exist as written is looked up in NEW. Without a line number, it also covers OLD.
+    If the given path does not exist, it is looked up in the NEW folder. An option without a line number also
+    covers the file in the OLD folder.
     """
     match = _ACCEPTED.fullmatch(option)
     if match is None:

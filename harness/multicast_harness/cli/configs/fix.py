@@ -107,7 +107,7 @@ def command(  # noqa: PLR0913, PLR0917  one parameter for each option
     all_assumptions: bool = False,
     vlan: int | None = None,
 ) -> ExitCode:
-    """Search for fixes, verify the best one and print the result."""
+    """Search for fixes, verify the best fix in a lab, and print the result."""
     if backend is not None:
         check_backend(backend)
     chosen = variants((click.get_current_context().with_resource(scenario_argument(files, vlan)),), ())
@@ -143,14 +143,14 @@ class _Output:
             click.echo(line)
 
     def conclusion(self, text: str, assumptions: tuple[Assumption, ...]) -> None:
-        """Print a conclusion, and below it the assumptions that limit it."""
+        """Print a conclusion, followed by the assumptions that the conclusion depends on."""
         heading = f"this conclusion depends on {counted(assumptions)}:"
         below = block(assumptions, show_all=self.all_assumptions, heading=heading)
         self.lines((text, *(f"    {line}" for line in below)))
 
 
 def _fix(lines: FixCommands, within_s: float, output: _Output) -> FixResult:
-    """Search with the model, and print the result."""
+    """Search for fixes by simulating the network with the model backend, and print the result."""
     plan = lines.plan
     if lines.expect is None and is_healthy(plan, lines.by):
         assumptions = _assumptions(lines.by, plan)
@@ -174,7 +174,7 @@ def _fix(lines: FixCommands, within_s: float, output: _Output) -> FixResult:
 
 
 def _assumptions(campaign: Batch, *plans: Plan) -> tuple[Assumption, ...]:
-    """Return the assumptions that the predictions of these plans rest on."""
+    """Return the assumptions on which the predictions for the given plans depend."""
     found = [assumption for plan in plans for assumption in plan.assumptions]
     open_plans = [plan for plan in plans if plan.conditional_assumptions]
     answers = campaign.answers(cacheable_assumptions, open_plans.__getitem__, len(open_plans))
@@ -196,7 +196,7 @@ def _search(lines: FixCommands, within_s: float) -> SearchResult:
         line.set_progress(number, f"sets of {size} changes" if size > 1 else "single changes")
 
     def on_fix(fix: Fix) -> None:
-        """Report the first fix immediately if the search is slow."""
+        """Print the first fix as soon as it is found, if the search is taking a long time."""
         nonlocal is_reported
         if line is not None and not is_reported and time.monotonic() - began_s > _SLOW_SEARCH_S:
             line.clear()
@@ -241,7 +241,7 @@ def _result_lines(plan: Plan, found: SearchResult, took_s: float) -> Iterator[st
 
 
 def _rejected_lines(found: SearchResult) -> Iterator[str]:
-    """Warn against the smallest combinations that would fix the cluster at the expense of another VLAN."""
+    """Yield warnings about the smallest fixes that were rejected because they would disrupt another VLAN."""
     smallest = [fix for fix in found.rejected if len(fix.moves) == len(found.rejected[0].moves)]
     for fix in smallest[:_MAX_SHOWN]:
         vlans = f"VLAN{'s' if len(fix.harmed_vlans) > 1 else ''} {', '.join(map(str, fix.harmed_vlans))}"
@@ -255,7 +255,7 @@ def _rating(fix: Fix) -> str:
 
 
 def _change_lines(move: CandidateChange) -> Iterator[str]:
-    """Yield a change in scenario file syntax.
+    """Yield the lines that describe a candidate change in scenario file syntax.
 
     Long values, such as firewall rules, are shortened to their start and end and are printed only once.
     """
@@ -270,7 +270,7 @@ def _change_lines(move: CandidateChange) -> Iterator[str]:
 
 
 def _verify_in_lab(backend: str | None, plan: Plan, fix: Fix) -> LabProof:
-    """Run the network in labs, before and after the fix."""
+    """Verify a fix by running the scenario in a lab, both without and with the fix."""
     try:
         backend = backend or backends.first_available()
     except HostError as error:

@@ -148,7 +148,10 @@ def command(
 
 
 def _imported_text(files: tuple[str, ...], vlan: int | None) -> str:
-    """Return the scenario for configuration files. Raises BadParameter or ScenarioError."""
+    """Import configuration files and return the text of the generated scenario.
+
+    Raises BadParameter or ScenarioError.
+    """
     found = _read_inputs(files, "")
     if found.unknown or not found.devices:
         names = ", ".join(found.unknown or files)
@@ -170,7 +173,10 @@ def _read_inputs(files: tuple[str, ...], platform: str) -> ParsedInputs:
 
 
 def _is_earlier_output(name: str, output: Path) -> bool:
-    """Return whether an argument is the scenario itself, as in a repeated ``mcast import * -o FILE``."""
+    """Return whether an input argument names the scenario file that an earlier import wrote.
+
+    This happens when the user runs ``mcast import * -o FILE`` a second time.
+    """
     if name == STDIN or is_stream(output) or not is_same_file(Path(name), output):
         return False
     if output.resolve().name.endswith(SUFFIX):
@@ -243,7 +249,10 @@ def _existing(output: Path | None) -> tuple[str, bytes]:
 
 
 def _reimport(found: ParsedInputs, drafted: Draft, before: str, output: Path) -> tuple[str, list[str], str]:
-    """Return the updated scenario, notes for the user, and a status. Raises ScenarioError."""
+    """Update an existing scenario from newly imported configurations.
+
+    Return the updated scenario text, notes for the user, and a status. Raises ScenarioError.
+    """
     nodes = [node.name for node in drafted.nodes]
     with_rules = {source_device(rules.host, rules.source, nodes) for rules in found.evidence.rules}
     update = _update(before, drafted, output, found.devices, with_rules)
@@ -264,7 +273,7 @@ def _reimport(found: ParsedInputs, drafted: Draft, before: str, output: Path) ->
 
 
 def _unchanged_error(output: Path, reason: str, problems: tuple[Problem, ...]) -> ScenarioError:
-    """Return an error whose first line is the reason for which a file was not changed."""
+    """Return an error whose first line explains why the scenario file was left unchanged."""
     error = ScenarioError(problems)
     error.args = (f"{output}: {reason}\n{error}",)
     return error
@@ -309,7 +318,7 @@ def _data(configuration: Configuration, names: frozenset[str]) -> dict[str, obje
 
 
 def _quoted(configuration: Configuration, wanted: LineStatus) -> Iterator[tuple[int, str, str]]:
-    """Yield the number, the redacted text and the note of each line with a given status."""
+    """Yield the line number, redacted text and note of each configuration line that has the given status."""
     texts = redacted_lines(configuration.ledger)
     for line, fate, note in configuration.ledger:
         if fate is wanted:

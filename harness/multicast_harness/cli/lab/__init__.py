@@ -1,1 +1,1 @@
-"""Commands that work in a persistent lab."""
+"""Commands that manage and use persistent labs."""

@@ -28,7 +28,7 @@ Examples:
 @lab_option
 @click.argument("steps", metavar="[STEP]...", nargs=-1)
 def command(lab: str | None, steps: tuple[str, ...]) -> ExitCode:
-    """Apply the steps and print their effects."""
+    """Apply timeline steps to a persistent lab and print their effects."""
     name = select_lab(lab)
     if not steps:
         timeline = client.send_request(name, "steps").said["timeline"]

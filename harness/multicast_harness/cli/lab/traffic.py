@@ -15,7 +15,10 @@ from multicast_harness.reporting.text import grid
 from multicast_harness.scenario.source.duration import text as seconds
 
 _LOST = ".+"
-"""Symbols that indicate loss. A large table shows only the rows and columns that contain them."""
+"""The symbols that indicate packet loss in a reception table.
+
+A large table shows only the rows and columns that contain these symbols.
+"""
 _EXAMPLES = """Show which hosts received each sender's last ten datagrams, or start and stop the scenario's
 streams.
 

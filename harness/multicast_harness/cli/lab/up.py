@@ -90,8 +90,10 @@ def _only(found: tuple[LoadedVariant, ...]) -> LoadedVariant:
 
 
 def _with_delay_relays(plan: Plan, variant: LoadedVariant, *, delays: bool) -> Plan:
-    """Return the plan with delay relays on all links, or only on those that the scenario's
-    timeline delays.
+    """Return a copy of the plan with packet relays on its links, so that link delays can be added later.
+
+    If ``delays`` is true, every link gets a relay. Otherwise, a link gets a relay only if a timeline step
+    adds a delay to that link.
     """
     if delays:
         return replace(plan, relayed=all_link_ends(plan))

@@ -1,4 +1,7 @@
-"""Expose probe tools as ``mcast`` subcommands that pass through all arguments and the exit status."""
+"""Expose the probe tools as ``mcast`` subcommands.
+
+Each subcommand passes all arguments to its tool and exits with the tool's status.
+"""
 
 from __future__ import annotations
 

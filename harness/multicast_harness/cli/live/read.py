@@ -1,4 +1,4 @@
-"""``mcast read``: extract facts from pasted outputs, and list likely causes with checks and fixes."""
+"""``mcast read``: extract facts from pasted command output, and list likely causes with checks and fixes."""
 
 from __future__ import annotations
 
@@ -39,7 +39,7 @@ _WIDTH = 108
 _MAX_FACTS = 12
 _MAX_CAUSES = 5
 _MAX_BYTES = 100_000_000
-"""Longer inputs are rejected because parsing them would take minutes."""
+"""The maximum size of an input file in bytes. Parsing a larger file would take minutes."""
 _MAX_UNEXPLAINED = 10
 _MAX_QUOTE = 200
 _PCAP = tuple(bytes.fromhex(magic) for magic in ("d4c3b2a1", "a1b2c3d4", "4d3cb2a1", "a1b23c4d", "0a0d0d0a"))
@@ -73,7 +73,10 @@ Examples:
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class _Result:
-    """A diagnosis and its scope. ``quotes`` holds the redacted lines of each file that has lines to quote."""
+    """The diagnosis that ``mcast read`` produces, with lists of the topics that were and were not checked.
+
+    ``quotes`` holds the redacted lines of each input file that the report quotes.
+    """
 
     readings: tuple[ParsedOutput, ...]
     causes: tuple[Cause, ...]
@@ -97,7 +100,7 @@ class _Result:
 @click.option("--json", "wants_json", is_flag=True, help="Print the result as JSON.")
 @click.option("--all", "wants_all", is_flag=True, help="List all facts, causes and unexplained lines.")
 def command(files: tuple[str, ...], wants_json: bool, wants_all: bool) -> ExitCode:
-    """Parse the files and print the facts and causes."""
+    """Parse the input files, and print the facts that they contain and the probable causes of the fault."""
     result = _diagnose([("" if name == _STDIN else name, _load(name)) for name in files])
     if wants_json:
         click.echo(json.dumps(_data(result), indent=2))
@@ -140,7 +143,10 @@ def _diagnose(texts: Sequence[tuple[str, str]]) -> _Result:
 
 
 def _redacted(source: str, text: str, quoted: Container[tuple[str, int]]) -> list[str]:
-    """Redact a file. Log lines are independent of each other, so those that are not quoted are skipped."""
+    """Return the lines of an input file with their secrets removed.
+
+    Log lines are independent of each other, so log lines that the report does not quote are skipped.
+    """
     return redact_lines(
         line.text if (source, line.number) in quoted or not is_log_line(line.text) else ""
         for line in numbered_lines(text)
@@ -163,7 +169,7 @@ def _printable(text: str) -> str:
 
 
 def _importance(entry: Assumption) -> tuple[bool, str, int]:
-    """Sort reported problems before lines that were only not understood."""
+    """Return a sort key that lists input lines that report a problem first, and unparsed lines last."""
     return entry.kind is AssumptionKind.NOT_PARSED, entry.file, entry.line
 
 
@@ -242,7 +248,10 @@ def _lines(result: _Result, *, wants_all: bool) -> Iterator[str]:
 
 
 def _unexplained_lines(entries: Sequence[Assumption], *, wants_all: bool) -> Iterator[str]:
-    """Yield the unexplained lines. Unless all are wanted, lines that differ only in numbers are folded."""
+    """Format the input lines that the diagnosis does not explain.
+
+    Unless ``wants_all`` is true, lines that differ only in their numbers are merged.
+    """
     groups: dict[object, list[Assumption]] = {}
     for entry in entries:
         key = entry if wants_all else (entry.reason, re.sub(r"\d+", "", entry.text))
@@ -271,7 +280,10 @@ def _reading_lines(reading: ParsedOutput, *, wants_all: bool) -> Iterator[str]:
 
 
 def _fact_lines(section: Section, *, wants_all: bool) -> Iterator[str]:
-    """Yield the facts of a section. Membership tables come last because they are long."""
+    """Format the facts found in one section of the input.
+
+    Membership tables come last because they are long.
+    """
     ordered = sorted(section.facts, key=lambda fact: isinstance(fact, Members))
     shown = ordered if wants_all else ordered[:_MAX_FACTS]
     for fact in shown:
@@ -282,7 +294,7 @@ def _fact_lines(section: Section, *, wants_all: bool) -> Iterator[str]:
 
 
 def _ranges(lines: Sequence[Line]) -> str:
-    """Format line numbers with consecutive ones merged, for example "line 3, lines 7-9"."""
+    """Format line numbers, merging consecutive numbers into ranges, for example "line 3, lines 7-9"."""
     runs: list[list[int]] = []
     for line in lines:
         if runs and line.number == runs[-1][1] + 1:

@@ -27,7 +27,10 @@ Examples:
 """
 
 PARTS = ("diagnostics", "net")
-"""The packages that depend only on the standard library, as enforced by the import contract."""
+"""The packages that are bundled into the probe tool archive.
+
+These packages depend only on the standard library, as enforced by the import contract.
+"""
 _MODULES = ("__init__.py", "_files.py", "_secrets.py", "_terminal.py", "assumptions.py", "errors.py")
 _MAIN = """\
 import sys
@@ -48,7 +51,7 @@ _DATE = (1980, 1, 1, 0, 0, 0)
 @click.command(name="tools", help=_EXAMPLES)
 @click.argument("file", metavar="FILE", type=click.Path(dir_okay=False, path_type=Path))
 def command(file: Path) -> ExitCode:
-    """Write the archive atomically."""
+    """Write the single-file archive of the probe tools atomically."""
     content = _archive()
     write_output(file, content, _KIND, executable=True)
     command_line = shlex.join(["python3", str(file)])
@@ -76,7 +79,10 @@ def _entry(name: str) -> zipfile.ZipInfo:
 
 
 def _sources() -> Iterator[tuple[str, Path]]:
-    """Yield the archive name and the source path of every module, sorted by name."""
+    """Yield the path in the archive and the source path of each module that the probe tools need.
+
+    The modules are sorted by name.
+    """
     root = Path(multicast_harness.__file__).parent
     found = [root / name for name in _MODULES]
     for part in PARTS:

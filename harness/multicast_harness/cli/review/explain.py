@@ -26,7 +26,7 @@ from multicast_harness.scenario.source.duration import parse
 from multicast_harness.scenario.source.duration import text as seconds
 
 _LISTED = 8
-"""Maximum number of streams listed when the user has to choose one."""
+"""The maximum number of streams to list when the user has to choose a stream."""
 _EXAMPLES = """Trace a datagram hop by hop, and explain why each hop did or did not forward it.
 
 The command traces the last datagram that was due at or before --at, using the tables that each switch had at
@@ -46,7 +46,7 @@ Examples:
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class _RecordedRun:
-    """A plan, its records and the backend that produced them."""
+    """A completed run: its plan, its records, and the name of the backend that produced the records."""
 
     plan: Plan
     records: tuple[Record, ...]
@@ -86,7 +86,7 @@ def command(  # noqa: PLR0913, PLR0917  one parameter for each option
     folder: Path | None,
     wants_json: bool,
 ) -> ExitCode:
-    """Explain one delivery."""
+    """Explain why one datagram was or was not delivered."""
     if not backends.is_known(backend):
         raise click.BadParameter(str(backends.UnknownBackendError(backend)), param_hint="--backend")
     plan = _plan(file, folder, seed)
@@ -161,7 +161,10 @@ def _check_host(plan: Plan, name: str, option: str) -> None:
 
 
 def _stream(plan: Plan, sender: str, group: str | None, name: str | None, cast: Cast) -> PlanStream:
-    """Return the selected stream. If several match, prefer the one that ``sender`` sends."""
+    """Return the stream that the command-line options select.
+
+    If several streams match, prefer a stream that ``sender`` sends.
+    """
     streams = [stream for stream in (*plan.streams, *all_reply_streams(plan)) if stream.cast is cast]
     if not streams:
         raise click.UsageError(f"{plan.name} has no {cast.value} streams")

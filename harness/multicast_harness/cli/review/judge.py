@@ -54,7 +54,9 @@ def command(
 
 
 def _other_expectations(plan: Plan, run: Path, variant: str, scenario: Path | None) -> Plan:
-    """Return the plan that was run, with the expectations of another variant or file."""
+    """Return the plan of a recorded run, with the expectations replaced by the expectations of another
+    variant or scenario file.
+    """
     file = scenario or (plan.file if plan.file.exists() else run / SOURCE)
     (found,) = variants((f"{file}::{variant}",), ())
     wanted = build(found)

@@ -76,7 +76,7 @@ def command(
     strict: bool = False,
     wants_json: bool = False,
 ) -> ExitCode:
-    """Merge the records of these folders."""
+    """Merge the shard results in the given folders."""
     page, xml = output or beside(folders, "report.html"), xml or beside(folders, "junit.xml")
     found = search(folders)
     _check_outputs(
@@ -113,12 +113,15 @@ def command(
 
 
 def has_records(folders: Iterable[Path]) -> bool:
-    """Return whether any of these folders contains a shard record."""
+    """Return whether any of the given folders contains the results file of a shard."""
     return any(True for folder in folders for _ in files(folder))
 
 
 def _check_outputs(page: Path, xml: Path, durations_file: Path | None, inputs: Sequence[Path]) -> None:
-    """Reject output files that would replace an input or each other, before anything is written."""
+    """Reject output files that would overwrite an input file or another output file.
+
+    The check runs before any file is written.
+    """
     options = {"-o": page, "--junit": xml} | ({"--durations": durations_file} if durations_file else {})
     used: dict[str, str] = {}
     for option, file in options.items():
@@ -136,7 +139,7 @@ def _check_outputs(page: Path, xml: Path, durations_file: Path | None, inputs: S
 
 
 def _apply_strict(run: RunResult) -> RunResult:
-    """Return the run as ``--strict`` evaluates it."""
+    """Return a run's result with its state and exit code adjusted for the ``--strict`` option."""
     if run.exit_code is ExitCode.PASSED and run.state == "skipped":
         return replace(run, exit_code=ExitCode.UNVERIFIED)
     if run.state == "passed" and run.result.assumptions:
@@ -155,7 +158,10 @@ def _unsharded(found: Search) -> list[str]:
 
 
 def _errors(unusable: Mapping[Path, str]) -> list[RunResult]:
-    """Represent unusable records as errors, so that the HTML and JUnit files do not show only passes."""
+    """Return an error result for each shard results file that could not be used.
+
+    This prevents the HTML and JUnit reports from showing only passing runs.
+    """
     return [
         RunResult(
             name=f"{path.as_posix()}::record",
@@ -170,10 +176,11 @@ def _errors(unusable: Mapping[Path, str]) -> list[RunResult]:
 
 
 def _for_page(run: RunResult) -> Run:
-    """Return the run for the HTML report.
+    """Convert a run's result to an entry of the HTML report.
 
-    A report of one or two runs evaluates their folders again. A folder does not record a skip, a comparison
-    or an error in pytest, so it is offered only if the run's own expectations decided the result.
+    A report that contains only one or two runs re-evaluates their run folders. A run folder does not record
+    pytest skips, backend comparisons or pytest errors. The folder is therefore included only if the
+    scenario's expectations alone determined the result.
     """
     result = replace(run.result, name=run.result.name + run.suffix)
     is_decided = result.state == "passed" or (result.state == "failed" and bool(result.findings))
@@ -190,7 +197,7 @@ def _print_results(merged: MergedResults) -> None:
 
 
 def _print_summary(merged: MergedResults, unusable: int) -> None:
-    """Print the problems, the warnings and the counts on stderr."""
+    """Print the problems and warnings from merging the shards, and the run counts, on stderr."""
     for line in (*merged.problems, *(f"warning: {warning}" for warning in merged.warnings)):
         click.echo(line, err=True)
     not_run = {"skipped", "missing"}

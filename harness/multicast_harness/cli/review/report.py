@@ -20,9 +20,9 @@ from multicast_harness.reporting.html.report import Run, customer_report, report
 
 _MERGE = "merge"
 _MAX_IN_MEMORY = 2
-"""Records stay in memory for at most this many runs.
+"""The maximum number of runs whose records are kept in memory for an HTML report.
 
-More runs are shown as a grid, which needs no records.
+A report with more runs shows only a grid of results, which does not need the records.
 """
 
 _EXAMPLES = """Write a report of one or more runs as a single HTML file that opens in any browser, even
@@ -43,10 +43,10 @@ Examples:
 
 
 class _Report(click.Command):
-    """Dispatches to ``mcast report merge`` if the first argument is "merge".
+    """The ``mcast report`` command, which runs ``mcast report merge`` if its first argument is "merge".
 
-    The argument is treated as a path instead if a folder of that name contains runs and no other argument
-    contains a shard record.
+    The word "merge" is treated as a path instead if a folder of that name contains runs and none of the other
+    folders contains the results file of a shard.
     """
 
     def make_context(
@@ -81,7 +81,7 @@ class _Report(click.Command):
     "--mask", "wants_mask", is_flag=True, help="Replace names, addresses and free text with placeholders."
 )
 def command(runs: tuple[Path, ...], output: Path | None, reader: str, wants_mask: bool) -> ExitCode:
-    """Write the report of these folders."""
+    """Write an HTML report for the given run folders."""
     file = output or beside(runs, "report.html")
     target.check(file, inputs=(path for run in runs for path in run_inputs(run)), option="-o")
     mask = Mask() if wants_mask else None
@@ -107,7 +107,7 @@ def _for_customer(found: tuple[Run, ...], mask: Mask | None) -> str:
 
 
 def _loaded(runs: tuple[Path, ...], mask: Mask | None) -> Iterator[Run]:
-    """Yield the runs. An unreadable folder is reported on stderr and skipped."""
+    """Load the runs from their folders. An unreadable folder is reported on stderr and skipped."""
     run_folders = tuple(dict.fromkeys(folder for run in runs for folder in folders(run)))
     line = ProgressLine(sys.stderr, len(run_folders))
     for number, folder in enumerate(run_folders):

@@ -86,7 +86,7 @@ def command(
 
 
 def _one_plan(argument: str, overrides: Overrides) -> Plan:
-    """Return the plan of the selected variant, which defaults to the first."""
+    """Return the plan of the selected scenario variant, or of the first variant if none is selected."""
     chosen = variants((argument,), ())
     if not chosen:
         raise click.UsageError(f"{argument} contains no scenarios to watch")

@@ -1,4 +1,4 @@
-"""``mcast run --junit``: the results of one command as a JUnit file."""
+"""Write the results of ``mcast run`` as a JUnit file, for the ``--junit`` option."""
 
 from __future__ import annotations
 
@@ -18,12 +18,12 @@ _OPTION = "--junit"
 
 
 def check_junit(file: Path) -> None:
-    """Raise HostError if the file exists and is not an earlier JUnit file."""
+    """Raise HostError if the JUnit output path names an existing file that is not a JUnit report."""
     target.check(file, KIND, option=_OPTION)
 
 
 def write_junit(outcomes: Iterable[Outcome], backend: str, file: Path) -> None:
-    """Write one test case for each outcome. Raises HostError."""
+    """Write a JUnit file with one test case per run. Raises HostError."""
     cases = [
         RunResult(
             name=name_of(outcome.plan, backend),

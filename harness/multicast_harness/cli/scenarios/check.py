@@ -23,7 +23,10 @@ from multicast_harness.scenario.profiles import loader as profiles
 _MAX_FAULTS_SHOWN = 6
 _VLAN_BOUNDARIES = frozenset({DisconnectionKind.VLAN_MISSING, DisconnectionKind.VLAN_NOT_ALLOWED})
 _MAX_UNVERIFIED_SHOWN = 6
-"""A longer list of unverified values would drown out the other warnings."""
+"""The maximum number of unverified profile values that one warning lists.
+
+A longer list would make the other warnings hard to notice.
+"""
 _EXAMPLES = """Validate scenario files and report every error with its line and column.
 
 This command does not build a lab and needs no special privileges. A file without errors can be run. Warnings
@@ -45,7 +48,7 @@ Examples:
 @click.option("-q", "--quiet", is_flag=True, help="Show only errors.")
 @all_assumptions_option
 def command(paths: tuple[Path, ...], backend: str, quiet: bool, all_assumptions: bool = False) -> ExitCode:
-    """Check files and folders."""
+    """Validate the given scenario files and the scenario files in the given folders."""
     problems: list[Problem] = []
     found = [file for path in paths for file in find_scenario_files(path)]
     used: dict[str, tuple[Profile, list[Path]]] = {}
@@ -71,7 +74,10 @@ def command(paths: tuple[Path, ...], backend: str, quiet: bool, all_assumptions:
 
 
 def _print_disconnections(plans: tuple[Plan, ...]) -> None:
-    """Print the port and VLAN faults of each variant. A VLAN that merely ends at a trunk is not a fault."""
+    """Print the port and VLAN misconfigurations of each scenario variant.
+
+    A VLAN that merely ends at a trunk port is not reported.
+    """
     for plan in plans:
         hosts = {host.name for host in plan.hosts}
         vlans = {(switch.chassis, switch.vlan) for switch in plan.switches}
@@ -95,7 +101,10 @@ def _print_assumptions(plans: tuple[Plan, ...], *, show_all: bool) -> None:
 
 
 def _plans(file: Path, backend: str) -> tuple[Plan, ...]:
-    """Return the plans of a file. Raises ScenarioError with the errors of all its variants."""
+    """Return the plans of all variants in a scenario file.
+
+    Raises ScenarioError with the errors of all variants.
+    """
     plans = build_all(file)
     problems: list[Problem] = []
     for plan in plans:
@@ -121,7 +130,10 @@ def _profiles(file: Path, plans: tuple[Plan, ...]) -> Iterator[tuple[str, Profil
 
 
 def _unverified(used: Mapping[str, tuple[Profile, list[Path]]]) -> Iterator[str]:
-    """Yield one warning per profile that has unverified values, however many files use it."""
+    """Yield a warning for each switch profile that has unverified values.
+
+    A profile gets only one warning, even if several scenario files use it.
+    """
     for name, (profile, files) in sorted(used.items()):
         if profile.doubts():
             where = f"{files[0]}: warning: " if len(files) == 1 else f"{len(files)} files: warning: "

@@ -91,7 +91,10 @@ def _format_of(output: Path) -> str:
 
 
 def _plan(argument: str) -> Plan | None:
-    """Return the plan of a run folder or of the first selected variant. Return None for an empty folder."""
+    """Return the plan of a run folder, or the plan of the first selected scenario variant.
+
+    Return None if the argument is an empty folder.
+    """
     path, _ = split(argument)
     if (path / PLAN).is_file():
         return plan_file.load(path / PLAN)
@@ -101,7 +104,7 @@ def _plan(argument: str) -> Plan | None:
 
 
 def _plan_of_topology(path: Path) -> Plan:
-    """Return the plan of an empty scenario that uses this topology."""
+    """Return a plan for a topology file by wrapping the topology in an otherwise empty scenario."""
     name = path.name.removesuffix(topology.SUFFIX)
     with TemporaryDirectory() as folder:
         scenario = Path(folder, f"{name}{SUFFIX}")

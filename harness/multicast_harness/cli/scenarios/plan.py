@@ -25,7 +25,7 @@ Examples:
 @click.option("--variant", "names", multiple=True, help="Select only this variant. Can be repeated.")
 @click.option("--json", "wants_json", is_flag=True, help="Print a JSON object, or a list of objects.")
 def command(files: tuple[str, ...], names: tuple[str, ...], wants_json: bool) -> ExitCode:
-    """Print plans."""
+    """Print the plan of each selected scenario variant."""
     found = plans(variants(files, names), Overrides())
     if not found:
         return ExitCode.NOTHING

@@ -42,7 +42,7 @@ Examples:
 
 
 def _check_html_option(_context: click.Context, _option: click.Parameter, html: Path | None) -> Path | None:
-    """Reject an HTML file that could not be written, before anything runs."""
+    """Reject the ``--html`` option before any run starts if the output file cannot be written."""
     if html is not None:
         from multicast_harness.reporting.html import target  # noqa: PLC0415  needed only with --html
 
@@ -51,7 +51,7 @@ def _check_html_option(_context: click.Context, _option: click.Parameter, html: 
 
 
 def _check_junit_option(_context: click.Context, _option: click.Parameter, file: Path | None) -> Path | None:
-    """Reject a JUnit file that could not be written, before anything runs."""
+    """Reject the ``--junit`` option before any run starts if the output file cannot be written."""
     if file is not None:
         from multicast_harness.cli.scenarios._junit import check_junit  # noqa: PLC0415  needed only with --junit
 
@@ -212,15 +212,16 @@ def _kernel_backend(backend: str, kernel: str) -> str:
 
 
 def _replay_options(ports: tuple[str, ...], folder: Path) -> tuple[str, ...]:
-    """Return the options that a replay command needs in addition to the standard ones."""
+    """Return the extra ``--pcap`` and ``--folder`` options that a command needs to reproduce a run."""
     found = tuple(word for port in ports for word in ("--pcap", port))
     return found if folder == DEFAULT_PARENT else (*found, "--folder", str(folder))
 
 
 def _backend_pair(backend: str, compare: str) -> tuple[str, str, bool]:
-    """Return the backend that runs in a worker process, the other backend, and whether the latter is primary.
+    """Decide in which process each of two compared backends runs.
 
-    Raises UsageError if the two cannot be compared.
+    Return the backend that runs in a worker process, the other backend, and whether the other backend is the
+    primary backend. Raises UsageError if the two backends cannot be compared.
     """
     try:
         return order_backends(backend, compare)
@@ -239,9 +240,9 @@ def _reject_lab_options(backend: str, *, hold: bool, captures: bool) -> None:
 
 
 def _run(requests: dict[str, RunRequest], runs: Runs, line: ProgressLine, results: Results) -> ExitCode:
-    """Run all requests and print the results in command-line order.
+    """Execute all requested runs and print their results in command-line order.
 
-    Ctrl-C tears down the labs and reports the remaining runs.
+    On Ctrl-C, the labs are torn down and the unfinished runs are reported.
     """
     waiting = list(requests)
     with runs:

@@ -1,8 +1,8 @@
-"""Optional bookkeeping for ``mcast run``: run durations, or the record of a shard.
+"""Optional bookkeeping for ``mcast run``, which stores either the run durations or a shard's results.
 
-A shard reads the durations but does not update them, so that shards that run one after another are
-partitioned identically. ``mcast report merge`` stores their durations instead. Runs that use neither feature
-do not import the sharding code.
+A shard reads the stored durations but does not update them, so that shards that run sequentially all divide
+the runs in the same way. ``mcast report merge`` stores the new durations instead. The sharding code is
+imported only if durations or shards are used.
 """
 
 from __future__ import annotations
@@ -35,7 +35,10 @@ def parse_shard_option(_context: click.Context, _option: click.Parameter, text: 
 
 
 class RunBookkeeper:
-    """Records the runs of one command as they finish. ``folder`` is the parent of their run folders."""
+    """Records the results and durations of a command's runs as the runs finish.
+
+    ``folder`` is the directory that contains the run folders.
+    """
 
     def __init__(
         self,
@@ -46,16 +49,16 @@ class RunBookkeeper:
         compare: str = "",
         strict: bool = False,
     ) -> None:
-        """Set up recording. Raises HostError if the shard's record cannot be written.
+        """Prepare to record runs. Raises HostError if the shard's results file cannot be written.
 
-        ``file`` is the durations file. ``compare`` and ``strict`` are the command-line options of the same
-        names.
+        ``file`` is the file that stores run durations. ``compare`` and ``strict`` are the command-line
+        options of the same names.
         """
         self.folder = folder
         self._file = file
         self._strict = strict
         self._names: dict[str, str] = {}
-        """The names of the recorded runs, by key."""
+        """Maps the key of each recorded run to the run's name."""
         self._measured: DurationRecorder | None = None
         self._part: LocalShard | None = None
         if chosen is not None:
@@ -70,7 +73,10 @@ class RunBookkeeper:
             self._measured = DurationRecorder(file)
 
     def select_for_shard(self, selection: dict[str, Plan], backend: str) -> dict[str, Plan]:
-        """Return the part of the selection that this shard runs, by key, and print a summary of it."""
+        """Return the plans in ``selection`` that belong to this shard, and print a summary of the shard.
+
+        The result has the same keys as ``selection``.
+        """
         if self._part is None and self._measured is None:
             return selection
         from multicast_harness.workflows.sharding import durations  # noqa: PLC0415  rarely needed
@@ -93,7 +99,7 @@ class RunBookkeeper:
             self._measured.add(self._names[event.key], event.outcome)
 
     def close(self) -> None:
-        """Store the durations of an unsharded run, and report any failure to write."""
+        """Save the run durations if the command is not sharded, and report any write error."""
         problem = ""
         if self._part is not None:
             problem = self._part.recorder.problem

@@ -152,7 +152,7 @@ def _print(found: list[table.ResultTable], form: str, *, all_assumptions: bool) 
 
 
 def _report_rejections(found: list[table.ResultTable], code: ExitCode) -> ExitCode:
-    """Print each distinct reason for rejecting a combination, and return the exit code."""
+    """Print each distinct reason why a combination of settings was rejected, and return the exit code."""
     reasons: dict[str, str] = {}
     for answered in found:
         for row in answered.rows:
@@ -169,6 +169,6 @@ def _report_rejections(found: list[table.ResultTable], code: ExitCode) -> ExitCo
 
 
 def _shown(question: Question, setting: Setting) -> str:
-    """Format a combination on one line, for example ``switches.*.querier=on nodes.count=8``."""
+    """Format a combination of settings on one line, for example ``switches.*.querier=on nodes.count=8``."""
     pairs = zip(question.axes, setting, strict=True)
     return " ".join(f"{axis.path.text}={value.text}" for axis, value in pairs)

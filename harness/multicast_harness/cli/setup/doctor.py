@@ -1,4 +1,4 @@
-"""``mcast doctor``: check the host's capabilities and suggest a fix for each missing one."""
+"""``mcast doctor``: check the host's capabilities and suggest a fix for each missing capability."""
 
 from __future__ import annotations
 
@@ -44,7 +44,10 @@ def command(wants_json: bool) -> ExitCode:
 
 
 def _alternatives() -> str:
-    """Return what a host without labs can use instead. Virtual time is offered only where it can work."""
+    """Return a message that lists the alternatives for a host that cannot run labs.
+
+    The virtual-time backend is suggested only on hosts that support it.
+    """
     try:
         require_supported_host()
     except HostError:

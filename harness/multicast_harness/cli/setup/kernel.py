@@ -66,7 +66,7 @@ def show() -> ExitCode:
 
 
 def _throttled(line: ProgressLine) -> building.ProgressCallback:
-    """Return a progress callback that is throttled to the refresh interval of ``line``."""
+    """Return a progress callback that updates the progress line at most once per refresh interval."""
     shown_s = -math.inf
 
     def tell(text: str) -> None:

@@ -32,7 +32,7 @@ _OPTIONS = ("--topo", "two-switches,8", "--switch", "juniper-ex,speed=100", "--t
 
 @click.command(name="mininet", help=_EXAMPLES)
 def command() -> ExitCode:
-    """Print the path of the custom file and an example command line."""
+    """Print the path of the file for Mininet's ``--custom`` option, and an example command line."""
     require_linux("Mininet")
     if find_spec("mininet") is None:
         missing = f"the mininet package is not installed for {sys.executable}"

@@ -1,4 +1,6 @@
-"""``mcast platforms``: run each platform in the situations in which platforms behave differently."""
+"""``mcast platforms``: compare switch platforms by running test scenarios in which their
+behaviour differs.
+"""
 
 from __future__ import annotations
 
@@ -58,7 +60,7 @@ Examples:
 def command(
     names: tuple[str, ...], wants_markdown: bool, wants_json: bool, jobs: int | None, keep: Path | None
 ) -> ExitCode:
-    """Run every situation for every profile and print the results."""
+    """Run every platform comparison scenario with every switch profile, and print the results."""
     if wants_markdown and wants_json:
         raise click.UsageError("--markdown cannot be combined with --json")
     wanted = {_reference(name): load_profile(name) for name in names or profiles.names()}
@@ -77,7 +79,9 @@ def command(
 
 
 def _reference(name: str) -> str:
-    """Return a profile reference that is valid from a scenario in another folder."""
+    """Return a switch profile's name or absolute path, so that a scenario in another folder can refer to the
+    profile.
+    """
     return str(Path(name).absolute()) if profiles.is_file(name) else name
 
 
@@ -102,7 +106,10 @@ def _run(wanted: dict[str, Profile], folder: Path, jobs: int | None) -> list[tab
 
 
 def _cells(pool: Pool, profile: Profile, situation: Situation) -> tuple[str, ...]:
-    """Return the table cells for one run. Raises the run's error, if it has one."""
+    """Return the cells of the platform comparison table for one run.
+
+    If the run ended with an error, raise that error.
+    """
     outcome = pool.wait(_key(profile, situation))
     if outcome.interrupted:
         raise KeyboardInterrupt

@@ -40,9 +40,11 @@ _HEADINGS = (
     *("flood until", "membership", "verified", "not verified", "inherited", "platform"),
 )
 _AGES = ("membership_interval", "router_port_interval")
-"""Intervals for which 0 means that entries never expire."""
+"""The names of the timeout settings in a switch profile for which 0 means that snooping entries
+never expire.
+"""
 _LIMITS = ("most_groups", "most_groups_per_port")
-"""Limits for which 0 means unlimited."""
+"""The names of the settings in a switch profile that limit the number of groups, where 0 means unlimited."""
 _SECTION = "querier_defaults."
 _GROUPS = {
     "features enabled by default": ("snooping", "mld_snooping", "querier"),
@@ -61,7 +63,7 @@ _GROUPS = {
     ),
     "built-in querier settings (querier_defaults)": tuple(f"{_SECTION}{name}" for name in QUERIER),
 }
-"""The settings in display order, grouped by heading."""
+"""The settings of a switch profile in display order, grouped by heading."""
 _STATUS_LEGEND = """\
 verified: documented in a source, or measured. not verified: based on general knowledge, or assumed.
 inherited: no source was consulted for this platform, so the value comes from another profile."""
@@ -85,7 +87,7 @@ The verified, not verified and inherited columns show the number of values with 
     help="Print the YAML file of NAME, as a template for a custom profile.",
 )
 def command(name: str | None, wants_json: bool, wants_yaml: bool) -> ExitCode:
-    """Show all profiles, or one."""
+    """Show all switch profiles, or only the named profile."""
     if wants_yaml:
         if name is None or wants_json:
             raise click.UsageError("--yaml requires a profile NAME and cannot be combined with --json")
@@ -165,7 +167,11 @@ def _described(profile: Profile) -> Iterator[str]:
 
 
 def _lines(profile: Profile, settings: Sequence[str], sources: list[str]) -> Iterator[str]:
-    """Yield one line per setting. Sources of values that are not inherited are added to ``sources`` once."""
+    """Yield one output line for each of the given switch profile settings.
+
+    The source citation of each value is appended to ``sources``, unless the value is inherited from another
+    profile or the citation is already listed.
+    """
     widest = max(len(setting.removeprefix(_SECTION)) for group in _GROUPS.values() for setting in group)
     written = {origin.setting for origin in profile.provenance}
     for setting in settings:

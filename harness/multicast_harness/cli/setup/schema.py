@@ -1,4 +1,4 @@
-"""``mcast schema``: print the modeline that enables completion in editors, or the schema itself."""
+"""``mcast schema``: print a JSON schema, or the modeline that makes editors use it for completion."""
 
 from __future__ import annotations
 

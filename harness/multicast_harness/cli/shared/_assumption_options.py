@@ -1,4 +1,4 @@
-"""The command-line options that control assumptions."""
+"""The command-line options that control how commands handle the assumptions that a result depends on."""
 
 from __future__ import annotations
 

@@ -1,4 +1,6 @@
-"""The input files of a command, which its output must not overwrite, and default output paths."""
+"""Helpers that list a command's input files, which must not be overwritten, and choose default
+output paths.
+"""
 
 from __future__ import annotations
 
@@ -12,7 +14,7 @@ from multicast_harness.engine.runner.stored_runs import folders
 
 
 def run_inputs(argument: Path) -> Iterator[Path]:
-    """Yield the argument itself, and the files of every run folder in it."""
+    """Yield the given path and the files of every run folder under that path."""
     yield argument
     for folder in folders(argument):
         yield from (folder / name for name in (PLAN, RECORDS, SOURCE, LOG))

@@ -28,14 +28,20 @@ def select_lab(name: str | None) -> str:
 
 
 def environment(**more: str) -> dict[str, str]:
-    """Return the environment for a program in a lab, where it runs as root regardless of the user."""
+    """Return the environment variables for a program in a lab.
+
+    Programs in a lab always run as root, so the administration directories are added to PATH.
+    """
     paths = os.environ.get("PATH", os.defpath).split(os.pathsep)
     paths += [path for path in _ADMIN_PATHS if path not in paths]
     return {**os.environ, "PATH": os.pathsep.join(paths), **more}
 
 
 def usage_hints(lab: str, nodes: tuple[str, ...]) -> str:
-    """Return suggested next commands, one per line. They include ``--lab`` if other labs are running."""
+    """Return suggested commands for using a persistent lab, one per line.
+
+    The commands include ``--lab`` if other labs are running.
+    """
     which = f"--lab {lab} " if addresses.names() not in {(), (lab,)} else ""
     node = nodes[0] if nodes else NODE
     ways = (

@@ -20,7 +20,9 @@ if TYPE_CHECKING:
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class PredictionOptions:
-    """The options of :func:`prediction_options`."""
+    """The values of the ``--jobs``, ``--dask`` and ``--no-cache`` options that :func:`prediction_options`
+    adds.
+    """
 
     jobs: int | None
     dask: str | None
@@ -28,9 +30,9 @@ class PredictionOptions:
 
     @contextmanager
     def campaign(self) -> Iterator[Batch]:
-        """Provide a batch executor.
+        """Provide an executor for a batch of predictions.
 
-        If the batch is aborted, report whether a rerun can resume from the cache.
+        If the batch is aborted, tell the user whether a rerun can resume from the cache.
 
         Raises HostError if the Dask cluster does not respond.
         """

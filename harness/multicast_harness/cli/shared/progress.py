@@ -39,7 +39,7 @@ class ProgressLine:
         self._drawn = False
 
     def listen(self, event: Event) -> None:
-        """Update the display from one event."""
+        """Update the progress display in response to a run event."""
         match event:
             case Queued():
                 if event.alone:
@@ -58,12 +58,15 @@ class ProgressLine:
         self._show()
 
     def set_progress(self, done: int, doing: str) -> None:
-        """Set the completed count and the current item directly, for callers that have no events."""
+        """Set the number of completed runs and the name of the current run.
+
+        This method is for callers that do not produce run events.
+        """
         self._done, self._doing = done, {doing: "predict"}
         self._show()
 
     def clear(self) -> None:
-        """Erase the line so that other output can be printed."""
+        """Erase the progress line so that other output can be printed."""
         if self._drawn:
             self._stream.write("\r\033[K")
             self._stream.flush()

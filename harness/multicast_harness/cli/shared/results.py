@@ -41,10 +41,11 @@ _LABELS = {
 
 
 class Results:
-    """Prints outcomes as they arrive, or at the end for JSON, and tracks the most severe exit code.
+    """Prints the outcomes of runs and tracks the most severe exit code.
 
-    The report of a run that did not pass ends with a replay command that includes the ``given`` options. The
-    summary of multiple runs goes to stderr so that this command stays last on stdout.
+    Text is printed as each outcome arrives, and JSON is printed at the end. The report of a run that did not
+    pass ends with a replay command that includes the ``given`` options. The summary of multiple runs goes to
+    stderr so that the replay command remains the last line on stdout.
     """
 
     def __init__(
@@ -71,11 +72,11 @@ class Results:
 
     @property
     def outcomes(self) -> tuple[Outcome, ...]:
-        """All outcomes so far, in order."""
+        """The outcomes of all runs that have been added so far, in order."""
         return tuple(self._outcomes)
 
     def add(self, outcome: Outcome) -> None:
-        """Record the outcome of a run and print it if appropriate."""
+        """Record the outcome of a run, and print it unless the output options suppress or defer it."""
         outcome = self._with_options(outcome)
         self._outcomes.append(outcome)
         if self._wants_json or outcome.plan.name in self._held:
@@ -89,7 +90,10 @@ class Results:
         return outcomes.text(outcome, colour=self._colour, all_assumptions=self._all_assumptions)
 
     def _line(self, outcome: Outcome) -> str:
-        """Return the report of a pass. A list of assumptions that was already printed is not repeated."""
+        """Format the report of a run that passed.
+
+        A list of assumptions that was already printed is not repeated.
+        """
         assumptions = frozenset(outcome.assumptions)
         same_as = self._first_with.get(assumptions, "")
         if assumptions and not self._all_assumptions:
@@ -99,7 +103,7 @@ class Results:
         )
 
     def report_held(self, event: LabLeftRunning) -> None:
-        """Print the verdicts of a lab that is left running, and instructions for entering it."""
+        """Print the verdicts of a run whose lab is left running, and instructions for accessing the lab."""
         if not self._wants_json:
             click.echo(self._text(self._with_options(event.outcome)))
             self._held.add(event.outcome.plan.name)
@@ -112,8 +116,9 @@ class Results:
         )
 
     def _with_options(self, outcome: Outcome) -> Outcome:
-        """Attach the command-line options to an outcome, including ``--compare`` if no comparison
-        was made.
+        """Attach the command-line options to a run's outcome, for use in the command that replays the run.
+
+        ``--compare`` is included only if the outcome does not already contain a backend comparison.
         """
         other = ("--compare", self._compare) if self._compare and outcome.other is None else ()
         return replace(outcome, given=(*other, *self._given), strict=self._strict)
@@ -137,7 +142,7 @@ class Results:
         return most_severe(outcome.exit_code for outcome in self._outcomes)
 
     def _print_hidden_assumptions(self) -> None:
-        """Summarise the assumptions of the passes that quiet mode did not print."""
+        """Summarise the assumptions of the passing runs that were not printed because of quiet mode."""
         passed = (outcome for outcome in self._outcomes if outcome.exit_code is ExitCode.PASSED)
         by_name = {outcome.plan.name: outcome.assumptions for outcome in passed}
         for line in overview(by_name, show_all=self._all_assumptions):

@@ -24,13 +24,16 @@ from multicast_harness.scenario.source import closest
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class Overrides:
-    """Command-line overrides for every plan. None keeps the value from the file."""
+    """Settings from the command line that override the seed and speed of every plan.
+
+    A field that is None keeps the value from the scenario file.
+    """
 
     seed: int | None = None
     speed: float | None = None
 
     def mark_explicit(self, variant: LoadedVariant) -> LoadedVariant:
-        """Return the variant, with its speed marked as explicitly set if the command line overrides it."""
+        """Return the scenario variant, with its speed marked as explicitly set if ``--speed`` was given."""
         if self.speed is None:
             return variant
         own = variant.scenario
@@ -82,7 +85,10 @@ def variants(arguments: tuple[str, ...], names: tuple[str, ...]) -> tuple[Loaded
 
 
 def plans(chosen: tuple[LoadedVariant, ...], overrides: Overrides) -> tuple[Plan, ...]:
-    """Build the plans of these variants. Raises ScenarioError with the errors of all of them."""
+    """Build the plans of the given scenario variants.
+
+    Raises a single ScenarioError that lists the errors of all variants.
+    """
     built: list[Plan] = []
     problems: list[Problem] = []
     for variant in chosen:
@@ -135,10 +141,10 @@ def resolve_captures(plan: Plan, captures: tuple[tuple[str, str], ...]) -> tuple
 
 
 def find_scenario_files(path: Path) -> Iterator[Path]:
-    """Yield the file, or the harness's scenario files in the folder.
+    """Yield the path itself if it is a file, or the scenario files in it if it is a folder.
 
-    If a ``scenarios/...`` path does not exist, the bundled scenario is used. This substitution and any
-    skipped files are reported on stderr. Raises UsageError if the path is not found.
+    If a ``scenarios/...`` path does not exist, the bundled scenario of that name is used. This substitution
+    and any skipped files are reported on stderr. Raises UsageError if the path is not found.
     """
     if not path.exists():
         path = _shipped(path)
@@ -174,7 +180,10 @@ def _pick(file: Path, loaded: tuple[LoadedVariant, ...], wanted: tuple[str, ...]
 
 
 def check_backend(name: str) -> None:
-    """Raise BadParameter if the backend does not exist, and UsageError if it does not build a lab."""
+    """Check that a backend name refers to a backend that builds labs.
+
+    Raises BadParameter if the backend does not exist, and UsageError if the backend does not build a lab.
+    """
     if not backends.is_known(name):
         raise click.BadParameter(str(backends.UnknownBackendError(name)), param_hint="--backend")
     if backends.create(name).virtual:

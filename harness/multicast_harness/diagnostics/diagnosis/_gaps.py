@@ -1,4 +1,4 @@
-"""Gaps in a diagnosis: input that no rule explains or checks."""
+"""Types that describe the parts of the input that no diagnosis rule explains or checks."""
 
 from __future__ import annotations
 
@@ -9,25 +9,40 @@ from multicast_harness.diagnostics.diagnosis.facts import Place
 
 
 class GapKind(Enum):
-    """How a gap affects the verdict."""
+    """The reason why a diagnosis could not account for a piece of input.
+
+    The reason determines how that input affects the verdict.
+    """
 
     UNEXPLAINED = auto()
-    """The line reports a problem. It prevents the verdict "no fault found"."""
+    """The input line reports a problem that no rule explains. This prevents the verdict "no fault found"."""
     NOT_UNDERSTOOD = auto()
-    """The line was not parsed and may matter. It prevents the verdict "no fault found"."""
+    """The input line could not be parsed and may be relevant. This prevents the verdict "no fault found"."""
     NOT_CHECKED = auto()
-    """Nothing indicates a problem, but no rule looks at the subject. The output names the subject."""
+    """The input shows no problem, but covers a topic that no diagnostic rule checks.
+
+    The output names the topic.
+    """
     IF_BRIDGED = auto()
-    """Unexplained if the host passes bridged frames to its firewall, and otherwise not checked."""
+    """The input line matters only if the host passes bridged frames to its firewall.
+
+    In that case, the diagnosis reports the line as a problem that no rule explains. Otherwise, the diagnosis
+    lists the line's topic as not checked.
+    """
     IF_MEMBER = auto()
-    """Unexplained if the host has joined a group, and otherwise not checked."""
+    """The input line matters only if the host has joined a multicast group.
+
+    In that case, the diagnosis reports the line as a problem that no rule explains. Otherwise, the diagnosis
+    lists the line's topic as not checked.
+    """
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class Gap:
-    """One gap. ``at`` is None if the gap concerns a live measurement.
+    """A piece of input that no diagnostic rule explains or checks.
 
-    ``reason`` never quotes free text from the input, because the input may contain secrets.
+    ``at`` is the input line, or None for a live measurement. ``reason`` never quotes free text from the
+    input, because the input may contain secrets.
     """
 
     kind: GapKind

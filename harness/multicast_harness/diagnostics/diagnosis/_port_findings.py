@@ -1,7 +1,7 @@
 """Checks on switch ports, on the links between switches, and on Linux bridges that carry tagged VLANs.
 
-Port descriptions are the only evidence of cabling here. A port concerns the cluster if its description names
-one of the cluster's nodes or another switch in the input.
+These checks infer the topology only from port descriptions. A port is relevant to the cluster if its
+description names a cluster node or another switch in the input.
 """
 
 from __future__ import annotations
@@ -36,7 +36,7 @@ from multicast_harness.diagnostics.diagnosis.switch_findings import find_vlan_mi
 
 _WORD = re.compile(r"[a-z0-9]+")
 _DERIVED_GROUPS = "239.192.0.0/16"
-"""The range from which corosync derives its group if none is configured."""
+"""The address range from which corosync derives its multicast group if no group is configured."""
 _NO_LINK = frozenset({PortRestriction.SHUT_DOWN, PortRestriction.NOT_SWITCHING})
 _Link = tuple[DescribedPorts, DescribedPort, DescribedPorts, DescribedPort]
 
@@ -55,7 +55,7 @@ def may_carry_cluster(case: FactIndex, vlans: str) -> bool:
 
 
 def _mentions(description: str, name: str) -> bool:
-    """Return whether a description contains a host name, ignoring its domain."""
+    """Return whether a port description contains a host name, ignoring the domain part of the name."""
     wanted = _words(name if name[:1].isdecimal() else name.partition(".")[0])
     return not wanted.isspace() and wanted in _words(description)
 
@@ -66,7 +66,9 @@ def _words(text: str) -> str:
 
 
 class _Cabling:
-    """The ports that lead to each cluster node and to each other switch."""
+    """The switch ports that connect to cluster nodes and to other switches, as inferred from port
+    descriptions.
+    """
 
     def __init__(self, case: FactIndex) -> None:
         self.case = case
@@ -97,14 +99,17 @@ class _Cabling:
         )
 
     def links(self) -> Iterator[_Link]:
-        """Yield the links whose two ends are unambiguous and enabled."""
+        """Yield the inter-switch links for which the port at each end is uniquely identified and enabled."""
         for one, other in combinations(self.switches, 2):
             near, far = self.uplinks.get((one, other), []), self.uplinks.get((other, one), [])
             if len(near) == len(far) == 1 and near[0].is_up and far[0].is_up:
                 yield self.switches[one], near[0], self.switches[other], far[0]
 
     def with_hosts(self, vlan: str) -> set[str]:
-        """Return the switches with cluster nodes in a VLAN, or with any hosts if no node's port is known."""
+        """Return the switches that have cluster nodes attached in the given VLAN.
+
+        If no cluster node's port is known, return the switches that have any hosts attached in that VLAN.
+        """
         known = [entry for ports in self.node_ports.values() for entry in ports]
         if known:
             return {name for name, port in known if in_vlan_list(port.vlans, vlan)}
@@ -113,7 +118,11 @@ class _Cabling:
         }
 
     def is_split(self, vlan: str) -> bool:
-        """Return whether disabled links, or links without the VLAN, separate the switches of its hosts."""
+        """Return whether a VLAN is partitioned, so that the switches with hosts in the VLAN cannot all reach
+        each other.
+
+        An inter-switch link counts as broken if it is disabled or does not carry the VLAN.
+        """
         wanted = self.with_hosts(vlan)
         broken = {
             frozenset(pair)
@@ -127,7 +136,9 @@ class _Cabling:
         return not wanted <= reached
 
     def is_only_path(self, problem: PortProblem, impaired: set[tuple[str, str]]) -> bool:
-        """Return whether a port leads to a node or switch to which no unimpaired port leads."""
+        """Return whether a faulty switch port leads to a node or switch that has no working
+        alternative port.
+        """
         own = (problem.where, problem.port)
         for ports in self.node_ports.values():
             found = {(name, port.port) for name, port in ports}
@@ -142,7 +153,7 @@ class _Cabling:
 
 
 def _is_working(case: FactIndex) -> bool:
-    """Return whether a probe has shown that the network works, whatever the configurations say."""
+    """Return whether probe results show that the network works, regardless of the switch configurations."""
     return bool(case.pairs) and not case.has_symptoms
 
 
@@ -182,22 +193,27 @@ def _affects_group(case: FactIndex, problem: PortProblem) -> bool:
 
 
 def find_disabled_ports(case: FactIndex) -> RuleFinding | None:
-    """Find the ports of nodes and links that are shut down, routed or SPAN destinations."""
+    """Find node-facing and inter-switch ports that are shut down, or are configured as routed ports or SPAN
+    destinations.
+    """
     return _problems(case, *_NO_LINK)
 
 
 def find_filtered_igmp(case: FactIndex) -> RuleFinding | None:
-    """Find the ports of nodes and links that drop IGMP messages, unless no switch snoops."""
+    """Find node-facing and inter-switch ports that drop IGMP messages.
+
+    The check applies only if at least one switch has snooping enabled.
+    """
     return _problems(case, PortRestriction.DROPS_IGMP) if case.snooping_switches else None
 
 
 def find_filtered_multicast(case: FactIndex) -> RuleFinding | None:
-    """Find the ports of nodes and links that drop the cluster's multicast data."""
+    """Find node-facing and inter-switch ports that drop the cluster's multicast traffic."""
     return _problems(case, PortRestriction.DROPS_MULTICAST)
 
 
 def find_isolated_ports(case: FactIndex) -> RuleFinding | None:
-    """Find switches on which the ports of several nodes are isolated from each other."""
+    """Find switches on which port isolation prevents cluster nodes from reaching each other."""
     finding = _problems(case, PortRestriction.ISOLATED)
     found = [fact for fact in finding.facts if isinstance(fact, PortProblem)] if finding else []
     return _describe(
@@ -220,12 +236,16 @@ def find_inactive_vlans(case: FactIndex) -> RuleFinding | None:
 
 
 def _cite(switch: DescribedPorts, port: DescribedPort, line: int) -> Fact:
-    """Return a fact for one port, located at the line of the setting in question."""
+    """Return a fact that cites a single switch port as evidence and points to the given
+    configuration line.
+    """
     return replace(switch, ports=(port,), at=switch.at and replace(switch.at, line=line or switch.at.line))
 
 
 def find_links_without_vlan(case: FactIndex) -> RuleFinding | None:
-    """Find the links that lack the cluster's VLAN although its nodes are on both sides."""
+    """Find the inter-switch links that do not carry the cluster's VLAN although there are cluster nodes on
+    both sides.
+    """
     only_multicast_lost = case.pairs_with_outage and not case.unresponsive_peers
     if only_multicast_lost or _is_working(case) or find_vlan_missing_from_trunk(case):
         return None
@@ -244,7 +264,10 @@ def find_links_without_vlan(case: FactIndex) -> RuleFinding | None:
 
 
 def misplaced_nodes(case: FactIndex) -> Iterator[Gap]:
-    """Yield the ports of nodes that have no described port in the cluster's VLAN."""
+    """Report the cluster nodes whose switch ports are all outside the cluster's VLAN.
+
+    A node's switch ports are identified by their port descriptions.
+    """
     if not case.vlans or _is_working(case):
         return
     cabling = _Cabling(case)
@@ -287,7 +310,9 @@ def find_possible_native_mismatch(case: FactIndex) -> RuleFinding | None:
 
 
 def find_lag_mismatch(case: FactIndex) -> RuleFinding | None:
-    """Find the LAGs between switches whose ends cannot negotiate."""
+    """Find the link aggregation groups (LAGs) between switches whose two ends have incompatible
+    LACP modes.
+    """
     texts: list[str] = []
     facts: list[Fact] = []
     for one, near, other, far in () if _is_working(case) else _Cabling(case).links():
@@ -303,7 +328,7 @@ def find_lag_mismatch(case: FactIndex) -> RuleFinding | None:
 
 
 def _unqueried_bridges(case: FactIndex) -> Iterator[tuple[TaggedBridge, str]]:
-    """Yield the bridges, each with a VLAN of the cluster in which no querier is known."""
+    """Yield a (bridge, VLAN) pair for each cluster VLAN on a Linux bridge in which no querier is known."""
     queried = {querier.vlan for querier in case.queriers}
     queried |= {switch.vlan for switch in case.all(Snooping) if switch.querier and not switch.linux}
     if "" in queried or case.family is not Family.IGMP or (_is_working(case) and _outlasts_membership(case)):
@@ -319,7 +344,10 @@ def _outlasts_membership(case: FactIndex) -> bool:
 
 
 def _lacks_querier(case: FactIndex, vlan: str) -> bool:
-    """Return whether the input shows that a VLAN has no querier, instead of not mentioning one."""
+    """Return whether the input explicitly shows that a VLAN has no querier.
+
+    Return False if the input merely does not mention a querier.
+    """
     configured = any(switch.vlan == vlan and switch.querier is False for switch in case.all(Snooping))
     return configured or any(absence.vlan == vlan for absence in case.missing_queriers)
 
@@ -338,17 +366,21 @@ def _untagged_queries(case: FactIndex, *, is_certain: bool) -> RuleFinding | Non
 
 
 def find_untagged_bridge_querier(case: FactIndex) -> RuleFinding | None:
-    """Find bridges whose own querier cannot reach a tagged VLAN that has no other querier."""
+    """Find Linux bridges whose untagged queries cannot reach a tagged VLAN that is known to have no other
+    querier.
+    """
     return _untagged_queries(case, is_certain=True)
 
 
 def find_possibly_untagged_bridge_querier(case: FactIndex) -> RuleFinding | None:
-    """Find bridges whose own querier cannot reach a tagged VLAN that may have no other querier."""
+    """Find Linux bridges whose untagged queries cannot reach a tagged VLAN, when it is unknown whether that
+    VLAN has another querier.
+    """
     return _untagged_queries(case, is_certain=False)
 
 
 def find_shared_querier_state(case: FactIndex) -> RuleFinding | None:
-    """Find bridges that receive queries in one VLAN, but none in the cluster's."""
+    """Find Linux bridges that receive queries in another VLAN but not in the cluster's VLAN."""
     unqueried = [(bridge, vlan) for bridge, vlan in _unqueried_bridges(case) if _lacks_querier(case, vlan)]
     if not unqueried:
         return None

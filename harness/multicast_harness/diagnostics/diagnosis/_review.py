@@ -1,7 +1,8 @@
-"""Reviews a diagnosis: what its rules checked, what they did not check, and which facts remain unexplained.
+"""Review a diagnosis to show what its rules did and did not check, and which facts remain unexplained.
 
-Every fact type has an entry in ``SUBJECTS`` or ``CONTEXT``, and every field that no rule reads has one in
-``NOT_EVALUATED``. A test enforces both, so a parser cannot collect a value that is then silently ignored.
+Every fact type is listed in ``SUBJECTS`` or ``CONTEXT``, and every field that no rule reads is listed in
+``NOT_EVALUATED``. A test enforces both conditions, so a parser cannot collect a value that is then silently
+ignored.
 """
 
 from __future__ import annotations
@@ -26,7 +27,11 @@ from multicast_harness.diagnostics.diagnosis.switch_findings import find_snoopin
 
 _SLOW_FACTOR = 10
 _SLOW_MARGIN_S = 0.02
-"""Multicast is slow if its mean round trip exceeds that of unicast by both this factor and this margin."""
+"""The margin, in seconds, above which multicast counts as slower than unicast.
+
+The mean multicast round-trip time must exceed the mean unicast round-trip time both by this margin and by the
+factor ``_SLOW_FACTOR``.
+"""
 _QUERY_INTERVAL_S = 125.0
 """The default query interval (RFC 9776, section 8.2)."""
 _BRIDGE_FILTERS = {f.Family.IGMP: "bridge-nf-call-iptables", f.Family.MLD: "bridge-nf-call-ip6tables"}
@@ -55,7 +60,7 @@ SUBJECTS: dict[type, str] = {
     f.Pinged: "ping loss",
     f.TableOverflow: "group table overflows",
 }
-"""The subject that the rules check when a fact of this type is present."""
+"""Maps each type of fact to a topic that the diagnosis lists as checked if the input contains such a fact."""
 
 CONTEXT: dict[type, str] = {
     f.Members: "whether the group tables contain every member",
@@ -67,7 +72,9 @@ CONTEXT: dict[type, str] = {
     f.KernelSetting: "whether the kernel settings suit this network",
     f.TunnelGroup: "whether the underlay forwards the VXLAN group",
 }
-"""Maps fact types that only provide context to the subject that is reported as not checked."""
+"""Maps each type of fact that serves only as background information to a topic that the diagnosis lists as
+not checked.
+"""
 
 NOT_EVALUATED: dict[tuple[type, str], str] = {
     (f.QuerierSeen, "since_s"): "querier uptime and expiry",
@@ -83,12 +90,18 @@ NOT_EVALUATED: dict[tuple[type, str], str] = {
     (f.TotemSettings, "ttl"): "the corosync group, port and TTL",
     (f.ClusterSeen, "qdevice"): "the connection to the quorum server",
 }
-"""Fields that no rule reads. The subject is reported as not checked when the field has a value."""
+"""Maps each fact field that no diagnostic rule reads to a topic.
+
+The topic is reported as not checked when the field has a value.
+"""
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class Review:
-    """The scope of a diagnosis. Any entry in ``unexplained`` prevents the verdict "no fault found"."""
+    """The topics that a diagnosis did and did not check, and the input that remains unexplained.
+
+    Any entry in ``unexplained`` prevents the verdict "no fault found".
+    """
 
     checked: tuple[str, ...]
     not_checked: tuple[str, ...]
@@ -96,7 +109,10 @@ class Review:
 
 
 def review(facts: Iterable[f.Fact], causes: Sequence[Cause], gaps: Iterable[Gap] = ()) -> Review:
-    """Review a diagnosis. ``gaps`` are those that the parsers found."""
+    """Determine which topics a diagnosis checked and which input remains unexplained.
+
+    ``gaps`` lists the input that the parsers could not account for.
+    """
     case = FactIndex(facts)
     found = [*(_resolve(case, gap) for gap in gaps), *_fact_gaps(case, causes), *_open_subjects(case)]
     found += misplaced_nodes(case)
@@ -108,7 +124,10 @@ def review(facts: Iterable[f.Fact], causes: Sequence[Cause], gaps: Iterable[Gap]
 
 
 def describe_slow_multicast(pair: ProbePair) -> str:
-    """Describe multicast that is much slower than unicast. Return "" if it is not."""
+    """Describe the round-trip times if multicast is much slower than unicast.
+
+    Otherwise, return an empty string.
+    """
     multicast_s, unicast_s = pair.multicast.mean_s, pair.unicast.mean_s if pair.unicast else None
     if multicast_s is None or unicast_s is None:
         return ""
@@ -121,7 +140,11 @@ def describe_slow_multicast(pair: ProbePair) -> str:
 
 
 def _resolve(case: FactIndex, gap: Gap) -> Gap:
-    """Use the other facts to classify a conditional gap as unexplained or not checked."""
+    """Decide whether a conditionally relevant input line is reported as an unexplained problem or as not
+    checked.
+
+    The decision depends on the other facts, such as whether the host passes bridged frames to its firewall.
+    """
     if gap.kind is GapKind.IF_BRIDGED:
         applies = _filters_bridged_frames(case)
     elif gap.kind is GapKind.IF_MEMBER:
@@ -132,7 +155,11 @@ def _resolve(case: FactIndex, gap: Gap) -> Gap:
 
 
 def _filters_bridged_frames(case: FactIndex) -> bool:
-    """Return whether br_netfilter is enabled, or whether there is a bridge and its state is unknown."""
+    """Return whether the host may pass bridged frames to its firewall.
+
+    This is true if br_netfilter is enabled, or if the host has a bridge and the state of br_netfilter is
+    unknown.
+    """
     settings = [fact for fact in case.all(f.KernelSetting) if fact.name in _BRIDGE_FILTERS.values()]
     if settings:
         return any(setting.value for setting in settings)
@@ -158,7 +185,7 @@ def _has_value(value: object) -> bool:
 
 
 def _fact_gaps(case: FactIndex, causes: Sequence[Cause]) -> Iterator[Gap]:
-    """Yield a gap for each fact that indicates a problem and supports no reported fault."""
+    """Yield a ``Gap`` for each fact that indicates a problem that none of the diagnosed faults explains."""
     faults = [cause for cause in causes if CAUSES_BY_KEY.get(cause.key, cause.kind).fault]
     cited = {fact for cause in faults for evidence in cause.supports for fact in evidence.facts}
     has_cited_event = any(isinstance(fact, f.TotemLogged) for fact in cited)
@@ -190,7 +217,9 @@ class _Symptoms:
         )
 
     def of(self, fact: f.Fact) -> Gap | None:
-        """Return a gap for a fact that no cause cites as evidence, or None if the fact is normal."""
+        """Return a ``Gap`` for a fact that no diagnosed cause cites as evidence, or None if the fact shows no
+        problem.
+        """
         if subject := self._out_of_scope(fact):
             return Gap(kind=GapKind.NOT_CHECKED, reason=subject)
         if isinstance(fact, f.HostFilter):
@@ -208,7 +237,10 @@ class _Symptoms:
         return Gap(kind=GapKind.UNEXPLAINED, reason=reason, at=fact.at)
 
     def _out_of_scope(self, fact: f.Fact) -> str:
-        """Return the subject of a fact that does not concern the cluster's traffic, as far as is known."""
+        """Return the topic of a fact that appears to be unrelated to the cluster's traffic.
+
+        Return an empty string for any other fact.
+        """
         case = self._case
         subject = ""
         match fact:
@@ -235,7 +267,7 @@ class _Symptoms:
         return subject
 
     def _has_unusual_timers(self, fact: f.Fact) -> bool:
-        """Return whether a querier's interval exceeds the default membership interval."""
+        """Return whether a querier's query interval exceeds the default Group Membership Interval."""
         if isinstance(fact, f.QuerierSeen):
             interval_s = fact.interval_s
         elif isinstance(fact, f.Snooping) and fact.querier:

@@ -1,4 +1,4 @@
-"""The known causes, each with a title, a command to confirm it, and a fix.
+"""The known causes of multicast faults, each with a title, a command that confirms the cause, and a fix.
 
 ``catalogue`` names the file under scenarios/ that demonstrates the fault, as listed in docs/guides/faults.md.
 One fault has no scenario because it is not a network fault: a host that is too busy to run corosync. The
@@ -58,12 +58,12 @@ class Cause:
 
     @property
     def key(self) -> str:
-        """The machine-readable identifier."""
+        """The machine-readable identifier of the cause."""
         return self.kind.key
 
     @property
     def title(self) -> str:
-        """The human-readable title."""
+        """The human-readable title of the cause."""
         return self.kind.title
 
 
@@ -548,6 +548,9 @@ KNOWN_CAUSES = (
         fault=False,
     ),
 )
-"""Causes with equal scores are listed in this order."""
+"""All causes of multicast faults that the diagnosis can report.
+
+Causes with equal scores are listed in the order in which they are defined here.
+"""
 
 CAUSES_BY_KEY = {kind.key: kind for kind in KNOWN_CAUSES}

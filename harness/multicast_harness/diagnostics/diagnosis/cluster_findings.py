@@ -8,7 +8,10 @@ from multicast_harness.diagnostics.diagnosis.findings import RuleFinding, join_n
 
 
 def find_missing_nodes(case: FactIndex) -> RuleFinding | None:
-    """Find nodes that have missing peers or lack quorum, unless several nodes are isolated."""
+    """Find cluster nodes that report missing peers or lack quorum.
+
+    The check does not apply if several nodes each see only themselves.
+    """
     missing = [view for view in case.all(ClusterSeen) if not view.is_complete]
     return (
         None
@@ -35,7 +38,11 @@ def find_isolated_nodes(case: FactIndex) -> RuleFinding | None:
 
 
 def _isolated_nodes(case: FactIndex) -> tuple[ClusterSeen, ...]:
-    """Return the isolated nodes if there are several. Without vote counts, member names are used."""
+    """Return the cluster status of each node that sees no other cluster members.
+
+    The result is empty unless there are several such nodes. If the status output contains no vote counts,
+    isolation is inferred from the member names.
+    """
     single = [view for view in case.all(ClusterSeen) if view.count == 1 and view.where]
     others = {name for view in single for name in view.members}
     alone = tuple(view for view in single if view.is_isolated or len(others) > 1)
@@ -51,7 +58,7 @@ def find_faulty_rings(case: FactIndex) -> RuleFinding | None:
 
 
 def find_disconnected_links(case: FactIndex) -> RuleFinding | None:
-    """Find corosync 3 links that do not reach some node."""
+    """Find corosync 3 links on which at least one node is unreachable."""
     cut = [link for link in case.all(ClusterLink) if link.lost]
     nodes = join_names(number for link in cut for number in link.lost)
     return make_finding(

@@ -1,8 +1,8 @@
-"""Inference of the cluster's host interfaces, networks and VLANs.
+"""Infer which host interfaces, IP networks and VLANs a cluster uses.
 
-These are derived from the addresses of probe peers and those in the cluster's configuration. The VLAN is the
-one in which a switch has an address in the cluster's network. Failing that, it is taken from an interface
-name, following the conventions of Linux, Debian and Proxmox VE.
+The inference starts from the addresses of the probe peers and the addresses in the cluster's configuration.
+If a switch has a VLAN interface in the cluster's subnet, that VLAN is the cluster's VLAN. Otherwise, the VLAN
+is taken from a host interface name, following the conventions of Linux, Debian and Proxmox VE.
 """
 
 from __future__ import annotations
@@ -37,7 +37,10 @@ def parse_ip_address(text: str) -> tuple[Address, ...]:
 
 
 def cluster_host_addresses(facts: Iterable[Fact]) -> tuple[HostAddress, ...]:
-    """Return the host addresses that have a known interface and whose network contains a peer or node."""
+    """Return the host addresses that are in the same network as a probe peer or a cluster node.
+
+    Addresses whose interface is unknown are omitted.
+    """
     known = tuple(facts)
     cluster = _addresses(known)
     own = [fact for fact in known if isinstance(fact, HostAddress) and fact.interface]
@@ -58,9 +61,10 @@ def network_of(one: HostAddress) -> Network:
 
 
 def cluster_vlans(facts: Iterable[Fact]) -> frozenset[str]:
-    """Return the VLANs of the cluster's interfaces, or an empty set if any of them is unknown.
+    """Return the VLANs of the cluster's interfaces.
 
-    A bridge's VLANs are taken from its tagged ports.
+    Return an empty set if the VLAN of any interface is unknown. A bridge's VLANs are taken from its tagged
+    ports.
     """
     known = tuple(facts)
     if of_switches := frozenset(_vlans_from_switches(known)):

@@ -21,11 +21,13 @@ from multicast_harness.net.protocols.probes.program import Cast
 def conclusion(
     figures: Sequence[ProbeFigures], silent: Sequence[PeerSilent | NothingHeard] = ()
 ) -> tuple[str, ...]:
-    """Return one line per set of peers with the same loss pattern, starting with those that had losses.
+    """Return the closing lines of a probe tool's output, with one line per set of peers that share a loss
+    pattern.
 
-    ``figures`` contains the unicast and multicast statistics of each peer from one run on one node.
-    ``silent`` lists the peers that never responded. If the statistics include ``last`` and ``gaps`` (see
-    ``Tally``), the lines also state when the losses occurred. The result is empty if there are no facts.
+    Peers with losses come first. ``figures`` contains the unicast and multicast statistics of each peer from
+    one run on one node. ``silent`` lists the peers that never responded. If the statistics include ``last``
+    and ``gaps`` (see ``SequenceTracker``), the lines also state when the losses occurred. The result is empty
+    if there are no facts.
     """
     facts: tuple[Fact, ...] = (*figures, *silent)
     if not facts:
@@ -46,7 +48,11 @@ def _loss_line(pairs: Sequence[ProbePair], causes: tuple[Cause, ...]) -> str:
 
 
 def _losses(pairs: Sequence[ProbePair]) -> str:
-    """Format unicast and multicast loss. If multicast stopped or began late, use the loss in the outage."""
+    """Format the unicast and multicast loss percentages.
+
+    If multicast stopped or began late, show the loss during the outage instead of the loss over the whole
+    run.
+    """
     unicast = [pair.unicast.loss_percent for pair in pairs if pair.unicast is not None]
     turned = pairs[0].shape in {LossShape.STOPPED, LossShape.BEGAN_LATE}
     multicast = [100 if turned else pair.multicast.loss_percent for pair in pairs]
@@ -79,7 +85,10 @@ def _loss_timing(pair: ProbePair) -> str:
 
 
 def _describe_cause(causes: tuple[Cause, ...], facts: Iterable[Fact]) -> str:
-    """Describe the best cause that any of these facts supports, and at most one that ties with it."""
+    """Describe the highest-scoring cause that any of the given facts supports.
+
+    At most one other cause with the same score is also mentioned.
+    """
     concerned = tuple(facts)
     fitting = [
         cause

@@ -34,11 +34,17 @@ _MULTICAST_ONLY = frozenset(
         *("port-filters-igmp", "port-filters-multicast", "bridge-querier-untagged", "bridge-shares-querier"),
     }
 )
-"""The causes that cannot affect unicast. For a cluster with a unicast transport, they are only notes."""
+"""The keys of the fault causes that affect only multicast.
+
+If the cluster uses a unicast transport, these causes are reported as notes instead of faults.
+"""
 
 
 def diagnose(facts: Iterable[Fact]) -> tuple[Cause, ...]:
-    """Return the causes with a positive score, best first. Ties keep the order of KINDS."""
+    """Return the causes with a positive score, highest score first.
+
+    Ties keep the order of ``KNOWN_CAUSES``.
+    """
     case = FactIndex(facts)
     causes = [cause for kind in KNOWN_CAUSES if (cause := _score_cause(kind, case)) is not None]
     if _needs_no_multicast(case):
@@ -83,10 +89,10 @@ def certainty(cause: Cause) -> str:
 def verdict(
     facts: Iterable[Fact], causes: tuple[Cause, ...], *, recognised: bool = False, gaps: Iterable[Gap] = ()
 ) -> str:
-    """Return the summary sentence shown above the list of causes, or in place of it.
+    """Return the summary sentence that is shown above the list of causes, or instead of the list.
 
-    Set ``recognised`` if some output was recognised, even if it contained no facts. ``gaps`` are the gaps
-    that the parsers found (``Reading.gaps``).
+    Set ``recognised`` if some command output was recognised, even if it contained no facts. ``gaps`` lists
+    the input that the parsers could not account for (``ParsedOutput.gaps``).
     """
     known = tuple(facts)
     faults = [cause for cause in causes if cause.kind.fault]
@@ -105,7 +111,10 @@ def verdict(
 
 
 def first_finding(cause: Cause) -> str:
-    """Return the text of the first finding that supports a cause, without the rule's reason."""
+    """Return the text of the first finding that supports a cause.
+
+    The reason that the diagnosis rule appends in parentheses is omitted.
+    """
     return cause.supports[0].text.partition(" (")[0]
 
 

@@ -1,7 +1,7 @@
-"""The facts of one problem report, combined into a form that rules can query.
+"""An index of the facts extracted from one problem report, for use by the diagnosis rules.
 
-A pair holds one node's unicast and multicast statistics for one peer. Broadcast (omping's ipbc mode) is
-treated as multicast.
+A ``ProbePair`` holds one node's unicast and multicast statistics for one peer. Broadcast (omping's ipbc mode)
+is treated as multicast.
 """
 
 from __future__ import annotations
@@ -51,7 +51,10 @@ _F = TypeVar("_F")
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class ProbePair:
-    """One node's statistics for one peer in one run. ``unicast`` is None if only multicast was tested."""
+    """The unicast and multicast probe statistics that one node measured for one peer in one run.
+
+    ``unicast`` is None if only multicast was tested.
+    """
 
     node: str
     peer: str
@@ -61,14 +64,19 @@ class ProbePair:
 
     @property
     def unicast_good(self) -> bool:
-        """Whether unicast had negligible loss, had far less loss than multicast, or was not tested."""
+        """Whether unicast between the two nodes can be regarded as working.
+
+        This is the case if unicast had negligible loss, had far less loss than multicast, or was not tested.
+        """
         if self.unicast is None or self.unicast.loss < NEGLIGIBLE_LOSS:
             return True
         return self.multicast.loss >= DOMINANT_LOSS_RATIO * self.unicast.loss
 
     @property
     def has_steady_loss(self) -> bool:
-        """Whether there was partial loss throughout the run, as far as the statistics show its timing."""
+        """Whether some multicast replies were lost throughout the probe run, as far as the
+        statistics show.
+        """
         if self.shape is LossShape.SCATTERED:
             return True
         lasted_s, would_end_s = self.multicast.duration_s, self.pattern.turned_s
@@ -80,34 +88,38 @@ class ProbePair:
 
     @property
     def has_outage(self) -> bool:
-        """Whether multicast alone was lost permanently or for long periods, rather than sporadically."""
+        """Whether multicast was lost permanently or for long periods, rather than sporadically, while unicast
+        worked.
+        """
         return self.unicast_good and self.shape is not LossShape.COMPLETE and not self.has_steady_loss
 
     @property
     def is_loss_free(self) -> bool:
-        """Whether loss was negligible."""
+        """Whether the probe's packet loss was negligible."""
         return self.unicast_good and self.shape is LossShape.COMPLETE
 
     @property
     def shape(self) -> LossShape:
-        """The shape of the multicast loss pattern."""
+        """The kind of multicast loss pattern that the probe measured."""
         return self.pattern.shape
 
     @property
     def facts(self) -> tuple[Fact, ...]:
-        """The statistics that make up the pair."""
+        """The multicast and, if available, unicast statistics for this node and peer, as facts."""
         return (self.multicast,) if self.unicast is None else (self.unicast, self.multicast)
 
 
 def is_high_rate(figures: ProbeFigures) -> bool:
-    """Return whether requests were sent fast enough for a rate limit to have dropped some."""
+    """Return whether probe requests were sent so fast that a rate limit could have dropped some of them."""
     if figures.interval_s is None:
         return figures.tool == "omping" and figures.sent >= HIGH_RATE_REQUESTS
     return figures.interval_s <= HIGH_RATE_INTERVAL_S
 
 
 class FactIndex:
-    """The facts of a problem report, and properties derived from combinations of them."""
+    """An index of the facts extracted from a problem report, with derived properties for the
+    diagnosis rules.
+    """
 
     def __init__(self, facts: Iterable[Fact]) -> None:
         self.facts = tuple(facts)
@@ -129,24 +141,31 @@ class FactIndex:
         return tuple(fact for fact in self.facts if isinstance(fact, kind))
 
     def only_multicast_lost(self, *shapes: LossShape) -> tuple[ProbePair, ...]:
-        """Return the pairs with one of the given multicast shapes and good unicast delivery."""
+        """Return the probe results that show one of the given multicast loss patterns and good unicast
+        delivery.
+        """
         return tuple(pair for pair in self.pairs if pair.shape in shapes and pair.unicast_good)
 
     @property
     def failing(self) -> tuple[ProbePair, ...]:
-        """The pairs that lost multicast but had good unicast delivery."""
+        """The probe results, per node and peer, that show multicast loss but good unicast delivery."""
         return tuple(
             pair for pair in self.pairs if pair.unicast_good and pair.shape is not LossShape.COMPLETE
         )
 
     @property
     def pairs_with_outage(self) -> tuple[ProbePair, ...]:
-        """The failing pairs that lost all multicast permanently or for long periods."""
+        """The probe results in which all multicast was lost permanently or for long periods while unicast
+        worked.
+        """
         return tuple(pair for pair in self.failing if pair.has_outage)
 
     @property
     def has_symptoms(self) -> bool:
-        """Whether a probe lost replies, or corosync logged a problem or has missing nodes or links."""
+        """Whether the facts show any symptom of a fault.
+
+        The symptoms are lost probe replies, a problem in corosync's log, and missing cluster nodes or links.
+        """
         lost = any(pair.shape is not LossShape.COMPLETE or not pair.unicast_good for pair in self.pairs)
         logged = any(event.what is not Totem.LEFT for event in self.all(TotemLogged))
         apart = any(not view.is_complete for view in self.all(ClusterSeen))
@@ -155,12 +174,15 @@ class FactIndex:
 
     @property
     def loss_free_pairs(self) -> tuple[ProbePair, ...]:
-        """The pairs with negligible loss."""
+        """The probe results, per node and peer, that show negligible packet loss."""
         return tuple(pair for pair in self.pairs if pair.is_loss_free)
 
     @property
     def nodes(self) -> tuple[str, ...]:
-        """The nodes that reported statistics, in order. All unnamed nodes count as one."""
+        """The nodes that reported probe statistics, in input order.
+
+        All unnamed nodes count as a single node.
+        """
         return tuple(dict.fromkeys(pair.node for pair in self.pairs))
 
     def host_aliases(self, host: str) -> frozenset[str]:
@@ -182,12 +204,15 @@ class FactIndex:
         return tuple(address for config in self.all(TotemSettings) for address in config.addresses)
 
     def may_be_cluster_vlan(self, vlan: str) -> bool:
-        """Return whether a VLAN may be the cluster's. This is always true for a non-numeric VLAN name."""
+        """Return whether the cluster may be using a VLAN.
+
+        The result is always True for a VLAN that is identified by a name instead of a number.
+        """
         return not self.vlans or not vlan.isdigit() or vlan in self.vlans
 
     @property
     def queriers_anywhere(self) -> tuple[QuerierSeen, ...]:
-        """The queriers of the probes' family with a non-zero address, in any VLAN."""
+        """The queriers in any VLAN that have a non-zero address and use the same IP version as the probes."""
         found = self.all(QuerierSeen)
         return tuple(
             querier
@@ -207,7 +232,10 @@ class FactIndex:
 
     @property
     def queriers_of_other_networks(self) -> tuple[QuerierSeen, ...]:
-        """The queriers with an address outside the cluster's networks. Empty if its VLAN is known."""
+        """The queriers whose address is outside the cluster's networks.
+
+        The result is empty if the cluster's VLAN is known.
+        """
         if self.vlans or not self.networks:
             return ()
         return tuple(
@@ -224,7 +252,7 @@ class FactIndex:
 
     @property
     def missing_queriers(self) -> tuple[NoQuerier, ...]:
-        """The facts that report a missing querier, for the probes' family."""
+        """The facts that report a missing querier for the IP version that the probes use."""
         found = self.all(NoQuerier)
         return tuple(
             absence
@@ -234,9 +262,10 @@ class FactIndex:
 
     @property
     def unclear_vlans(self) -> tuple[NoQuerier, ...]:
-        """The VLANs that lack a querier while others have one, if the cluster's VLAN is unknown.
+        """The reports of VLANs without a querier that may or may not affect the cluster.
 
-        Some VLANs on a switch need no querier, so a missing one is significant only if multicast was lost.
+        This applies if the cluster's VLAN is unknown and other VLANs do have a querier. Some VLANs on a
+        switch need no querier, so a missing querier is significant only if multicast was lost.
         """
         with_querier = {querier.vlan for querier in self.queriers_anywhere if querier.vlan}
         missing = [
@@ -247,7 +276,7 @@ class FactIndex:
 
     @property
     def snooping_switches(self) -> tuple[Snooping, ...]:
-        """The switches with snooping enabled for the probes' family."""
+        """The switches that have snooping enabled for the IP version that the probes use."""
         found = self.all(Snooping)
         return tuple(
             switch
@@ -261,18 +290,19 @@ class FactIndex:
         return self.all(PeerSilent)
 
     def pairs_for_peer(self, peer: str) -> tuple[ProbePair, ...]:
-        """Return every node's statistics for a peer."""
+        """Return the probe statistics that each node measured for the given peer."""
         return tuple(pair for pair in self.pairs if pair.peer == peer)
 
     def pairs_for_node(self, node: str) -> tuple[ProbePair, ...]:
-        """Return a node's statistics for every peer."""
+        """Return the probe statistics that the given node measured for each of its peers."""
         return tuple(pair for pair in self.pairs if pair.node == node)
 
     def partitions(self) -> tuple[tuple[str, ...], ...]:
         """Partition the nodes into sets that receive multicast only from each other.
 
-        Return an empty tuple if there is no such partition. This needs reports from three nodes, two of which
-        receive each other, or from one node on each side.
+        Return an empty tuple if there is no such partition. Detecting a partition requires probe results
+        either from three nodes, two of which receive each other's multicast, or from one node on each side of
+        the partition.
         """
         receives = {(pair.node, pair.peer): pair.shape is LossShape.COMPLETE for pair in self.pairs}
         names = tuple(dict.fromkeys(name for pair in self.pairs for name in (pair.node, pair.peer)))
@@ -296,12 +326,15 @@ class FactIndex:
         return tuple(tuple(side) for side in sides) if agrees and apart else ()
 
     def count_group_entries(self) -> int:
-        """Return the number of group entries in the parsed tables."""
+        """Return the number of multicast group entries in the parsed switch tables."""
         return len({(entry.where, entry.vlan, entry.group) for entry in self.all(Members)})
 
 
 def is_unspecified_address(address: str) -> bool:
-    """Return whether a querier's address is 0.0.0.0 or ``::``. An empty address means unknown, not zero."""
+    """Return whether a querier's address is the unspecified address, 0.0.0.0 or ``::``.
+
+    An empty string means that the address is unknown, and yields False.
+    """
     return address in {"0.0.0.0", "::"}  # noqa: S104  not a bind address
 
 

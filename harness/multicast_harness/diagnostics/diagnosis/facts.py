@@ -22,7 +22,10 @@ class Family(Enum):
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class Place:
-    """A 1-based line in an input. ``verified`` is False if no documentation of its format was found."""
+    """The location of a line in an input file. Line numbers start at 1.
+
+    ``verified`` is False if no documentation of the line's format was found.
+    """
 
     source: str
     line: int
@@ -40,11 +43,12 @@ class _Observation:
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class ProbeFigures(_Observation):
-    """The unicast, multicast or broadcast replies that one node (``where``) received from one peer.
+    """The statistics of the unicast, multicast or broadcast probe replies that one node (``where``) received
+    from one peer.
 
-    Requests are numbered from 1 and sent every ``interval_s``. ``first`` and ``last`` are the numbers of the
-    first and last reply received. ``gaps`` lists the missing ranges between them as (first, last). Each of
-    these four fields is None if unknown.
+    Requests are numbered from 1 and sent every ``interval_s`` seconds. ``first`` and ``last`` are the numbers
+    of the first and last reply received. ``gaps`` lists the missing ranges between them as (first, last).
+    Each of these four fields is None if unknown.
 
     If the input starts in the middle of a run, ``skipped`` counts the earlier requests, which ``sent``
     excludes. ``size`` is the UDP payload size in bytes. ``source_specific`` means that the group was joined
@@ -69,7 +73,10 @@ class ProbeFigures(_Observation):
 
     @property
     def loss(self) -> float:
-        """The fraction lost, from 0 to 1. This is 0 if nothing was sent."""
+        """The fraction of probe replies that were lost, from 0 to 1.
+
+        The value is 0 if no requests were sent.
+        """
         return max(0.0, 1 - self.received / self.sent) if self.sent else 0.0
 
     @property
@@ -79,13 +86,16 @@ class ProbeFigures(_Observation):
 
     @property
     def duration_s(self) -> float | None:
-        """The duration of the run, or None if unknown."""
+        """The duration of the probe run in seconds, or None if the request interval is unknown."""
         return None if self.interval_s is None else (self.skipped + self.sent) * self.interval_s
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class PeerSilent(_Observation):
-    """A peer never responded to the node ``where``. ``refused`` means that nothing listens on its port."""
+    """An observation that a peer never responded to the probes of the node ``where``.
+
+    ``refused`` means that no program listens on the peer's probe port.
+    """
 
     peer: str
     tool: str = ""
@@ -94,7 +104,10 @@ class PeerSilent(_Observation):
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class NothingHeard(_Observation):
-    """A group listener (mcfirst) received nothing for ``duration_s``, which is None if unknown."""
+    """The fact that a group listener (mcfirst) received no datagrams for ``lasted_s`` seconds.
+
+    ``lasted_s`` is None if the duration is unknown.
+    """
 
     group: str
     lasted_s: float | None = None
@@ -102,11 +115,11 @@ class NothingHeard(_Observation):
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class QuerierSeen(_Observation):
-    """A querier is present.
+    """The fact that a querier is present.
 
-    ``own`` means that it is the device ``where``. ``port`` is the port on which its queries arrive, or empty.
-    ``address`` is empty if the switch reports only the port. ``after_losing`` counts the queries it sent
-    after losing the querier election.
+    ``own`` means that the querier is the device ``where`` itself. ``port`` is the port on which the queries
+    arrive, or empty. ``address`` is empty if the switch reports only the port. ``after_losing`` counts the
+    queries that the querier sent after losing the querier election.
     """
 
     family: Family
@@ -123,9 +136,10 @@ class QuerierSeen(_Observation):
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class NoQuerier(_Observation):
-    """No querier is present: a switch knows of none, or no query was received for ``heard_for_s``.
+    """An observation that no querier is present.
 
-    ``configured`` means that the switch nevertheless has a querier configured.
+    Either a switch knows of no querier, or no query was received for ``heard_for_s`` seconds. ``configured``
+    means that the switch nevertheless has a querier configured.
     """
 
     family: Family
@@ -138,12 +152,13 @@ class NoQuerier(_Observation):
 class Snooping(_Observation):
     """A switch's snooping state and settings. None means that a value is unknown.
 
-    ``querier`` means that its own querier is enabled. That querier sends from ``querier_address``, unless
-    ``elected`` is False because another querier won. ``linux`` marks a Linux bridge, which floods while it
-    knows of no querier. ``drops_unregistered`` means that groups without members go at most to router ports.
+    ``querier`` means that the switch's own querier is enabled. That querier sends from ``querier_address``,
+    unless ``elected`` is False because another querier won the election. ``linux`` marks a Linux bridge,
+    which floods while it knows of no querier. ``drops_unregistered`` means that traffic for groups without
+    members is either dropped or forwarded only to router ports.
 
-    ``version`` is the newest report version that it supports. ``router_port_s`` is the router port timeout.
-    ``address`` is the switch's address in the VLAN, including the prefix length.
+    ``version`` is the newest report version that the switch supports. ``router_port_s`` is the router port
+    timeout. ``address`` is the switch's address in the VLAN, including the prefix length.
     """
 
     family: Family
@@ -166,7 +181,10 @@ class Snooping(_Observation):
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class Members(_Observation):
-    """A group has members on these ports. If ``source`` is set, they receive only that source."""
+    """The fact that a group has members on the listed switch ports.
+
+    If ``source`` is set, the members receive traffic only from that source.
+    """
 
     group: str
     ports: tuple[str, ...]
@@ -185,7 +203,10 @@ class RouterPorts(_Observation):
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class TrunkLacks(_Observation):
-    """A trunk does not carry ``vlans`` in which the switch has hosts. ``to`` is the port's description."""
+    """The fact that a trunk port does not carry some VLANs in which the switch has hosts.
+
+    ``vlans`` lists the missing VLANs, and ``to`` is the port's description.
+    """
 
     port: str
     to: str
@@ -194,10 +215,12 @@ class TrunkLacks(_Observation):
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class DescribedPort:
-    """A switch port or LAG with its description (``to``), and the line numbers of its settings.
+    """A switch port or link aggregation group (LAG), with its description and VLAN settings.
 
-    ``vlans`` is a list such as ``10,20-29``, ``all`` or ``none``. ``untagged`` is empty if every VLAN is
-    tagged. ``lacp`` is active, passive or off for a LAG whose mode is known.
+    ``to`` is the port description. ``vlans`` is a list such as ``10,20-29``, ``all`` or ``none``.
+    ``untagged`` is the native VLAN, and is empty if every VLAN is tagged. ``lacp`` is active, passive or off
+    for a LAG whose mode is known. ``vlans_line`` and ``untagged_line`` are the line numbers of the
+    corresponding settings.
     """
 
     port: str
@@ -213,13 +236,13 @@ class DescribedPort:
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class DescribedPorts(_Observation):
-    """The ports of a switch whose descriptions may show what they are connected to."""
+    """The ports of a switch that have descriptions, which may identify the connected devices."""
 
     ports: tuple[DescribedPort, ...]
 
 
 class PortRestriction(Enum):
-    """The way in which a setting keeps a port or a VLAN from forwarding."""
+    """The kind of switch setting that prevents a port or a VLAN from forwarding traffic."""
 
     SHUT_DOWN = "shut-down"
     NOT_SWITCHING = "not-switching"
@@ -232,9 +255,10 @@ class PortRestriction(Enum):
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class PortProblem(_Observation):
-    """A setting that restricts a port or a VLAN. ``detail`` completes a sentence about ``port``.
+    """A switch setting that blocks traffic on a port or in a VLAN.
 
-    ``groups`` lists the multicast prefixes that are affected, and is empty if all traffic is.
+    ``detail`` describes the setting, and is worded to follow the port name in a message. ``groups`` lists the
+    affected multicast prefixes, and is empty if all traffic is affected.
     """
 
     restriction: PortRestriction
@@ -247,9 +271,10 @@ class PortProblem(_Observation):
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class TaggedBridge(_Observation):
-    """A snooping Linux bridge that carries tagged ``vlans`` but has one querier state for all of them.
+    """A snooping Linux bridge that carries tagged VLANs but shares one querier state between them.
 
-    ``own`` lists the tagged VLANs in which the host has an address on top of the bridge.
+    ``vlans`` lists the tagged VLANs. ``own`` lists the tagged VLANs in which the host has an IP address on a
+    VLAN interface of the bridge.
     """
 
     vlans: str
@@ -269,8 +294,9 @@ class InterfaceMtu(_Observation):
 class Filtered(Enum):
     """The kinds of traffic that a host's firewall may drop.
 
-    ``IGMP`` (or MLD), the cluster's ``MULTICAST`` and omping's multicast (``PROBE``) are inbound. IGMP or MLD
-    ``REPORTS`` and traffic ``SENT`` to the cluster's group are outbound.
+    The inbound kinds are ``IGMP`` (which includes MLD), ``MULTICAST`` (the cluster's multicast) and ``PROBE``
+    (omping's multicast). The outbound kinds are ``REPORTS`` (IGMP or MLD membership reports) and ``SENT``
+    (traffic to the cluster's group).
     """
 
     IGMP = "IGMP"
@@ -281,7 +307,10 @@ class Filtered(Enum):
 
     @property
     def description(self) -> str:
-        """The name of the traffic in messages. The value is part of the JSON output and must not change."""
+        """The name of this kind of traffic, for display in messages.
+
+        The name is separate from the enum value, which is part of the JSON output and must not change.
+        """
         return _TRAFFIC_DESCRIPTIONS.get(self, self.value)
 
 
@@ -290,10 +319,11 @@ _TRAFFIC_DESCRIPTIONS = {Filtered.REPORTS: "outgoing membership reports", Filter
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class Origin:
-    """A packet origin and whether packets from it are dropped (None if unknown).
+    """An ingress interface and source network, and whether a firewall drops the packets that match them.
 
-    ``interface`` is a name, or a prefix followed by ``*``. ``network`` contains the source addresses. An
-    empty value matches anything that has no entry of its own.
+    ``drops`` is None if this is unknown. ``interface`` is a name, or a prefix followed by ``*``. ``network``
+    contains the source addresses. An empty value matches any interface or network that is not listed
+    separately.
     """
 
     drops: bool | None
@@ -303,10 +333,14 @@ class Origin:
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class HostFilter(_Observation):
-    """A host's firewall drops a kind of traffic, through the rule or policy quoted in ``words``.
+    """The fact that a host's firewall drops a kind of traffic.
 
-    If ``origins`` is empty, this applies to packets from anywhere. ``doubt`` names the information needed to
-    be certain. A fact about omping's multicast exists only if it is treated differently from the cluster's.
+    ``words`` quotes the responsible rule or policy. If ``origins`` is empty, packets are dropped regardless
+    of their ingress interface and source address. ``doubt`` names any missing information that is needed to
+    be certain of the drop.
+
+    A separate fact about omping's multicast exists only if the firewall treats that traffic differently from
+    the cluster's multicast.
     """
 
     drops: Filtered
@@ -333,7 +367,7 @@ class HostAddress(_Observation):
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class GroupFlooded(_Observation):
-    """Datagrams of a group arrived at a host that has not joined it."""
+    """An observation that a host received datagrams for a multicast group that it has not joined."""
 
     group: str
     datagrams: int
@@ -360,7 +394,10 @@ class GroupJoined(_Observation):
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class JoinRefused(_Observation):
-    """A host's kernel rejected a program's join ``times`` times. ``group`` is empty if not specified."""
+    """An observation that a host's kernel rejected a program's attempts to join a multicast group.
+
+    ``times`` is the number of rejected attempts. ``group`` is empty if the input does not specify the group.
+    """
 
     group: str = ""
     interface: str = ""
@@ -393,7 +430,7 @@ class ReversePathDrops(_Observation):
 
 
 class Totem(Enum):
-    """Kinds of corosync log messages about its own traffic."""
+    """The kinds of messages that corosync logs about its Totem protocol traffic."""
 
     RETRANSMITS = "asks again for lost multicast"
     DEAF = "failed to receive multicast, though its token came"
@@ -407,9 +444,9 @@ class Totem(Enum):
 
     @property
     def description(self) -> str:
-        """The phrase that follows "corosync" in messages.
+        """The description of the log event, worded to follow the word "corosync" in messages.
 
-        The value is part of the JSON output and must not change.
+        The enum value is part of the JSON output and must not change.
         """
         return _TOTEM_DESCRIPTIONS.get(self, self.value)
 
@@ -475,15 +512,16 @@ class ClusterSeen(_Observation):
 
     @property
     def is_complete(self) -> bool:
-        """Whether no node is known to be missing."""
+        """Whether the cluster appears complete from this node, with no node known to be missing."""
         return self.quorate is not False and not self.missing and not self.is_isolated
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class ClusterLink(_Observation):
-    """A corosync ring or link, with this node's address on it and the IDs of the nodes it has lost.
+    """The status of a corosync ring or link, as one node reports it.
 
-    ``faulty`` is the status that corosync 2 reports for a whole ring.
+    ``address`` is the node's address on the link, and ``lost`` lists the IDs of the nodes that are
+    unreachable over the link. ``faulty`` is the status that corosync 2 reports for a whole ring.
     """
 
     link: str
@@ -494,7 +532,7 @@ class ClusterLink(_Observation):
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class TunnelGroup(_Observation):
-    """A VXLAN interface floods through a multicast group of the underlay network."""
+    """The fact that a VXLAN interface uses a multicast group in the underlay network for flooded traffic."""
 
     group: str
     interface: str

@@ -1,4 +1,4 @@
-"""The result of a rule, and helpers to format the names and times in its text."""
+"""The result type of diagnosis rules, and helpers that format names and times for the result text."""
 
 from __future__ import annotations
 
@@ -13,20 +13,26 @@ MAX_NAMES = 4
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class RuleFinding:
-    """A finding and the facts that support it. ``text`` is a sentence without a final full stop."""
+    """The result of a diagnosis rule, with the facts that support the result.
+
+    ``text`` is a sentence without a final full stop.
+    """
 
     text: str
     facts: tuple[Fact, ...]
 
 
 def make_finding(text: str, facts: Iterable[Fact]) -> RuleFinding | None:
-    """Return a finding, or None if there are no supporting facts."""
+    """Return a diagnosis rule's finding with the given text and supporting facts.
+
+    Return None if there are no supporting facts.
+    """
     shown = tuple(facts)
     return RuleFinding(text=text, facts=shown) if shown else None
 
 
 def facts_of_pairs(pairs: Sequence[ProbePair]) -> tuple[Fact, ...]:
-    """Return the facts of all the given pairs."""
+    """Return the unicast and multicast statistics of all the given probe results, as facts."""
     return tuple(fact for pair in pairs for fact in pair.facts)
 
 

@@ -1,7 +1,8 @@
-"""Decide whether a firewall drops the cluster's packets when its rules depend on their origin.
+"""Decide whether a firewall drops the cluster's packets when its rules match on interface or source address.
 
-Rules often accept only one interface or network. The cluster's origin is inferred from other facts: the
-addresses of peers and interfaces and, if a probe's multicast arrived, the origins that let it in.
+Firewall rules often accept only one interface or network, so the cluster's interface and network must be
+inferred from other facts. These facts are the addresses of the peers and interfaces. If a probe's multicast
+arrived, the interfaces and networks from which the firewall accepts that multicast are also used.
 """
 
 from __future__ import annotations
@@ -43,14 +44,17 @@ def _may_be_cluster_origin(case: FactIndex, firewall: HostFilter, origin: Origin
 
 
 def _matches_interface(pattern: str, name: str, origins: Iterable[Origin]) -> bool:
-    """Return whether an interface matches a pattern. An empty pattern matches any unlisted interface."""
+    """Return whether an interface name matches the interface pattern of a firewall rule.
+
+    An empty pattern matches any interface that ``origins`` does not list.
+    """
     if pattern:
         return name.startswith(pattern[:-1]) if pattern.endswith("*") else name == pattern
     return not any(origin.interface and _matches_interface(origin.interface, name, ()) for origin in origins)
 
 
 def _matches_network(network: str, source: Address, origins: Iterable[Origin]) -> bool:
-    """Return whether ``network`` is the most specific listed network that contains ``source``."""
+    """Return whether ``network`` is the most specific network in ``origins`` that contains ``source``."""
     containing = [
         named for origin in origins if origin.network and source in (named := ip_network(origin.network))
     ]
@@ -60,7 +64,9 @@ def _matches_network(network: str, source: Address, origins: Iterable[Origin]) -
 
 
 def _may_accept_probe(case: FactIndex, firewall: HostFilter, origin: Origin) -> bool:
-    """Return whether the same firewall may accept omping's multicast from this origin."""
+    """Return whether a host's firewall may accept omping's multicast from the given interface and source
+    network.
+    """
     related = [
         other
         for other in case.all(HostFilter)
@@ -75,9 +81,11 @@ def _may_accept_probe(case: FactIndex, firewall: HostFilter, origin: Origin) -> 
 
 
 def _covers(entry: Origin, wanted: Origin, origins: Iterable[Origin]) -> bool:
-    """Return whether an entry in ``origins`` applies to packets from ``wanted``.
+    """Return whether a firewall's result for one (interface, source network) pair also applies to the pair
+    ``wanted``.
 
-    An interface or network that ``origins`` does not list matches the catch-all entry.
+    ``origins`` lists all pairs that the firewall rules distinguish. An interface or network that is not in
+    ``origins`` matches the catch-all pair.
     """
     names, networks = ({entry.interface for entry in origins}, {entry.network for entry in origins})
     interface = wanted.interface if wanted.interface in names else ""
@@ -86,7 +94,7 @@ def _covers(entry: Origin, wanted: Origin, origins: Iterable[Origin]) -> bool:
 
 
 def _received_probe(case: FactIndex, where: str) -> bool:
-    """Return whether a host received a probe's multicast."""
+    """Return whether a host received any multicast packets from a probe tool."""
     return any(
         result.received
         for result in case.all(ProbeFigures)
@@ -95,7 +103,9 @@ def _received_probe(case: FactIndex, where: str) -> bool:
 
 
 def cluster_interfaces(case: FactIndex, where: str) -> tuple[str, ...]:
-    """Return the interfaces of a host whose network contains a peer or the host's own probe."""
+    """Return a host's interfaces that are in the same network as a probe peer or the host's own probe
+    address.
+    """
     own = [
         host_address
         for host_address in cluster_host_addresses(case.facts)
@@ -105,7 +115,7 @@ def cluster_interfaces(case: FactIndex, where: str) -> tuple[str, ...]:
 
 
 def _peers(case: FactIndex, family: Family) -> Iterator[Address]:
-    """Yield the peers that are identified by an address of the given family."""
+    """Yield the IP addresses of the probe peers that are identified by an address of the given IP version."""
     for result in case.all(ProbeFigures):
         yield from (
             address

@@ -274,7 +274,7 @@ def _to_json_value(value: object) -> object:
 
 
 def cause_data(cause: Cause) -> dict[str, object]:
-    """Convert a cause to a dictionary that includes its evidence and the input lines behind it."""
+    """Convert a diagnosed cause to a dictionary, including the evidence and its source lines in the input."""
     kind = cause.kind
     return {
         "cause": kind.key,

@@ -32,21 +32,30 @@ from multicast_harness.diagnostics.diagnosis.probe_findings import find_total_lo
 from multicast_harness.net.protocols.probes.program import Cast
 
 _STRICT = 1
-"""rp_filter 1 drops packets whose reply would use another interface. Mode 2 accepts any return route."""
+"""The ``rp_filter`` value that selects strict reverse path filtering.
+
+Strict mode drops a packet if the route back to its source uses a different interface. Loose mode (2) accepts
+a route through any interface.
+"""
 _DEFAULT_MTU = 1500
 _UNICAST_TRANSPORTS = frozenset({"udpu", "knet"})
 _OMPING_GROUP = "232.43.211.234"
-"""omping's default group."""
+"""The default multicast group of omping."""
 
 
 def _local_addresses(case: FactIndex) -> frozenset[str]:
-    """Return the addresses of the reporting hosts. Their own datagrams do not count as arrivals."""
+    """Return the addresses of the hosts whose output is being diagnosed.
+
+    Datagrams from these addresses do not count as multicast received from the network.
+    """
     addresses = {host_address.address.partition("/")[0] for host_address in case.all(HostAddress)}
     return frozenset(addresses | {result.where for result in case.all(ProbeFigures)})
 
 
 def find_loss_inside_host(case: FactIndex) -> RuleFinding | None:
-    """Find groups whose datagrams appear in a host's capture but did not reach its socket."""
+    """Find groups whose datagrams appear in a host's packet capture but did not reach the
+    receiving socket.
+    """
     own = _local_addresses(case)
     shown: list[Fact] = []
     groups: list[str] = []
@@ -73,7 +82,11 @@ def _receivers_without_data(case: FactIndex, arrived: GroupArrived) -> Iterable[
 
 
 def find_join_on_wrong_interface(case: FactIndex) -> RuleFinding | None:
-    """Find groups joined on an interface other than the cluster's or the one where their traffic arrives."""
+    """Find multicast groups that a host joined on the wrong interface.
+
+    The correct interface is the interface on which the group's traffic arrives. If that is unknown, it is the
+    cluster's interface.
+    """
     wrong: list[Fact] = []
     texts: list[str] = []
     for joined in case.all(GroupJoined):
@@ -149,7 +162,7 @@ def find_corosync_token_loss(case: FactIndex) -> RuleFinding | None:
 
 
 def find_corosync_membership_conflict(case: FactIndex) -> RuleFinding | None:
-    """Detect that corosync reaches some nodes but cannot agree with them on the membership."""
+    """Detect that corosync reaches some nodes but cannot agree with them on the cluster membership."""
     return make_finding(f"corosync {Totem.DISAGREES.description}", _logged(case, Totem.DISAGREES))
 
 
@@ -199,7 +212,10 @@ def _cluster_interfaces(case: FactIndex) -> set[str]:
 
 
 def find_large_ping_loss(case: FactIndex) -> RuleFinding | None:
-    """Find pings of a size used by hosts or corosync that were all lost while shorter packets arrived."""
+    """Detect that large pings were all lost while smaller pings arrived.
+
+    Only packet sizes that the hosts or corosync actually use are considered.
+    """
     mtus = [port.mtu for port in case.all(InterfaceMtu) if port.interface != "lo"]
     mtus += [config.mtu for config in case.all(TotemSettings) if config.mtu is not None]
     delivered = [ping.size for ping in case.all(Pinged) if ping.received]
@@ -216,7 +232,10 @@ def find_large_ping_loss(case: FactIndex) -> RuleFinding | None:
 
 
 def find_jumbo_netmtu(case: FactIndex) -> RuleFinding | None:
-    """Detect a netmtu above the usual MTU when no interface is known to support jumbo frames."""
+    """Detect that corosync's ``netmtu`` exceeds the standard Ethernet MTU.
+
+    The check applies only if no interface is known to support jumbo frames.
+    """
     large = [
         config for config in case.all(TotemSettings) if config.mtu is not None and config.mtu > _DEFAULT_MTU
     ]
@@ -234,7 +253,10 @@ def find_multicast_vxlans(case: FactIndex) -> RuleFinding | None:
 
 
 def find_vxlan_on_bridge_port(case: FactIndex) -> RuleFinding | None:
-    """Find VXLANs that joined their group on a bridge port, whose packets all go to the bridge."""
+    """Find VXLANs that joined their multicast group on a bridge port instead of on the bridge.
+
+    Such a join receives no traffic, because the bridge intercepts all packets that arrive on its ports.
+    """
     wrong = [
         (tunnel, port)
         for tunnel in case.all(TunnelGroup)
@@ -248,7 +270,10 @@ def find_vxlan_on_bridge_port(case: FactIndex) -> RuleFinding | None:
 
 
 def find_join_on_bridge_port(case: FactIndex) -> RuleFinding | None:
-    """Find groups that a program joined on a bridge port, whose packets all go to the bridge."""
+    """Find multicast groups that a program joined on a bridge port instead of on the bridge.
+
+    Such a join receives no traffic, because the bridge intercepts all packets that arrive on its ports.
+    """
     of_tunnels = {tunnel.group for tunnel in case.all(TunnelGroup)}
     wrong = [
         (membership, port)
@@ -270,7 +295,7 @@ def _port_of_bridge(case: FactIndex, host: str, interface: str) -> InterfaceMtu 
 
 
 def find_rejected_joins(case: FactIndex) -> RuleFinding | None:
-    """Find programs that reported that the kernel rejected a join."""
+    """Find multicast group joins that a host's kernel rejected, according to program output."""
     refused = case.all(JoinRefused)
     at = join_names(join.where for join in refused) or "a host"
     groups = join_names(join.group for join in refused) or "a group"
@@ -280,7 +305,9 @@ def find_rejected_joins(case: FactIndex) -> RuleFinding | None:
 
 
 def find_membership_limit_reached(case: FactIndex) -> RuleFinding | None:
-    """Find a host that has joined at least as many groups as the per-socket limit."""
+    """Find a host whose number of joined groups has reached the per-socket limit,
+    ``igmp_max_memberships``.
+    """
     limits = [setting for setting in case.all(KernelSetting) if setting.name == "igmp_max_memberships"]
     for limit in limits:
         joined = [
@@ -319,7 +346,7 @@ def filter_drops_sent(case: FactIndex) -> RuleFinding | None:
 
 
 def filter_drops_probe(case: FactIndex) -> RuleFinding | None:
-    """Find host firewalls that drop omping's multicast but accept the cluster's."""
+    """Find host firewalls that drop omping's multicast but accept the cluster's multicast."""
     figures = [
         result
         for result in case.all(ProbeFigures)
@@ -331,13 +358,13 @@ def filter_drops_probe(case: FactIndex) -> RuleFinding | None:
 
 
 def filter_may_drop_igmp(case: FactIndex) -> RuleFinding | None:
-    """Find host firewalls that may drop IGMP, depending on information missing from the input."""
+    """Find host firewalls that may drop IGMP, where the input lacks the information needed to be certain."""
     filters = _filters(case, Filtered.IGMP, None)
     return make_finding(_describe_rules(filters, "may drop"), filters)
 
 
 def find_possible_firewall_loss(case: FactIndex) -> RuleFinding | None:
-    """Find peers whose multicast never arrived, and mention any firewall that may drop it."""
+    """Find peers whose multicast never arrived, and mention any host firewall that may drop that traffic."""
     lost = find_total_loss(case)
     filters = _filters(case, Filtered.MULTICAST, None)
     if lost is None or not filters:
@@ -382,7 +409,7 @@ def _drops(case: FactIndex, traffic: Filtered) -> RuleFinding | None:
 
 
 def _describe_rules(filters: Sequence[HostFilter], does: str) -> str:
-    """Describe the effect of the firewalls, quoting the responsible rules or policies."""
+    """Describe the traffic that host firewalls drop, quoting the responsible rules or policies."""
     rules = "; ".join(dict.fromkeys(firewall.words for firewall in filters))
     at = join_names(firewall.where for firewall in filters) or "a host"
     return f"{at} {does} {join_names(firewall.traffic for firewall in filters)}: {rules}"

@@ -1,7 +1,7 @@
-"""Conversion of a listener's summary to facts: queriers, missing queriers and flooded groups.
+"""Converts the summary of ``mcast listen`` to facts: queriers, missing queriers and flooded groups.
 
-A querier counts as missing only after a full default query interval without a query. A shorter silence may be
-a coincidence.
+A querier counts as missing only after a full default query interval without a query. A shorter period without
+queries may be a coincidence.
 """
 
 from __future__ import annotations
@@ -17,7 +17,10 @@ _FAMILIES = {Dialect.IGMP: Family.IGMP, Dialect.MLD: Family.MLD}
 
 
 def facts_from_summary(summary: Summary, interface: str) -> tuple[Fact, ...]:
-    """Return the facts in a summary. ``interface`` is the interface that was listened on."""
+    """Convert the summary of ``mcast listen`` to facts.
+
+    ``interface`` is the interface on which the traffic was captured.
+    """
     return (
         *(fact for network in summary.networks for fact in _network_facts(network, summary, interface)),
         *_floods(summary, interface),

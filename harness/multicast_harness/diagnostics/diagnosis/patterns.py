@@ -1,6 +1,7 @@
-"""Classification of a probe's replies: all, none, stopped, began late, or with gaps.
+"""Classifies the loss pattern of a probe's replies: no loss, total loss, a stop, a late start, or gaps.
 
-This module is independent of causes. It defines all thresholds, each with its rationale.
+The classification does not consider the possible causes of the loss. This module defines all classification
+thresholds and gives the rationale for each threshold.
 """
 
 from __future__ import annotations
@@ -13,35 +14,44 @@ from multicast_harness.diagnostics.diagnosis.facts import ProbeFigures
 NEGLIGIBLE_LOSS = 0.01
 """The fraction of loss that is considered negligible. The Proxmox VE multicast test accepts less than 1%."""
 MINOR_LOSS = 0.1
-"""The maximum loss attributed to a rate limit or a faulty cable. A multicast outage causes more loss."""
-DOMINANT_LOSS_RATIO = 5
-"""The ratio of multicast loss to unicast loss at which the two are assumed to have different causes.
+"""The highest loss ratio that is attributed to a rate limit or a faulty link.
 
-A fault that drops unicast drops multicast at about the same rate.
+A multicast outage causes more loss.
+"""
+DOMINANT_LOSS_RATIO = 5
+"""The minimum ratio of multicast loss to unicast loss at which the multicast loss is attributed to a separate
+cause.
+
+A fault that drops unicast also drops multicast at about the same rate.
 """
 HIGH_RATE_INTERVAL_S = 0.1
-"""Requests sent at this interval or faster may exceed a rate limit."""
+"""The probe request interval, in seconds, at or below which the requests may exceed a rate limit."""
 HIGH_RATE_REQUESTS = 1000
-"""If the interval is unknown, a run with at least this many requests is assumed to be a high-rate test."""
+"""The minimum number of requests for which a probe run with an unknown interval is assumed to be a high-rate
+test.
+"""
 JOIN_GRACE_S = 3.0
-"""The initial period in which loss is ignored.
+"""The time, in seconds, at the start of a probe run during which packet loss is ignored.
 
 A join takes effect shortly after the first request, and IGMPv3 repeats its report within a second.
 """
 MIN_OUTAGE_REPLIES = 3
-"""The minimum number of lost replies that indicates a stop or a late start rather than random loss."""
+"""The minimum number of lost replies that indicates an outage rather than random loss.
+
+In such an outage, multicast either stopped or started late.
+"""
 MEMBERSHIP_S = 260.0
 """The membership timeout of most switches (RFC 9776 section 8.4: 2 x 125 s + 10 s)."""
 EXPIRY_RANGE_S = (240.0, 330.0)
-"""The range of typical membership timeouts.
+"""The range of times, in seconds, in which a stop of multicast is attributed to membership expiry.
 
-Memberships expire after 260 s (RFC 9776) to 300 s (Open vSwitch, FortiSwitch). IGMPv2 reports are repeated
-for 10 s, and a probe may start shortly after its join.
+Memberships expire after 260 s (RFC 9776) to 300 s (Open vSwitch, FortiSwitch). The range is wider because
+IGMPv2 reports are repeated for 10 s, and because a probe may start shortly after it joins the group.
 """
 
 
 class LossShape(Enum):
-    """The pattern in which replies arrived during a run."""
+    """The kind of loss pattern that the replies of a probe run show."""
 
     COMPLETE = "complete"
     NEVER = "never"
@@ -55,9 +65,10 @@ class LossShape(Enum):
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class LossPattern:
-    """A shape, and the request number and time at which multicast stopped or began.
+    """The kind of loss pattern in a probe run, and the point at which multicast stopped or began.
 
-    ``turned`` and ``turned_s`` are None if there is no such point or if it is unknown.
+    ``turned`` is the request number at that point, and ``turned_s`` is the time. Both are None if there is no
+    such point or if it is unknown.
     """
 
     shape: LossShape
@@ -113,12 +124,12 @@ def _late_start(figures: ProbeFigures, first: int) -> LossPattern:
 
 
 def _estimated_stop_s(figures: ProbeFigures) -> float | None:
-    """Return when multicast would have stopped if all losses were at the end of the run."""
+    """Estimate when multicast stopped, assuming that all losses occurred at the end of the probe run."""
     return _seconds(figures, figures.skipped + figures.received)
 
 
 def _last(figures: ProbeFigures) -> int:
-    """Return the number of the last request."""
+    """Return the sequence number of the last request in a probe run."""
     return figures.skipped + figures.sent
 
 

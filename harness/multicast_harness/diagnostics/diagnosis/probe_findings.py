@@ -1,4 +1,7 @@
-"""Checks on probe statistics. Each returns a finding or None and is independent of any cause."""
+"""Diagnostic checks on the statistics of probe tools.
+
+Each check returns a finding or None, and can serve as evidence for any fault cause.
+"""
 
 from __future__ import annotations
 
@@ -28,7 +31,10 @@ from multicast_harness.net.protocols.probes.program import Cast
 _SSM = IPv4Network("232.0.0.0/8")
 _LOCAL = IPv4Network("224.0.0.0/24")
 _ALIAS_MASK = 0x007FFF00
-"""The bits of an IPv4 group that map to its MAC address (RFC 1112 section 6.4), except the last octet."""
+"""A mask for the bits of an IPv4 group address that map to its MAC address, excluding the last octet.
+
+RFC 1112 section 6.4 defines the mapping.
+"""
 
 
 def _stopped_at_expiry(pair: ProbePair) -> bool:
@@ -37,13 +43,17 @@ def _stopped_at_expiry(pair: ProbePair) -> bool:
 
 
 def find_stop_at_membership_expiry(case: FactIndex) -> RuleFinding | None:
-    """Find pairs whose multicast stopped at about the time when memberships age out."""
+    """Find probe results in which multicast stopped at about the time when snooping memberships age out."""
     pairs = [pair for pair in case.only_multicast_lost(LossShape.STOPPED) if _stopped_at_expiry(pair)]
     return make_finding(_stopped(pairs), facts_of_pairs(pairs))
 
 
 def find_delivery_for_one_interval(case: FactIndex) -> RuleFinding | None:
-    """Find pairs that got about one membership interval of multicast, with no known stop time."""
+    """Find probe results that suggest that multicast stopped after about one membership interval.
+
+    The check applies if the stop time is unknown, and estimates that time from the number of multicast
+    replies received.
+    """
     pairs = [pair for pair in case.only_multicast_lost(LossShape.SOME_LOST) if _stopped_at_expiry(pair)]
     text = (
         f"multicast from {format_path(pairs)} was received for only "
@@ -53,7 +63,7 @@ def find_delivery_for_one_interval(case: FactIndex) -> RuleFinding | None:
 
 
 def find_stop_at_other_time(case: FactIndex) -> RuleFinding | None:
-    """Find pairs whose multicast stopped at a time that matches no usual ageing time."""
+    """Find probe results in which multicast stopped at a time that matches no typical membership timeout."""
     pairs = [pair for pair in case.only_multicast_lost(LossShape.STOPPED) if not _stopped_at_expiry(pair)]
     return make_finding(_stopped(pairs), facts_of_pairs(pairs))
 
@@ -66,7 +76,7 @@ def _stopped(pairs: Sequence[ProbePair]) -> str:
 
 
 def _describe_unicast(pairs: Sequence[ProbePair]) -> str:
-    """Describe the unicast delivery between the same nodes."""
+    """Describe how well unicast was delivered between the given pairs of nodes."""
     tested = [pair.unicast for pair in pairs if pair.unicast is not None]
     if not tested:
         return "unicast was not tested"
@@ -75,7 +85,7 @@ def _describe_unicast(pairs: Sequence[ProbePair]) -> str:
 
 
 def find_total_loss(case: FactIndex) -> RuleFinding | None:
-    """Find pairs that received unicast but no multicast."""
+    """Find probe results in which a node received unicast but no multicast from a peer."""
     pairs = case.only_multicast_lost(LossShape.NEVER)
     return make_finding(
         f"no multicast was delivered from {format_path(pairs)}; {_describe_unicast(pairs)}",
@@ -84,7 +94,7 @@ def find_total_loss(case: FactIndex) -> RuleFinding | None:
 
 
 def find_total_loss_on_some_pairs(case: FactIndex) -> RuleFinding | None:
-    """Find pairs that received no multicast while other pairs did."""
+    """Find node/peer pairs that received no multicast while other pairs did receive multicast."""
     pairs = case.only_multicast_lost(LossShape.NEVER)
     if not any(pair.multicast.received for pair in case.pairs):
         return None
@@ -95,7 +105,10 @@ def find_total_loss_on_some_pairs(case: FactIndex) -> RuleFinding | None:
 
 
 def find_total_loss_from_one_peer(case: FactIndex) -> RuleFinding | None:
-    """Detect that the only reporting node received no multicast from exactly one of its peers."""
+    """Detect that a node received no multicast from exactly one of its peers.
+
+    The check applies only if a single node reported probe statistics.
+    """
     pairs = case.only_multicast_lost(LossShape.NEVER)
     if len(case.nodes) != 1 or len(pairs) != 1 or len(case.pairs) == 1 or len(case.pairs_with_outage) > 1:
         return None
@@ -135,9 +148,9 @@ def _lossy_unicast(case: FactIndex) -> list[ProbeFigures]:
 
 
 def _minor_unicast_loss(case: FactIndex) -> list[ProbeFigures]:
-    """Return the unicast results whose loss is much lower than the multicast loss.
+    """Return the unicast probe results whose loss is much lower than the multicast loss.
 
-    A small unicast loss is compared with the worst multicast loss of any pair.
+    If the unicast loss is small, it is compared with the highest multicast loss of any node/peer pair.
     """
     related = [pair.unicast for pair in case.pairs if pair.unicast is not None and pair.unicast_good]
     worst = max((pair.multicast.loss for pair in case.pairs_with_outage), default=0.0)
@@ -150,7 +163,7 @@ def _minor_unicast_loss(case: FactIndex) -> list[ProbeFigures]:
 
 
 def find_loss_at_high_rate(case: FactIndex) -> RuleFinding | None:
-    """Find steady partial multicast loss in a fast test without unicast loss at the same rate."""
+    """Find steady partial multicast loss in a high-rate probe run that shows no comparable unicast loss."""
     pairs = [
         pair
         for pair in case.failing
@@ -160,7 +173,7 @@ def find_loss_at_high_rate(case: FactIndex) -> RuleFinding | None:
 
 
 def find_steady_loss(case: FactIndex) -> RuleFinding | None:
-    """Find steady partial multicast loss in a slow test."""
+    """Find steady partial multicast loss in a probe run with a low request rate."""
     pairs = [pair for pair in case.failing if pair.has_steady_loss and not is_high_rate(pair.multicast)]
     seen = any(pair.shape is LossShape.SCATTERED for pair in pairs)
     alike = len(pairs) > 1 or all(pair.multicast.loss <= MINOR_LOSS for pair in pairs)
@@ -176,7 +189,9 @@ def _steady_loss(pairs: Sequence[ProbePair], when: str) -> str:
 
 
 def find_unicast_only_excerpt(case: FactIndex) -> RuleFinding | None:
-    """Detect that the input is an excerpt from the middle of a run that has only unicast replies."""
+    """Detect that the input is an excerpt from the middle of a probe run and contains only
+    unicast replies.
+    """
     with_multicast = {(pair.node, pair.peer) for pair in case.pairs}
     alone = [
         result
@@ -194,7 +209,7 @@ def find_unicast_only_excerpt(case: FactIndex) -> RuleFinding | None:
 
 
 def find_intermittent_outages(case: FactIndex) -> RuleFinding | None:
-    """Find pairs whose multicast stopped and resumed."""
+    """Find probe results in which multicast stopped and later resumed."""
     pairs = case.only_multicast_lost(LossShape.ON_AND_OFF)
     return make_finding(
         f"multicast from {format_path(pairs)} stopped and later resumed; {_describe_unicast(pairs)}",
@@ -214,7 +229,7 @@ def find_sporadic_loss(case: FactIndex) -> RuleFinding | None:
 
 
 def find_late_start(case: FactIndex) -> RuleFinding | None:
-    """Find pairs whose multicast began to arrive late."""
+    """Find probe results in which multicast began to arrive late."""
     pairs = case.only_multicast_lost(LossShape.BEGAN_LATE)
     text = (
         f"multicast from {format_path(pairs)} started to arrive "
@@ -224,7 +239,7 @@ def find_late_start(case: FactIndex) -> RuleFinding | None:
 
 
 def find_partitions(case: FactIndex) -> RuleFinding | None:
-    """Detect that the nodes form sets that receive multicast only from each other."""
+    """Detect that the nodes are split into partitions, and receive multicast only within their partition."""
     sides = case.partitions()
     if not sides:
         return None
@@ -236,7 +251,7 @@ def find_partitions(case: FactIndex) -> RuleFinding | None:
 
 
 def find_long_loss_free_run(case: FactIndex) -> RuleFinding | None:
-    """Detect that all multicast arrived for longer than any switch's membership interval."""
+    """Detect that a probe ran without multicast loss for longer than any switch's membership interval."""
     lasted_s = _lasted_s(case)
     if (
         not case.pairs
@@ -251,7 +266,10 @@ def find_long_loss_free_run(case: FactIndex) -> RuleFinding | None:
 
 
 def find_short_loss_free_run(case: FactIndex) -> RuleFinding | None:
-    """Detect a loss-free run that ended before memberships age out, with no known querier."""
+    """Detect a loss-free probe run that was too short for snooping memberships to age out.
+
+    The check applies only if no querier is known.
+    """
     lasted_s = _lasted_s(case)
     if not case.pairs or len(case.loss_free_pairs) < len(case.pairs) or case.queriers:
         return None
@@ -266,13 +284,13 @@ def find_short_loss_free_run(case: FactIndex) -> RuleFinding | None:
 
 
 def _lasted_s(case: FactIndex) -> float | None:
-    """Return the duration of the longest run, or None if unknown."""
+    """Return the duration of the longest probe run, or None if no duration is known."""
     known = [pair.multicast.duration_s for pair in case.pairs if pair.multicast.duration_s is not None]
     return max(known, default=None)
 
 
 def find_loss_free_run(case: FactIndex) -> RuleFinding | None:
-    """Detect that no pair lost multicast."""
+    """Detect that no probe result shows multicast loss."""
     complete = case.loss_free_pairs
     return (
         make_finding("there was no multicast loss", facts_of_pairs(complete))
@@ -282,7 +300,7 @@ def find_loss_free_run(case: FactIndex) -> RuleFinding | None:
 
 
 def find_node_not_receiving(case: FactIndex) -> RuleFinding | None:
-    """Find a node that lost multicast from all peers while the other nodes lost none."""
+    """Find a node that lost multicast from all peers while the other nodes had no loss."""
     if len(case.nodes) < 2:
         return None
     for node in case.nodes:
@@ -297,7 +315,9 @@ def find_node_not_receiving(case: FactIndex) -> RuleFinding | None:
 
 
 def find_node_not_received(case: FactIndex) -> RuleFinding | None:
-    """Find a peer whose multicast all reporting nodes lost while they lost no other multicast."""
+    """Find a peer whose multicast was lost at every reporting node, while multicast from all other peers
+    arrived.
+    """
     peers = tuple(dict.fromkeys(pair.peer for pair in case.pairs))
     for peer in peers:
         matching = case.pairs_for_peer(peer)
@@ -311,7 +331,10 @@ def find_node_not_received(case: FactIndex) -> RuleFinding | None:
 
 
 def find_outage_in_single_report(case: FactIndex) -> RuleFinding | None:
-    """Detect that the only reporting node lost multicast from all peers, but received some at first."""
+    """Detect that a node initially received some multicast and then lost multicast from all its peers.
+
+    The check applies only if a single node reported probe results.
+    """
     if (
         len(case.nodes) != 1
         or len(case.pairs_with_outage) < 2
@@ -325,7 +348,7 @@ def find_outage_in_single_report(case: FactIndex) -> RuleFinding | None:
 
 
 def find_stop_on_one_node(case: FactIndex) -> RuleFinding | None:
-    """Detect that multicast stopped at only one of several reporting nodes."""
+    """Detect that several nodes reported probe statistics, and multicast stopped at only one of them."""
     pairs = [
         pair for pair in case.only_multicast_lost(LossShape.STOPPED, LossShape.SOME_LOST) if pair.has_outage
     ]
@@ -348,7 +371,10 @@ def find_stop_despite_querier(case: FactIndex) -> RuleFinding | None:
 
 
 def find_total_loss_in_single_report(case: FactIndex) -> RuleFinding | None:
-    """Detect that the only reporting node has several peers and received multicast from none."""
+    """Detect that a node with several peers received no multicast from any peer.
+
+    The check applies only if a single node reported probe results.
+    """
     pairs = case.only_multicast_lost(LossShape.NEVER)
     if len(case.nodes) != 1 or len(pairs) < 2 or len(pairs) < len(case.pairs):
         return None
@@ -359,7 +385,7 @@ def find_total_loss_in_single_report(case: FactIndex) -> RuleFinding | None:
 
 
 def find_total_loss_on_all_nodes(case: FactIndex) -> RuleFinding | None:
-    """Detect that at least two nodes reported and none of them received multicast."""
+    """Detect that at least two nodes reported probe statistics, and none of them received multicast."""
     pairs = case.only_multicast_lost(LossShape.NEVER)
     if len(case.nodes) < 2 or len(pairs) < len(case.pairs):
         return None
@@ -368,7 +394,9 @@ def find_total_loss_on_all_nodes(case: FactIndex) -> RuleFinding | None:
 
 
 def find_total_loss_on_single_pair(case: FactIndex) -> RuleFinding | None:
-    """Detect that there is only one pair and it received no multicast."""
+    """Detect that the probe results cover only one node and one peer, and that the node received no
+    multicast.
+    """
     pairs = case.only_multicast_lost(LossShape.NEVER)
     if len(case.pairs) != 1:
         return None
@@ -376,7 +404,7 @@ def find_total_loss_on_single_pair(case: FactIndex) -> RuleFinding | None:
 
 
 def find_delivered_multicast(case: FactIndex) -> RuleFinding | None:
-    """Find pairs that received any multicast."""
+    """Find probe results in which at least one multicast reply was received."""
     pairs = [pair for pair in case.pairs if pair.multicast.received]
     return make_finding(f"multicast was delivered from {format_path(pairs)}", facts_of_pairs(pairs))
 
@@ -390,7 +418,9 @@ def find_listeners_without_data(case: FactIndex) -> RuleFinding | None:
 
 
 def find_total_loss_in_ssm_range(case: FactIndex) -> RuleFinding | None:
-    """Find any-source joins of a group in 232/8 that received no multicast."""
+    """Find probes that used an any-source join for a group in the SSM range (232/8) and received no
+    multicast.
+    """
     pairs = [
         pair
         for pair in case.only_multicast_lost(LossShape.NEVER)
@@ -403,7 +433,7 @@ def find_total_loss_in_ssm_range(case: FactIndex) -> RuleFinding | None:
 
 
 def find_total_loss_outside_ssm_range(case: FactIndex) -> RuleFinding | None:
-    """Find groups outside 232/8 that also received no multicast."""
+    """Find probes that used a group outside the SSM range (232/8) and received no multicast."""
     pairs = [
         pair
         for pair in case.only_multicast_lost(LossShape.NEVER)
@@ -431,7 +461,7 @@ def find_link_local_aliases(case: FactIndex) -> RuleFinding | None:
 
 
 def is_link_local_alias(group: str) -> bool:
-    """Return whether an IPv4 group outside 224.0.0.0/24 shares its MAC address with a group inside it."""
+    """Return whether an IPv4 group outside 224.0.0.0/24 has the same MAC address as a group in that range."""
     address = _ipv4(group)
     return address is not None and address not in _LOCAL and not int(address) & _ALIAS_MASK
 
@@ -464,7 +494,7 @@ def find_duplicates(case: FactIndex) -> RuleFinding | None:
 
 
 def find_size_dependent_loss(case: FactIndex) -> RuleFinding | None:
-    """Detect that multicast of one size arrived while larger datagrams did not."""
+    """Detect that small multicast datagrams arrived while larger datagrams were lost."""
     sized = [pair for pair in case.pairs if pair.multicast.size is not None]
     whole = [pair for pair in sized if pair.shape is LossShape.COMPLETE]
     small = max((pair.multicast.size or 0 for pair in whole), default=0)

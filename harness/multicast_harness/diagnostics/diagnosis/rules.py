@@ -1,8 +1,8 @@
-"""The rules that provide evidence for and against each cause, each with a weight and a reason.
+"""The diagnosis rules, which provide evidence for and against each cause of a multicast fault.
 
-A rule examines all facts and returns at most one finding. A finding counts once, regardless of how many facts
-support it. A cause's score is the sum of the weights of its matching rules. The only tuning parameters are
-the six weights and the thresholds for loss patterns.
+Each rule has a weight and a reason. A rule examines all facts and returns at most one finding. A finding
+counts once, regardless of how many facts support it. A cause's score is the sum of the weights of its
+matching rules. The only tuning parameters are the six weights and the thresholds for loss patterns.
 """
 
 from __future__ import annotations
@@ -21,25 +21,33 @@ from multicast_harness.diagnostics.diagnosis.findings import RuleFinding
 
 
 class Weight(IntEnum):
-    """The contribution of a finding to a cause's score."""
+    """The amount that a diagnostic finding adds to the score of a possible fault cause."""
 
     PROVES = 6
-    """The input shows the fault directly, such as a rule that drops or two conflicting settings."""
+    """The weight of a finding that shows the cause of a multicast fault directly.
+
+    Examples are a firewall rule that drops the traffic, or two conflicting settings.
+    """
     POINTS = 3
-    """The cause predicts exactly this finding, and few other causes do."""
+    """The weight of a finding that is typical of the suspected cause and of few other causes."""
     SUGGESTS = 2
-    """The cause predicts this finding, but so do several others."""
+    """The weight of a finding that the suspected cause would produce, but that several other causes would
+    also produce.
+    """
     FITS = 1
-    """The finding is consistent with the cause."""
+    """The weight of a finding that is merely consistent with the suspected cause."""
     AGAINST = -2
-    """The cause alone does not explain the finding."""
+    """The weight of a finding that the suspected cause alone does not explain."""
     RULES_OUT = -12
-    """The cause is impossible."""
+    """The weight of a finding that rules out the suspected cause."""
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class DiagnosisRule:
-    """A check that counts for or against a cause. ``reason`` explains why its finding is relevant."""
+    """A check whose finding is evidence for or against one cause of a multicast fault.
+
+    ``reason`` explains why the finding is relevant.
+    """
 
     cause: str
     weight: Weight

@@ -32,7 +32,7 @@ def _in_vlan(vlan: str) -> str:
 
 
 def find_missing_querier(case: FactIndex) -> RuleFinding | None:
-    """Find reports of a missing querier that no other fact contradicts for the same VLAN."""
+    """Find evidence that a VLAN has no querier, unless another fact shows a querier in that VLAN."""
     vlans = {querier.vlan for querier in case.queriers}
     unclear = set(case.unclear_vlans)
     missing = [
@@ -51,14 +51,17 @@ def find_missing_querier(case: FactIndex) -> RuleFinding | None:
 
 
 def find_active_queriers(case: FactIndex) -> RuleFinding | None:
-    """Find queriers with an address, provided that no relevant VLAN is reported to lack one."""
+    """Find queriers that have an address, provided that no relevant VLAN is reported to have no querier."""
     queriers = case.queriers if not find_missing_querier(case) else ()
     known = join_names(f"{querier_label(querier)}{_in_vlan(querier.vlan)}" for querier in queriers)
     return make_finding(f"there is a querier: {known}", queriers)
 
 
 def querier_label(one: QuerierSeen) -> str:
-    """Return a querier's address or, if the switch does not report it, a description of its port."""
+    """Return a label for a querier, which is normally its address.
+
+    If the switch does not report the address, the label names the switch port that leads to the querier.
+    """
     return one.address or f"a device on port {one.port}"
 
 
@@ -154,7 +157,7 @@ def find_zero_source_queries(case: FactIndex) -> RuleFinding | None:
 
 
 def find_zero_source_bridges(case: FactIndex) -> RuleFinding | None:
-    """Find Linux bridges whose querier is enabled but does not use the interface's address."""
+    """Find Linux bridges whose querier is enabled but sends from 0.0.0.0 instead of the bridge's address."""
     zero = [switch for switch in case.snooping_switches if switch.querier and switch.zero_source]
     return make_finding(
         f"the querier on {join_names(switch.where for switch in zero)} sends queries from 0.0.0.0", zero
@@ -172,9 +175,10 @@ def find_long_query_interval(case: FactIndex) -> RuleFinding | None:
 
 
 def find_interval_above_default_timeout(case: FactIndex) -> RuleFinding | None:
-    """Find a query interval that reaches the default membership interval, if the actual one is unknown.
+    """Find a query interval that is at least as long as the default membership interval.
 
-    This can explain a loss, but is not reported if nothing was lost.
+    The check applies only if the switch's actual membership interval is unknown and the input shows symptoms
+    of a fault, such as packet loss.
     """
     if not case.has_symptoms:
         return None
@@ -186,7 +190,9 @@ def find_interval_above_default_timeout(case: FactIndex) -> RuleFinding | None:
 
 
 def find_expiry_before_response(case: FactIndex) -> RuleFinding | None:
-    """Find a membership interval that lasts until the next query but not until all hosts have responded."""
+    """Find a switch whose memberships expire after the next query but before all hosts have had time to
+    respond.
+    """
     for every_s, querier, switch in _query_intervals(case):
         response_s = switch.response_s or _RESPONSE_S
         if switch.membership_s is not None and every_s < switch.membership_s < every_s + response_s:
@@ -199,7 +205,10 @@ def find_expiry_before_response(case: FactIndex) -> RuleFinding | None:
 
 
 def find_router_port_expiry(case: FactIndex) -> RuleFinding | None:
-    """Find a switch whose router ports expire before the next query."""
+    """Find a switch whose router port timeout is no longer than the query interval.
+
+    The router ports of such a switch expire before the next query arrives.
+    """
     for every_s, querier, switch in _query_intervals(case):
         if switch.router_port_s and every_s >= switch.router_port_s and querier is not switch:
             return _interval_mismatch(
@@ -209,9 +218,10 @@ def find_router_port_expiry(case: FactIndex) -> RuleFinding | None:
 
 
 def find_short_membership_timeout(case: FactIndex) -> RuleFinding | None:
-    """Find membership intervals within the default query interval, if the actual one is unknown.
+    """Find switches whose membership interval does not exceed the default query interval.
 
-    This can explain a loss, but is not reported if nothing was lost.
+    The check applies only if the actual query interval is unknown and the input shows symptoms of a fault,
+    such as packet loss.
     """
     if not case.has_symptoms or next(_query_intervals(case), None) is not None:
         return None
@@ -226,7 +236,10 @@ def find_short_membership_timeout(case: FactIndex) -> RuleFinding | None:
 
 
 def _query_intervals(case: FactIndex) -> Iterator[tuple[float, Snooping | QuerierSeen, Snooping]]:
-    """Yield (query interval, querier, snooping switch in the same VLAN), longest interval first."""
+    """Yield a (query interval, querier, switch) tuple for each querier and snooping switch that share a VLAN.
+
+    The longest query interval comes first.
+    """
     intervals: list[tuple[float, Snooping | QuerierSeen]] = [
         (querier.interval_s, querier) for querier in case.queriers if querier.interval_s is not None
     ]
@@ -274,7 +287,10 @@ def find_multiple_elected_queriers(case: FactIndex) -> RuleFinding | None:
 
 
 def find_version_mismatch(case: FactIndex) -> RuleFinding | None:
-    """Find a switch that supports only versions older than the querier's, which hosts use to report."""
+    """Find a switch that does not support the IGMP or MLD version that the querier uses.
+
+    Hosts send their membership reports in the querier's version.
+    """
     for switch in case.snooping_switches:
         versions = [
             querier.version
@@ -297,7 +313,9 @@ def find_version_mismatch(case: FactIndex) -> RuleFinding | None:
 
 
 def find_unlearned_groups(case: FactIndex) -> RuleFinding | None:
-    """Detect that the group tables are not empty but contain no group that was reported in version 3."""
+    """Detect that the switches' group tables are not empty but contain none of the groups seen in IGMPv3
+    reports.
+    """
     known = {entry.group for entry in case.all(Members)}
     newest = [report for report in case.all(GroupReported) if (report.version or 0) > 2]
     if not known or any(report.group in known for report in newest):
@@ -308,7 +326,10 @@ def find_unlearned_groups(case: FactIndex) -> RuleFinding | None:
 
 
 def find_vlan_missing_from_trunk(case: FactIndex) -> RuleFinding | None:
-    """Find trunks that lack a VLAN present on the peer switch, unless only multicast was lost."""
+    """Find trunks that do not carry a VLAN that exists on the switch at the other end.
+
+    The check does not apply if only multicast was lost.
+    """
     if not case.has_symptoms or (case.pairs_with_outage and not case.unresponsive_peers):
         return None
     with_querier = {(switch.where.lower(), switch.vlan) for switch in case.all(Snooping)}
@@ -346,7 +367,7 @@ def find_querier_in_other_vlan(case: FactIndex) -> RuleFinding | None:
 
 
 def find_local_querier_in_other_vlan(case: FactIndex) -> RuleFinding | None:
-    """Detect that the switches have a querier configured in another VLAN but not in the cluster's."""
+    """Detect that the switches have a querier configured in another VLAN but not in the cluster's VLAN."""
     own = [
         switch for switch in case.all(Snooping) if switch.on and switch.family is case.family and switch.vlan
     ]
@@ -372,7 +393,7 @@ def find_querier_in_other_network(case: FactIndex) -> RuleFinding | None:
 
 
 def find_querier_for_other_family(case: FactIndex) -> RuleFinding | None:
-    """Detect that only the other address family has a querier."""
+    """Detect that there is a querier only for the IP version that the probes do not use."""
     other = [
         querier
         for querier in case.all(QuerierSeen)

@@ -1,13 +1,16 @@
-"""Incremental tracking of the reply sequence numbers received and the gaps between them.
+"""Incremental tracking of the sequence numbers of probe replies and the gaps between them.
 
-This is used both while a probe runs and when its output is parsed. Memory use is bounded: beyond
-``MAX_RUNS`` runs of consecutive replies, further gaps are not stored and the loss is marked as scattered.
+The tracker is used both while a probe runs and when its output is parsed. Memory use is bounded: after
+``MAX_RUNS`` ranges of consecutive replies, further gaps are not stored and the loss is marked as scattered.
 """
 
 from __future__ import annotations
 
 MAX_RUNS = 1000
-"""The maximum number of runs stored. Beyond this, the loss counts as scattered."""
+"""The maximum number of ranges of consecutive sequence numbers that are stored.
+
+If there are more ranges, the packet loss is classified as scattered.
+"""
 
 
 class SequenceTracker:
@@ -23,7 +26,10 @@ class SequenceTracker:
         self._runs: list[tuple[int, int]] = []
 
     def record_reply(self, sequence: int, *, duplicate: bool = False, size: int | None = None) -> None:
-        """Count a reply. A reply that arrives out of order fills its gap."""
+        """Count a probe reply.
+
+        If the reply arrives out of order, its sequence number is no longer listed as missing.
+        """
         if duplicate:
             self.duplicates += 1
             return
@@ -48,7 +54,10 @@ class SequenceTracker:
 
     @property
     def gaps(self) -> tuple[tuple[int, int], ...]:
-        """The ranges of missing numbers between the first and last reply, each as (first, last)."""
+        """The ranges of sequence numbers that are missing between the first and the last reply.
+
+        Each range is a (first, last) pair.
+        """
         pairs = zip(self._runs, self._runs[1:], strict=False)
         return tuple((before[1] + 1, after[0] - 1) for before, after in pairs)
 
@@ -73,7 +82,9 @@ class SequenceTracker:
         self._join(0)
 
     def _join(self, index: int) -> None:
-        """Merge adjacent runs starting at ``index`` if they touch."""
+        """Merge neighbouring ranges of sequence numbers, starting at ``index``, if there is no gap between
+        them.
+        """
         for at in (index + 1, index):
             if at + 1 < len(self._runs) and self._runs[at][1] + 1 == self._runs[at + 1][0]:
                 self._runs[at] = (self._runs[at][0], self._runs.pop(at + 1)[1])

@@ -1,1 +1,4 @@
-"""Command-line front ends of the probe tools: arguments, output and signals. Standard library only."""
+"""The command-line front ends of the probe tools, which handle arguments, output and signals.
+
+This package uses only the standard library.
+"""

@@ -19,7 +19,7 @@ TOOLS = {
     "asmping": "multicast_harness.diagnostics.tools.asmping",
     "mcfirst": "multicast_harness.diagnostics.tools.mcfirst",
 }
-"""Maps each tool's name to the module whose ``main`` receives the remaining arguments."""
+"""Maps each probe tool's name to the module whose ``main`` function runs the tool."""
 
 _USAGE = 1
 

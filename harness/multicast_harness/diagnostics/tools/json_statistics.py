@@ -1,4 +1,7 @@
-"""Probe statistics in the ``--json`` format of all tools. Fractions are 0 to 1, times are milliseconds."""
+"""Probe statistics in the format that all tools use for ``--json``.
+
+Fractions range from 0 to 1, and times are in milliseconds.
+"""
 
 from __future__ import annotations
 

@@ -38,7 +38,7 @@ DEFAULT_DURATION_S = 130.0
 MAX_DURATION_S = 86400.0
 MAX_CAUSES = 3
 MAX_EVENTS = 10_000
-"""Maximum number of event lines, so that a flood of forged reports cannot fill a disk."""
+"""The maximum number of events to print, so that a flood of forged reports cannot fill a disk."""
 
 _DURATION = re.compile(r"([0-9]+(?:\.[0-9]+)?)(ms|s|m|h)")
 _UNITS = {"ms": 0.001, "s": 1.0, "m": 60.0, "h": 3600.0}
@@ -138,7 +138,11 @@ def _list_interfaces(every: tuple[Interface, ...]) -> str:
 
 
 def _protocols(options: argparse.Namespace) -> tuple[Dialect, ...]:
-    """Return the protocols selected by ``-4`` or ``-6``, or else by the given groups, or else all."""
+    """Return the membership protocols (IGMP, MLD) to listen for.
+
+    The options ``-4`` and ``-6`` take precedence. Without them, the address families of the given groups
+    decide. The default is both protocols.
+    """
     if options.protocol is not None:
         other = [group for group in options.groups if Dialect.of(group) is not options.protocol]
         if other:
@@ -167,7 +171,7 @@ class Printer:
             _write(formatting.event_line(event))
 
     def finish(self, summary: Summary, where: str) -> None:
-        """Write the summary and the causes that match it."""
+        """Print the summary of the listening session and the fault causes that match the observations."""
         causes = diagnose(facts_from_summary(summary, where))[:MAX_CAUSES]
         if self._output.wants_json:
             document = {

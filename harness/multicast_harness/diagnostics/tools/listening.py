@@ -1,7 +1,7 @@
-"""Frame sources for ``mcast listen``: a live interface or a capture file. Both feed the same state machine.
+"""Frame sources for ``mcast listen``: a live interface or a capture file.
 
-Nothing is sent, because the only sockets are those of the sniffer. This module does not interpret frames, and
-defines messages and exit codes only for its own errors.
+Both sources feed the same state machine. No packets are sent, because the only open sockets are capture
+sockets. This module does not interpret frames, and defines messages and exit codes only for its own errors.
 """
 
 from __future__ import annotations
@@ -30,7 +30,10 @@ from multicast_harness.net.wire.malformed import Malformed
 from multicast_harness.net.wire.membership import Address
 
 _PROGRESS_EVERY_S = {True: 1.0, False: 10.0}
-"""Update intervals on a terminal (True), where the line is rewritten, and elsewhere (False)."""
+"""The interval, in seconds, between progress updates, keyed by whether the output is a terminal.
+
+On a terminal, each update overwrites the previous line.
+"""
 _MEMBERSHIP_REFRESH_S = 5.0
 _PCAPNG = b"\x0a\x0d\x0d\x0a"
 
@@ -39,8 +42,10 @@ EventCallback = Callable[[Event], None]
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class ListenOptions:
-    """The duration, the number of general queries to stop after (None for no limit), and the
-    progress flag.
+    """Options that control how long ``mcast listen`` runs and whether it shows progress.
+
+    ``for_s`` is the duration. ``count`` is the number of general queries after which to stop, or None for no
+    limit.
     """
 
     for_s: float
@@ -49,11 +54,11 @@ class ListenOptions:
 
 
 class Source(Protocol):
-    """A source of frames."""
+    """A source of Ethernet frames for ``mcast listen``: a live interface or a capture file."""
 
     @property
     def name(self) -> str:
-        """The display name of the source."""
+        """The display name of the interface or capture file."""
         ...
 
     def own(self) -> tuple[Address, ...] | None:
@@ -61,12 +66,18 @@ class Source(Protocol):
         ...
 
     def listen(self, listener: Listener, request: ListenOptions, tell: EventCallback) -> tuple[bool, Summary]:
-        """Feed all frames to the listener. Return whether listening was interrupted, and the summary."""
+        """Feed all frames from this source to the listener.
+
+        Return a flag that is true if listening was interrupted, and the summary of the observed traffic.
+        """
         ...
 
 
 class BadCaptureError(HarnessError):
-    """Raised when a capture cannot be read. The message gives the reason and how to create a valid one."""
+    """Raised when a capture file cannot be read.
+
+    The message gives the reason and explains how to create a valid capture file.
+    """
 
     exit_code = ExitCode.BAD_INPUT
 
@@ -163,7 +174,10 @@ class _Session:
         self._line = ProgressLine(on=request.progress)
 
     def run(self) -> bool:
-        """Listen until done, and return whether the session was interrupted."""
+        """Capture frames until the time limit or query count is reached.
+
+        Return whether the user interrupted the capture.
+        """
         for sock in (self.ear.messages, self.ear.data):
             self._loop.watch(sock.fileno(), lambda sock=sock: self._read(sock))  # type: ignore[misc]
         self._repeat(_MEMBERSHIP_REFRESH_S, lambda: self._listener.add_own_groups(self._live.own()))
@@ -235,14 +249,14 @@ class ProgressLine:
         self.every_s = _PROGRESS_EVERY_S[self._rewrites]
 
     def show(self, text: str) -> None:
-        """Display the text."""
+        """Display a progress message on stderr, if progress output is enabled."""
         if self._on:
             sys.stderr.write(f"\r\033[K{text}" if self._rewrites else f"{text}\n")
             sys.stderr.flush()
             self._drawn = self._rewrites
 
     def clear(self) -> None:
-        """Erase the line so that other output can be printed."""
+        """Erase the progress line so that other output can be printed."""
         if self._drawn:
             sys.stderr.write("\r\033[K")
             sys.stderr.flush()
@@ -274,7 +288,10 @@ class CaptureFile:
         return
 
     def listen(self, listener: Listener, request: ListenOptions, tell: EventCallback) -> tuple[bool, Summary]:
-        """Process the file, even if it is truncated. Raises BadCaptureError if it has another format."""
+        """Feed the frames of the capture file to the listener, even if the file is truncated.
+
+        Raises BadCaptureError if the file has an unsupported format.
+        """
         notes: list[str] = []
         last_s, interrupted = 0.0, False
         try:
@@ -315,5 +332,8 @@ class CaptureFile:
         file.seek(0)
 
     def _converted_path(self) -> Path:
-        """Return a name for the converted capture. A pcapng file is often named ``.pcap`` already."""
+        """Return a suggested file name for the capture after conversion to pcap format.
+
+        The name must differ from the original name, and pcapng files often already have the suffix ``.pcap``.
+        """
         return self._path.with_suffix(".converted.pcap" if self._path.suffix == ".pcap" else ".pcap")

@@ -69,7 +69,10 @@ class _ReceiverOutput(ToolOutput):
         self._bytes = 0
 
     def __call__(self, effect: Event, at_s: float, /) -> None:
-        """Handle an event from the program. The first event is the join."""
+        """Handle an event from the mcfirst program.
+
+        The first event marks the time when the group was joined.
+        """
         super().__call__(effect, at_s)
         if self._start_s is None:
             self._start_s = at_s
@@ -85,9 +88,9 @@ class _ReceiverOutput(ToolOutput):
                 counts[1] += effect.size
 
     def found(self) -> dict[str, Any]:
-        """Return the statistics as data.
+        """Return the reception statistics as a dictionary.
 
-        Times are seconds after the join. Only the first 256 senders are listed.
+        Times are in seconds after the group was joined. Only the first 256 senders are listed.
         """
         return {
             "received": self._received,

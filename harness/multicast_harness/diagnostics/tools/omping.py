@@ -33,7 +33,9 @@ from multicast_harness.net.sockets.local_addresses import own_addresses
 
 _USAGE, _RECEIVE_FAILED = 1, 2
 _SUMMARY_ONLY = 2
-"""At this quiet level, nothing is printed beyond the original's output."""
+"""The omping quiet level at which this implementation adds nothing to the output that the original omping
+prints.
+"""
 
 
 def main(words: Sequence[str] | None = None) -> int:

@@ -1,7 +1,7 @@
-"""Parse the command line of omping 0.0.5, including its limits and their ``-F`` overrides.
+"""Parse the command line of omping 0.0.5, including its limits on values, which ``-F`` overrides.
 
-All errors are collected and reported together. The local address is the argument that belongs to an interface
-of this host, and all other addresses are peers.
+All errors are collected and reported together. The address argument that belongs to an interface of this host
+is the local address, and all other addresses are peers.
 """
 
 from __future__ import annotations
@@ -59,7 +59,10 @@ _CHOICES = TypeVar("_CHOICES", bound=Enum)
 
 
 class UsageError(Exception):
-    """Raised for an invalid command line, with one error per line. ``usage`` requests the usage text."""
+    """Raised for an invalid command line. The message contains one error per line.
+
+    If ``usage`` is true, the usage text should be printed as well.
+    """
 
     def __init__(self, problems: Sequence[str], *, usage: bool = True) -> None:
         super().__init__("\n".join(problems))
@@ -266,7 +269,10 @@ def parse_arguments(words: Sequence[str]) -> Arguments:
 
 
 def _join_negative_wait(words: Sequence[str]) -> list[str]:
-    """Join ``-w`` with a negative value, which argparse would take for an option because -4 and -6 exist."""
+    """Merge the ``-w`` option and a following negative value into one argument.
+
+    Because the options -4 and -6 exist, argparse would otherwise parse the negative value as an option.
+    """
     joined = list[str]()
     for word in words:
         if joined and joined[-1] == "-w" and word.startswith("-"):
@@ -302,7 +308,10 @@ class _OptionParser:
         return default if number is None else math.floor(number * 1000) / 1000
 
     def wait(self) -> float | None:
-        """Parse ``-w``. Infinity means waiting until interrupted."""
+        """Parse the value of the ``-w`` option.
+
+        Return infinity if omping should wait until it is interrupted.
+        """
         if self._found.wait == "-1":
             return math.inf
         return None if self._found.wait is None else self.seconds("wait", "-w", 0.0)
@@ -318,7 +327,7 @@ class _OptionParser:
         return None if number is None else int(number)
 
     def count(self) -> int | None:
-        """Parse ``-c``, which may be written as 1e4."""
+        """Parse the request count of the ``-c`` option, which may use scientific notation such as 1e4."""
         number = self._number("count", "-c", lambda value: 1 <= value < _COUNT_LIMIT, "a count of at least 1")
         return None if number is None else int(number)
 
@@ -327,7 +336,10 @@ class _OptionParser:
         return self.whole(name, option, _MIN_BUFFER_BYTES, 2**31 - 1) or 0
 
     def choice(self, name: str, option: str, choices: type[_CHOICES], default: _CHOICES) -> _CHOICES:
-        """Parse one of an enum's values. The ``versions`` role cannot be selected this way."""
+        """Parse an option whose value must be a member of an enum.
+
+        ``OmpingRole.VERSIONS`` is not accepted as a value.
+        """
         text = getattr(self._found, name)
         words = {str(choice.value): choice for choice in choices if choice is not OmpingRole.VERSIONS}
         if text is None or text in words:
@@ -344,9 +356,10 @@ class _OptionParser:
 def build_config(
     asked: Arguments, own: Sequence[OwnAddress], pid: int
 ) -> tuple[OmpingConfig, InterfaceSelector]:
-    """Resolve the names, identify the local address, and return the configuration and the interface.
+    """Build the omping configuration from the command line, and return it with the interface to use.
 
-    Raises UsageError if a name is unknown, the addresses are incompatible, or no address is local.
+    The function resolves the host names and identifies the local address. Raises UsageError if a name is
+    unknown, the addresses are incompatible, or no address is local.
     """
     found = [(name, _resolve(name, asked.version)) for name in asked.hosts]
     version = asked.version or _version(asked.group, found, own)
@@ -400,9 +413,10 @@ def _resolve(name: str, version: int) -> tuple[Address, ...]:
 def _version(
     group: str | None, found: Sequence[tuple[str, tuple[Address, ...]]], own: Sequence[OwnAddress]
 ) -> int:
-    """Return the IP version of the group, or else one that all hosts have.
+    """Return the IP version that omping should use.
 
-    If both versions are possible, IPv6 is preferred when this host has it, as in omping.
+    This is the version of the multicast group or, if no group is given, a version that all hosts support. If
+    both versions are possible, IPv6 is preferred when this host supports it, as in the original omping.
     """
     if group is not None:
         return _read_address(group).version

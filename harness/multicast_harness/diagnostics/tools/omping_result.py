@@ -22,11 +22,14 @@ from multicast_harness.net.protocols.probes.program import (
 from multicast_harness.net.wire.membership import Address
 
 _IN_FLIGHT_S = 0.5
-"""The reply to a query sent within this time before the end may still be in flight."""
+"""The time, in seconds, for which the reply to an omping query may still be in flight when the run ends."""
 
 
 class OmpingResult:
-    """Collects the events of an omping program. Timestamps are on the driver's clock."""
+    """Collects the events of an omping run.
+
+    Timestamps come from the clock of the driver that runs the omping program.
+    """
 
     def __init__(self, config: OmpingConfig) -> None:
         self._config = config
@@ -37,7 +40,7 @@ class OmpingResult:
         self._ended_s = 0.0
 
     def record_event(self, effect: Event, at_s: float) -> None:
-        """Record an event from the program."""
+        """Record an event from the omping program, such as a sent request or a received reply."""
         if self._began_s is None:
             self._began_s = at_s
         if isinstance(effect, RequestSent):
@@ -53,7 +56,10 @@ class OmpingResult:
 
     @property
     def is_complete(self) -> bool:
-        """Whether the statistics of all peers have arrived. They are emitted together at the end."""
+        """Whether omping has reported the statistics of all peers.
+
+        The statistics are emitted together at the end of the run.
+        """
         return len(self._figures) == 2 * len(self._config.peers)
 
     def conclusion(self) -> tuple[str, ...]:

@@ -1,6 +1,6 @@
 """Run a probe tool on this host, and manage its sockets, signals and output.
 
-SIGINT and SIGTERM let the program shut down and print its summary, and the third such signal kills it.
+On SIGINT or SIGTERM, the tool shuts down and prints its summary. The third such signal kills the tool.
 SIGUSR1 prints the current statistics. Every line is flushed immediately, so no output is lost if the process
 is killed.
 """
@@ -28,10 +28,12 @@ _INTERRUPTS = (signal.SIGINT, signal.SIGTERM)
 def run(
     program: Program, via: InterfaceSelector, listener: Listener, *, opened: Callable[[], None] = lambda: None
 ) -> int:
-    """Run a program and return its exit status. ``opened`` is called once its sockets are open.
+    """Run a probe program and return its exit status.
 
-    Raises OSError. Before ``opened`` is called, the error comes from opening the sockets. Afterwards it comes
-    from joining or reading.
+    ``opened`` is called once the program's sockets are open.
+
+    Raises OSError. An error before the call to ``opened`` comes from opening the sockets. A later error comes
+    from joining a group or reading from a socket.
     """
     loop = Loop()
     driver = Driver(program, loop, listener, via=via)
@@ -46,7 +48,10 @@ def run(
 
 
 def run_until_finished(drivers: Sequence[Driver], loop: Loop) -> None:
-    """Start programs whose sockets are open, and run the event loop until all of them have ended."""
+    """Start the probe programs and run the event loop until all programs have ended.
+
+    The sockets of the programs must already be open.
+    """
     gc.enable()  # `mcast` disables it for short commands
     with _signals(loop, drivers):
         for driver in drivers:
@@ -56,7 +61,7 @@ def run_until_finished(drivers: Sequence[Driver], loop: Loop) -> None:
 
 @contextmanager
 def _signals(loop: Loop, drivers: Sequence[Driver]) -> Iterator[None]:
-    """Deliver signals through the event loop, so that a program is never re-entered during another call."""
+    """Deliver signals through the event loop, so that a signal handler never re-enters a probe program."""
     wakeup_writer, wakeup_reader = socket.socketpair()
     interrupts = 0
 

@@ -1,6 +1,7 @@
 """``ssmping`` and ``asmping``: test unicast and multicast from one host, like ssmping 0.9.1.
 
-They need only Python and no privileges. Output, error messages and exit codes match the originals.
+These tools need only Python and no privileges. Their output, error messages and exit codes match the original
+programs.
 """
 
 from __future__ import annotations

@@ -25,7 +25,10 @@ _MAX_PORT = 65535
 
 
 class CommandError(Exception):
-    """Raised when a tool cannot start, with one error per line. ``usage``, if any, is printed after them."""
+    """Raised when a probe tool cannot start. The message contains one error per line.
+
+    If ``usage`` is not empty, that text is printed after the errors.
+    """
 
     def __init__(self, *problems: str, usage: str = "") -> None:
         super().__init__("\n".join(problems))
@@ -42,7 +45,10 @@ class HostAddress:
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class Arguments:
-    """A validated command line, before name resolution. Options that a tool does not have are None."""
+    """A validated command line of an ssmping tool, before name resolution.
+
+    Options that the tool does not support are None.
+    """
 
     names: tuple[str, ...]
     version: int | None

@@ -1,7 +1,7 @@
 """Start-up, output and error handling shared by the ssmping tools.
 
-As in the originals, an error is printed on standard error with the failed operation, the reason, and
-``errno=`` with its number.
+As in the original ssmping programs, an error message goes to standard error. The message contains the failed
+operation, the reason, and ``errno=`` followed by the error number.
 """
 
 from __future__ import annotations
@@ -29,7 +29,7 @@ from multicast_harness.net.sockets.groups import InterfaceSelector
 
 
 def run_tool(form: CommandSyntax, words: Sequence[str] | None, do: Callable[[Arguments], int]) -> int:
-    """Parse the command line, call ``do`` with it and return the exit status.
+    """Parse a tool's command line, call ``do`` with the parsed arguments, and return the exit status.
 
     ``words`` defaults to the process's arguments.
     """
@@ -57,7 +57,7 @@ def report_os_error(doing: str, error: OSError) -> int:
 
 
 class ToolOutput:
-    """A listener that prints the lines of programs and collects their statistics.
+    """An event listener that prints the output lines of probe programs and collects their statistics.
 
     With ``as_json``, the lines go to standard error and ``print_json`` writes to standard output.
     """
@@ -67,7 +67,7 @@ class ToolOutput:
         self.figures: list[PeerStatistics] = []
 
     def __call__(self, effect: Event, at_s: float, /) -> None:
-        """Handle an event from a program."""
+        """Handle an event from a probe program by printing its output line or storing its statistics."""
         del at_s
         if isinstance(effect, OutputLine):
             write(effect.text, error=effect.error or self._as_json)
@@ -75,7 +75,11 @@ class ToolOutput:
             self.figures.append(effect)
 
     def run(self, program: Program, via: InterfaceSelector, opens: str, joins: str) -> int:
-        """Run a program on this host. ``opens`` and ``joins`` are the error messages for those operations."""
+        """Run a probe program on this host and return its exit status.
+
+        ``opens`` is the error message for a failure to open a socket, and ``joins`` is the error message for
+        a failure to join a group.
+        """
         doing = opens
 
         def note_opened() -> None:

@@ -1,4 +1,7 @@
-"""Set up the standard streams so that they always exist and a failure to write the result is reported."""
+"""Set up stdin, stdout and stderr for the probe tools.
+
+The setup ensures that all three streams exist, and that a failure to write a tool's result is reported.
+"""
 
 from __future__ import annotations
 
@@ -36,11 +39,14 @@ class _Stream(io.TextIOWrapper):
         self._report_error(error)
 
     def _report_error(self, error: OSError) -> None:
-        """Ignore the error, because progress output is not part of the result."""
+        """Ignore a write error, because this stream carries only progress output and not the result."""
 
 
 class _Stdout(_Stream):
-    """Standard output. Raises BrokenPipeError if the reader has gone, and HostError for other errors."""
+    """A wrapper for standard output that reports write errors.
+
+    It raises BrokenPipeError if the reader has closed the pipe, and HostError for other errors.
+    """
 
     def _report_error(self, error: OSError) -> None:
         if isinstance(error, BrokenPipeError):
@@ -69,7 +75,7 @@ def best_effort_stream(number: int) -> TextIO:
 
 
 def _wrapped(stream: TextIO, kind: type[_Stream]) -> TextIO:
-    """Rewrap a stream's buffer in the given stream class."""
+    """Wrap the underlying buffer of a text stream in a new stream of the given class."""
     if not isinstance(stream, io.TextIOWrapper):
         return stream
     encoding, errors, line_buffering = stream.encoding, stream.errors, stream.line_buffering

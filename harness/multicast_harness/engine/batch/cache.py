@@ -1,8 +1,9 @@
 """A cache of prediction results, which lets an interrupted batch resume.
 
-Each result is stored in a file named after the digest of its request. The file starts with a digest of the
-result and of the harness identity, so entries that are corrupt, incomplete or from another harness version
-are ignored. Several commands can therefore share the directory, and a cache failure only costs time.
+Each result is stored in a file named after the digest of its request. The file starts with a digest that
+covers the result and identifies the harness's source code, so files that are corrupt, incomplete or from
+another harness version are ignored. Several commands can therefore share the directory, and a cache failure
+only costs time.
 """
 
 from __future__ import annotations
@@ -21,14 +22,17 @@ from multicast_harness.engine.batch.questions import BatchResult
 
 MAX_BYTES = 200_000_000
 CACHE_AFTER_S = 1.0
-"""Results that arrive within this time are not cached, because most commands have finished by then."""
+"""The time, in seconds, after the start of a command during which prediction results are not cached.
+
+Most commands finish within this time.
+"""
 _DIGEST_SIZE = hashlib.sha256().digest_size
 _MIN_FILE_BYTES = 4096
-"""The disk space that even the smallest file occupies."""
+"""The minimum disk space, in bytes, that a cache file occupies, however small its contents are."""
 
 
 class Cache:
-    """Stores results by the digest of their request.
+    """A disk cache of prediction results, keyed by the digest of each request.
 
     ``has_kept`` is true if this run has written an entry. ``trouble`` holds the error if writing failed.
     """
@@ -56,7 +60,7 @@ class Cache:
         return BatchResult(question=question, wanted=pickle.loads(answer), is_earlier=True)  # noqa: S301
 
     def store(self, answer: BatchResult[Any]) -> None:
-        """Store a result for later runs."""
+        """Store a prediction result in the cache for later runs."""
         if self.trouble or time.monotonic() - self._began_s < CACHE_AFTER_S:
             return
         import pickle  # noqa: PLC0415  as above
@@ -78,7 +82,10 @@ def _digest(answer: bytes) -> bytes:
 
 
 def _evict(folder: Path) -> int:
-    """Evict the oldest entries until the cache is at most half full, and return the free bytes."""
+    """Evict the oldest entries until the cache is at most half full.
+
+    Return the remaining capacity of the cache in bytes.
+    """
     files: list[tuple[float, int, str]] = []
     for entry in os.scandir(folder):
         with suppress(FileNotFoundError):  # another command may have evicted it

@@ -20,7 +20,10 @@ if TYPE_CHECKING:
     from multicast_harness.engine.batch.dask_cluster import Cluster
 
 PlanFactory = Callable[[int], Plan]
-"""Builds the plan for an index. If it raises a ``HarnessError``, that error becomes the result."""
+"""A function that builds the plan for a given index in a batch.
+
+If the function raises a ``HarnessError``, that error becomes the result for the index.
+"""
 
 
 @dataclass(slots=True, kw_only=True)
@@ -38,9 +41,9 @@ class Batch:
     def answers(
         self, ask: Extractor[Wanted], plan_of: PlanFactory, size: int
     ) -> Generator[Wanted | HarnessError]:
-        """Yield the result or the error for each of the plans 0 to ``size - 1``, in order.
+        """Predict a batch of plans, and yield the result or the error for each plan in order.
 
-        Raises HostError if the cluster fails.
+        The plans are numbered from 0 to ``size - 1``. Raises HostError if the cluster fails.
         """
         with closing(self._arriving(ask, plan_of, size)) as arriving:
             for found in processes.in_index_order(self._noted(arriving)):
@@ -65,7 +68,7 @@ class Batch:
             raise
 
     def _arriving(self, ask: Extractor[Any], plan_of: PlanFactory, size: int) -> Generator[tuple[int, Any]]:
-        """Yield each result with its index, in completion order."""
+        """Yield each prediction result with its index in the batch, in completion order."""
         if self.cluster is not None:
             return self.cluster.answers(ask, ((n, self._known(ask, plan_of, n)) for n in range(size)))
 
@@ -78,7 +81,10 @@ class Batch:
     def _known(
         self, ask: Extractor[Any], plan_of: PlanFactory, number: int
     ) -> Plan | BatchResult[Any] | HarnessError:
-        """Return the cached result or the error if no prediction is needed, or else the plan."""
+        """Return the plan at the given index in the batch, unless the plan's result is already known.
+
+        If no prediction is needed, return the cached result or the error that prevents the prediction.
+        """
         try:
             plan = plan_of(number)
             check_supported(plan, create(MODEL))  # a worker lacks the file needed to locate the error

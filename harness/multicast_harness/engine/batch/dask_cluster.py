@@ -32,12 +32,14 @@ if TYPE_CHECKING:
 
 _SCHEDULER_WITHIN_S = 5.0
 _WORKERS_WITHIN_S = 10.0
-"""How long to wait for the first worker, or for a new one after all have been lost."""
+"""The time, in seconds, to wait for the first Dask worker, or for a new worker after all workers have been
+lost.
+"""
 _POLL_INTERVAL_S = 1.0
 _QUEUE_DEPTH = 4
-"""The number of plans queued per worker thread, so that no thread is idle.
+"""The number of plans to queue per worker thread, so that no thread is idle.
 
-It is kept small because every task on a lost worker is charged with a failure
+The number is small because Dask counts a failure against every task that is queued on a lost worker
 (``distributed.scheduler.allowed-failures``).
 """
 _VERSION_HINT = (
@@ -67,9 +69,10 @@ class Cluster:
     def answers(
         self, ask: Extractor[Any], known: Iterable[tuple[int, Known]]
     ) -> Generator[tuple[int, BatchResult[Any] | HarnessError]]:
-        """Yield each result with its index, in completion order. Known results are passed through.
+        """Run predictions on the Dask cluster and yield each result with its index, in completion order.
 
-        Raises HostError if the cluster fails.
+        Results that are already known are yielded without running a prediction. Raises HostError if the
+        cluster fails.
         """
         pending: dict[Future[Any], int] = {}
         done: SimpleQueue[Future[Any]] = SimpleQueue()
@@ -100,7 +103,7 @@ class Cluster:
             return self._client.submit(pickle.loads, call, key=f"mcast-{uuid.uuid4()}")
 
     def _wait_for_workers(self, wait: Callable[..., Result]) -> Result:
-        """Wait for a result as long as the cluster has workers."""
+        """Wait for a task's result, but only for as long as the Dask cluster has workers."""
         alone_s = time.monotonic()
         while True:
             try:
@@ -148,7 +151,10 @@ class Cluster:
 
 
 class _Call:
-    """Calls a function when unpickled. The scheduler only forwards bytes and does not need the harness."""
+    """A wrapper that calls a function when a Dask worker unpickles the wrapper.
+
+    The scheduler only forwards the pickled bytes, so it does not need the harness installed.
+    """
 
     def __init__(self, function: Callable[..., Any], *arguments: object) -> None:
         self._call = function, arguments
@@ -158,7 +164,10 @@ class _Call:
 
 
 def _portable_pickle(value: object) -> bytes:
-    """Pickle a value so that its paths load on any operating system; Linux cannot create a WindowsPath."""
+    """Pickle a value so that the file paths in the value can be loaded on any operating system.
+
+    An ordinary pickle is not portable, because Linux cannot create a WindowsPath.
+    """
     data = io.BytesIO()
     pickler = pickle.Pickler(data)
     pickler.dispatch_table = {
@@ -170,7 +179,7 @@ def _portable_pickle(value: object) -> bytes:
 
 
 def _answer(asked_by: str, request: bytes) -> BatchResult[Any] | HarnessError:
-    """Run a prediction on a worker, after checking that it has the same harness as the client."""
+    """Run a prediction on a Dask worker, after checking that worker and client have the same harness code."""
     if identity() != asked_by:
         from distributed import get_worker  # noqa: PLC0415
 

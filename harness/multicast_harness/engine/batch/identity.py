@@ -1,4 +1,7 @@
-"""Identifies the harness by its source, because checkouts and installations of one version may differ."""
+"""Identify the harness by a digest of its source code.
+
+The version number is not enough, because checkouts and installations of the same version may differ.
+"""
 
 from __future__ import annotations
 
@@ -12,7 +15,11 @@ import multicast_harness
 
 @cache
 def identity() -> str:
-    """Return the harness version, the Python version and a digest of the source that affects predictions."""
+    """Return a string that identifies this build of the harness.
+
+    The string contains the harness version, the Python version and a digest of the source files that affect
+    predictions.
+    """
     root = Path(multicast_harness.__file__).parent
     source = hashlib.blake2b(digest_size=8)
     files = (*root.rglob("*.py"), *(root / "scenario" / "profiles").rglob("*.yaml"))

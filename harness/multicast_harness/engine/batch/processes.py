@@ -1,4 +1,4 @@
-"""Computes a batch of results in this process, switching to parallel workers if that takes too long.
+"""Compute a batch of results in this process, and switch to parallel workers if the batch is slow.
 
 Each worker handles one task at a time. Only the task index and its result are passed between processes.
 Ctrl-C terminates the workers immediately.
@@ -16,7 +16,11 @@ from typing import TypeVar
 from multicast_harness.net.sockets._platform import cores, is_linux
 
 PARALLEL_AFTER_S = 0.5
-"""How long to compute locally before starting workers for the rest. Starting them takes about 30 ms."""
+"""The time, in seconds, for which a batch runs in this process before worker processes take over the
+remaining work.
+
+Starting the workers takes about 30 ms.
+"""
 
 Answer = TypeVar("Answer")
 
@@ -24,10 +28,10 @@ Answer = TypeVar("Answer")
 def answers(
     ask: Callable[[int], Answer], size: int, *, jobs: int | None = None
 ) -> Generator[tuple[int, Answer]]:
-    """Yield each index from 0 to ``size - 1`` with its result, in completion order.
+    """Compute the results for the task indexes 0 to ``size - 1``, and yield (index, result) as each finishes.
 
-    At most ``jobs`` workers are started, or one per core if ``jobs`` is None. They are forked, which Windows
-    cannot do and which is unsafe on macOS, so on those systems this process computes all results.
+    At most ``jobs`` workers are started, or one per core if ``jobs`` is None. The workers are forked. Forking
+    is unavailable on Windows and unsafe on macOS, so on those systems this process computes all results.
     """
     began_s = time.monotonic()
     processes = min(jobs or cores(), size) if is_linux() else 1
@@ -51,7 +55,10 @@ def in_index_order(arriving: Iterable[tuple[int, Answer]]) -> Generator[Answer]:
 
 
 _asked: Callable[[int], object] | None = None
-"""In a worker process, the function inherited from the parent."""
+"""The function that a worker process calls for each task.
+
+The worker inherits the function from its parent.
+"""
 
 
 def _in_parallel(
@@ -85,7 +92,7 @@ def _in_parallel(
 
 
 def _init_worker(ask: Callable[[int], object], parent: int) -> None:
-    """Initialise a worker so that it exits with its parent and leaves Ctrl-C to the parent."""
+    """Initialise a worker process so that it exits with its parent and lets the parent handle Ctrl-C."""
     from multicast_harness.engine.runner.workers import die_with_parent  # noqa: PLC0415
 
     global _asked  # noqa: PLW0603  per-process state of a worker

@@ -23,7 +23,10 @@ on the prediction and must not contain file paths, because the same scenario may
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class BatchResult(Generic[Wanted]):
-    """A result with the digest of its request. ``is_earlier`` is true if it was cached by an earlier run."""
+    """The result of one prediction in a batch, with the digest of the request.
+
+    ``is_earlier`` is true if an earlier run cached the result.
+    """
 
     question: str
     wanted: Wanted
@@ -43,5 +46,5 @@ def answer(plan: Plan, ask: Extractor[Wanted]) -> BatchResult[Wanted] | HarnessE
 
 
 def request_digest(plan_digest: str, ask: Extractor[Wanted]) -> str:
-    """Return a digest that identifies a plan and the function applied to its prediction."""
+    """Return a digest that identifies a plan and the function that extracts a result from its prediction."""
     return hashlib.sha256(f"{ask.__module__}.{ask.__qualname__} {plan_digest}".encode()).hexdigest()

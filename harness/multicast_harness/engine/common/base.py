@@ -28,10 +28,11 @@ def _always() -> bool:
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class PersistentLabSettings:
-    """Settings for a persistent lab: its name and a socket bound to its address.
+    """Settings for a persistent lab, including its name and its control socket.
 
-    If ``scenario`` is at rest, it is not run and the network stays in its state at time 0. ``wanted`` is
-    called when the scenario ends. If it returns False, the lab is not left running.
+    If ``scenario.at_rest`` is set, the scenario is not run and the network stays in its state at time 0.
+    ``wanted`` is a callback that is invoked when the scenario ends. If the callback returns False, the lab is
+    not left running.
     """
 
     name: str
@@ -45,8 +46,8 @@ class Options:
     """User options for a run that are not part of the plan.
 
     ``captures`` lists the (switch, port) pairs whose traffic is written to ``folder/<switch>-<port>.pcap``.
-    ``hold`` leaves the lab running after the scenario ends, until the user interrupts it. With ``keep``, the
-    lab can be used during that time. ``folder`` must exist.
+    ``hold`` leaves the lab running after the scenario ends, until the user interrupts it. If ``keep`` is also
+    set, other commands can use the lab while it is left running. ``folder`` must exist.
     """
 
     folder: Path
@@ -54,15 +55,19 @@ class Options:
     hold: bool = False
     keep: PersistentLabSettings | None = None
     report_within_s: float = 0.1
-    """Maximum delay between an event in a lab and its records, measured by the lab kernel's clock."""
+    """The maximum delay between an event in a lab and the emission of the records for that event.
+
+    The delay is measured on the clock of the lab's kernel.
+    """
 
 
 class UnsupportedSetting(str):
-    """A message about a timer value that a backend does not support, with the setting it may come from.
+    """An error message about a timer value that a backend does not support.
 
-    ``device`` is a switch, a VLAN of a switch, or a host. ``setting`` is the key path below the device, such
-    as ("querier", "max_response"). Backends do not know whether the scenario file sets ``value_s`` explicitly
-    or uses a default.
+    The message also identifies the scenario setting that may have specified the value. ``device`` is a
+    switch, a VLAN of a switch, or a host. ``setting`` is the key path below the device in the scenario file,
+    such as ("querier", "max_response"). ``value_s`` is the timer value, which may be explicit in the scenario
+    file or a default. Backends cannot distinguish these two cases.
     """
 
     __slots__ = ("device", "setting", "value_s")
@@ -74,7 +79,7 @@ class UnsupportedSetting(str):
     def __new__(
         cls, text: str, *, device: str, setting: tuple[str, ...], value_s: float
     ) -> UnsupportedSetting:
-        """Create a message and attach the setting that it refers to."""
+        """Create an error message that also identifies the unsupported device setting."""
         made = super().__new__(cls, text)
         made.device, made.setting, made.value_s = device, setting, value_s
         return made
@@ -86,26 +91,27 @@ def is_cpu_bound(backend: Backend) -> bool:
 
 
 class Backend(Protocol):
-    """An implementation that executes plans.
+    """The interface of a backend, which executes plans.
 
-    A backend may have three optional attributes. The pool uses ``computes``, which is True if runs are
-    CPU-bound instead of waiting for a clock, and ``prepare()``, which it calls in the parent process before
-    forking each run. ``kernel`` is the kernel release that labs run on, if it is not the host's kernel.
+    A backend may have three optional attributes. ``computes`` is True if runs are CPU-bound instead of
+    waiting for a clock. ``prepare()`` is a hook that the worker pool calls in the parent process before
+    forking each run. ``kernel`` is the release of the kernel that labs run on, if they do not use the host's
+    kernel.
     """
 
     name: str
     virtual: bool
     """Whether the backend runs in virtual time.
 
-    If so, its output does not depend on the host, the same plan always produces the same records, and no
-    files are left in ``Options.folder``.
+    The output of such a backend does not depend on the host. The same plan always produces the same records,
+    and no files are left in ``Options.folder``.
     """
 
     def refusals(self, plan: Plan) -> tuple[str, ...]:
-        """Return the reasons why this backend cannot run the plan, such as a timer below its minimum.
+        """Return the reasons why this backend cannot run the plan, such as a timer that is too short.
 
-        Nothing is built for this check. A reason caused by a setting is returned as a ``UnsupportedSetting``,
-        so that it can be reported at the location of that setting.
+        The check does not build a lab. A reason caused by a setting is returned as an ``UnsupportedSetting``,
+        so that the error can point to that setting in the scenario file.
         """
         ...
 
@@ -118,7 +124,8 @@ class Backend(Protocol):
         ...
 
     def run(self, plan: Plan, options: Options, emit: Emit) -> None:
-        """Build the network, let it settle, execute and record the timeline, and tear the network down.
+        """Build the network, wait for it to converge, execute and record the timeline, and tear the network
+        down.
 
         Raises LabError if the lab fails and KeyboardInterrupt if interrupted, in both cases after the
         teardown.

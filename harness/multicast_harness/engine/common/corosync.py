@@ -1,4 +1,7 @@
-"""The corosync tool: creates the built-in Totem node for each host and converts its events to records."""
+"""Support for corosync as a tool in scenarios.
+
+This module creates the built-in Totem node for each host, and converts the node's events to records.
+"""
 
 from __future__ import annotations
 
@@ -43,7 +46,7 @@ def _program(plan: Plan, tool: PlanCorosync, host: PlanHost, chance: random.Rand
 
 
 def _ring(times: Times, nodes: int) -> TotemConfig:
-    """Return the Totem timers that corosync would derive from this configuration."""
+    """Return the Totem timers that corosync derives from the configured times and the number of nodes."""
     scaled = {
         "token_s": times.token_s,
         "token_coefficient_s": times.token_coefficient_s,
@@ -85,7 +88,10 @@ def _logged(event: RingLogged, when: EventContext) -> ClusterFormed:
 
 
 def _command_lines(plan: Plan, tool: PlanCorosync, interface: str) -> Mapping[ProgramRole, tuple[str, ...]]:
-    """Return one command line for all hosts. Each host selects its configuration by its own address."""
+    """Return the corosync command line, which is the same for all hosts.
+
+    Each host uses its own address to select its configuration.
+    """
     del interface
     addresses = tuple(address_of(plan.host(name), tool) for name in tool.hosts)
     configurations = (configuration(tool.on(name), addresses) for name in tool.hosts)
@@ -95,9 +101,11 @@ def _command_lines(plan: Plan, tool: PlanCorosync, interface: str) -> Mapping[Pr
 
 
 def _lacks(tool: PlanCorosync, version: str) -> str:
-    """Return an error message if the installed corosync lacks the tool's transport, otherwise "".
+    """Return an error message if the installed corosync does not support the transport that the plan
+    requires.
 
-    By default, newer versions are built for kronosnet only, which ``corosync -v`` reports.
+    Otherwise, return an empty string. By default, newer versions are built for kronosnet only, which
+    ``corosync -v`` reports.
     """
     if "without_udpu" not in version.split() or tool.transport is Transport.KNET:
         return ""

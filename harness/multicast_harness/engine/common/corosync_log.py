@@ -16,22 +16,26 @@ _FORMED = re.compile(r"\bA new membership \((?P<ring>[0-9]+\.[0-9a-f]+)\) was fo
 _MEMBERS = re.compile(r"\[QUORUM\] Members\[[0-9]+\]:(?P<nodes>[0-9 ]*)")
 
 _KNET = {"secauth": "on", "key": "harness-" * 16}
-"""Newer versions reject knet without encryption, and the key must be at least 128 bytes long.
+"""The corosync.conf options that enable encryption for the knet transport.
 
-knet fragments packets itself.
+Newer corosync versions reject knet without encryption, and the key must be at least 128 bytes long. No MTU is
+set, because knet fragments packets itself.
 """
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class RingLogged(Event):
-    """corosync logged that its node joined a new ring. ``members`` contains host names."""
+    """An event for a corosync log message that says that the node joined a new ring.
+
+    ``members`` contains the host names of the ring's members.
+    """
 
     ring: str
     members: tuple[str, ...]
 
 
 class CorosyncLines:
-    """Parses corosync's log, interleaved with the test application's output in omping format."""
+    """Parses corosync's log, in which the test application's omping-style output is interleaved."""
 
     def __init__(self, tool: PlanCorosync) -> None:
         self._hosts = tool.hosts
@@ -49,12 +53,15 @@ class CorosyncLines:
         return self._application.feed(line)
 
     def close(self) -> Iterable[ProbeEvent]:
-        """Return no events, because this parser does not buffer any."""
+        """Signal the end of the corosync log and return the remaining events.
+
+        The result is always empty, because this parser does not buffer events.
+        """
         return ()
 
 
 def configuration(tool: PlanCorosync, addresses: tuple[Address, ...]) -> str:
-    """Return the corosync.conf for a tool of the plan."""
+    """Return the contents of corosync.conf for a cluster in the plan."""
     totem = {
         "version": 2,
         "cluster_name": tool.cluster_name,
@@ -86,7 +93,9 @@ def configuration(tool: PlanCorosync, addresses: tuple[Address, ...]) -> str:
 
 
 def _times(times: Times) -> dict[str, int]:
-    """Return the timers and counts that are set, keyed by their corosync.conf option names."""
+    """Return the Totem timers and counts that the scenario sets, keyed by their corosync.conf
+    option names.
+    """
     seconds = {
         "token": times.token_s,
         "token_coefficient": times.token_coefficient_s,

@@ -1,4 +1,4 @@
-"""The discovery tool: creates the peer discovery program for each host."""
+"""Support for peer discovery as a tool in scenarios. This module creates the program for each host."""
 
 from __future__ import annotations
 

@@ -1,4 +1,7 @@
-"""Pure conversion of program events that map to exactly one record."""
+"""Converts probe program events to run records, for the event types that map to exactly one record.
+
+This module has no side effects.
+"""
 
 from __future__ import annotations
 
@@ -44,6 +47,6 @@ def _figures(event: PeerStatistics, when: EventContext) -> Record:
 
 
 RecordConverter = Callable[[Any, EventContext], Record]
-"""A function that converts an event to a record."""
+"""A function that converts a probe program's event to a run record."""
 COMMON: Mapping[type[Event], RecordConverter] = {OutputLine: _output_line, PeerStatistics: _figures}
-"""Converters for the events that any kind of tool can produce."""
+"""The functions that convert events to run records, for the event types that every probe tool can produce."""

@@ -1,4 +1,4 @@
-"""Pure construction of forged frames, which a host's own network stack would not send."""
+"""Builds forged frames, which a host's own network stack would not send. This module has no side effects."""
 
 from __future__ import annotations
 

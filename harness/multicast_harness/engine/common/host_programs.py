@@ -1,4 +1,4 @@
-"""Types that describe the programs which backends run on hosts for the tools of a plan.
+"""Types that describe the programs that a backend runs on hosts to implement a plan's probe tools.
 
 This module performs no I/O. ``KINDS`` is the registry of tool kinds.
 """
@@ -23,7 +23,10 @@ class Reader(Protocol):
     """A parser for a program's output."""
 
     def feed(self, line: str) -> Iterable[ProbeEvent | Event]:
-        """Parse a line and return its events. Tool-specific events are used without conversion."""
+        """Parse one line of a program's output and return the events that the line represents.
+
+        Tool-specific events are used without conversion.
+        """
         ...
 
     def close(self) -> Iterable[ProbeEvent]:
@@ -32,7 +35,10 @@ class Reader(Protocol):
 
 
 class ProgramRole(Enum):
-    """A host's role in a tool, in start order: roles that others depend on come first."""
+    """The role of a host's program in a probe tool: server, listener or client.
+
+    The members are listed in start order, so that programs that others depend on start first.
+    """
 
     SERVER = "server"
     LISTENER = "listener"
@@ -41,10 +47,10 @@ class ProgramRole(Enum):
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class ScheduledProgram:
-    """A program that runs on a host from ``start_s`` until it exits or is interrupted at ``stop_s``.
+    """A probe program that runs on a host from ``start_s`` until it exits or is interrupted at ``stop_s``.
 
-    omping nodes count as clients although they also answer requests. A listener exits by itself at
-    ``stop_s``. ``program`` has not been started yet.
+    An omping program has the client role although it also answers requests. A program with the listener role
+    exits by itself at ``stop_s``. The ``program`` object has not been started yet.
     """
 
     host: str
@@ -70,27 +76,36 @@ class InstalledProgram:
     command_lines: Callable[[Plan, Any, str], Mapping[ProgramRole, tuple[str, ...]]]
     reader: Callable[[Any], Reader]
     package: str = ""
-    """The package that provides the program, or empty if it is no longer packaged."""
+    """The software package that provides the program.
+
+    The field is empty if no such package exists any more.
+    """
     needs: tuple[str, ...] = ()
-    """Other programs from the same package that it calls."""
+    """Other programs from the same package that the installed program calls."""
     version: tuple[str, ...] = ()
-    """The command that prints its build options, which are passed to ``lacks``."""
+    """The command that prints the build options of the installed third-party program.
+
+    The command's output is passed to the ``lacks`` function, which checks for missing features.
+    """
     lacks: Callable[[Any, str], str] = lambda *_: ""
-    """Describes a feature that the tool needs and this build lacks. Returns "" if nothing is missing."""
+    """A function that describes a required feature that the installed build of the program lacks.
+
+    The function returns an empty string if nothing is missing.
+    """
     needs_terminal: bool = False
-    """Whether the program buffers its output when writing to a pipe."""
+    """Whether the program must run on a terminal, because it buffers its output when writing to a pipe."""
     keeps_answers: bool = True
     """Whether the output lines for individual replies are recorded verbatim."""
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class ToolKind:
-    """Describes how backends run one class of tools.
+    """Describes how backends run one type of probe tool.
 
-    ``program`` creates the built-in program for one of the tool's hosts from the plan, the tool, the host and
-    a random generator. ``servers`` returns the programs that those hosts need elsewhere, given the plan, the
-    tool, and whether the installed program is used as the server. ``records`` has the converters for events
-    that map to exactly one record.
+    ``program`` is a function that takes the plan, the tool, a host and a random generator, and creates the
+    built-in program for that host. ``servers`` is a function that returns the server programs that must run
+    on other hosts. Its arguments are the plan, the tool, and a flag that selects the installed server
+    program. ``records`` holds the converters for events that map to exactly one run record.
     """
 
     program: Callable[[Plan, Any, PlanHost, random.Random], Program]

@@ -33,7 +33,10 @@ class LinkQueue:
         self._stages: list[_Stage] = []
 
     def impair(self, impairments: tuple[Impairment, ...]) -> None:
-        """Replace the active impairments. An unchanged impairment keeps its queue."""
+        """Replace the link's active impairments.
+
+        An impairment that remains unchanged keeps its queue of frames.
+        """
         before = self._stages
         self._stages = []
         for impairment in impairments:
@@ -49,7 +52,10 @@ class LinkQueue:
         return self.pass_on(traits_of(frame), len(frame), at_s) if self._stages else (at_s,)
 
     def pass_on(self, traits: FrameTraits, length: int, at_s: float) -> tuple[float, ...]:
-        """Like ``take``, but for a frame whose traits and length in bytes are already known."""
+        """Return the departure times of a frame whose properties and length in bytes are already known.
+
+        The result has the same meaning as the result of ``take``.
+        """
         copies = [at_s]
         for stage in self._stages:
             if applies_to_traits(stage.impairment, traits):
@@ -58,7 +64,7 @@ class LinkQueue:
 
 
 class _Stage:
-    """Applies one impairment to the frames that it matches."""
+    """A stage of a link queue, which applies one impairment to all matching frames."""
 
     def __init__(self, impairment: Impairment, random: Random, speed: float) -> None:
         self.impairment = impairment
@@ -98,7 +104,12 @@ class FrameTraits:
     kinds: frozenset[FrameKind]
     size: int
     headers: bytes = b""
-    """Headers of the first frame, used by bonds to select a member link. If empty, any link matches."""
+    """The packet headers that a bond hashes to select a member link.
+
+    For a fragmented datagram, they come from the first fragment.
+
+    If the headers are empty, the impairments of every member link apply.
+    """
 
 
 def applies_to_frame(impairment: Impairment, frame: bytes) -> bool:
@@ -109,7 +120,7 @@ def applies_to_frame(impairment: Impairment, frame: bytes) -> bool:
 
 
 def applies_to_traits(impairment: Impairment, traits: FrameTraits) -> bool:
-    """Return whether an impairment applies to a frame with the given traits."""
+    """Return whether a link impairment applies to a frame with the given properties."""
     return (
         impairment.kind in traits.kinds
         and (impairment.larger_than is None or traits.size > impairment.larger_than)
@@ -118,7 +129,10 @@ def applies_to_traits(impairment: Impairment, traits: FrameTraits) -> bool:
 
 
 def traits_of(frame: bytes) -> FrameTraits:
-    """Extract the traits of an untagged Ethernet frame, as received from a packet socket."""
+    """Extract the properties that link impairments match on from an Ethernet frame.
+
+    The frame must be untagged, as received from a packet socket.
+    """
     kinds = {FrameKind.ALL}
     size, hops = len(frame) - _ETHERNET_HEADER, 0
     if frame[:3] == b"\x01\x00\x5e" or frame[:2] == b"\x33\x33":

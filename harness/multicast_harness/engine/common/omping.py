@@ -13,7 +13,10 @@ from multicast_harness.plan.types.model import Plan, PlanHost
 from multicast_harness.plan.workloads.omping import PlanOmping
 
 _NO_ANSWERS = 1
-"""Quiet level that suppresses the line for each reply. Replies are already in the records."""
+"""The omping quiet level that suppresses the output line for each reply.
+
+The lines are not needed because the run's records already contain the replies.
+"""
 
 
 def broadcast_of(plan: Plan, host: PlanHost) -> IPv4Address:
@@ -40,7 +43,7 @@ def _program(plan: Plan, tool: PlanOmping, host: PlanHost, chance: random.Random
 
 
 def _command_lines(plan: Plan, tool: PlanOmping, interface: str) -> Mapping[ProgramRole, tuple[str, ...]]:
-    """Return one command line for all hosts, which lists every address.
+    """Return the omping command line, which is the same on all hosts and lists every host's address.
 
     omping finds the interface from the local address in that list. ``-F`` allows short intervals.
     """

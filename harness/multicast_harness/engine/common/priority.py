@@ -1,8 +1,9 @@
-"""Raise a lab's scheduling priority where permitted, because its timers represent scenario time.
+"""Raise a lab's scheduling priority where permitted, so that its timers follow the scenario's schedule.
 
-Real-time scheduling (SCHED_RR, see sched(7)) is effective regardless of other load. If the kernel rejects it,
-the lowest nice value is used instead. An unprivileged user gets neither. The priority is only raised while a
-scenario runs, because building a lab takes long and would delay other labs.
+Real-time scheduling (SCHED_RR, see sched(7)) is effective regardless of other load. If the kernel rejects
+real-time scheduling, the lowest nice value is used instead. An unprivileged user can use neither method. The
+priority is raised only while a scenario runs, because building a lab takes a long time and would delay other
+labs.
 """
 
 from __future__ import annotations
@@ -16,7 +17,7 @@ from multicast_harness.net.sockets._platform import is_linux
 
 _MIN_NICE = -20
 _PRIORITY = 1
-"""The lowest SCHED_RR priority (sched(7))."""
+"""The real-time scheduling priority that a lab requests, which is the lowest SCHED_RR priority (sched(7))."""
 
 
 @contextmanager

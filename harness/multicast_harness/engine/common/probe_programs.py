@@ -35,7 +35,10 @@ KINDS: dict[type[PlanTool], ToolKind] = {
 
 
 def installed_program(tool: PlanTool) -> InstalledProgram:
-    """Return the installed counterpart of a tool. Raises HostError if there is none."""
+    """Return the description of the third-party program that runs a tool with ``tool: system``.
+
+    Raises HostError if the tool is only available as a built-in program.
+    """
     installed = KINDS[type(tool)].installed
     if installed is None:
         missing = f"{tool.name} has tool: system, but {tool.program} is only available as a built-in tool"
@@ -46,9 +49,10 @@ def installed_program(tool: PlanTool) -> InstalledProgram:
 def programs_of(
     plan: Plan, tool: PlanTool, chance_seed: int, *, installed: bool = False
 ) -> tuple[ScheduledProgram, ...]:
-    """Create the programs for a tool: any server first, then one program per host in order.
+    """Create the programs for a probe tool: any server first, then one program per host in order.
 
-    With ``installed``, the programs represent the installed ones, where one server handles both IP versions.
+    With ``installed``, the result describes the third-party programs, whose server handles both IP versions
+    in one process.
     """
     kind = KINDS[type(tool)]
     found = list(kind.servers(plan, tool, installed))

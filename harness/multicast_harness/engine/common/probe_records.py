@@ -1,8 +1,9 @@
 """Convert probe tool events to records, for all backends and for both built-in and installed programs.
 
-A tool sends thousands of requests, so one record covers a run of requests that have consecutive sequence
-numbers and are one tool period apart. Replies are combined in the same way as long as their size and distance
-do not change. ``flush`` writes the runs that are still open. The only side effect is calling ``emit``.
+A tool sends thousands of requests, so one record covers a series of requests that have consecutive sequence
+numbers and are one tool period apart. Replies are combined in the same way as long as their size and hop
+count do not change. ``flush`` writes the series that are still buffered. The only side effect is calling
+``emit``.
 """
 
 from __future__ import annotations
@@ -35,12 +36,16 @@ _ALL = -1
 """Key used instead of a peer address for requests that are sent to all peers at once."""
 
 MembershipCallback = Callable[[str, int, Address, SourceFilter | None], None]
-"""Callback that receives a host, a tool number, a group and the tool's source filter (None: not joined)."""
+"""A callback that is invoked when a probe tool's group membership changes.
+
+The arguments are the host, the tool number, the group and the tool's source filter. The filter is None if the
+tool is not a member of the group.
+"""
 
 
 @dataclass(slots=True)
 class _Requests:
-    """A run of requests to the same peers with consecutive sequence numbers."""
+    """A series of probe requests to the same peers, with consecutive sequence numbers."""
 
     peers: tuple[Address, ...]
     first_s: float
@@ -51,7 +56,10 @@ class _Requests:
 
 @dataclass(slots=True)
 class _Answers:
-    """A run of replies that differ from the first reply, ``like``, only in their sequence numbers."""
+    """A series of probe replies that are identical except for their sequence numbers.
+
+    ``like`` is the first reply.
+    """
 
     like: AnswerReceived
     first_s: float
@@ -61,10 +69,11 @@ class _Answers:
 
 
 class ToolRecords:
-    """Writes the records of one tool, using an ``HostToolRecorder`` for each participating host.
+    """Writes the run records of one probe tool, using a ``HostToolRecorder`` for each participating host.
 
-    A request or reply continues a run if it is less than half a period early or late. ``slack_s`` is an extra
-    tolerance for scheduling delays on a real host. ``wanted`` is called when a membership changes.
+    Consecutive requests or replies are merged into one record if each occurs within half a request interval
+    of its expected time. ``slack_s`` is an extra tolerance for scheduling delays on a real host. ``wanted``
+    is a callback that is invoked when a host joins or leaves a group.
     """
 
     def __init__(
@@ -84,7 +93,7 @@ class ToolRecords:
         self._accounts: dict[str, HostToolRecorder] = {}
 
     def of(self, host: str) -> HostToolRecorder:
-        """Return the account for a host, creating it if necessary."""
+        """Return the event recorder for a host, creating the recorder if necessary."""
         if host not in self._accounts:
             self._accounts[host] = HostToolRecorder(
                 self._tool, host, self._names, self._emit, slack_s=self._slack_s, wanted=self._wanted
@@ -92,7 +101,7 @@ class ToolRecords:
         return self._accounts[host]
 
     def flush(self) -> None:
-        """Write the open runs of every host."""
+        """Write the buffered request and reply records of every host."""
         for account in self._accounts.values():
             account.flush()
 
@@ -126,12 +135,15 @@ class HostToolRecorder:
         self._joined: dict[tuple[Address, Address | None], None] = {}
         """The (group, source) pairs that the program has joined. A source of None means any source."""
         self._requests: dict[int, _Requests] = {}
-        """Keyed by ``_ALL`` or by the peer address as an integer, which is faster to hash."""
+        """The buffered series of probe requests, keyed by ``_ALL`` or by the peer's address.
+
+        The address is stored as an integer, which is faster to hash.
+        """
         self._answers: dict[tuple[int, Cast, bool], _Answers] = {}
-        """Keyed by address, cast and duplicate flag."""
+        """The buffered series of probe replies, keyed by peer address, addressing mode and duplicate flag."""
 
     def __call__(self, event: Event, at_s: float, /) -> None:
-        """Process an event. Timestamps must not decrease."""
+        """Process an event from the probe program. Events must be passed in chronological order."""
         match event:
             case AnswerReceived():
                 self._answered(event, at_s)
@@ -153,7 +165,7 @@ class HostToolRecorder:
                 self._emit(self._records[type(event)](event, when))
 
     def flush(self) -> None:
-        """Write the open runs."""
+        """Write the host's buffered request and reply records."""
         requests, self._requests = self._requests, {}
         for sent in requests.values():
             self._write_requests(sent)
@@ -174,7 +186,7 @@ class HostToolRecorder:
         self._update_wanted(change.group)
 
     def _leave_all(self, at_s: float) -> None:
-        """Leave all groups, because the sockets of a program are closed when it exits."""
+        """Record that the program left all its groups, because its sockets are closed when it exits."""
         if self._joined:
             groups = dict.fromkeys(group for group, _ in self._joined)
             self._joined.clear()
@@ -215,7 +227,10 @@ class HostToolRecorder:
         self._answers[key] = _Answers(event, at_s, at_s, event.sequence, event.sequence + 1)
 
     def _continues(self, run: _Requests | _Answers, sequence: int, at_s: float) -> bool:
-        """Return whether this is the next sequence number of a run and occurs at about the expected time."""
+        """Return whether a probe request or reply continues a buffered series.
+
+        The request or reply must have the next sequence number and must occur at about the expected time.
+        """
         if sequence != run.following:
             return False
         off_s = at_s - run.first_s - (sequence - run.first) * self._period_s
@@ -257,9 +272,9 @@ class HostToolRecorder:
 
 
 def _filter(sources: list[Address | None]) -> SourceFilter | None:
-    """Return the source filter for a group joined with these sources, where None means any source.
+    """Return the source filter for a group that was joined for the given sources.
 
-    Return None if the list is empty.
+    A source of None stands for any source. Return None if the list of sources is empty.
     """
     if not sources:
         return None

@@ -13,7 +13,7 @@ from multicast_harness.net.wire.membership import Address, Query
 
 
 class Journal:
-    """Writes the records of one named device.
+    """Writes the snooping table changes and protocol messages of one device to the run's records.
 
     Methods take timestamps from the backend's clock. ``scenario`` converts them to scenario time.
     """
@@ -56,7 +56,7 @@ class Journal:
         )
 
     def queried(self, dialect: Dialect, query: Query, source: Address, now: float) -> None:
-        """Record that the device, which is a host, received a query from ``source``."""
+        """Record that a host received an IGMP or MLD query from ``source``."""
         self._emit(
             Queried(
                 at_s=self._scenario(now),
@@ -86,5 +86,8 @@ class Journal:
 
 @lru_cache(maxsize=256)
 def _text(address: Address | None) -> str:
-    """Format an address for a record. Cached because a few groups and queriers appear in most records."""
+    """Format an address for a record.
+
+    The result is cached because most records contain the same few group and querier addresses.
+    """
     return str(address or "")

@@ -1,9 +1,9 @@
 """The driver for a snooping switch's state machines, shared by labs and the model.
 
-A switch has independent state machines for IGMP and MLD (RFC 4541 section 3). The driver records their
-effects and applies them to the forwarding tables before it sends any frames. A backend's subclass supplies
-received frames, implements sending, is notified before the tables change, and provides an alarm for the state
-machines' deadlines. The driver never reads a clock itself.
+A switch has independent state machines for IGMP and MLD (RFC 4541 section 3). The driver records the state
+machines' table changes and applies them to the forwarding tables before it sends any frames. Each backend
+subclasses the driver. The subclass supplies received frames, implements sending, is notified before the
+tables change, and provides a timer for the state machines' deadlines. The driver never reads a clock itself.
 """
 
 from __future__ import annotations
@@ -38,7 +38,10 @@ if TYPE_CHECKING:
 
 
 def _forwarding_filters(switch: PlanSwitch) -> ForwardingFilters | None:
-    """Return the filters that apply between two ports of a switch, or None if it has none."""
+    """Return a switch's packet filters that match on both the ingress port and the egress port.
+
+    Return None if the switch has no such filters.
+    """
     if not any(item.ingress and item.egress for item in switch.filters):
         return None
     from multicast_harness.plan.types._filtering import ForwardingFilters  # noqa: PLC0415  rarely needed
@@ -51,18 +54,21 @@ def _blocked_ports(limits: Iterable[PortLimit]) -> frozenset[str]:
 
 
 class Alarm(Protocol):
-    """A timer that calls its owner at the earliest time that has been set."""
+    """A timer that invokes a callback at the earliest deadline that has been set."""
 
     def set(self, at_s: float | None, /) -> None:
-        """Fire no later than ``at_s``. None requests no call."""
+        """Schedule the timer to fire no later than ``at_s``. Do nothing if ``at_s`` is None."""
 
     @property
     def next_s(self) -> float:
-        """The time of the next call, or ``math.inf`` if none is scheduled."""
+        """The time at which the timer fires next, or ``math.inf`` if the timer is not scheduled."""
 
 
 class ProtocolPlane:
-    """One protocol's state machine, settings (in scenario seconds) and forwarding tables."""
+    """A switch's snooping state for either IGMP or MLD: the state machine, settings and forwarding tables.
+
+    Times in the settings are in scenario seconds.
+    """
 
     __slots__ = ("behaviour", "machine", "tables")
 
@@ -72,12 +78,14 @@ class ProtocolPlane:
         self.tables = ForwardingTables(behaviour.forwarding)
 
     def take(self, behaviour: SnoopingConfig) -> None:
-        """Store new settings. The caller must reconfigure the state machine separately."""
+        """Store new snooping settings. The caller must reconfigure the snooping state machine separately."""
         self.behaviour = behaviour
         self.tables.settings = behaviour.forwarding
 
     def may_be_refresh(self, heard: MessageSeen) -> bool:
-        """Return whether a message is a report that may only refresh existing state."""
+        """Return whether a message is a membership report that may only refresh an existing
+        snooping entry.
+        """
         if heard.sent or not heard.what.startswith("report"):
             return False
         if int(heard.what.removeprefix("report v")) > self.behaviour.newest_version:
@@ -89,7 +97,7 @@ class SnoopingDriver(ABC):
     """The control plane of one switch. ``speed`` is the factor by which its timers are accelerated."""
 
     records_every_report: ClassVar[bool] = True
-    """Whether to record reports that change nothing."""
+    """Whether the driver also records membership reports that do not change any snooping state."""
 
     def __init__(self, switch: PlanSwitch, journal: Journal, alarm: Alarm, *, speed: float = 1.0) -> None:
         self.name = switch.name
@@ -98,7 +106,7 @@ class SnoopingDriver(ABC):
         self._alarm = alarm
         self._speed = speed
         self._reached_s = -math.inf
-        """The latest timestamp passed to the state machines."""
+        """The latest timestamp that has been passed to the snooping state machines."""
         self._nodes = frozenset(port.name for port in switch.ports if port.peer_kind is PeerKind.NODE)
         self._filters = _forwarding_filters(switch)
         self._blocked: frozenset[str] = frozenset()
@@ -107,7 +115,10 @@ class SnoopingDriver(ABC):
         queue = GroupQueue()
         self._querier_group = switch.querier_group
         self._bridge_vlans: list[SnoopingDriver] = []
-        """The drivers of all VLANs that share their querier state with this one, including itself."""
+        """The snooping drivers of all VLANs on the bridge that share their querier state with this VLAN.
+
+        The list includes this driver.
+        """
         self._replicas = self._create_replicas(switch) if switch.querier_group else {}
         self._planes = {
             dialect: ProtocolPlane(
@@ -118,7 +129,9 @@ class SnoopingDriver(ABC):
         }
 
     def _create_replicas(self, switch: PlanSwitch) -> dict[Dialect, BridgeVlan]:
-        """Create the state machines for one VLAN of a bridge with shared state."""
+        """Create the snooping state machines for one VLAN of a bridge whose VLANs share their
+        querier state.
+        """
         from multicast_harness.net.protocols._bridge_vlan import BridgeVlan  # noqa: PLC0415  rarely needed
 
         ports = [port.name for port in switch.ports]
@@ -136,7 +149,10 @@ class SnoopingDriver(ABC):
 
     @staticmethod
     def connect_vlans(drivers: Iterable[object]) -> None:
-        """Connect the drivers that share a querier state. Objects of other types are ignored."""
+        """Connect the snooping drivers of VLANs that share their querier state.
+
+        Objects in ``drivers`` that are not snooping drivers are ignored.
+        """
         groups: dict[str, list[SnoopingDriver]] = {}
         for driver in drivers:
             if isinstance(driver, SnoopingDriver) and driver._querier_group:
@@ -153,24 +169,39 @@ class SnoopingDriver(ABC):
         """Return the current time."""
 
     def _catch_up(self) -> float:
-        """Process pending input and return the current time, so that management actions come after it."""
+        """Process the frames that are waiting to be read, and return the current time.
+
+        This ensures that a management action takes effect after the frames that arrived before the action.
+        """
         return self._now()
 
     def _not_before_latest(self, at_s: float) -> float:
-        """Return the time to pass to the state machines for an event of another VLAN at ``at_s``."""
+        """Return the timestamp at which this VLAN's state machines process an event that occurred in another
+        VLAN at ``at_s``.
+        """
         return at_s
 
     @abstractmethod
     def _before_change(self, dialect: Dialect, change: TableChange | None) -> None:
-        """Handle an imminent change to a table entry. None means that any lookup result may change."""
+        """Prepare for a change that is about to be made to a snooping table entry.
+
+        If ``change`` is None, the result of any table lookup may change.
+        """
 
     @abstractmethod
     def _send(self, sends: Iterable[Send]) -> None:
-        """Send frames. Table changes made so far must apply to all traffic that follows these frames."""
+        """Send frames from the switch.
+
+        All table changes made so far must take effect before any traffic that follows these frames is
+        forwarded.
+        """
 
     @abstractmethod
     def _control_storms(self, limits: tuple[PortLimit, ...]) -> None:
-        """Start dropping incoming traffic above these limits, which are given in scenario time."""
+        """Enable storm control, which drops incoming traffic above the given per-port rate limits.
+
+        The rates refer to scenario time.
+        """
 
     # --- operations ---------------------------------------------------------------------------------------
 
@@ -191,7 +222,7 @@ class SnoopingDriver(ABC):
             self._carry_out(dialect, plane.machine.restart(now), now)
 
     def configure(self, behaviour: SnoopingConfig) -> None:
-        """Apply a configuration change to the state machine of the settings' protocol."""
+        """Apply new snooping settings to the IGMP or MLD state machine that they belong to."""
         dialect = behaviour.dialect
         plane = self._planes[dialect]
         if behaviour == plane.behaviour:
@@ -206,9 +237,9 @@ class SnoopingDriver(ABC):
         self._carry_out(dialect, plane.machine.reconfigure(self._scaled(behaviour), now), now)
 
     def port_changed(self, port: str, *, up: bool) -> None:
-        """Handle a port going down or coming up.
+        """Handle a switch port going down or coming up.
 
-        Frames pending on a port that has come back up are read only after the state machines know it is up.
+        When a port comes up, the state machines are notified before any frames waiting on the port are read.
         """
         now = self._now() if up else self._catch_up()
         for dialect, plane in self._planes.items():
@@ -223,14 +254,18 @@ class SnoopingDriver(ABC):
             self._carry_out(dialect, plane.machine.topology_change(now), now)
 
     def keep_reports_from_nodes(self, kept: bool) -> None:
-        """Stop or resume forwarding reports to nodes.
+        """Stop or resume forwarding membership reports to the cluster nodes.
 
-        This prevents report suppression when many nodes join at the same time.
+        Withholding the reports prevents report suppression when many nodes join at the same time.
         """
         self.keeps_reports_from_nodes = kept
 
     def knows(self, group: Address, port: str, sources: tuple[Address, ...] = ()) -> bool:
-        """Return whether a port is a member of a group for these sources, or does not need to be one."""
+        """Return whether the switch is ready to forward a group's traffic from the given sources to a port.
+
+        This is the case if the port is a member port. It is also the case if no membership is needed, because
+        snooping is disabled or the switch always floods the group.
+        """
         plane = self._planes.get(Dialect.of(group))
         if plane is None or not plane.behaviour.snooping or plane.behaviour.never_prunes(group):
             return True
@@ -246,14 +281,18 @@ class SnoopingDriver(ABC):
     # --- running the state machines -----------------------------------------------------------------------
 
     def _plane_of(self, frame: bytes) -> ProtocolPlane | None:
-        """Return the plane for a frame's network protocol, or None if such frames are only forwarded."""
+        """Return the switch's IGMP or MLD snooping state for a frame's network protocol.
+
+        Return None if the switch forwards such frames without snooping them.
+        """
         dialect = Dialect.of_frame(frame)
         return None if dialect is None else self._planes.get(dialect)
 
     def _receive(self, port: str, frame: bytes, now: float) -> list[Send]:
         """Pass a frame to the relevant state machines and return the frames to send.
 
-        PIM is forwarded like data, and is passed to a state machine only if that learns router ports from it.
+        PIM frames are forwarded like data. They are passed to a state machine only if the switch learns
+        router ports from PIM.
         """
         plane = self._plane_of(frame)
         if plane is None or port in self._blocked:
@@ -280,15 +319,16 @@ class SnoopingDriver(ABC):
         return sends
 
     def _observe(self, dialect: Dialect, message: SharedMessage, at_s: float) -> None:
-        """Apply a message that another VLAN of the bridge has received."""
+        """Update this VLAN's snooping state with a message that another VLAN of the same bridge received."""
         now = self._not_before_latest(at_s)
         self._carry_out(dialect, self._replicas[dialect].observe(message, now), now)
 
     def _tick(self, now: float) -> list[Send]:
-        """Process expired timers and return the frames to send.
+        """Process expired snooping timers and return the frames to send.
 
-        The VLANs of a bridge with shared state process their timers together. If a query could arrive in
-        between, they might elect different queriers.
+        VLANs that share their querier state process their timers together. Otherwise, a query could arrive
+        after one VLAN had processed its timers but before another had, and the VLANs might elect different
+        queriers.
         """
         if self._replicas and any(replica.is_due(now) for replica in self._replicas.values()):
             for vlan in self._bridge_vlans:
@@ -308,9 +348,10 @@ class SnoopingDriver(ABC):
         self._finish(self._apply_effects(dialect, effects, now))
 
     def _finish(self, sends: Iterable[Send]) -> None:
-        """Send frames and set the alarm for the state machines' next deadlines.
+        """Send frames and schedule the timer for the state machines' next deadlines.
 
-        A deadline that is due immediately may lie in the past, which must not be counted as lateness.
+        A deadline that is due immediately may lie in the past, which must not be counted as a scheduling
+        delay.
         """
         self._send(sends)
         for plane in self._planes.values():
@@ -318,7 +359,10 @@ class SnoopingDriver(ABC):
                 self._alarm.set(max(due_s, self._reached_s))
 
     def _apply_effects(self, dialect: Dialect, effects: Iterable[Effect], now: float) -> list[Send]:
-        """Record a state machine's effects, apply them to its tables, and return the frames to send."""
+        """Record the effects that a snooping state machine produced, and apply them to the forwarding tables.
+
+        Return the frames to send.
+        """
         self._reached_s = max(self._reached_s, now)
         plane, journal = self._planes[dialect], self._journal
         sends: list[Send] = []

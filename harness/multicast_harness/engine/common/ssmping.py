@@ -1,7 +1,7 @@
-"""The ssmping and asmping tools and their server, ssmpingd (installed variant: ssmping 0.9.1).
+"""The ssmping and asmping tools and their server, ssmpingd. The installed variant is ssmping 0.9.1.
 
-All tools that use a host as their server share one ssmpingd, because only one process can bind its port. The
-server belongs to the first of these tools and runs as long as any of them does.
+Tools that have the same server host share one ssmpingd, because only one process can bind the server port.
+The server belongs to the first of these tools, and runs as long as any of the tools is running.
 """
 
 from __future__ import annotations
@@ -67,7 +67,10 @@ def _server_of(tool: SsmpingdClients, installed: bool) -> tuple[str, Made, int]:
 def _command_lines(
     plan: Plan, tool: SsmpingdClients, interface: str
 ) -> Mapping[ProgramRole, tuple[str, ...]]:
-    """Return command lines that name the interface, because lab hosts have no multicast route."""
+    """Return the command lines of the installed ssmping programs.
+
+    The command lines specify the interface, because lab hosts have no multicast route.
+    """
     count = () if tool.count is None else ("-c", str(tool.count))
     size = () if tool.size is None else ("-s", str(tool.size))
     group = (str(tool.group),) if isinstance(tool, PlanAsmping) else ()
@@ -86,4 +89,4 @@ SSMPING = ToolKind(
         command_lines=_command_lines, reader=lambda _: SsmpingParser(), package="ssmping"
     ),
 )
-"""Used for both ssmping and asmping, which differ only in the group that their hosts join."""
+"""Describes how backends run ssmping and asmping, which differ only in the group that their hosts join."""

@@ -25,10 +25,13 @@ class Network(Protocol):
         """Start or stop a host's querier."""
 
     def set_cable(self, ends: Iterable[End], *, up: bool) -> None:
-        """Set a link's switch ports down or up. An attached host loses or regains its carrier."""
+        """Bring a link up or down by changing the state of the switch ports at its ends.
+
+        A host that is attached to the link regains or loses its carrier.
+        """
 
     def impair(self, ends: Iterable[ImpairedEnd]) -> None:
-        """Replace the impairments for frames that leave these link ends."""
+        """Replace the egress impairments of the given link ends."""
 
     def topology_changed(self, switch: str) -> None:
         """Notify a switch of a spanning tree topology change."""
@@ -37,10 +40,13 @@ class Network(Protocol):
         """Restart a switch, which clears its tables."""
 
     def restart_host(self, name: str) -> None:
-        """Set a host's interface down and up again. The host sends no leave and reports its groups again."""
+        """Bring a host's interface down and up again.
+
+        The host sends no leave messages, and afterwards sends new membership reports for its groups.
+        """
 
     def change_over(self, bond: str, ports: Iterable[str]) -> None:
-        """Make the member links at these ports the only active links of a bond."""
+        """Fail over a bond, so that only the member links on the given ports are active."""
 
     def report_again(self, host: str) -> None:
         """Make a host report all its memberships immediately, as it does after a bond failover."""
@@ -70,7 +76,10 @@ class Timeline:
         self._emit = emit
 
     def carry_out(self, action: Action, late_s: float = 0.0) -> None:
-        """Execute one step. The step is recorded first so that it precedes its effects in the record."""
+        """Execute one timeline step.
+
+        The step is recorded before it is executed, so that it precedes its effects in the run's records.
+        """
         name = action.name or ""
         self._emit(
             StepExecuted(at_s=action.at_s, text=action.text, name=name, late_s=late_s, devices=action.devices)

@@ -25,19 +25,21 @@ _MAX_NAME_LENGTH = 60
 _READINGS = 3
 _CONNECT_TIMEOUT_S = 5.0
 _LISTENS = "00010000"
-"""The flags of a listening socket (__SO_ACCEPTCON in linux/net.h)."""
+"""The value of the Flags column in /proc/self/net/unix for a listening socket (__SO_ACCEPTCON in
+linux/net.h).
+"""
 _CREDENTIALS = struct.Struct("iII")
-"""struct ucred: process ID, user ID and group ID."""
+"""The layout of ``struct ucred``, which holds a socket peer's process ID, user ID and group ID."""
 
 
 class NoLabError(HarnessError):
-    """Raised when the current user has no such lab."""
+    """Raised when the current user has no lab with the requested name."""
 
     exit_code = ExitCode.BAD_INPUT
 
 
 class NameTakenError(HarnessError):
-    """Raised when a lab with this name already exists."""
+    """Raised when a lab with the requested name already exists."""
 
     exit_code = ExitCode.BAD_INPUT
 
@@ -48,7 +50,7 @@ def as_name(text: str) -> str:
 
 
 def claim(wanted: str, *, exactly: bool = False) -> tuple[str, socket.socket]:
-    """Reserve an unused lab name, and return it with the socket that is bound to it.
+    """Reserve an unused lab name, and return the name and the socket that is bound to that name.
 
     The name is ``wanted``, with a number appended if necessary. If ``exactly`` is true, NameTakenError is
     raised instead of appending a number.
@@ -67,8 +69,8 @@ def claim(wanted: str, *, exactly: bool = False) -> tuple[str, socket.socket]:
 def bind(name: str) -> socket.socket:
     """Bind a socket to a lab's address in this thread's network namespace. Raises NameTakenError.
 
-    Only the lab daemon may call listen() on it, because the kernel reports that caller's credentials to
-    peers.
+    Only the lab daemon may call listen() on the socket, because the kernel gives connecting peers the
+    credentials of the process that called listen().
     """
     sock = socket.socket(socket.AF_UNIX, socket.SOCK_STREAM)
     try:
@@ -138,7 +140,10 @@ def is_same_user(sock: socket.socket) -> bool:
 
 
 def credentials(sock: socket.socket) -> tuple[int, int]:
-    """Return the peer's process ID and user ID. The process ID is 0 if it is not visible from here."""
+    """Return the process ID and user ID of a socket's peer.
+
+    The process ID is 0 if the peer is not visible in this PID namespace.
+    """
     found = sock.getsockopt(socket.SOL_SOCKET, socket.SO_PEERCRED, _CREDENTIALS.size)
     process, user, _ = _CREDENTIALS.unpack(found)
     return process, user

@@ -20,7 +20,10 @@ Write = Callable[[Frame, float], None]
 
 
 def capture(port: str, write: Write, count: int | None) -> int:
-    """Pass the frames of both directions to ``write``, stopping after ``count`` frames if given. Return 0."""
+    """Capture an interface's incoming and outgoing frames and pass each frame to ``write``.
+
+    Stop after ``count`` frames if a count is given. The return value is always 0.
+    """
     tap = Tap(port, outgoing=True)
     wall_clock_s = time.time() - time.monotonic()
     seen = 0
@@ -45,7 +48,10 @@ def capture_for_user(device: str, port: str, count: int | None, *, pcap: bool) -
 
 
 def as_pcap(file: BinaryIO) -> Write:
-    """Return a callback that writes pcap and flushes after each frame, so that it works with a pipe."""
+    """Return a callback that writes frames to a file in pcap format.
+
+    The callback flushes the file after each frame, so that the output can be read through a pipe.
+    """
     writer = PcapWriter(file)
     file.flush()
 

@@ -29,14 +29,17 @@ class RequestRejectedError(HarnessError):
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class Response:
-    """A response from the lab daemon. The caller must close the file descriptors that come with it."""
+    """A response from the lab daemon.
+
+    The caller must close any file descriptors that accompany the response.
+    """
 
     said: Message
     descriptors: Sequence[int] = ()
 
     @property
     def namespaces(self) -> dict[str, int]:
-        """The file descriptors, by namespace type."""
+        """The namespace file descriptors that the lab daemon sent, keyed by namespace type."""
         return dict(zip(self.said["kinds"], self.descriptors, strict=True))
 
 
@@ -60,7 +63,8 @@ def select_lab(name: str | None) -> str:
 def send_request(lab: str, do: str, **details: object) -> Response:
     """Send a request to a lab daemon and return the response.
 
-    Raises NoLabError, RefusedError, or LabError if the daemon does not respond.
+    Raises NoLabError if the lab does not exist, RequestRejectedError if the daemon rejects the request, and
+    LabError if the daemon does not respond.
     """
     with closing(addresses.connect(lab, _RESPONSE_TIMEOUT_S)) as sock:
         try:
@@ -87,7 +91,10 @@ def send_request(lab: str, do: str, **details: object) -> Response:
 
 
 def enter(lab: str, node: str) -> tuple[str, dict[str, int]]:
-    """Resolve a node or switch name, and return it with its namespace descriptors by type."""
+    """Resolve the name of a node or switch in a persistent lab.
+
+    Return the device name and the file descriptors of the device's namespaces, keyed by namespace type.
+    """
     answer = send_request(lab, "enter", device=node)
     return answer.said["device"], answer.namespaces
 

@@ -1,9 +1,9 @@
-"""The framing protocol between a command and a program that it runs in another kernel.
+"""The framing protocol between an ``mcast`` command and a program that the command runs in another kernel.
 
 File descriptors cannot be passed between kernels, so streams, signals and the terminal size are sent as
-frames over one connection. The remote side is part of the virtual backend. Neither side ever blocks on the
-other. Data that cannot be sent yet is buffered, and a side with buffered data stops reading input that would
-add to it.
+frames over one connection. The remote side is part of the virtual backend. Neither side ever blocks while
+waiting for the other side. Data that cannot be sent yet is buffered, and a side with buffered data stops
+reading any input that would enlarge the buffer.
 """
 
 from __future__ import annotations
@@ -29,24 +29,32 @@ Size = tuple[int, int]
 
 
 class Kind(IntEnum):
-    """The frame type. Except for the first three types, the payload is a number as text, or empty."""
+    """The type of a frame in the remote execution protocol.
+
+    For types other than BEGIN, INPUT and OUTPUT, the payload is either empty or a number written as text.
+    """
 
     BEGIN = 1
-    """Sent to the remote side. The payload is a pickled ``ExecRequest`` for the function to run."""
+    """The frame that starts a function on the remote side. The payload is a pickled ``ExecRequest``."""
     INPUT = 2
-    """Input for the program, sent on request. An empty payload means end of file."""
+    """A frame with input for the remote program, sent when the remote side requests input.
+
+    An empty payload means end of file.
+    """
     OUTPUT = 3
     """Output from the program: one byte with the stream number, followed by the data."""
     ASK = 4
-    """Sent to the command when the program can accept more input."""
+    """The frame that the remote side sends to request more input when the program can accept it."""
     UNREAD = 5
-    """The reader of this stream has closed it."""
+    """A frame that notifies the remote side that one of the program's output streams has been closed by its
+    reader.
+    """
     SIGNAL = 6
     SIZE = 7
-    """The terminal's rows and columns, separated by a space."""
+    """A frame whose payload is the terminal's number of rows and columns, separated by a space."""
     STOPPED = 8
     ENDED = 9
-    """The program has exited. The payload is its shell-style exit status."""
+    """A frame that reports that the program has exited. The payload is the shell-style exit status."""
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -149,7 +157,7 @@ class Signals:
         return self._reader
 
     def taken(self) -> list[int]:
-        """Return the signals received since the last call."""
+        """Return the signals that were received since this method was last called."""
         with suppress(BlockingIOError):
             os.read(self._reader, CHUNK)
         came, self._came = self._came, []
@@ -157,10 +165,10 @@ class Signals:
 
 
 def ready(wanted: dict[int, int], timeout_s: float | None = None) -> dict[int, int]:
-    """Wait for poll(2) events, given by descriptor, and return the events that occurred.
+    """Wait with poll(2) for the given events, and return the events that occurred.
 
-    Descriptors with an empty event mask are not registered, because poll(2) would keep reporting their
-    hang-up.
+    Both ``wanted`` and the result map file descriptors to event masks. Descriptors with an empty event mask
+    are not registered, because poll(2) would keep reporting their hang-up.
     """
     poll = select.poll()
     for descriptor, events in wanted.items():

@@ -1,7 +1,8 @@
-"""Run a program or a Python function inside a persistent lab, as a child of this command.
+"""Run a program or a Python function inside a persistent lab, as a child of the ``mcast`` process.
 
-The child is in the lab's PID namespace, so it and its descendants end with the lab. It shares the standard
-streams and the terminal of this command, which waits for it, forwards signals and exits with its status.
+The child is in the lab's PID namespace, so the child and its descendants end with the lab. The child shares
+the standard streams and the terminal of ``mcast``, which waits for the child, forwards signals and exits with
+the child's status.
 """
 
 from __future__ import annotations
@@ -91,7 +92,10 @@ def _execute(argv: tuple[str, ...], environment: dict[str, str]) -> int:
 
 
 def _enter(kind: str, namespaces: Mapping[str, int]) -> None:
-    """Enter a namespace unless this process is already in it, which the kernel would reject."""
+    """Enter a namespace unless this process is already in it.
+
+    The kernel would reject such a redundant request.
+    """
     descriptor = namespaces.get(kind)
     if descriptor is None or os.fstat(descriptor).st_ino == os.stat(f"/proc/self/ns/{kind}").st_ino:  # noqa: PTH116
         return
@@ -131,9 +135,10 @@ def _folder() -> str:
 
 
 def _wait_for(child: int, handed_on: Collection[signal.Signals]) -> int:
-    """Wait for the child, forward signals from other processes, and stop whenever the child stops.
+    """Wait for the child process to exit, and forward the signals that other processes send.
 
-    Signals from the terminal reach both processes and are not forwarded.
+    This process suspends itself whenever the child is suspended. Signals from the terminal reach both
+    processes and are not forwarded.
     """
     while True:
         found = signal.sigwaitinfo(_WAITED_FOR)
@@ -155,7 +160,11 @@ def _wait_for(child: int, handed_on: Collection[signal.Signals]) -> int:
 
 @contextmanager
 def _restoring_terminal() -> Iterator[None]:
-    """Reclaim the terminal after the block if this process had it before. A shell does not hand it back."""
+    """Restore this process to the terminal's foreground when the ``with`` block ends.
+
+    This applies only if the process was in the foreground before the block. A shell that runs inside the
+    block takes over the terminal and does not give it back.
+    """
     try:
         terminal = os.open("/dev/tty", os.O_RDWR | os.O_CLOEXEC)
     except OSError:

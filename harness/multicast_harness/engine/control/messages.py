@@ -1,4 +1,7 @@
-"""The control protocol of a lab: one line of JSON per request and response, with optional descriptors."""
+"""The control protocol of a persistent lab.
+
+Each request and each response is one line of JSON, optionally accompanied by file descriptors.
+"""
 
 from __future__ import annotations
 
@@ -11,7 +14,10 @@ Message = dict[str, Any]
 
 MAX_DESCRIPTORS = 8
 KERNEL = "kernel"
-"""Replaces the namespace types if a lab has a separate kernel. The connection itself then leads to it."""
+"""The marker that a lab daemon sends instead of namespace types if the lab runs on a separate kernel.
+
+The control connection is then used to communicate with that kernel.
+"""
 _READ_SIZE = 1 << 16
 
 
@@ -25,7 +31,10 @@ def send(sock: socket.socket, message: Message, descriptors: Sequence[int] = ())
 
 
 def receive(sock: socket.socket) -> tuple[Message, list[int]] | None:
-    """Return the next message and its descriptors, or None if the peer has closed. Raises OSError."""
+    """Return the next control message and its file descriptors.
+
+    Return None if the peer has closed the connection. Raises OSError.
+    """
     data, descriptors, _, _ = socket.recv_fds(sock, _READ_SIZE, MAX_DESCRIPTORS)
     while data and not data.endswith(b"\n"):
         more = sock.recv(_READ_SIZE)

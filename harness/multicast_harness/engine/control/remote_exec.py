@@ -1,4 +1,4 @@
-"""Run a program in a persistent lab that has a separate kernel, as if it were a child of this command.
+"""Run a program in a persistent lab that has a separate kernel, as if the program were a child of ``mcast``.
 
 On a terminal, the program gets a separate terminal in the lab and the local terminal is put in raw mode.
 Ctrl-C, Ctrl-Z and window size changes therefore reach the program. All other streams go through pipes.
@@ -30,14 +30,20 @@ from multicast_harness.engine.control.frames import (
 )
 
 _LOST = 128 + signal.SIGKILL
-"""The exit status of a program that is terminated together with its lab."""
+"""The exit status that is reported for a program that is killed because its lab terminates."""
 _STDIN, _STDOUT, _STDERR = range(3)
 _POLL_INTERVAL_S = 0.3
-"""Interval for polling whether this process is in the foreground again, since there is no notification."""
+"""The interval at which this process checks whether it has returned to the terminal's foreground.
+
+Polling is necessary because the process is not notified of the change.
+"""
 
 
 def run(connection: int, act: Callable[[], int]) -> int:
-    """Run a picklable function at the other end of a connection. Return its shell-style exit status."""
+    """Run a picklable function in the lab's kernel, over the given control connection.
+
+    Return the function's exit status in the form that a shell would report.
+    """
     with (
         socket.socket(fileno=connection) as sock,
         Signals((*HANDED_ON, signal.SIGWINCH)) as signals,
@@ -57,7 +63,7 @@ class _Command:
         self._terminal_before: list[Any] | None = None
         """The terminal attributes from before raw mode was enabled."""
         self._is_asked = False
-        """Whether the program has requested more input."""
+        """Whether the remote program has requested more input."""
         self._unwritten = {_STDOUT: bytearray(), _STDERR: bytearray()}
         self._status: int | None = None
 
@@ -118,7 +124,7 @@ class _Command:
             self._frames.send(Kind.SIZE, "{} {}".format(*_size()))
 
     def _read(self) -> None:
-        """Read the input that the program requested, and forward it."""
+        """Read from standard input at the remote program's request, and forward the data to the program."""
         self._is_asked = False
         try:
             data = os.read(_STDIN, CHUNK)

@@ -1,4 +1,4 @@
-"""The hosts on which a kernel for virtual time can be built and run."""
+"""Check whether this host can build and run a kernel for virtual time."""
 
 from __future__ import annotations
 

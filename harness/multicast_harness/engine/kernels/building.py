@@ -1,7 +1,7 @@
 """Build a User Mode Linux kernel with time-travel support from the distribution's source package.
 
 ``options.config`` enables only the options that labs need, which keeps the kernel small and quick to build.
-The source is unpacked next to the result and removed afterwards.
+The source is unpacked next to the location of the finished kernel, and is removed after the build.
 """
 
 from __future__ import annotations
@@ -42,7 +42,10 @@ class MissingRequirement:
 
 
 def missing(source: Path | None) -> tuple[MissingRequirement, ...]:
-    """Return the missing requirements for building ``source``, or the distribution's source if None."""
+    """Return the requirements for building a kernel that this host lacks.
+
+    ``source`` is the kernel source to build. None selects the distribution's source package.
+    """
     found = [
         MissingRequirement(what=program, package=package)
         for program, package in _NEEDED.items()
@@ -56,7 +59,10 @@ def missing(source: Path | None) -> tuple[MissingRequirement, ...]:
 
 
 def _has_headers() -> bool:
-    """Return whether gcc finds the C library headers, which Debian's gcc package only recommends."""
+    """Return whether gcc finds the C library headers.
+
+    The headers may be missing because Debian's gcc package recommends them but does not depend on them.
+    """
     command = ("gcc", "-E", "-x", "c", "-")
     try:
         found = subprocess.run(command, input=b"#include <sys/types.h>", capture_output=True, check=False)  # noqa: S603
@@ -76,10 +82,11 @@ def _numbers(text: str) -> tuple[int, ...]:
 
 
 def build(source: Path | None, jobs: int, tell: ProgressCallback) -> Kernel:
-    """Build a kernel from an archive or folder and cache it. None selects the distribution's source.
+    """Build a kernel from a source archive or folder, and store the kernel in the cache.
 
-    Raises HostError if this host is unsupported or lacks a requirement. Raises LabError, with the compiler's
-    last lines, if the build fails.
+    If ``source`` is None, the distribution's source package is used. Raises HostError if this host is
+    unsupported or lacks a requirement. Raises LabError, with the last lines of compiler output, if the build
+    fails.
     """
     require_supported_host()
     if lacking := missing(source):
@@ -127,7 +134,11 @@ def _copied(source: Path, folder: Path, tell: ProgressCallback) -> Path:
 
 
 def _missing_options(options: Path, config: Path, tree: Path) -> list[str]:
-    """Return the requested options that this kernel version has but that were not set as requested."""
+    """Return the requested kernel configuration options that did not take effect in the generated
+    configuration.
+
+    Options that do not exist in this kernel version are ignored.
+    """
     written = set(config.read_text(encoding="ascii").splitlines())
     lost = [
         line.partition("=")[0].removeprefix("CONFIG_")

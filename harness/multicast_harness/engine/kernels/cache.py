@@ -14,9 +14,10 @@ from multicast_harness.errors import HostError
 
 BUILD = "mcast kernel build"
 MARK = "-mcast3"
-"""The release suffix of kernels built here.
+"""The suffix that the harness appends to the release string of the kernels it builds.
 
-Its number is the version of the patches and configuration. Kernels with a different suffix are ignored.
+The number in the suffix is the version of the patches and configuration. Kernels with a different suffix are
+ignored.
 """
 _DIGITS = re.compile(r"\d+")
 
@@ -30,7 +31,7 @@ class Kernel:
 
     @property
     def age(self) -> tuple[int, ...]:
-        """The numeric sort key of the release, which orders 6.12 after 6.1."""
+        """The kernel release as a numeric sort key, so that 6.12 sorts after 6.1."""
         return tuple(map(int, _DIGITS.findall(self.release)))
 
 

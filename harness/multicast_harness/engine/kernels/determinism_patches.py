@@ -3,7 +3,7 @@
 from multicast_harness.engine.kernels.patching import Change
 
 LOOK_NS = 200
-"""The virtual time that a program spends on one read of the clock."""
+"""The virtual time, in nanoseconds, that elapses each time a program reads the clock."""
 
 CHANGES = (
     # All random numbers derive from the keys that this function produces. Generate them from a seed that is

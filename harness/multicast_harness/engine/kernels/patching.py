@@ -16,15 +16,20 @@ from multicast_harness.errors import LabError
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class Change:
-    r"""Replaces the single match of ``old`` in ``file`` with ``new``, in which ``\g<0>`` is the match."""
+    """A kernel source patch that replaces the single match of the regular expression ``old`` in ``file``.
+
+    ``new`` is the replacement text, which may refer to the matched text as group 0.
+    """
 
     file: str
     old: str
     new: str
     everywhere: bool = False
-    """Whether the pattern may match more than once."""
+    """Whether the patch's regular expression may match more than once in the source file."""
     only_some: bool = False
-    """Whether the pattern may be absent, because some kernel versions do not need the change."""
+    """Whether the patch's regular expression may fail to match, because some kernel versions do not need the
+    patch.
+    """
 
 
 def change(tree: Path, changes: Iterable[Change]) -> None:

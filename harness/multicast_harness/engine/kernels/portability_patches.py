@@ -1,4 +1,4 @@
-"""Kernel patches that are required to run on some processors."""
+"""Patches that the User Mode Linux kernel needs in order to run on some processors."""
 
 from multicast_harness.engine.kernels.patching import Change
 

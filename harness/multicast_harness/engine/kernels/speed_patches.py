@@ -1,14 +1,18 @@
-"""Kernel patches that speed up guest programs. None of them touches the network stack.
+"""Kernel patches that speed up guest programs without changing the network stack.
 
-A program in User Mode Linux is a host process that the guest kernel traces. Each system call stops it once,
-and each page fault stops it three or four times. These stops account for most of a lab's run time.
+A program in User Mode Linux is a host process that the guest kernel traces. Each system call stops the
+process once, and each page fault stops it three or four times. These stops account for most of a lab's run
+time.
 """
 
 from multicast_harness.engine.kernels.determinism_patches import LOOK_NS
 from multicast_harness.engine.kernels.patching import Change
 
 _CLOCK = "struct shown_clock { unsigned long long now[8], looks; };"
-"""Stored at the end of the vDSO page: each clock's value, and the reads since the last system call."""
+"""The C definition of the clock data that the patched kernel stores at the end of the vDSO page.
+
+The structure holds the value of each clock and the number of clock reads since the last system call.
+"""
 
 CHANGES = (
     # Virtual time does not advance while a program runs, so the vDSO can return it without a system call. The

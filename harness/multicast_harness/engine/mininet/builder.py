@@ -1,11 +1,13 @@
-"""The helper process in which Mininet builds a lab's network: python FILE DESCRIPTOR <network.json
+"""The helper process in which Mininet builds a lab's network.
 
-It is a standalone script that any Python with Mininet can run. It needs a separate process because Mininet
-exits when a dependency is missing, and raises system-wide limits. It is the init process of a PID namespace,
-so everything that Mininet starts exits with it.
+Usage: ``python FILE DESCRIPTOR <network.json``
+
+This file is a standalone script that any Python with Mininet can run. A separate process is needed because
+Mininet exits when a dependency is missing, and raises system-wide limits. The helper is the init process of a
+PID namespace, so every process that Mininet starts exits with the helper.
 
 The script sends the name and network namespace of each node over the socket DESCRIPTOR, followed by READY.
-After receiving a reply, it creates the links, sending GOES_ON before each one, starts the switches and sends
+After receiving a reply, it creates the links, sending GOES_ON before each link, starts the switches and sends
 READY again. It then waits until the lab closes the socket. If Mininet fails, the error message is sent
 instead of READY.
 """
@@ -29,11 +31,17 @@ _MAX_MESSAGE_BYTES = 4096
 
 
 class RefusedError(Exception):
-    """Raised with the output of a node command that prints nothing on success."""
+    """Raised when a command on a Mininet node fails. The exception carries the command's output.
+
+    The commands print nothing on success, so any output indicates an error.
+    """
 
 
 class Cable(Link):  # type: ignore[misc]  # Mininet is untyped
-    """A veth pair with the interface indexes and MTUs from the plan. Each node sets its own end up."""
+    """A Mininet link that is a veth pair with the interface indexes and MTUs from the plan.
+
+    Each node brings up its own end of the link.
+    """
 
     def __init__(self, near: Node, far: Node, *, plugs: list[dict[str, Any]], **options: Any) -> None:
         self._ends = [plug["veth"] for plug in plugs]
@@ -43,7 +51,7 @@ class Cable(Link):  # type: ignore[misc]  # Mininet is untyped
         Link.__init__(self, near, far, **options)
 
     def makeIntfPair(self, _1: str, _2: str, _3: str, _4: str, near: Node, far: Node, **_: Any) -> None:  # noqa: N802
-        """Create both interfaces. Called by Mininet."""
+        """Create the interfaces at both ends of a link. Mininet calls this method."""
         ends = ["name {name} index {index} address {mac} mtu {mtu}".format(**end) for end in self._ends]
         _run(near, f"ip link add {ends[0]} type veth peer {ends[1]} netns {far.pid}")
 
@@ -69,7 +77,7 @@ class Bridge(Switch):  # type: ignore[misc]
 
 
 def set_up(node: Node, settings: str = "") -> None:
-    """Set a node's link ends up or down as specified in the plan."""
+    """Bring each of a Mininet node's interfaces up or down, as the plan specifies."""
     for interface in node.intfList():
         up = "up" if interface.params["plug"]["up"] else "down"
         _run(node, f"ip link set {interface.name}{settings} {up}")

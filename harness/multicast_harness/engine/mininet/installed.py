@@ -23,9 +23,10 @@ _OF_DEBIAN = Path("/usr/lib/python3/dist-packages/mininet"), "/usr/bin/python3"
 
 
 def interpreter() -> str:
-    """Return an interpreter that has Mininet, preferring the current one over Debian's system Python.
+    """Return a Python interpreter that can import Mininet.
 
-    Raises HostError with a suggested fix if there is none or if a required program is missing.
+    The current interpreter is preferred over Debian's system Python. Raises HostError with a suggested fix if
+    no interpreter has Mininet or if a required program is missing.
     """
     for program, package in PROGRAMS.items():
         if find(program) is None:

@@ -1,8 +1,8 @@
 """Build a lab's network with Mininet, in a helper process that always exits with the lab.
 
-The process runs inside the lab's user and network namespaces, with separate PID and mount namespaces and a
-private /tmp. It passes descriptors of the nodes' namespaces to the lab, which then enters them like those of
-any other lab.
+The helper runs inside the lab's user and network namespaces, with separate PID and mount namespaces and a
+private /tmp. It passes the file descriptors of the nodes' namespaces to the lab. The lab then enters these
+namespaces in the same way as it does without Mininet.
 """
 
 from __future__ import annotations
@@ -27,7 +27,10 @@ from multicast_harness.engine.netns.switches.vswitchd import PATH
 from multicast_harness.errors import HostRefusedError, LabError
 
 LIMIT_S = 60.0
-"""The time limit for creating a node or link, or starting all switches. Each takes 0.1 s on a busy host."""
+"""The time limit, in seconds, for Mininet to create one node or link, or to start all switches.
+
+Each of these operations takes about 0.1 s on a busy host.
+"""
 _EXIT_TIMEOUT_S = 10.0
 _ISOLATION_COMMAND = (
     *("setpriv", "--pdeathsig", "KILL"),
@@ -40,7 +43,7 @@ _HINT = "run mcast doctor to find out what is missing, or use --backend netns, w
 
 
 class MininetWiring(DescriptorFabric):
-    """Builds a network from specifications using Mininet. See ``Wiring``."""
+    """Builds a lab's network with Mininet from the switch, host and link specifications."""
 
     _process: subprocess.Popen[str] | None = None
     _maker: socket.socket | None = None
@@ -95,7 +98,9 @@ class MininetWiring(DescriptorFabric):
         return ours
 
     def _created_nodes(self, maker: socket.socket) -> Iterator[tuple[str, int]]:
-        """Yield the name and namespace of each node that Mininet creates, until it reports READY."""
+        """Yield the name and namespace of each node that Mininet creates, until the helper process sends
+        READY.
+        """
         count = 0
         while True:
             try:
@@ -116,7 +121,10 @@ class MininetWiring(DescriptorFabric):
                 raise HostRefusedError(f"Mininet failed to create the network: {reason}", _HINT)
 
     def _network(self) -> str:
-        """Return the network description as JSON. Interfaces in a shared namespace belong to its node."""
+        """Return the network description for the Mininet helper process as JSON.
+
+        Interfaces that share a network namespace are assigned to the node that owns the namespace.
+        """
         nodes = {host.name: host.node or host.name for host in self._hosts}
 
         def end(plug: LinkEndpoint) -> dict[str, object]:

@@ -14,7 +14,10 @@ from multicast_harness.plan.types.model import Plan
 
 
 def plan_of(**written: object) -> Plan:
-    """Return the plan for the given scenario keys. Exit with the error messages if they are invalid."""
+    """Build a plan from scenario file settings that are given as keyword arguments.
+
+    If the settings are invalid, print the error messages and exit.
+    """
     scenario = {"scenario": "a Mininet network", "source": "mn", "traffic": {}, "expect": [], **written}
     with TemporaryDirectory() as folder:
         path = Path(folder) / "mininet.scenario.yaml"

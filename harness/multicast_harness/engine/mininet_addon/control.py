@@ -38,7 +38,10 @@ _POLL_INTERVAL_S = 0.05
 
 
 class ExistingFabric(DescriptorFabric):
-    """The fabric of the single switch in this process's namespace, whose ports already exist."""
+    """A lab network that consists of a single switch in this process's namespace.
+
+    Mininet has already created the switch's ports.
+    """
 
     def __init__(
         self,
@@ -72,7 +75,7 @@ class ExistingFabric(DescriptorFabric):
 
 
 def single_switch_plan(asked: dict[str, Any]) -> Plan:
-    """Return a plan that contains only this switch, with Mininet's port names."""
+    """Return a plan that contains only the switch described by ``asked``, with Mininet's port names."""
     name, ports = f"sw{asked['number']}", asked["ports"]
     settings = {"profile": asked["profile"], **asked["settings"]}
     switches = {"sw": {"count": asked["number"], **settings}}  # addresses depend on the number
@@ -85,7 +88,7 @@ def single_switch_plan(asked: dict[str, Any]) -> Plan:
 
 
 class Control:
-    """Drives the switch and notifies it of carrier changes on its ports."""
+    """Runs one switch in plain Mininet, and notifies the switch when a port gains or loses carrier."""
 
     def __init__(self, plan: Plan) -> None:
         (self._switch,) = plan.switches

@@ -1,6 +1,9 @@
-"""Snooping switches and networks for Mininet: mn --custom THIS-FILE --topo two-switches,8 --switch juniper-ex
+"""Snooping switches and topologies for Mininet's ``--custom`` option.
 
-``mcast mininet`` prints the full command line. mn executes this file and imports the names that it defines.
+Example: ``mn --custom THIS-FILE --topo two-switches,8 --switch juniper-ex``
+
+``mcast mininet`` prints the full command line. mn executes this file and imports the names that the file
+defines.
 """
 
 import sys
@@ -17,6 +20,9 @@ tests = {"mcast": _hearing.mcast}
 
 
 def findController():  # type: ignore[no-untyped-def]  # noqa: N802  mn's own name
-    """Return the default controller if mn was given no --controller. The snooping switches need none."""
+    """Return the default controller class, which ``mn`` uses if no --controller option is given.
+
+    The harness's snooping switches do not need a controller.
+    """
     ours = any(word.removeprefix("--switch=").partition(",")[0] in switches for word in sys.argv)
     return _node.NullController if ours else _node.findController()

@@ -1,8 +1,8 @@
-"""The multicast reception test, ``mn --test mcast``. Run as a script, this file is one host of the test.
+"""The multicast reception test, ``mn --test mcast``. When run as a script, this file acts as one test host.
 
-All hosts join a group and send to it. The test lasts for the 260 s after which switches expire a member
-without a querier, plus one minute. With ``speed=100`` that takes 3 s. The script needs only the standard
-library.
+All hosts join a group and send to it. Without a querier, switches expire a membership after 260 s, so the
+test lasts for that time plus one minute. With ``speed=100`` the test takes 3 s. The script needs only the
+standard library.
 """
 
 from __future__ import annotations
@@ -18,13 +18,20 @@ from typing import Any
 
 GROUP, PORT = "239.192.0.1", 5405
 LENGTH_S, PERIOD_S, END_S = 320.0, 1.0, 30.0
-"""In switch time, which ``speed`` scales. Reception within the last END_S counts as reception to the end."""
+"""The duration of the multicast test, its send interval and the length of its final period, in seconds.
+
+These times are scaled by ``speed``, like the switch's timers. A host that still receives datagrams in the
+final period (END_S) counts as having received multicast until the end.
+"""
 _REPORT_INTERVAL_SYSCTLS = "igmpv?_unsolicited_report_interval"
-"""The sysctls for the delay, in milliseconds, before a host's interface repeats its unsolicited report."""
+"""A glob pattern for the sysctls that set the interval between a host's unsolicited IGMP reports.
+
+The sysctl values are in milliseconds.
+"""
 
 
 def mcast(net: Any) -> None:
-    """Test multicast between all hosts, and print how long each host received each of the others."""
+    """Test multicast between all hosts, and print how long reception lasted for each sender/receiver pair."""
     from mininet.log import output  # noqa: PLC0415  the test hosts do not need Mininet
 
     speed = max(getattr(switch, "speed", 1) for switch in net.switches)
@@ -43,7 +50,11 @@ def mcast(net: Any) -> None:
 
 
 def table(heard: Mapping[str, Mapping[str, float]], names: Mapping[str, str], speed: float) -> list[str]:
-    """Format the results. ``heard`` maps receiver and sender addresses to the time of the last reception."""
+    """Format the results of the multicast reception test as lines of text.
+
+    ``heard[receiver][sender]`` is the time at which the receiver last got a datagram from the sender. Both
+    keys are addresses.
+    """
     lines = []
     for receiver, of in heard.items():
         groups: dict[str, list[str]] = {}
@@ -64,7 +75,10 @@ def _until(last_s: float | None, speed: float) -> str:
 
 
 def run_test_host(speed: float, own: str) -> dict[str, float]:
-    """Send and receive until the test ends. Return the time of the last datagram from each other host."""
+    """Send and receive multicast datagrams until the test ends.
+
+    Return the arrival time of the last datagram from each of the other hosts.
+    """
     for setting in Path("/proc/sys/net/ipv4/conf").glob(f"*/{_REPORT_INTERVAL_SYSCTLS}"):
         setting.write_text(str(max(1, round(int(setting.read_text()) / speed))), encoding="ascii")
     with socket.socket(socket.AF_INET, socket.SOCK_DGRAM) as sock:

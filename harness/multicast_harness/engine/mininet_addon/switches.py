@@ -27,14 +27,23 @@ SETTINGS = (
     *("snooping", "querier", "unregistered", "fast_leave"),
     *("membership_interval", "router_port_interval"),
 )
-"""The options other than ``speed``. They have the same syntax as the switch settings in a scenario."""
+"""The options that a Mininet snooping switch accepts in addition to ``speed``.
+
+They have the same syntax as the switch settings in a scenario file.
+"""
 _NUMBERS = count(1)
 _OF_MININET = "ovs"
-"""Mininet already has a switch with this name, so the profile is exposed as ``openvswitch``."""
+"""The profile name that clashes with one of Mininet's built-in switch names.
+
+The profile is therefore exposed to Mininet as ``openvswitch``.
+"""
 
 
 class SnoopingSwitch(Switch):  # type: ignore[misc]  # Mininet is untyped
-    """A switch that follows a profile. It accepts ``speed`` and the options in SETTINGS."""
+    """A Mininet switch that behaves according to a switch profile.
+
+    It accepts ``speed`` and the options in SETTINGS.
+    """
 
     profile = profiles.load("rfc-4541")
 
@@ -82,7 +91,10 @@ class SnoopingSwitch(Switch):  # type: ignore[misc]  # Mininet is untyped
         return switches
 
     def _complete_checksums(self) -> None:
-        """Make the interfaces on this switch's links compute checksums, because Open vSwitch does not."""
+        """Disable checksum offload on both ends of this switch's links.
+
+        Open vSwitch does not complete offloaded checksums, so the interfaces must compute them.
+        """
         for link in (interface.link for interface in self.intfList()):
             for end in (link.intf1, link.intf2):
                 with open(f"/proc/{end.node.pid}/ns/net", "rb") as namespace, inside(namespace.fileno()):  # noqa: PTH123

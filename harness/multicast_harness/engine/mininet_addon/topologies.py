@@ -17,9 +17,10 @@ Value = str | int | float
 
 
 def build(name: str, *values: Value, **named: Value) -> Topo:
-    """Build a topology. Parameters are given by name, or in the order of the topology file.
+    """Build one of the bundled topologies for Mininet.
 
-    The switch type is selected by --switch, so profile parameters have no effect here.
+    Parameters are given by name, or by position in the order in which the topology file defines them. The
+    switch type is selected by --switch, so profile parameters have no effect here.
     """
     file = shipped.folder("topologies") / f"{name}{SUFFIX}"
     parameters = yaml.safe_load(file.read_text(encoding="utf-8"))["parameters"]

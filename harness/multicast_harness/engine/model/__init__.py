@@ -1,8 +1,8 @@
 """The ``model`` backend, which simulates a plan in virtual time and needs no kernel support or privileges.
 
-It uses the same protocol state machines as a lab, driven by an event queue instead of sockets. It never reads
-a clock or any host state, and all randomness comes from the plan's seed. The same plan therefore always
-produces the same records.
+The model uses the same protocol state machines as a lab, driven by an event queue instead of sockets. The
+model never reads a clock or any host state, and all randomness comes from the plan's seed. The same plan
+therefore always produces the same records.
 """
 
 from __future__ import annotations
@@ -12,17 +12,20 @@ from multicast_harness.plan.types.model import Plan
 
 
 class ModelBackend:
-    """Simulates the network of a plan.
+    """The backend that simulates the network of a plan in virtual time.
 
     ``settles_in_s`` is the time between starting the devices and scenario time 0, in scenario seconds. It
-    defaults to the time that a lab needs on an idle host. Querier timers start with the devices. Nodes join
-    ``joins_after_s`` later, or once all queriers have sent their first query.
+    defaults to the time that a lab needs on an idle host.
 
-    ``apart_s`` is the interval at which the hosts' queriers start, in the order of the plan's hosts. If it is
-    set, the hosts' stacks report their own groups before that.
+    Querier timers start with the devices. Nodes join their groups ``joins_after_s`` seconds after the devices
+    start, but not before all queriers have sent their first query.
 
-    ``hosts_speed`` is the speed of a lab to compare with. Linux hosts in that lab measure the older version
-    querier timeout in whole real seconds.
+    ``apart_s`` staggers the start of the queriers on hosts by the given interval, in the order of the plan's
+    hosts. If it is set, the hosts' network stacks report their automatically joined groups before the
+    queriers start.
+
+    ``hosts_speed`` is the speed-up factor of the lab that the simulation is compared with. The factor matters
+    because Linux hosts in that lab measure the Older Version Querier Present Timeout in whole real seconds.
     """
 
     name = "model"
@@ -53,7 +56,10 @@ class ModelBackend:
         """Do nothing, because the model needs no external programs."""
 
     def run(self, plan: Plan, options: Options, emit: Emit) -> None:
-        """Settle the network, then execute and record the timeline. The options apply only to labs."""
+        """Simulate the network's start-up, then execute and record the timeline.
+
+        ``options`` is ignored because it applies only to labs.
+        """
         del options
         from multicast_harness.engine.model.simulation import Simulation  # noqa: PLC0415
 

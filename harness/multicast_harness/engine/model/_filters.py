@@ -1,4 +1,7 @@
-"""The filters of simulated switch ports, such as ACLs and private VLANs, applied at the link ends."""
+"""Packet filters on simulated switch ports, such as ACLs and private VLANs.
+
+Each filter is applied at the end of the link that sends the frames.
+"""
 
 from __future__ import annotations
 
@@ -16,7 +19,7 @@ _SOURCE_MAC = slice(6, 12)
 
 
 def install_link_filters(plan: Plan, ends: Mapping[tuple[str, str], LinkEnd]) -> None:
-    """Attach the filters of all switch ports to the link ends from which the filtered frames are sent."""
+    """Install the packet filters of all switch ports on the sending ends of the simulated links."""
     macs: dict[Address | str, bytes] = {
         key: mac_bytes(host.mac)
         for host in plan.hosts
@@ -28,7 +31,10 @@ def install_link_filters(plan: Plan, ends: Mapping[tuple[str, str], LinkEnd]) ->
 
 
 class _EndFilter:
-    """The filters of one link end. They never change, so the result for each datagram type is cached."""
+    """The packet filters that apply to the traffic sent from one end of a simulated link.
+
+    The filters never change, so the result for each datagram type is cached.
+    """
 
     def __init__(self, filters: Sequence[LinkFilter], macs: Mapping[Address | str, bytes]) -> None:
         self._filters = filters
@@ -36,11 +42,11 @@ class _EndFilter:
         self._results: dict[DatagramType, bool] = {}
 
     def passes_frame(self, frame: bytes) -> bool:
-        """Return whether an IGMP, MLD or PIM frame passes."""
+        """Return whether the packet filters permit an IGMP, MLD or PIM frame."""
         return self._passes(packet_from_frame(frame), frame[_SOURCE_MAC])
 
     def passes(self, kind: DatagramType) -> bool:
-        """Return whether such datagrams pass."""
+        """Return whether the packet filters permit datagrams of the given type."""
         if kind not in self._results:
             self._results[kind] = self._passes(kind.packet(), self._macs.get(kind.router or kind.source, b""))
         return self._results[kind]

@@ -21,11 +21,11 @@ class BondLinks:
         self._up = {link.a: link.up for link in plan.links if link.a in self._cables}
 
     def is_up(self, end: tuple[str, str]) -> bool:
-        """Return whether the member link at this end of a bond is up, even if it is on standby."""
+        """Return whether a bond's member link is up. A standby link counts as up."""
         return self._up[end]
 
     def set_link(self, near: LinkEnd, *, up: bool) -> None:
-        """Set a link down or up. A standby link carries no traffic in either state."""
+        """Bring a link up or down. A bond's standby link carries no traffic even when it is up."""
         far = self._ends[near.far_device, near.far_port]
         for end in (near, far):
             key = (end.device, end.port)
@@ -35,7 +35,7 @@ class BondLinks:
         near.up = far.up = up
 
     def carry(self, bond: str, ports: Iterable[str]) -> None:
-        """Make the member links at these ports the only active links of a bond."""
+        """Fail over a bond, so that only the member links on the given ports are active."""
         carrying = set(ports)
         for a, b in self._cables.items():
             if a[0] == bond:

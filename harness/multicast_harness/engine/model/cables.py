@@ -21,9 +21,12 @@ from multicast_harness.plan.types.impairment import FrameKind, Impairment
 
 ETHERNET_HEADER = 14
 _VLAN_HEADER = 4
-"""Bytes that the kernel allows beyond the MTU, even for untagged frames (is_skb_forwardable)."""
+"""The number of bytes by which the kernel allows a frame to exceed the MTU (is_skb_forwardable).
+
+The allowance is meant for a VLAN header, but also applies to untagged frames.
+"""
 _PORT_UNREACHABLE = {4: (ICMP, 3, 3), 6: (ICMPV6, 1, 4)}
-"""The protocol, type and code of the error, by IP version."""
+"""The IP protocol number, ICMP type and ICMP code of a port unreachable error, keyed by IP version."""
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -43,16 +46,27 @@ class DatagramType:
     sizes: tuple[int, ...]
     source_port: int = EPHEMERAL_PORT
     destination: Address | None = None
-    """The receiver's address in a unicast stream. It is set only if a switch has filters."""
+    """The receiver's address, for a datagram of a unicast stream.
+
+    The address is set only if a switch in the network has packet filters.
+    """
     router: str = ""
-    """The router interface that last forwarded the datagram, whose MAC address is the frame's source."""
+    """The name of the router interface that last forwarded the datagram.
+
+    The frame uses that interface's MAC address as its source address.
+    """
 
     def traits(self, headers: bytes = b"") -> tuple[FrameTraits, ...]:
-        """Return the traits of each packet, for matching against impairments."""
+        """Return the frame properties of each of the datagram's IP packets, for matching against link
+        impairments.
+        """
         return tuple(FrameTraits(kinds=self.kinds, size=size, headers=headers) for size in self.sizes)
 
     def packet(self) -> Packet:
-        """Return the headers that a switch's filters match on. The first fragment decides the outcome."""
+        """Return the datagram's packet headers, for matching against a switch's packet filters.
+
+        If the datagram is fragmented, the first fragment determines whether the filters permit it.
+        """
         to = self.group if self.destination is None else self.destination
         if self.port:
             return udp_packet(
@@ -71,7 +85,7 @@ class DatagramType:
 
 @dataclass(slots=True, kw_only=True)
 class Datagram:
-    """An individually simulated datagram.
+    """A datagram that is simulated individually, rather than counted in bulk with the rest of its stream.
 
     ``to`` names the receiver, or is empty for multicast and broadcast.
     """
@@ -96,26 +110,27 @@ class Receiver(Protocol):
         """Handle an IGMP, MLD or PIM frame."""
 
     def heeds(self, frame: bytes) -> bool:
-        """Return whether a repeated report can have any effect on this device."""
+        """Return whether receiving the same membership report again can have any effect on this device."""
 
     def receive_data(self, port: str, datagram: Datagram) -> None:
-        """Handle a datagram."""
+        """Handle a data datagram that arrives on a port."""
 
 
 class _Filter(Protocol):
     """The port filters that apply to the traffic leaving a link end."""
 
     def passes_frame(self, frame: bytes) -> bool:
-        """Return whether an IGMP, MLD or PIM frame passes."""
+        """Return whether the port filters permit an IGMP, MLD or PIM frame."""
 
     def passes(self, kind: DatagramType) -> bool:
-        """Return whether such datagrams pass."""
+        """Return whether the port filters permit datagrams of the given type."""
 
 
 class LinkEnd:
-    """The end of a link at (device, port), and the direction from this end to ``far``.
+    """One end of a simulated link, which sends frames from a device's port to the device ``far``.
 
-    The owner sets ``up`` on both ends together. ``mtu`` is the local MTU and ``far_mtu`` is the remote MTU.
+    ``up`` is the link state, which the network sets on both ends together. ``mtu`` is the local MTU and
+    ``far_mtu`` is the remote MTU.
     """
 
     __slots__ = (
@@ -134,20 +149,26 @@ class LinkEnd:
         self.impairments: tuple[Impairment, ...] = ()
         self.filter: _Filter | None = None
         self.last_out_s = 0.0
-        """The arrival time of the last delayed frame."""
+        """The time at which the last delayed frame from this link end reaches the other end."""
         self.headers_of: Callable[[Datagram], bytes] | None = None
-        """Returns the headers that a bond uses to select a member link when sending from this end."""
+        """A function that returns the headers that a bond hashes to select a member link for a datagram.
+
+        The function applies to datagrams that are sent from this end of the link.
+        """
         self.far: Receiver | None = None
         self._receive: Receive | None = None
         self._arrive = agenda.arrive
         self._agenda = agenda
         self._seed = seed
         self._chance: Random | None = None
-        """Created on first use, because most links need no randomness."""
+        """The random number generator for link impairments.
+
+        It is created on first use, because most links need no randomness.
+        """
         self._holds: LinkQueue | None = None
 
     def connect(self, far: Receiver, end: LinkEnd) -> None:
-        """Connect to the device ``far``, whose end of this link is ``end``."""
+        """Connect this link end to the device ``far``. ``end`` is that device's end of the link."""
         self.far = far
         self._receive = far.receive
         self.far_device, self.far_port, self.far_mtu = end.device, end.port, end.mtu
@@ -163,13 +184,13 @@ class LinkEnd:
 
     @property
     def is_unimpaired(self) -> bool:
-        """Whether every IGMP, MLD and PIM frame is delivered without delay."""
+        """Whether the link delivers every IGMP, MLD and PIM frame without loss or delay."""
         return self.up and not self.impairments and self.filter is None
 
     # --- control ------------------------------------------------------------------------------------------
 
     def carry(self, frame: bytes) -> None:
-        """Send an IGMP, MLD or PIM frame to the other end."""
+        """Send an IGMP, MLD or PIM frame to the other end of the link."""
         receive = self._receive
         if not self.up or receive is None:
             return
@@ -185,11 +206,14 @@ class LinkEnd:
     # --- data ---------------------------------------------------------------------------------------------
 
     def fits(self, size: int) -> bool:
-        """Return whether an IP packet of this size fits the MTU of both sides."""
+        """Return whether an IP packet of the given size fits the MTU at both ends of the link."""
         return size <= min(self.mtu, self.far_mtu) + _VLAN_HEADER
 
     def chancy(self, kind: DatagramType) -> bool:
-        """Return whether such datagrams are randomly dropped or queued, and so need individual simulation."""
+        """Return whether the link randomly drops or queues datagrams of the given type.
+
+        Such datagrams must be simulated individually.
+        """
         return any(
             impairment.holds_frames or 0 < impairment.loss < 1
             for impairment in self.impairments
@@ -197,7 +221,9 @@ class LinkEnd:
         )
 
     def passes(self, kind: DatagramType) -> bool:
-        """Return whether such datagrams reach the other end, ignoring random impairments."""
+        """Return whether datagrams of the given type reach the other end of the link, ignoring random
+        impairments.
+        """
         if not self.up or not all(map(self.fits, kind.sizes)):
             return False
         if self.filter is not None and not self.filter.passes(kind):
@@ -209,7 +235,9 @@ class LinkEnd:
         )
 
     def carry_data(self, datagram: Datagram) -> None:
-        """Send a datagram to the other end, where it arrives together with its last packet.
+        """Send a datagram to the other end of the link.
+
+        A fragmented datagram arrives when its last fragment arrives.
 
         If fragments are duplicated, the kernel reassembles one datagram and discards the remaining fragments.
         """
@@ -248,7 +276,9 @@ class LinkEnd:
 
 
 class ReceiverGroup:
-    """The devices behind a set of unimpaired links, for delivering one frame to all of them at once."""
+    """A set of devices that receive a frame in one batch, which is possible because their links are
+    unimpaired.
+    """
 
     def __init__(self, agenda: EventQueue, ends: Iterable[LinkEnd]) -> None:
         self._agenda = agenda

@@ -27,7 +27,7 @@ class Connections:
         self._known: dict[tuple[Endpoint, Endpoint], _Connection] = {}
 
     def state(self, direction: Direction, own: Endpoint, other: Endpoint) -> State:
-        """Return the conntrack state of a datagram that the firewall has not evaluated yet."""
+        """Return the connection tracking state of a datagram that the firewall is about to evaluate."""
         known = self._known.get((own, other))
         if known is None or (known.began is direction and not known.answered):
             return State.NEW

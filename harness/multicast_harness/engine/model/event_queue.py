@@ -5,8 +5,8 @@ There are three queues:
 - ``later`` holds timed events, ordered by due time and then by the order of scheduling. A large batch of
   events scheduled at once, such as the responses to a general query, is sorted once and kept in a list next
   to the heap.
-- ``frames`` holds the frames that arrive at the current time. Frames cross a link without delay instantly,
-  and arrive in the order in which they were sent.
+- ``frames`` holds the frames that arrive at the current time. On a link that has no delay, frames arrive
+  instantly and in the order in which they were sent.
 - ``departures`` holds the datagrams that programs send at the current time. Each datagram leaves after all
   earlier frames have arrived, because it would be behind them on every link.
 """
@@ -24,11 +24,18 @@ Receive = Callable[[str, bytes], None]
 """A callback that handles a frame arriving at a port."""
 Arrival = tuple[Receive, str, bytes]
 Departure = tuple[Callable[[Any, bytes], None], Any, bytes]
-"""A send function, a path that is opaque to the event queue, and the payload to send."""
+"""A datagram that is waiting to be sent: the send function, the datagram's path and the payload.
+
+The event queue passes the path to the send function without inspecting it.
+"""
 _Planned = tuple[float, int, Call]
-"""The due time, the scheduling sequence number and the callback."""
+"""A scheduled event: its due time, a sequence number that records the order of scheduling, and
+its callback.
+"""
 _MIN_SORTED_BATCH = 64
-"""The minimum batch size for which sorting is worthwhile."""
+"""The minimum number of newly scheduled events for which sorting them is faster than pushing them onto the
+heap.
+"""
 
 
 class EventQueue:
@@ -37,16 +44,24 @@ class EventQueue:
     def __init__(self) -> None:
         self.now = 0.0
         self.zero_s: float | None = None
-        """The value of ``now`` at scenario time 0, or None while it is unknown."""
+        """The event queue's time that corresponds to scenario time 0, or None until that time is known."""
         self.events = 0
         """The number of events processed so far."""
         self.changes = 0
-        """Incremented whenever a report might be handled differently from the previous identical report."""
+        """A counter of network state changes, used to invalidate caches.
+
+        The counter is incremented after any change that could affect how a repeated membership report is
+        handled.
+        """
         self._later: list[_Planned] = []
         self._new: list[_Planned] = []
-        """Events scheduled during frame delivery that have not been moved to a queue yet."""
+        """Events that were scheduled while frames were being delivered, and are not yet in the queue of timed
+        events.
+        """
         self._sorted: list[_Planned] = []
-        """Events scheduled in large batches, with the next event last."""
+        """The events that were scheduled in large batches, sorted so that the next event to run is last in
+        the list.
+        """
         self.frames: deque[Arrival] = deque()
         """Frames in transit at the current time."""
         self._serial = 0
@@ -65,7 +80,9 @@ class EventQueue:
             heapq.heappush(self._later, (at_s, self._serial, call))
 
     def _enqueue_new(self) -> None:
-        """Move newly scheduled events to the heap or the sorted list."""
+        """Move newly scheduled events into the queue of timed events, which consists of a heap and a sorted
+        list.
+        """
         new, lined_up = self._new, self._sorted
         if len(new) < max(_MIN_SORTED_BATCH, len(lined_up) // 4):
             for event in new:
@@ -107,7 +124,10 @@ class EventQueue:
         self.now = max(self.now, end_s)
 
     def scenario(self, at_s: float) -> float:
-        """Convert a model time to scenario time, rounded to microseconds. Returns 0 while settling."""
+        """Convert a model time to scenario time, rounded to microseconds.
+
+        Return 0 while the network is still starting up and the scenario has not begun.
+        """
         return 0.0 if self.zero_s is None else round(at_s - self.zero_s, 6)
 
     def next_s(self) -> float | None:
@@ -119,9 +139,9 @@ class EventQueue:
 
 
 class Alarm:
-    """A timer for its owner's next deadline.
+    """A timer that calls a device back at the device's next deadline.
 
-    If the deadline is postponed, it fires early, which is harmless.
+    If the deadline is postponed, the timer still fires at the earlier time, which is harmless.
     """
 
     __slots__ = ("_agenda", "_call", "_planned")
@@ -130,15 +150,18 @@ class Alarm:
         self._agenda = agenda
         self._call = call
         self._planned: list[float] = []
-        """Scheduled firing times, with the next one last. They are never cancelled or scheduled twice."""
+        """The times at which the timer is scheduled to fire, with the earliest time last.
+
+        A scheduled time is never cancelled or added twice.
+        """
 
     @property
     def next_s(self) -> float:
-        """The next firing time, or ``math.inf`` if none is scheduled."""
+        """The time at which the alarm fires next, or ``math.inf`` if the alarm is not set."""
         return self._planned[-1] if self._planned else math.inf
 
     def set(self, at_s: float | None) -> None:
-        """Fire no later than ``at_s``. Does nothing if it is None."""
+        """Schedule the timer to fire no later than ``at_s``. Do nothing if ``at_s`` is None."""
         if at_s is not None and (not self._planned or at_s < self._planned[-1]):
             self._planned.append(at_s)
             self._agenda.at(at_s, self._fire)

@@ -1,12 +1,12 @@
-"""Compute which hosts receive each sender's stream datagrams, one interval at a time.
+"""Compute which hosts receive each sender's stream datagrams, one time interval at a time.
 
-Between two forwarding changes, all datagrams of a sender reach the same hosts. A flow therefore computes its
-receivers once and emits one record with a count for the whole interval, so the cost grows with the number of
-changes instead of the number of datagrams. Datagrams are simulated individually only if a link end has random
-impairments or queues frames.
+A flow is the sequence of datagrams that one sender sends in a stream. Between two forwarding changes, all
+datagrams of a flow reach the same hosts. A flow therefore computes its receivers once and emits one record
+with a count for the whole interval, so the cost grows with the number of changes instead of the number of
+datagrams. Datagrams are simulated individually only if a link has random impairments or queues frames.
 
-Code that changes the forwarding state must notify the flows first, so that they can account for the datagrams
-that were sent under the old state.
+Code that changes the forwarding state must notify the flows first, so that the flows can account for the
+datagrams that were sent under the old state.
 """
 
 from __future__ import annotations
@@ -35,9 +35,11 @@ _REFUSED = "EPERM"
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class Reach:
-    """The hosts that a sender's datagrams reach, on a socket or on a monitored interface.
+    """The hosts that a sender's datagrams reach.
 
-    ``error`` is the error that the sender's kernel returns if it refuses to send them.
+    ``hosts`` lists the hosts that receive the datagrams on a socket, and ``flooded`` lists the monitored
+    hosts that receive them only on the interface. ``error`` is the error that the sender's kernel returns if
+    it refuses to send the datagrams.
     """
 
     hosts: tuple[str, ...] = ()
@@ -47,7 +49,10 @@ class Reach:
 
 @dataclass(slots=True)
 class _Flow:
-    """One sender's datagrams in one stream. ``next`` is the first sequence number not yet accounted for."""
+    """The datagrams that one sender sends in one stream.
+
+    ``next`` is the first sequence number whose delivery has not been recorded yet.
+    """
 
     stream: PlanStream
     sender: Host
@@ -55,7 +60,7 @@ class _Flow:
     next: int = 0
     reach: Reach | None = None
     alone: bool = False
-    """Whether each datagram is simulated individually."""
+    """Whether this sender's datagrams are simulated individually instead of being counted in bulk."""
     unreported: int = 0
 
 
@@ -67,7 +72,7 @@ class _Arrival:
 
 
 class Flows:
-    """All streams of a plan."""
+    """Simulates the delivery of the datagrams of all streams in a plan."""
 
     def __init__(
         self, plan: Plan, agenda: EventQueue, switches: dict[str, Switch], hosts: dict[str, Host], emit: Emit
@@ -76,9 +81,14 @@ class Flows:
         self.impaired: list[LinkEnd | Switch] = []
         """The link ends with impairments and the switches with storm control, which may drop frames."""
         self.wanted: set[tuple[Address, int]] = set()
-        """The (group, port) pairs of streams that a program listens to. It receives every datagram."""
+        """The (group, port) pairs of the streams that a probe program listens to.
+
+        Each datagram of these streams must be delivered to the program individually.
+        """
         self.version = 0
-        """Incremented whenever the forwarding state or the set of listeners may have changed."""
+        """A counter that is incremented whenever the forwarding state or the set of listeners may have
+        changed.
+        """
         self._agenda = agenda
         self._switches = switches
         self._hosts = hosts
@@ -87,7 +97,10 @@ class Flows:
         self._flows: list[_Flow] = []
         self._by_group: dict[Address, list[_Flow]] = {}
         self._carried_by = frozenset(vxlan.group for vxlan in plan.vxlans)
-        """The VXLAN underlay groups, whose forwarding affects other datagrams."""
+        """The multicast groups that carry VXLAN traffic in the underlay network.
+
+        A change in the forwarding of these groups also affects the datagrams inside the VXLANs.
+        """
         self._is_filtered = any(switch.filters for switch in plan.switches)
         self._streams = {stream.number: stream for stream in plan.streams}
         self._taps = {(name, stream.group.version) for stream in plan.streams for name in stream.watchers}
@@ -96,7 +109,10 @@ class Flows:
     # --- lifecycle ----------------------------------------------------------------------------------------
 
     def start(self, zero_s: float) -> None:
-        """Start sending, with ``zero_s`` as scenario time 0."""
+        """Start sending the plan's streams.
+
+        ``zero_s`` is the simulation time that corresponds to scenario time 0.
+        """
         self._zero_s = zero_s
         for stream in self._streams.values():
             for name in stream.senders:
@@ -107,14 +123,18 @@ class Flows:
         self.update_simulation_modes()
 
     def finish(self) -> None:
-        """Account for all datagrams up to the current time."""
+        """Record the delivery of all datagrams that were sent up to the current time."""
         self.changing_all()
         self._report_arrivals()
 
     # --- changes ------------------------------------------------------------------------------------------
 
     def changing(self, dialect: Dialect, group: Address | None) -> None:
-        """Prepare for a change in how switches forward a group. None means every group of the family."""
+        """Record the deliveries of a group's datagrams so far, before the switches change how they forward
+        the group.
+
+        If ``group`` is None, this applies to every group of the IP version.
+        """
         if self._carried_by and (group is None or group in self._carried_by):
             self.changing_all()
             return
@@ -128,13 +148,15 @@ class Flows:
                 self._catch_up(flow)
 
     def changing_all(self) -> None:
-        """Prepare for a change that may affect any flow."""
+        """Record all pending deliveries before a network change that may affect any stream."""
         self.version += 1
         for flow in self._flows:
             self._catch_up(flow)
 
     def update_simulation_modes(self) -> None:
-        """Determine which flows need individual simulation after links or listeners have changed."""
+        """Decide which senders' datagrams must be simulated individually, after links or listeners have
+        changed.
+        """
         self.changing_all()
         controlling = (switch for switch in self._switches.values() if switch.controls_storms)
         self.impaired = [*self._impaired_ends(), *controlling]
@@ -152,7 +174,9 @@ class Flows:
         return [end for end in ends if end.impairments]
 
     def _catch_up(self, flow: _Flow) -> None:
-        """Account for the datagrams due so far under the current state, then discard the cached receivers."""
+        """Record the delivery of a sender's datagrams up to the current time, then discard the cached list of
+        receivers.
+        """
         if self._zero_s is None:
             return
         if flow.alone:
@@ -211,13 +235,20 @@ class Flows:
         return None if first is None else self.paths.gets_to(kind, first[0].name, name, first[1])
 
     def _kind_for(self, flow: _Flow, name: str) -> DatagramType:
-        """Return the type of a flow's datagrams to a host, or to the group if ``name`` is empty."""
+        """Return the properties of the datagrams that a sender sends to the host ``name``.
+
+        An empty name selects the datagrams that are sent to the multicast group.
+        """
         if not (name and self._is_filtered):
             return flow.kind
         return replace(flow.kind, destination=self._hosts[name].plan.unicast_for(flow.stream.group))
 
     def _addressed(self, flow: _Flow) -> tuple[tuple[str, bool], ...]:
-        """Return each destination (empty for the group) and whether the sender's firewall allows it."""
+        """Return each destination of a sender's datagrams, and whether the sender's firewall allows sending
+        to it.
+
+        An empty destination stands for the multicast group.
+        """
         stream, sender = flow.stream, flow.sender
         if stream.cast is Cast.MULTICAST:
             return (("", sender.lets_out(flow.kind, stream.group)),)
@@ -226,7 +257,9 @@ class Flows:
         return tuple((name, sender.lets_out(flow.kind, address)) for name, address in addresses)
 
     def _classify_hosts(self, flow: _Flow, reached: Iterable[Reached], error: str) -> Reach:
-        """Determine which reached hosts receive the datagram on a socket and which are seen to be flooded."""
+        """Classify the hosts that a datagram reaches as socket receivers or as recipients of
+        flooded traffic.
+        """
         stream = flow.stream
         receivers: list[str] = []
         flooded: list[str] = []
@@ -277,7 +310,7 @@ class Flows:
                 )
 
     def arrived(self, host: Host, datagram: StreamDatagram) -> None:
-        """Account for an individually simulated datagram that arrives at a host."""
+        """Record that an individually simulated datagram has arrived at a host."""
         stream = self._streams[datagram.stream]
         key = (datagram.stream, datagram.sender, datagram.sequence)
         arrival = self._arrivals.get(key)

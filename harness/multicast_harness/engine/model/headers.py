@@ -1,4 +1,4 @@
-"""Build header bytes for the model's abstract datagrams, so that bonds can select a member link."""
+"""Build packet headers for simulated datagrams, so that a bond can hash them to select a member link."""
 
 from __future__ import annotations
 
@@ -27,7 +27,7 @@ class Headers:
         self._made: dict[tuple[DatagramType, str], bytes] = {}
 
     def of(self, datagram: Datagram) -> bytes:
-        """Return the headers of a datagram's first frame."""
+        """Return the packet headers of the first frame of a datagram, which may be fragmented."""
         key = datagram.kind, datagram.to
         if key not in self._made:
             self._made[key] = self._make(*key)

@@ -1,9 +1,9 @@
 """A simulated host, which handles IGMP, MLD and stream datagrams.
 
-The Linux stack is modelled by a fault-free membership state machine, and an emulated host uses the
-configuration from its plan. Routers and nodes can also run a querier. As in a lab, the host's firewall
-applies to the stack but not to anything that uses the link directly: an emulated host, a querier's sniffer or
-a forged packet.
+The Linux network stack is modelled by a fault-free membership state machine. An emulated host uses the state
+machine configuration from its plan. Routers and nodes can also run a querier. As in a lab, the host's
+firewall applies only to the network stack. Emulated hosts, a querier's capture socket and forged packets use
+the link directly and bypass the firewall.
 """
 
 from __future__ import annotations
@@ -47,16 +47,21 @@ if TYPE_CHECKING:
 INTERFACE = "eth0"
 _NO_MAC = bytes(6)
 _STACK_SOCKET = -1
-"""Used instead of a socket number for groups that the stack joins itself."""
+"""A placeholder socket number for the groups that the host's network stack joins automatically."""
 
 Arrived = Callable[["Host", Datagram], None]
 """A callback for the arrival of an individually simulated datagram."""
 
 
 _QUERY_INTERVAL_S = 125.0
-"""The query interval that Linux assumes until a query specifies one."""
+"""The query interval, in seconds, that Linux assumes until it receives a query that specifies the
+interval.
+"""
 _TICKS_S = 0.008
-"""The two clock ticks that Linux adds to the random response delay, which matters in an accelerated lab."""
+"""The time, equal to two kernel clock ticks, that Linux adds to its random delay before answering a query.
+
+This extra time is significant in a lab that runs faster than real time.
+"""
 
 
 class Host:
@@ -101,7 +106,11 @@ class Host:
         arrived: Arrived,
         speed: float = 1.0,
     ) -> None:
-        """Create a host. ``speed`` is the speed of the lab being modelled, whose kernel uses real time."""
+        """Create a simulated host.
+
+        ``speed`` is the speed-up factor of the lab that is being modelled. The factor matters because the
+        kernel in a lab runs in real time.
+        """
         self.name = plan.name
         self.plan = plan
         self.end: LinkEnd | None = None
@@ -123,17 +132,23 @@ class Host:
         self._has_queried: tuple[Dialect, ...] = ()
         self._wants = InterfaceFilters()
         self._sockets: dict[int, SourceFilter] = {}
-        """The source filter of each stream's socket. It passes nothing if the kernel rejected the join."""
+        """The source filter of each stream's socket.
+
+        If the kernel rejected the join, the filter accepts no sources.
+        """
         self._accepted: dict[int, PlanStream] = {}
-        """The streams whose joins the kernel accepted."""
+        """The streams whose groups the host has joined successfully, keyed by stream number."""
         self._wakes_at_s = math.inf
         self._trail = RefreshCache(agenda)
         self._firewall = _firewall(plan, network)
         self._answers: Callable[[Address], bool] | None = None
         self.is_guarded = self._firewall is not None
-        """Whether the host may drop incoming packets."""
+        """Whether the host has a firewall or a reverse path filter that may drop incoming packets."""
         self._only = next(iter(machines.values())) if len(machines) == 1 and not self._queriers else None
-        """The host's state machine if it has exactly one and no querier. Enables a fast path."""
+        """The host's only membership state machine, which is cached to enable a fast path.
+
+        The value is None if the host has a querier or does not have exactly one state machine.
+        """
 
     def enable_rp_filter(self, answers: Callable[[Address], bool]) -> None:
         """Enable rp_filter: drop packets if a reply to their source would not use this interface."""
@@ -143,18 +158,19 @@ class Host:
     # --- operations ---------------------------------------------------------------------------------------
 
     def start_querier(self, dialect: Dialect) -> None:
-        """Start the querier."""
+        """Start the host's IGMP or MLD querier."""
         self._carry_out_querier(dialect, self._queriers[dialect].start(self._agenda.now))
 
     def is_settled(self, dialect: Dialect) -> bool:
-        """Return whether the querier has sent a query or is silent.
+        """Return whether the host's querier has finished starting up.
 
-        A querier that listens before its first query may never send one.
+        This is the case if the querier has sent its first query or is not sending queries. A querier that
+        listens for other queriers before its first query may never send a query.
         """
         return dialect in self._has_queried or self._queriers[dialect].is_silent
 
     def stop_querier(self, dialect: Dialect) -> None:
-        """Stop the querier."""
+        """Stop the host's IGMP or MLD querier."""
         self._carry_out_querier(dialect, self._queriers[dialect].stop(self._agenda.now))
 
     def join_own_groups(self) -> None:
@@ -179,9 +195,11 @@ class Host:
         return True
 
     def _has_room(self, stream: PlanStream) -> bool:
-        """Return whether the socket shared by all groups of a stream can join this group too.
+        """Return whether a stream's socket can join another group without exceeding the kernel's membership
+        limit.
 
-        This follows __ip_mc_join_group (net/ipv4/igmp.c). IPv6 has no such limit.
+        All groups of a stream share one socket. The check follows __ip_mc_join_group (net/ipv4/igmp.c). IPv6
+        has no such limit.
         """
         most = self.plan.most_memberships
         if not most or stream.group.version == 6:
@@ -200,7 +218,10 @@ class Host:
             self.want(stream.group, stream.number, None)
 
     def want(self, group: Address, socket: int, wanted: SourceFilter | None) -> None:
-        """Set the source filter of a numbered socket for a group. None leaves the group."""
+        """Set the source filter for a group on the socket with the given number.
+
+        A filter of None leaves the group.
+        """
         machine = self._machine(Dialect.of(group))
         if machine is None:
             msg = f"{self.name} is a router and cannot join a group"
@@ -209,7 +230,10 @@ class Host:
         self._carry_out(machine, machine.join(group, self._agenda.now, together))
 
     def rejoin(self, dialects: Iterable[Dialect], *, carrier: bool = False) -> None:
-        """Report all memberships again after the interface, or only its ``carrier``, has come up."""
+        """Send reports for all of the host's memberships after its interface has come up again.
+
+        ``carrier`` is true if the interface stayed up and only regained its carrier.
+        """
         for dialect in dialects:
             if (machine := self._machine(dialect)) is not None:
                 self._carry_out(machine, machine.rejoin(self._agenda.now, carrier=carrier))
@@ -250,7 +274,9 @@ class Host:
         self._receive_control(dialect, frame, read)
 
     def heeds(self, frame: bytes) -> bool:
-        """Return whether a repeated report can affect this host, for example by suppressing its own."""
+        """Return whether a repeated membership report can affect this host, for example by suppressing the
+        host's own report.
+        """
         dialect = Dialect.of_frame(frame)
         return dialect is None or self._machine(dialect) is not None
 
@@ -271,7 +297,7 @@ class Host:
         return self._igmp if dialect is Dialect.IGMP else self._mld
 
     def _wake_at(self, at_s: float) -> None:
-        """Schedule a wake-up no later than ``at_s``."""
+        """Ensure that the host's timers are processed no later than ``at_s``."""
         if at_s < self._wakes_at_s:
             self._wakes_at_s = at_s
             self._agenda.at(at_s, self._wake)
@@ -314,7 +340,11 @@ class Host:
             self._wake_at(next_s)
 
     def _query(self, dialect: Dialect, frame: bytes) -> None:
-        """Send a query. A router sends it directly, but a node's query also loops back to its stack."""
+        """Send an IGMP or MLD query from this host.
+
+        A router sends the query directly on the link. A node's query is also looped back to the node's own
+        network stack.
+        """
         by_stack = self.plan.kind is PeerKind.NODE
         if by_stack and not self._may_pass(Direction.OUT, frame):
             return
@@ -327,10 +357,10 @@ class Host:
                 self._receive_control(dialect, looped, read)
 
     def _loops_back(self, read: ControlFrame) -> bool:
-        """Return whether a node's stack receives the node's own query.
+        """Return whether a node's network stack receives a query that the node itself sent.
 
         A group-specific query loops back only if the node has joined that group. This is how Linux treats
-        packets whose headers a program has built (ip_check_mc_rcu, ip6_finish_output2).
+        packets whose IP headers are supplied by the sending program (ip_check_mc_rcu, ip6_finish_output2).
         """
         queried = read.message.group if isinstance(read.message, Query) else None
         return queried is None or self.hears(queried, read.source)
@@ -347,18 +377,18 @@ class Host:
         self._arrived(self, datagram)
 
     def lets_out(self, kind: DatagramType, destination: Address) -> bool:
-        """Return whether the host's firewall allows such a datagram to be sent."""
+        """Return whether the host's firewall allows an outgoing datagram of the given type."""
         return self._firewall is None or self.firewall_accepts(Direction.OUT, kind, destination)
 
     def lets_in(self, kind: DatagramType, destination: Address) -> bool:
-        """Return whether the host's stack accepts such a datagram."""
+        """Return whether the host's network stack accepts an incoming datagram of the given type."""
         return not self.is_guarded or self.firewall_accepts(Direction.IN, kind, destination)
 
     def takes(self, kind: DatagramType, stream: PlanStream) -> bool:
-        """Return whether such a datagram is delivered to the stream's socket when it arrives.
+        """Return whether an incoming datagram of the given type is delivered to the stream's socket.
 
-        If the host accepts it, unicast is always delivered. Multicast is delivered only if the socket has
-        joined the group and its filter passes the source.
+        Unicast is always delivered if the host accepts the datagram. Multicast is delivered only if the
+        socket has joined the group and its source filter accepts the sender.
         """
         unicast = stream.cast is Cast.UNICAST
         destination = self.plan.unicast_for(kind.group) if unicast else kind.group
@@ -372,7 +402,9 @@ class Host:
     def firewall_accepts(
         self, direction: Direction, kind: DatagramType, destination: Address, state: State | None = None
     ) -> bool:
-        """Return whether the host's firewall accepts such a datagram with the conntrack state ``state``."""
+        """Return whether the host's firewall accepts a datagram of the given type in the conntrack state
+        ``state``.
+        """
         packet = udp_packet(
             *(kind.source, destination, kind.port, kind.hops, kind.sizes),
             source_port=kind.source_port,
@@ -402,9 +434,10 @@ class Host:
 
 
 def _linux(host: PlanHost, prefix_length: int, speed: float) -> Iterable[HostConfig]:
-    """Yield the configurations that model Linux: RFC-compliant, with the forced or the newest version.
+    """Yield the IGMP and MLD host configurations that model the Linux network stack.
 
-    A router joins no IPv4 groups.
+    The configurations are RFC-compliant and use the host's forced protocol version, or else the newest
+    version. A router joins no IPv4 groups.
     """
     if host.kind is not PeerKind.ROUTER:
         yield HostConfig(

@@ -13,7 +13,10 @@ def refusals(plan: Plan) -> tuple[str, ...]:
 
 
 def _firewalls(plan: Plan) -> Iterator[str]:
-    """Yield messages for unsupported firewall rules. If hosts share a rule set, only the first is named."""
+    """Yield a message for each firewall rule that the model does not support.
+
+    If several hosts share a rule set, only the first host is named.
+    """
     carriers: dict[tuple[FirewallCommand, ...], str] = {}
     for host in plan.hosts:
         if host.firewall:

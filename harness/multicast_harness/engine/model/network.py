@@ -36,7 +36,10 @@ _ENOBUFS = errno.errorcode[errno.ENOBUFS]
 
 
 class Network:
-    """All devices of a plan, connected but not yet started. See ``ModelBackend`` for ``hosts_speed``."""
+    """The simulated devices of a plan, which are connected but not yet started.
+
+    The ``hosts_speed`` parameter is described in ``ModelBackend``.
+    """
 
     def __init__(self, plan: Plan, agenda: EventQueue, emit: Emit, hosts_speed: float) -> None:
         self._plan = plan
@@ -53,7 +56,7 @@ class Network:
 
     @cached_property
     def udp(self) -> Udp:
-        """The UDP layer used by programs."""
+        """The simulated UDP layer, which probe programs use for their sockets."""
         from multicast_harness.engine.model.udp import Udp  # noqa: PLC0415  most plans have no programs
 
         return Udp(self._plan, self._agenda, self.hosts, self.flows)
@@ -105,7 +108,10 @@ class Network:
                 hosts[host.name].enable_rp_filter(partial(routes.answers, host))
 
     def _arrived(self, host: Host, datagram: Datagram) -> None:
-        """Handle an individually simulated datagram that arrives at a host. A router forwards it."""
+        """Handle an individually simulated datagram that arrives at a host.
+
+        If the host is a router, the datagram is forwarded.
+        """
         if host.plan.forwards:
             self._route(host.name, datagram)
             if datagram.to not in {"", host.name}:
@@ -173,7 +179,10 @@ class Network:
         (found.start_querier if on else found.stop_querier)(dialect)
 
     def set_cable(self, ends: Iterable[End], *, up: bool) -> None:
-        """Set a link's switch ports down or up, together with the carrier at the other end."""
+        """Bring the switch ports of a link up or down.
+
+        The device at the other end gains or loses its carrier.
+        """
         for end in ends:
             if end.device in self.switches:
                 self._set_port(self.switches[end.device], end.port, up=up)
@@ -189,7 +198,7 @@ class Network:
             host.rejoin((Dialect.MLD,), carrier=True)
 
     def impair(self, ends: Iterable[ImpairedEnd]) -> None:
-        """Replace the impairments for frames that leave these link ends."""
+        """Replace the egress impairments of the given link ends."""
         for impaired in ends:
             end = self._ends[impaired.end.device, impaired.end.port]
             end.impair(impaired.impairments)
@@ -206,7 +215,10 @@ class Network:
         self.switches[name].restart()
 
     def restart_host(self, name: str) -> None:
-        """Set a host's interface down and up. The host sends no leave and reports all its groups again."""
+        """Bring a host's interface down and up again.
+
+        The host sends no leave messages, and afterwards sends new membership reports for all its groups.
+        """
         host = self._plan.host(name)
         plugged = [link.b for link in self._plan.links_of_bond(name) if self._standing_by.is_up(link.a)]
         if self.switches[host.switch].ends[host.port].up:
@@ -217,12 +229,12 @@ class Network:
         self.hosts[name].rejoin(tuple(Dialect))
 
     def change_over(self, bond: str, ports: Iterable[str]) -> None:
-        """Make the member links at these ports the only active links of a bond."""
+        """Fail over a bond, so that only the member links on the given ports are active."""
         self._standing_by.carry(bond, ports)
         self.flows.paths.clear()
 
     def report_again(self, host: str) -> None:
-        """Make a host report all its memberships immediately."""
+        """Make a host send membership reports for all its groups immediately."""
         self.hosts[host].report_again()
 
     def forge(self, host: str, forgery: Forgery) -> None:
@@ -256,12 +268,18 @@ class Network:
         self._emit(Membership(at_s=at_s, node=node, stream=stream.number, joined=joined, error=error))
 
     def keep_reports_from_nodes(self, kept: bool) -> None:
-        """Stop or resume forwarding reports to nodes. Labs also stop it while all nodes join."""
+        """Stop or resume forwarding membership reports to nodes.
+
+        Labs also stop forwarding these reports while all nodes are joining their groups.
+        """
         for switch in self.switches.values():
             switch.keep_reports_from_nodes(kept)
 
     def announce_over_vxlans(self) -> None:
-        """Make each host behind a VXLAN announce itself once, as in a lab."""
+        """Make each host behind a VXLAN send one announcement, so that the VXLAN learns the host's location.
+
+        A lab sends the same announcements.
+        """
         for switch in self.switches.values():
             if isinstance(switch, VxlanSwitch):
                 switch.learn()

@@ -1,7 +1,7 @@
 """Compute which hosts a datagram reaches, given the current state of links, switches and routers.
 
 Processing on the receiving host is out of scope. The computation is deterministic. If a link has random
-impairments, datagrams are simulated individually instead (``CableEnd.carry_data``).
+impairments, datagrams are simulated individually instead (``LinkEnd.carry_data``).
 """
 
 from __future__ import annotations
@@ -21,12 +21,18 @@ _IPV4_HEADER, _IPV6_HEADER, _FRAGMENT_HEADER = 20, 40, 8
 _FRAGMENT_UNIT = 8
 
 _MIN_FORWARDING_TTL = 2
-"""The minimum TTL for forwarding. Routers decrement it and drop at zero (RFC 1812 section 5.3.1)."""
+"""The minimum TTL that a packet needs to be forwarded by a router.
+
+A router decrements the TTL and drops the packet if the result is zero (RFC 1812 section 5.3.1).
+"""
 
 Step = tuple[Switch, str]
-"""A switch and an ingress port."""
+"""A step on a datagram's path, as a (switch, ingress port) pair."""
 Reached = tuple[str, DatagramType]
-"""A host and the datagram as it arrives there, after any changes made by routers."""
+"""A host that a datagram reaches, and the datagram's properties on arrival.
+
+Routers along the path may have changed the properties.
+"""
 
 
 class Paths:
@@ -41,17 +47,22 @@ class Paths:
         self._hosts = hosts
         self._found: dict[str, dict[str, LinkEnd]] = {}
         self.routes: Routes | None = None
-        """Selects the egress interface of multihomed nodes. None if there are no such nodes."""
+        """The routes that select the egress interface of multihomed nodes, or None if no node is
+        multihomed.
+        """
         self.routing = Routing(())
         self.next_hops: NextHops | None = None
-        """None if there are no routers between networks."""
+        """The next-hop lookup for unicast between networks, or None if no router connects the networks."""
 
     def clear(self) -> None:
         """Discard the cached paths after a link has changed."""
         self._found.clear()
 
     def next_end(self, switch: str, host: str) -> LinkEnd | None:
-        """Return the link end on which a switch sends unicast to a host, or None if there is no path."""
+        """Return the link through which a switch sends unicast to a host, or None if there is no path.
+
+        The result is the switch's end of that link.
+        """
         if host not in self._found:
             self._found[host] = self._towards(host)
         found = self._found[host].get(switch)
@@ -81,7 +92,10 @@ class Paths:
         return self._hosts[self.routes.interface(sender.plan, self._hosts[target].plan.address)]
 
     def first_step(self, sender: Host, kind: DatagramType) -> Step | None:
-        """Return the first switch and port that a sender's datagrams reach, or None if they are dropped."""
+        """Return the first switch and ingress port that a sender's datagrams reach.
+
+        Return None if the datagrams are dropped on the sender's own link.
+        """
         end = sender.end
         if end is None or not end.passes(kind):
             return None
@@ -112,9 +126,9 @@ class Paths:
         return None
 
     def onward(self, router: str, host: str, kind: DatagramType) -> tuple[Host, DatagramType] | None:
-        """Return a router's egress interface for unicast to a host, and the forwarded datagram.
+        """Return a router's egress interface for unicast to a host, together with the forwarded datagram.
 
-        Return None if the router does not forward it.
+        Return None if the router does not forward the datagram.
         """
         came_in = self._hosts[router].plan
         if self.next_hops is None or not came_in.forwards or kind.hops < _MIN_FORWARDING_TTL:
@@ -125,7 +139,9 @@ class Paths:
         )
 
     def routed(self, router: str, kind: DatagramType) -> Iterator[tuple[Host, DatagramType]]:
-        """Yield each egress interface of a router for a multicast datagram, with the forwarded datagram."""
+        """Yield each interface on which a router forwards a multicast datagram, paired with the forwarded
+        datagram.
+        """
         for name in self.routing.exits(router, kind.group, kind.hops):
             out = self._hosts[name]
             if max(kind.sizes) <= out.plan.mtu:

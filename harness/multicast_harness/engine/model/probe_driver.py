@@ -1,7 +1,8 @@
 """Run a probe tool's ``Program`` in virtual time on the model's sockets.
 
-This is the counterpart of the driver for real sockets and has the same interface. It passes datagrams and
-timer expiries to the program and executes the resulting effects in order. It makes no protocol decisions.
+This driver has the same interface as the driver for real sockets. It passes datagrams and timer expiries to
+the program, and performs the actions that the program requests in order. The driver makes no protocol
+decisions.
 """
 
 from __future__ import annotations
@@ -23,9 +24,11 @@ from multicast_harness.net.sockets.driver import Listener
 
 
 class ProgramClock:
-    """The monotonic scenario clock that programs see, derived from the event queue.
+    """The monotonic clock that simulated programs read, which shows scenario time and follows the event
+    queue.
 
-    A requested deadline counts as reached even if converting to and from model time causes a rounding error.
+    A deadline counts as reached even if the conversion between scenario time and the event queue's time
+    causes a rounding error.
     """
 
     __slots__ = ("_agenda", "_now_s", "_seen_s", "recorded_s", "zero_s")
@@ -36,7 +39,10 @@ class ProgramClock:
         self._seen_s = zero_s
         self._now_s = 0.0
         self.recorded_s = 0.0
-        """The current time rounded to microseconds, as used in records. Updated by ``now``."""
+        """The current scenario time, rounded to microseconds for use in run records.
+
+        The ``now`` method updates this value.
+        """
 
     def now(self) -> float:
         """Return the current time."""
@@ -121,7 +127,7 @@ class ProgramDriver:
             self._carry_out(self._program.receive(datagram, self._moments.now()))
 
     def refused(self, error: int) -> None:
-        """Pass the error caused by an earlier datagram to the program."""
+        """Notify the program of a socket error that an earlier datagram caused."""
         if self._sockets.is_open:
             self._carry_out(self._program.refused(error, self._moments.now()))
 

@@ -21,11 +21,14 @@ from multicast_harness.plan.types.model import Plan
 
 _FAILED = 1
 _INTERRUPTS = 2
-"""After the first interrupt, a program may still be notifying its peers that it is leaving."""
+"""The number of interrupts that are sent to force a probe program to exit.
+
+After the first interrupt, a program may still be notifying its peers that it is leaving.
+"""
 
 
 class Probes:
-    """All probe tools of a plan."""
+    """Runs all probe tools of a plan in the simulation."""
 
     def __init__(self, plan: Plan, agenda: EventQueue, udp: Udp, emit: Emit) -> None:
         self._plan = plan
@@ -33,7 +36,7 @@ class Probes:
         self._udp = udp
         self._records = tuple(ToolRecords(tool, plan.hosts, emit) for tool in plan.tools)
         self._parts: list[_Part] = []
-        """The programs in the order in which they are stopped."""
+        """The probe programs, listed in the order in which they must be stopped."""
 
     def start(self, zero_s: float) -> None:
         """Schedule the start and stop of every program. Servers start first and stop last."""
@@ -63,7 +66,7 @@ class Probes:
 
 
 class _Part:
-    """One program on its host."""
+    """Manages one probe program on its simulated host."""
 
     def __init__(
         self,
@@ -81,7 +84,10 @@ class _Part:
         self._at_work: ProgramDriver | None = None
 
     def open(self) -> None:
-        """Open the sockets. On failure, record an error and exit status as the real tool would produce."""
+        """Open the program's sockets.
+
+        On failure, record the error message and exit status that the real tool would produce.
+        """
         hosted = self.hosted
         try:
             self._at_work = ProgramDriver(
@@ -110,7 +116,10 @@ class _Part:
 
 
 def _begin(parts: Iterable[_Part]) -> None:
-    """Start programs, opening all their sockets before any of them sends."""
+    """Open the sockets of all given programs, and then start the programs.
+
+    This order ensures that every socket is open before any program sends a datagram.
+    """
     for part in parts:
         part.open()
     for part in parts:
@@ -118,6 +127,8 @@ def _begin(parts: Iterable[_Part]) -> None:
 
 
 def _interrupt(parts: Iterable[_Part]) -> None:
-    """Interrupt programs together, before any of them receives another's shutdown message."""
+    """Interrupt several programs at the same time, so that no program first receives a shutdown message from
+    a peer.
+    """
     for part in parts:
         part.interrupt()

@@ -1,12 +1,14 @@
-"""A fast path for reports that only refresh existing state.
+"""A fast path for membership reports that only refresh existing switch table entries.
 
-Nearly all control traffic in a large network consists of responses to queries, each of which refreshes an
-entry in every switch on the path to the querier. If no other frame is in transit, nothing can interleave with
-the report, so the switches process it one after another without using the event queue.
+Nearly all control traffic in a large network consists of responses to queries. Each response refreshes an
+entry in every switch on the path to the querier. If no other frame is in transit, no other event can
+interleave with the report, so the switches process the report one after another without using the event
+queue.
 
-If a report only refreshed timers, the next identical report simply restarts the same timers. This is valid
-while ``EventQueue.changes`` stays the same, which means that no table, link or setting has changed and the
-only frames have been such reports and general queries.
+If a report only refreshed timers, the next identical report simply restarts the same timers. This shortcut is
+valid while ``EventQueue.changes`` stays the same. An unchanged counter means that no table, link or setting
+has changed, and that the network has carried no frames other than general queries and reports that refresh
+existing entries.
 """
 
 from __future__ import annotations
@@ -18,7 +20,11 @@ from multicast_harness.net.protocols.frame_classification import Renewal
 
 
 class RefreshCache:
-    """Caches the timers that a host's last frame restarted, if the frame had no other effect."""
+    """Speeds up repeated membership reports by caching the snooping timers that a host's last report
+    restarted.
+
+    The timers are cached only if the report did nothing in the switches except restart these timers.
+    """
 
     __slots__ = ("_agenda", "_changes", "_frame", "_renewals")
 
@@ -27,10 +33,17 @@ class RefreshCache:
         self._frame = b""
         self._renewals: tuple[Renewal, ...] = ()
         self._changes = -1
-        """The value of ``EventQueue.changes`` when the timers were cached."""
+        """The value that the network's change counter (``EventQueue.changes``) had when this cache was
+        filled.
+
+        The cached snooping timers are valid only while the counter keeps this value.
+        """
 
     def send(self, end: LinkEnd, frame: bytes) -> None:
-        """Send a frame from a link end, using the fast path for as long as it only refreshes state."""
+        """Send a frame from one end of a link, using the fast path for membership reports where possible.
+
+        The frame bypasses the event queue at each switch where it only refreshes existing snooping entries.
+        """
         agenda = self._agenda
         if agenda.frames:
             end.carry(frame)
@@ -39,7 +52,10 @@ class RefreshCache:
             self._explore(end, frame)
 
     def _renew(self, now: float) -> bool:
-        """Restart the cached timers. Return False if one of them has expired in the meantime."""
+        """Restart the switch timers that the previous identical report refreshed.
+
+        Return False if any of these timers has expired in the meantime.
+        """
         for timer, lives_s in self._renewals:
             if not timer.running:
                 return False
@@ -48,7 +64,11 @@ class RefreshCache:
         return True
 
     def _explore(self, end: LinkEnd, frame: bytes) -> None:
-        """Follow a frame while it only refreshes state, and cache the timers if it has no other effect."""
+        """Pass a membership report from switch to switch until it does more than refresh existing snooping
+        entries.
+
+        If the report only refreshes entries along its whole path, cache the timers that it restarted.
+        """
         agenda = self._agenda
         renewals: list[Renewal | None] = []
         while isinstance(switch := end.far, Switch):

@@ -1,9 +1,10 @@
-"""One complete simulation run: settle the network, then execute and record the timeline.
+"""One complete simulation run: start the network, wait for it to converge, then execute and record the
+timeline.
 
 The phases are the same as in a lab, so that a plan has the same meaning in both. Switches and queriers start
-first. Nodes join once every querier has sent a query. Scenario time 0 is when the switches have learned
-everything they are going to learn. Settling takes as long as it does for a lab on an idle host, converted to
-scenario seconds.
+first. Nodes join their groups once every querier has sent a query. Scenario time 0 is when the switches have
+finished learning the memberships. Convergence takes as long as it does for a lab on an idle host, converted
+to scenario seconds.
 """
 
 from __future__ import annotations
@@ -39,13 +40,15 @@ if TYPE_CHECKING:
     from multicast_harness.engine.model.probes import Probes
 
 _SETTLE_REAL_S = 0.03
-"""The settling time of a lab on an idle host, in real seconds."""
+"""The time, in real seconds, that a lab on an idle host needs to converge before the scenario starts."""
 _MAX_SETTLE_S = 5.0
-"""The upper limit for the settling time, in scenario seconds."""
+"""The maximum time, in scenario seconds, that the simulated network is given to converge before the scenario
+starts.
+"""
 _FIRST_QUERY_TIMEOUT_S = 1000.0
 """The maximum time that a host's querier may listen before sending its first query."""
 _ARRIVAL_LIMIT_REAL_S = 2.0
-"""How long a lab waits for delayed frames after the scenario has ended."""
+"""The time, in real seconds, for which a lab waits for delayed frames after the scenario has ended."""
 
 
 class Simulation:
@@ -75,7 +78,7 @@ class Simulation:
         self._tools = None if not plan.tools else self._make_tools()
 
     def run(self) -> None:
-        """Settle the network, then execute and record the timeline."""
+        """Start the network and wait for it to converge, then execute and record the timeline."""
         with _gc_disabled():
             self._emit(Phase(name="settle", real_s=0.0))
             self._settle()
@@ -100,7 +103,10 @@ class Simulation:
     # --- settling -----------------------------------------------------------------------------------------
 
     def _settle(self) -> None:
-        """Start all devices, join the groups, and wait as long as a lab would for switches to learn them."""
+        """Start all devices, join the initial groups, and wait for the switches to learn the memberships.
+
+        The wait lasts as long as it would in a lab.
+        """
         agenda, plan, network = self._agenda, self._plan, self.network
         carriers = plan.carriers
         if carriers:  # the overlay must exist before any querier starts on it
@@ -137,7 +143,7 @@ class Simulation:
         agenda.zero_s = agenda.now
 
     def _start_queriers(self, switches: frozenset[str]) -> None:
-        """Start the initially enabled queriers of all hosts attached to these switches."""
+        """Start the queriers that are initially enabled on the hosts attached to the given switches."""
         for host in self._plan.hosts:
             for dialect, querier in host.querier.items():
                 if querier.on and host.switch in switches:
@@ -174,9 +180,10 @@ class Simulation:
                 agenda.run_until(agenda.now)
 
     def _join_own_groups(self) -> None:
-        """Make hosts join the groups that their stacks join automatically.
+        """Make hosts join the groups that their network stacks join automatically.
 
-        A lab assigns the addresses of Linux hosts at this point, which makes them forget any MLDv1 querier.
+        At this stage, a lab assigns addresses to its Linux hosts, which makes the hosts forget any MLDv1
+        querier that they have seen.
         """
         for host in self.network.hosts.values():
             if self._settles_in_s and not host.plan.emulated:
@@ -184,7 +191,9 @@ class Simulation:
             host.join_own_groups()
 
     def _wait_for_queries(self) -> None:
-        """Run until every initially enabled host querier has sent a query or found another querier."""
+        """Run the simulation until every initially enabled querier on a host has sent a query or lost the
+        election.
+        """
         hosts = self.network.hosts
         on = [
             (hosts[host.name], dialect)
@@ -201,7 +210,10 @@ class Simulation:
             agenda.run_until(next_s)
 
     def _wait_for_uncertain_joins(self, joins: list[tuple[PlanHost, PlanStream]], joined_s: float) -> None:
-        """Wait as long as a lab would for hosts whose reports might not get through."""
+        """Wait for switches to learn the memberships of hosts whose reports might not reach every switch.
+
+        The wait lasts as long as it would in a lab.
+        """
         groups = count_initial_groups(self._plan)
         places = {host.name: self._plan.place_of(host) for host, _ in joins}
         doubtful = [
@@ -227,7 +239,10 @@ class Simulation:
         return not self.network.switches[switch].knows(stream.group, port)
 
     def _may_not_get_through(self, host: PlanHost, stream: PlanStream) -> bool:
-        """Return whether it is uncertain that every switch learns a membership. Cached for similar hosts."""
+        """Return whether some switch might fail to learn a host's group membership.
+
+        The result is cached for similar hosts.
+        """
         alone = stream.source_specific and stream.senders == (host.name,)
         key = (
             stream.number,
@@ -271,10 +286,11 @@ class Simulation:
 
 
 def _group_simultaneous(actions: Iterable[Action]) -> Iterator[tuple[Action, ...]]:
-    """Yield steps individually, but group simultaneous topology change notifications.
+    """Split timeline steps into batches that are executed together.
 
-    On a real link, frames take time to travel, so the resulting queries and reports arrive only after every
-    switch has been notified.
+    Simultaneous topology change notifications form one batch, and every other step is a batch by itself. On a
+    real link, frames take time to travel, so the resulting queries and reports arrive only after every switch
+    has been notified.
     """
 
     def key(numbered: tuple[int, Action]) -> tuple[float, int]:
@@ -287,10 +303,10 @@ def _group_simultaneous(actions: Iterable[Action]) -> Iterator[tuple[Action, ...
 
 @contextmanager
 def _gc_disabled() -> Iterator[None]:
-    """Disable the cyclic garbage collector.
+    """Disable the cyclic garbage collector for the duration of the block.
 
-    State machines create no cycles, and in a large network the collector spends a third of the run time
-    scanning them.
+    The protocol state machines create no reference cycles, and in a large network the collector spends a
+    third of the run time scanning their objects.
     """
     was_on = gc.isenabled()
     gc.disable()

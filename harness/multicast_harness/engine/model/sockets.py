@@ -1,7 +1,7 @@
 """Simulated UDP sockets for programs, and the cached paths of their datagrams.
 
-Binding and delivery follow udp(7) and ip(7). A group socket receives only the groups that it has joined
-itself. Forwarding between hosts is out of scope.
+Binding and delivery follow udp(7) and ip(7). A multicast socket receives traffic only for the groups that
+were joined on that socket. Forwarding between hosts is out of scope.
 """
 
 from __future__ import annotations
@@ -33,22 +33,27 @@ class Owner(Protocol):
 
     @property
     def group_beginning(self) -> bytes:
-        """The payload prefix of the datagrams it wants from the group socket (see ``SocketSpec``)."""
+        """The payload prefix of the datagrams that the program wants to receive on its multicast socket (see
+        ``SocketSpec``).
+        """
         ...
 
     def refused(self, error: int) -> None:
-        """Handle an error caused by an earlier datagram."""
+        """Handle a socket error that was caused by a datagram that the program sent earlier."""
         ...
 
 
 Recipient = tuple[Owner, bool]
-"""The recipient of a datagram, and whether it receives it on the group socket."""
+"""A program that receives a datagram, and a flag that is true if the datagram arrives on the program's
+multicast socket.
+"""
 
 
 class Recipients:
-    """The recipients of a datagram, indexed by payload prefix.
+    """The sockets that may receive a datagram, indexed by the payload prefix that each socket accepts.
 
-    Most replies sent to a group are meant for only one of its many members.
+    The index saves time because most probe replies sent to a group are meant for only one of the group's many
+    members.
     """
 
     __slots__ = ("_by_beginning", "_length")
@@ -67,7 +72,7 @@ class Recipients:
         return bool(self._by_beginning)
 
     def deliver(self, payload: bytes, sender: Endpoint, hops: int) -> None:
-        """Deliver a datagram to the recipients whose prefix matches."""
+        """Deliver a datagram to each program that has requested the datagram's payload prefix."""
         incoming: IncomingDatagram | None = None
         for owner, by_group in self._by_beginning.get(payload[: self._length], ()):
             if incoming is None or incoming.by_group is not by_group:
@@ -77,12 +82,12 @@ class Recipients:
 
 @dataclass(slots=True, eq=False)
 class DatagramPath:
-    """The cached path for a socket's datagrams of one size to one endpoint.
+    """The cached network path for datagrams of one size from a socket to one destination.
 
     ``target`` is the host that owns the destination address. It is None for multicast and broadcast
     (``to_many``) and for unassigned addresses. ``hosts`` lists the hosts that a datagram reaches, except
-    those reached by individual simulation (``alone``). ``takers`` combines the recipients on all hosts, and
-    is None if each datagram must be examined.
+    hosts for which datagrams are simulated individually (``alone``). ``takers`` holds the receiving sockets
+    of all hosts, and is None if the receivers must be determined separately for each datagram.
     """
 
     socket: Sockets
@@ -97,7 +102,7 @@ class DatagramPath:
     takers: Recipients | None = None
     hosts: tuple[Host, ...] = ()
     changed: dict[str, DatagramType] = field(default_factory=dict)
-    """The datagram properties at each host that is reached through a router."""
+    """The datagram's properties on arrival at each host that lies behind a router, keyed by host name."""
     takers_at: dict[str, Recipients] = field(default_factory=dict)
     rulings: dict[tuple[str, Direction, State | None], bool] = field(default_factory=dict)
 
@@ -118,7 +123,11 @@ class DatagramNetwork(Protocol):
         """Queue a datagram for departure at the current time."""
 
     def path(self, socket: Sockets, to: Endpoint, size: int) -> DatagramPath:
-        """Return a new path that has its datagram properties set but has not been traced yet."""
+        """Create the path object for datagrams from a socket to an endpoint.
+
+        The object contains the datagram properties, but the route through the network has not been traced
+        yet.
+        """
         ...
 
     def lets_out(self, path: DatagramPath) -> bool:
@@ -136,7 +145,10 @@ class DatagramNetwork(Protocol):
 
 
 class Sockets:
-    """A program's main socket and its optional group socket. Created by ``Udp.open``."""
+    """The simulated sockets of one program: a main socket, and an optional socket for multicast groups.
+
+    Instances are created by ``Udp.open``.
+    """
 
     __slots__ = (
         *("_depart", "_largest", "_let_go", "_number", "_recent", "_network", "_paths"),
@@ -159,7 +171,7 @@ class Sockets:
         self.port = port
         self.group_port = port if wanted.group_port is None else wanted.group_port
         self.filters: dict[Address, SourceFilter] = {}
-        """The source filter of each group that the group socket has joined."""
+        """The source filter of each multicast group that the program's multicast socket has joined."""
         self.is_open = True
         self._network = network
         self._depart = network.depart
@@ -168,7 +180,10 @@ class Sockets:
         self._largest = MAX_PAYLOAD[wanted.version]
         self._paths: dict[tuple[Endpoint, int], DatagramPath] = {}
         self._recent: dict[int, DatagramPath] = {}
-        """The last path used for each endpoint, keyed by ``id`` because hashing endpoints is slow."""
+        """The most recently used path to each destination endpoint.
+
+        The key is the endpoint's ``id``, because hashing endpoints is slow.
+        """
 
     @property
     def source_port(self) -> int:
@@ -176,7 +191,10 @@ class Sockets:
         return self.port if self.wanted.sends_from is None else self.wanted.sends_from
 
     def send(self, payload: bytes, to: Endpoint) -> int:
-        """Send from the main socket. Return the errno that the kernel would set, or 0 on success."""
+        """Send a datagram from the program's main socket.
+
+        Return the errno that the kernel would set, or 0 on success.
+        """
         if len(payload) > self._largest:
             return errno.EMSGSIZE
         path = self._path(to, len(payload))
@@ -201,7 +219,7 @@ class Sockets:
         return path
 
     def change_membership(self, change: Join | Leave) -> None:
-        """Join or leave a group on the group socket."""
+        """Join or leave a group on the program's multicast socket."""
         before = self.filters.get(change.group)
         sources = set(before.sources) if before is not None else set()
         wanted: SourceFilter | None = ANY_SOURCE
@@ -218,7 +236,10 @@ class Sockets:
         self._network.something_changed()
 
     def close(self) -> None:
-        """Close both sockets and leave any remaining groups. Safe to call more than once."""
+        """Close the program's sockets and leave any remaining groups.
+
+        This method may be called more than once.
+        """
         if self.is_open:
             self.is_open = False
             for group in tuple(self.filters):
@@ -233,7 +254,8 @@ def _of_sources(sources: Iterable[Address]) -> SourceFilter | None:
 
 
 def main_socket_matches(sockets: Sockets, to: Address, sender: Endpoint) -> bool:
-    """Return whether the main socket's bound and connected addresses match a datagram.
+    """Return whether a datagram matches the addresses to which a program's main socket is bound and
+    connected.
 
     The caller must already have checked the port.
     """

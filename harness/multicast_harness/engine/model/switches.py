@@ -1,9 +1,9 @@
 """A simulated switch, with the IGMP and MLD state machines as its control plane and a simple data plane.
 
-The native switches of a lab are modelled by the same state machines, configured with their measured
-behaviour. As in a lab, IGMP and MLD frames are trapped to the state machine, which learns from them and
-relays them. PIM is forwarded like other data for its group, and is also passed to a state machine that learns
-router ports from it.
+The same state machines also model Linux bridges and Open vSwitch, with settings that match their measured
+behaviour. As in a lab, IGMP and MLD frames are trapped to the state machine, which learns from the frames and
+relays them. PIM packets are forwarded like other multicast data. They are also passed to the state machine if
+the switch learns router ports from PIM.
 """
 
 from __future__ import annotations
@@ -25,22 +25,34 @@ from multicast_harness.plan.types.impairment import FrameKind
 from multicast_harness.plan.types.model import PlanSwitch
 
 Changing = Callable[[Dialect, Address | None], None]
-"""A callback invoked before forwarding changes for one group, or for the whole family if it is None."""
+"""A callback that is invoked before a switch changes how it forwards a group.
+
+A group of None stands for all groups of the IP version.
+"""
 _MIN_BATCH_PORTS = 4
 """The minimum number of egress ports for which a frame is delivered in one batch."""
 TowardsHost = Callable[[str, str], LinkEnd | None]
-"""Returns the link end on which a switch (first argument) sends unicast to a host (second argument)."""
+"""A function that returns the link through which a switch sends unicast to a host.
+
+The arguments are the switch name and the host name. The result is the switch's end of the link.
+"""
 
 
 def _reaches_routers(plane: ProtocolPlane, port: str) -> bool:
-    """Return whether traffic to all PIM routers is sent on a port. In IPv6 it is pruned like any group."""
+    """Return whether a switch forwards traffic for the All-PIM-Routers group to a port.
+
+    In IPv6, snooping restricts this group like any other group.
+    """
     dialect = plane.behaviour.dialect
     group = ALL_PIM_ROUTERS_V4 if dialect is Dialect.IGMP else ALL_PIM_ROUTERS_V6
     return plane.tables.rule(group, dialect.unspecified, port).passes
 
 
 class Switch(SnoopingDriver):
-    """One broadcast domain of a plan. ``ends`` maps ports to link ends and is filled in by ``Network``."""
+    """A simulated switch for one broadcast domain of a plan.
+
+    ``ends`` maps ports to link ends and is filled in by ``Network``.
+    """
 
     records_every_report = False
 
@@ -56,9 +68,16 @@ class Switch(SnoopingDriver):
         self._crowd: ReceiverGroup | None = None
         """The recipients to which the last received query was forwarded."""
         self._crowd_of: tuple[str, int, int] | None = None
-        """The ingress port of that query, its recipient count, and ``EventQueue.changes`` at the time."""
+        """The cache key for the recipients of the last forwarded query.
+
+        It consists of the query's ingress port, the number of recipients and the value of
+        ``EventQueue.changes``.
+        """
         self._known_ways: dict[tuple[str, int, int], tuple[LinkEnd, ...]] = {}
-        """Egress cache keyed by ingress port, group and source. Valid for the change count below."""
+        """A cache of egress link ends, keyed by ingress port, group and source.
+
+        The cache is valid only while ``EventQueue.changes`` equals ``_ways_since``.
+        """
         self._ways_since = -1
 
     # --- backend hooks ------------------------------------------------------------------------------------
@@ -89,15 +108,23 @@ class Switch(SnoopingDriver):
         return self._filters is not None or bool(self._blocked)
 
     def forwards(self, came_in: str, goes_out: str, kind: DatagramType) -> bool:
-        """Return whether the filters between two ports let such datagrams pass."""
+        """Return whether the switch's packet filters permit datagrams of the given type from an ingress port
+        to an egress port.
+        """
         return self._filters is None or self._filters.passes(came_in, goes_out, kind.packet())
 
     def chancy(self, kind: DatagramType) -> bool:
-        """Return whether such datagrams may exceed a port's limit, and so need individual simulation."""
+        """Return whether storm control may drop datagrams of the given type, which must then be simulated
+        individually.
+        """
         return self.controls_storms and FrameKind.MULTICAST in kind.kinds
 
     def _admits(self, port: str, kind: DatagramType) -> bool:
-        """Return whether storm control admits a datagram. Every fragment counts and must be admitted."""
+        """Return whether storm control lets a datagram enter a port.
+
+        Each fragment counts towards the rate limit, and the datagram is admitted only if every fragment is
+        admitted.
+        """
         budget = self._budgets.get(port) if FrameKind.MULTICAST in kind.kinds else None
         if budget is None:
             return True
@@ -114,7 +141,10 @@ class Switch(SnoopingDriver):
     # --- frames -------------------------------------------------------------------------------------------
 
     def machine_for(self, frame: bytes) -> SnoopingSwitch | None:
-        """Return the state machine that handles a frame, or None if such frames are only forwarded."""
+        """Return the snooping state machine that handles a frame.
+
+        Return None if the switch forwards this type of frame without snooping.
+        """
         plane = self._plane_of(frame)
         return None if plane is None else plane.machine
 
@@ -141,7 +171,7 @@ class Switch(SnoopingDriver):
         self._finish(() if self._forward_as_batch(port, frame, sends) else sends)
 
     def _forward_as_batch(self, port: str, frame: bytes, sends: list[Send]) -> bool:
-        """Try to forward a query to all egress ports in one batch, and return whether that was done."""
+        """Try to forward a query to all egress ports in one batch. Return whether the query was forwarded."""
         if len(sends) < _MIN_BATCH_PORTS or any(send.frame is not frame for send in sends):
             return False
         now = (port, len(sends), self._agenda.changes)
@@ -157,12 +187,16 @@ class Switch(SnoopingDriver):
         return True
 
     def heeds(self, frame: bytes) -> bool:
-        """Return True. ``RefreshCache`` detects when a repeated report has no further effect."""
+        """Return whether receiving the same membership report again can affect this device.
+
+        For a switch, the result is always True. ``RefreshCache`` detects when a repeated report has no
+        further effect.
+        """
         del frame
         return True
 
     def pass_on(self, ports: Iterable[str], frame: bytes) -> None:
-        """Forward a report that only refreshed existing state."""
+        """Forward a membership report that only refreshed an existing snooping entry."""
         for name in ports:
             if not self.keeps_reports_from_nodes or name not in self._nodes:
                 self.ends[name].carry(frame)
@@ -170,19 +204,24 @@ class Switch(SnoopingDriver):
     # --- datagrams ----------------------------------------------------------------------------------------
 
     def exits(self, port: str, group: Address, source: Address) -> Iterator[LinkEnd]:
-        """Yield the egress link ends for a multicast or broadcast datagram received on ``port``."""
+        """Yield the links on which the switch forwards a multicast or broadcast datagram received on
+        ``port``.
+        """
         plane = self._planes.get(Dialect.of(group)) if group.is_multicast else None
         for name, end in self.ends.items():
             if name != port and end.up and (plane is None or plane.tables.rule(group, source, name).passes):
                 yield end
 
     def passes_unicast(self, came_in: str, goes_out: str) -> bool:
-        """Return whether unicast passes between two ports, given that the second leads to its target."""
+        """Return whether the switch forwards unicast from port ``came_in`` to port ``goes_out``.
+
+        The caller must ensure that ``goes_out`` leads to the destination.
+        """
         del came_in, goes_out
         return True
 
     def receive_data(self, port: str, datagram: Datagram) -> None:
-        """Forward a datagram."""
+        """Forward a data datagram that the simulated switch received on a port."""
         if datagram.to:
             end = self._towards(self.name, datagram.to)
             if end is not None and self.forwards(port, end.port, datagram.kind):
@@ -195,7 +234,10 @@ class Switch(SnoopingDriver):
                 end.carry_data(datagram)
 
     def _egress_ends(self, port: str, kind: DatagramType) -> tuple[LinkEnd, ...]:
-        """Return the egress link ends for such datagrams, cached until the next change."""
+        """Return the egress link ends for datagrams of the given type.
+
+        The result is cached until the network state changes.
+        """
         if self._ways_since != self._agenda.changes:
             self._ways_since = self._agenda.changes
             self._known_ways.clear()

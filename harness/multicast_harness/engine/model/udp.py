@@ -1,8 +1,8 @@
 """The UDP layer of simulated hosts, which tracks open sockets and delivers datagrams to them.
 
-The path from a socket to an endpoint is computed once and cached until ``Flows.version`` changes. Datagrams
-are simulated individually if a link has random impairments, and are evaluated individually if a host has a
-firewall. Datagrams that a host sends to its own address bypass the firewall in the model.
+The path from a socket to an endpoint is computed once and cached until ``Flows.version`` changes. If a link
+has random impairments, each datagram is simulated individually. If a host has a firewall, each datagram is
+checked against its rules. In the model, datagrams that a host sends to its own address bypass the firewall.
 """
 
 from __future__ import annotations
@@ -37,7 +37,10 @@ from multicast_harness.plan.types.impairment import FrameKind, kinds_of
 from multicast_harness.plan.types.model import Cast, Plan
 
 _EPHEMERAL_PORTS = range(40001, 61000)
-"""Ports for sockets that request none. Linux picks them at random, so two hosts rarely use the same one."""
+"""The range of UDP ports that are assigned to sockets which do not request a specific port.
+
+Linux picks these ports at random, so two hosts rarely use the same port.
+"""
 _ALL_HOSTS = IPv4Address("255.255.255.255")
 _ICMP_HEADERS = {4: 28, 6: 48}
 _LARGEST_ICMP = {4: 576, 6: 1280}
@@ -56,7 +59,10 @@ class _ProgramDatagram(Datagram):
 
 @dataclass(slots=True, kw_only=True)
 class _PortUnreachable(Datagram):
-    """An individually simulated ICMP error, which reports that nothing listens at the path's destination."""
+    """An individually simulated ICMP port unreachable error.
+
+    The error reports that no socket listens at the destination of an earlier datagram.
+    """
 
     path: DatagramPath
 
@@ -111,7 +117,9 @@ class Udp:
         self.something_changed()
 
     def something_changed(self) -> None:
-        """Invalidate all cached paths after sockets were opened or closed, or changed their memberships."""
+        """Invalidate all cached datagram paths after a socket was opened or closed, or joined or left a
+        group.
+        """
         self._flows.version += 1
         if not self._streams:
             return
@@ -129,7 +137,9 @@ class Udp:
     # --- sending ------------------------------------------------------------------------------------------
 
     def path(self, socket: Sockets, to: Endpoint, size: int) -> DatagramPath:
-        """Return a new path that has its datagram properties set but has not been traced yet."""
+        """Create a datagram path from a socket to an endpoint, without tracing the path through the network
+        yet.
+        """
         host, wanted = socket.host, socket.wanted
         is_broadcast = to.address in self._broadcast
         to_many = to.address.is_multicast or is_broadcast
@@ -165,7 +175,9 @@ class Udp:
             sender.end.carry_data(_ProgramDatagram(kind=path.kind, to=to, path=path, payload=payload))
 
     def _trace(self, path: DatagramPath) -> None:
-        """Trace a path through the current network and update its cached results."""
+        """Recompute the route and the recipients of a socket's datagrams for the current state of the
+        network.
+        """
         path.version = self._flows.version
         path.takers_at.clear()
         path.changed.clear()
@@ -199,7 +211,10 @@ class Udp:
             yield self._hosts[name]
 
     def _leaves_by(self, path: DatagramPath) -> Host:
-        """Return the egress interface of a path. For unicast, it is determined by the routes."""
+        """Return the interface through which a socket's datagrams leave the sending host.
+
+        For unicast, the host's routes determine the interface.
+        """
         host = path.socket.host
         return host if path.target is None else self._flows.paths.leaves_by(host, path.target.name)
 
@@ -247,7 +262,10 @@ class Udp:
     def _recipients(
         self, host: Host, to: Endpoint, sender: Endpoint, *, to_many: bool
     ) -> tuple[Recipient, ...]:
-        """Return the recipients of a datagram on a host: one for unicast, otherwise all that match."""
+        """Return the programs on a host that receive a datagram.
+
+        Unicast has at most one recipient. Multicast and broadcast are delivered to every matching socket.
+        """
         found: list[Recipient] = []
         for sockets in self._open.get(host.name, ()):
             wanted = sockets.wanted
@@ -331,7 +349,7 @@ def _source(host: Host, to: Address) -> Address:
 
 
 def _icmp_about(path: DatagramPath) -> Packet:
-    """Build the port unreachable error for a path's sender (RFC 792, RFC 4443 section 3.1)."""
+    """Build the ICMP port unreachable error for the sender of a datagram (RFC 792, RFC 4443 section 3.1)."""
     version = path.to.address.version
     size = min(_ICMP_HEADERS[version] + path.kind.sizes[0], _LARGEST_ICMP[version])
     return Packet(

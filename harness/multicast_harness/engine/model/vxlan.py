@@ -32,8 +32,8 @@ _UNICAST_HOPS = 64
 class PortMember:
     """The network stack of a hypervisor that has joined a group on one of its bridge ports.
 
-    It sends unsolicited reports with the source address 0.0.0.0. It never receives queries, because they are
-    delivered to the bridge.
+    The stack sends unsolicited reports with the source address 0.0.0.0. It never receives queries, because
+    queries are delivered to the bridge instead of the port.
     """
 
     def __init__(self, host: Host, agenda: EventQueue) -> None:
@@ -55,7 +55,11 @@ class PortMember:
 
 
 class VxlanSwitch(Switch):
-    """The overlay switch. It forwards nothing until the hypervisors have joined the underlay group."""
+    """A simulated switch that represents a VXLAN overlay.
+
+    The switch forwards nothing until the hypervisors have joined the VXLAN's multicast group in the underlay
+    network.
+    """
 
     def __init__(
         self,
@@ -72,21 +76,28 @@ class VxlanSwitch(Switch):
         self._hosts = hosts
         self._vxlan = vxlan
         self._members: dict[str, PortMember | None] = {}
-        """The hypervisors that have joined the group, each with a ``PortMember`` if it joined on a port."""
+        """The hypervisors that have joined the VXLAN's underlay group.
+
+        Each name maps to a ``PortMember`` if the hypervisor joined on a bridge port, and to None otherwise.
+        """
         self._known: set[frozenset[str]] = set()
-        """Port pairs that have exchanged traffic over the group, and so have learned each other's hosts."""
+        """The pairs of VXLAN ports for which each side has learned the location of the other side's hosts.
+
+        The locations are learned from traffic that is sent to the VXLAN's multicast group in the underlay
+        network.
+        """
 
     def start(self) -> None:
-        """Do nothing, because the overlay switch has no snooping tables."""
+        """Start the VXLAN overlay switch, which requires no action because it has no snooping tables."""
 
     def restart(self) -> None:
-        """Do nothing, because the overlay switch has no snooping tables."""
+        """Restart the VXLAN overlay switch, which requires no action because it has no snooping tables."""
 
     def port_changed(self, port: str, *, up: bool) -> None:
-        """Do nothing, because the overlay switch has no snooping state."""
+        """Ignore a port going up or down, because the VXLAN overlay switch has no snooping state."""
 
     def carries(self, came_in: str, goes_out: str, *, to_many: bool) -> bool:
-        """Return whether the underlay carries a frame from one port to another."""
+        """Return whether the underlay network carries a frame between two ports of the VXLAN."""
         sender, receiver = (self._hosts[self._vxlan.hosts[port]] for port in (came_in, goes_out))
         group = self._vxlan.group
         source = sender.plan.unicast_for(group)
@@ -115,7 +126,11 @@ class VxlanSwitch(Switch):
         return found is not None and receiver.lets_in(found, to)
 
     def join(self, host: str) -> bool:
-        """Add a hypervisor to the group. Return True if it joins on its interface like a normal program."""
+        """Make a hypervisor join the VXLAN's underlay group.
+
+        Return True if the hypervisor joins on its interface, as a normal program would, and False if it joins
+        on a bridge port.
+        """
         on_port = host in self._vxlan.on_port
         self._members[host] = PortMember(self._hosts[host], self._agenda) if on_port else None
         if (member := self._members[host]) is not None:
@@ -123,7 +138,10 @@ class VxlanSwitch(Switch):
         return not on_port
 
     def learn(self) -> None:
-        """Announce every overlay host to all others that the underlay group reaches."""
+        """Send an announcement from every host in the VXLAN to the underlay multicast group.
+
+        Each hypervisor that receives an announcement learns the location of the announcing host.
+        """
         for came_in in self.ends:
             for goes_out in self.ends:
                 if came_in != goes_out:
@@ -136,16 +154,19 @@ class VxlanSwitch(Switch):
         return passes
 
     def passes_unicast(self, came_in: str, goes_out: str) -> bool:
-        """Return whether unicast is forwarded from one port to another.
+        """Return whether the VXLAN forwards unicast from one of its ports to another.
 
-        Unicast to a host that has not been learned is flooded to the underlay group, like broadcast.
+        Unicast to a host whose MAC address has not been learned is flooded to the underlay group, like
+        broadcast.
         """
         if frozenset((came_in, goes_out)) not in self._known:
             return self._passes_to_many(came_in, goes_out)
         return self.carries(came_in, goes_out, to_many=False)
 
     def exits(self, port: str, group: Address, source: Address) -> Iterator[LinkEnd]:
-        """Yield the egress link ends for a multicast or broadcast datagram received on ``port``."""
+        """Yield the links on which the VXLAN forwards a multicast or broadcast datagram received
+        on ``port``.
+        """
         for end in super().exits(port, group, source):
             if self._passes_to_many(port, end.port):
                 yield end
@@ -157,7 +178,7 @@ class VxlanSwitch(Switch):
                 end.carry(frame)
 
     def receive_data(self, port: str, datagram: Datagram) -> None:
-        """Forward a datagram."""
+        """Forward a data datagram across the VXLAN."""
         if datagram.to:
             end = self._towards(self.name, datagram.to)
             if end is not None and not self.passes_unicast(port, end.port):

@@ -1,7 +1,7 @@
 """The ``netns`` backend, which builds labs from real Linux network stacks with one namespace per device.
 
-Nothing in a lab has a name on the host. All resources are held by the file descriptors of a single process,
-so the kernel removes them when that process exits for any reason.
+A lab creates no named objects on the host. All resources are held by the file descriptors of a single
+process, so the kernel removes them when that process exits for any reason.
 """
 
 from __future__ import annotations
@@ -19,9 +19,10 @@ lazy_pyroute2.allow()
 
 
 class NetnsBackend:
-    """Runs a plan in network namespaces. The calling process must be single-threaded and dedicated to it.
+    """Runs a plan in network namespaces.
 
-    ``wiring`` creates the namespaces, bridges and links. None selects the built-in implementation.
+    The calling process must be single-threaded and dedicated to the run. ``wiring`` creates the namespaces,
+    bridges and links. If ``wiring`` is None, the built-in implementation is used.
     """
 
     name = "netns"
@@ -53,7 +54,8 @@ class NetnsBackend:
         installed_programs.check_tools(plan)
 
     def run(self, plan: Plan, options: Options, emit: Emit) -> None:
-        """Build and settle the lab, record its timeline, optionally hold it, and tear it down.
+        """Build the lab, wait for it to converge, record its timeline, optionally keep it running, and tear
+        it down.
 
         The process is left in a separate network namespace. Raises HostRefusedError with a suggested fix if
         the kernel rejects an operation.

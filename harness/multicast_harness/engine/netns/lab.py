@@ -1,7 +1,7 @@
-"""The lifecycle of a lab: build, settle, execute and record the timeline, and tear down.
+"""The lifecycle of a lab: build, wait for convergence, execute and record the timeline, and tear down.
 
-Settling is based on observed state. Scenario time 0 is when every port is forwarding, every initial query has
-been sent, and every switch has learned its members (see ``InitialJoins``).
+Convergence is determined from observed state. Scenario time 0 is when every port is forwarding, every initial
+query has been sent, and every switch has learned its members (see ``InitialJoins``).
 """
 
 from __future__ import annotations
@@ -36,19 +36,30 @@ from multicast_harness.plan.types.model import Action, Plan
 
 _QUIET_S = 0.002
 _ARRIVAL_LIMIT_S = 2.0
-"""How long to wait for delayed frames after the scenario has ended. Later frames count as lost."""
+"""The time, in seconds, to wait for delayed frames after the scenario has ended.
+
+Frames that arrive later count as lost.
+"""
 _READ_SIZE = 1 << 16
 _SETTLE_LIMIT_S = 10.0
 _SETTLES_IN_S = 0.03
-"""The settling time on an idle host, excluding the hosts' response times."""
+"""The time, in seconds, that a lab needs to converge on an idle host, excluding the hosts' query response
+times.
+"""
 _LATE_REAL_S = 0.02
-"""Lateness is reported if it exceeds this many real seconds."""
+"""The threshold, in real seconds, above which a scheduling delay of the lab is reported."""
 _LATE_SCENARIO_S = 0.5
-"""Lateness is also reported if it exceeds this many scenario seconds. Less cannot affect a verdict."""
+"""The threshold, in scenario seconds, above which a scheduling delay of the lab is reported.
+
+A shorter delay cannot affect a verdict.
+"""
 
 
 class Lab:
-    """A running plan. ``run_timeline`` can be interrupted at any time, and ``close`` is safe in any state."""
+    """A lab that runs one plan in network namespaces.
+
+    ``run_timeline`` can be interrupted at any time, and ``close`` is safe to call in any state.
+    """
 
     def __init__(self, plan: Plan, options: Options, emit: Emit, wiring: MakeWiring = VethWiring) -> None:
         self._plan = plan
@@ -111,7 +122,11 @@ class Lab:
             self._stack.callback(capture.close)
 
     def settle(self) -> None:
-        """Start all devices, join the groups, wait until the switches learn them, and start the clock."""
+        """Prepare the lab for the scenario, and then start the scenario clock.
+
+        The preparation starts all devices, makes the hosts join their groups, and waits until the switches
+        have learned the memberships.
+        """
         self._phase("settle")
         self._stack.enter_context(raised_priority(self._devices.programs()))
         began_s = self._loop.now()
@@ -158,12 +173,14 @@ class Lab:
         self._drain_frames()
 
     def rest(self) -> None:
-        """Leave the network in its state at time 0, without sending traffic or executing steps."""
+        """Keep the network as it is at scenario time 0, without sending traffic or executing
+        timeline steps.
+        """
         self._devices.impair(self._plan.impaired)
         self._flush_again()
 
     def hold(self) -> None:
-        """Keep the lab running and serve its users until one of them interrupts it."""
+        """Keep the lab running and serve user commands until a user interrupts the lab."""
         self._flush()
         if (keep := self._options.keep) is not None:
             from multicast_harness.engine.netns.persistent.daemon import LabDaemon  # noqa: PLC0415  see build
@@ -189,7 +206,7 @@ class Lab:
         self._timeline.carry_out(action, late_s=max(0.0, self._clock.now() - action.at_s))
 
     def _drain_frames(self) -> None:
-        """Process the last frames, which may still be in link queues or kernel queues."""
+        """Process the frames that are still in link queues or kernel queues at the end of the scenario."""
         end_s = self._loop.now() + _ARRIVAL_LIMIT_S
         while self._loop.poll(0.005):
             pass

@@ -1,6 +1,6 @@
-"""Assumptions of predictions whose answers are cached.
+"""Converts the assumptions of a prediction to and from the form that is stored in the prediction cache.
 
-A cached answer may be read from another working directory, so it must not contain paths.
+A cached result may be read from another working directory, so it must not contain paths.
 """
 
 from __future__ import annotations
@@ -19,7 +19,10 @@ def cacheable_assumptions(prediction: Prediction) -> tuple[Assumption, ...]:
 
 
 def restore_paths(cached: Iterable[Assumption], plan: Plan) -> tuple[Assumption, ...]:
-    """Return the assumptions of the plan that ``cacheable_assumptions`` listed."""
+    """Restore the full file paths in assumptions that were read from the prediction cache.
+
+    Each cached assumption is replaced with the matching assumption from the plan.
+    """
     wanted = set(cached)
     candidates = (*plan.assumptions, *(item.assumption for item in plan.conditional_assumptions))
     return tuple(dict.fromkeys(item for item in candidates if without_folder(item) in wanted))

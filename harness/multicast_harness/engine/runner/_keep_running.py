@@ -1,4 +1,4 @@
-"""Decide whether a lab is left running after its run, and reserve a name for it."""
+"""Decide whether a lab is left running after its run, and reserve a name for the lab."""
 
 from __future__ import annotations
 
@@ -17,10 +17,10 @@ from multicast_harness.scenario.loader import load
 
 
 def of_run(request: RunRequest, outcome: Callable[[], Outcome]) -> PersistentLabSettings | None:
-    """Return the settings for keeping a lab after its run. ``outcome`` is called to get the run's result.
+    """Return the settings for keeping a lab running after its scenario has ended.
 
-    Return None if the scenario file no longer matches the plan, because further steps could not be
-    interpreted.
+    The callback ``outcome`` provides the run's result. Return None if the scenario file no longer matches the
+    plan, because timeline steps that the user adds later could not be interpreted.
     """
     plan = request.plan
     try:
@@ -32,7 +32,11 @@ def of_run(request: RunRequest, outcome: Callable[[], Outcome]) -> PersistentLab
         return None
 
     def is_wanted() -> bool:
-        """Return whether the lab is kept unconditionally, or has failed and will not be retried."""
+        """Return whether the lab should be left running.
+
+        This is the case if the user asked to keep the lab unconditionally, or if the run failed and will not
+        be retried.
+        """
         if request.hold:
             return True
         found = outcome()

@@ -36,10 +36,10 @@ def try_lock(folder: Path) -> int | None:
 
 
 def _open(folder: Path) -> int:
-    """Open the object that carries the lock.
+    """Open the file or folder on which the operating system lock is taken, and return its descriptor.
 
-    Windows can neither open a folder nor rename one that contains an open file. There the lock is an empty
-    file in the user's cache, named after the folder's path.
+    Windows can neither open a folder nor rename a folder that contains an open file. On Windows, the lock is
+    therefore taken on an empty file in the user's cache, named after the folder's path.
     """
     if sys.platform != "win32" and _HAS_FLOCK:
         return os.open(folder, os.O_RDONLY | os.O_DIRECTORY)
@@ -50,7 +50,7 @@ def _open(folder: Path) -> int:
 
 
 def _lock(descriptor: int) -> bool:
-    """Take the lock. Return False if another descriptor holds it."""
+    """Try to lock a file descriptor. Return False if the lock is already held through another descriptor."""
     try:
         if sys.platform != "win32" and _HAS_FLOCK:
             fcntl.flock(descriptor, fcntl.LOCK_EX | fcntl.LOCK_NB)

@@ -7,7 +7,9 @@ from pathlib import Path
 
 
 def relative_path(path: Path | str, start: Path | str = os.curdir) -> Path:
-    """Return ``path`` relative to ``start``, or as an absolute path if the two are on different drives."""
+    """Return ``path`` relative to ``start``, or an absolute path if ``path`` and ``start`` are on different
+    Windows drives.
+    """
     try:
         return Path(os.path.relpath(path, start))
     except ValueError:

@@ -1,4 +1,4 @@
-"""The parameters of a run, shared by the session, the pool and the retry policy."""
+"""The parameters of a run, shared by the code that executes, schedules and retries runs."""
 
 from __future__ import annotations
 
@@ -13,13 +13,14 @@ from multicast_harness.plan.types.model import Plan
 class RunRequest:
     """The parameters of a run.
 
-    ``captures`` contains (switch, port) pairs. ``suffix`` is appended to the folder name of a retry.
+    ``captures`` contains the (switch, port) pairs to capture. ``suffix`` is appended to the folder name of a
+    retry.
 
-    ``hold`` keeps the lab running until it is interrupted. ``hold_failed`` keeps it only if the run failed,
-    in which case the lab outlives the requesting process.
+    ``hold`` keeps the lab running until it is interrupted. ``hold_failed`` keeps the lab running only if the
+    run failed, in which case the lab outlives the requesting process.
 
-    ``compare`` names a simulated backend that runs the same plan for comparison. ``compare_leads`` makes that
-    run the primary one for evaluation and reporting.
+    ``compare`` names a simulated backend that runs the same plan for comparison. ``compare_leads`` makes the
+    simulated run the primary run for evaluation and reporting.
     """
 
     plan: Plan

@@ -1,8 +1,9 @@
-"""The copy of a scenario that a run folder keeps, without the secrets of embedded cluster configurations.
+"""Creates the copy of a scenario file for a run folder, with secrets removed from embedded cluster
+configurations.
 
 Run folders are uploaded by CI and attached to tickets. A cluster.conf contains the passwords of fence devices
-and a corosync.conf can contain the cluster's key. The copy keeps only the values that describe the ring, so
-it still loads and produces the same plan.
+and a corosync.conf can contain the cluster's key. The copy keeps only the values that describe the corosync
+ring, so it still loads and produces the same plan.
 """
 
 from __future__ import annotations
@@ -26,9 +27,10 @@ _OMITTED = b"# The scenario was not copied, because its secrets could not be rem
 
 
 def scenario_copy(file: Path) -> bytes:
-    """Return the contents of a scenario file for its run folder. Raises OSError.
+    """Return the copy of a scenario file that is stored in the run folder. Raises OSError.
 
-    A scenario that embeds no cluster configuration is copied byte for byte.
+    Secrets are removed from any embedded cluster configuration. A scenario without such a configuration is
+    copied byte for byte.
     """
     original = file.read_bytes()
     text = normalise_pasted_text(decode(original, "replace").replace("\r\n", "\n"))
@@ -56,13 +58,18 @@ def _redacted_parts(text: str, scalars: list[yaml.ScalarToken]) -> Iterator[str]
 
 
 def _redacted_comment(comment: re.Match[str]) -> str:
-    """Hide a YAML comment that assigns a secret, as a line of a commented-out configuration does."""
+    """Redact a YAML comment that assigns a value to a secret, such as a line of a commented-out
+    configuration.
+    """
     is_assignment = "=" in comment[1] or ":" in comment[1]
     return f"# {HIDDEN}" if is_assignment and redact(comment[1]) != comment[1] else comment[0]
 
 
 def _rewritten(source: str, value: str) -> str:
-    """Return YAML for a new value of a scalar. A literal block stays one, and is padded to its old length."""
+    """Return the YAML text that replaces a scalar with a new value.
+
+    A literal block scalar remains a literal block, and is padded to its original length.
+    """
     header, _, body = source.partition("\n")
     if re.fullmatch(r"\|[+-]?(?:\s.*)?", header):
         indent = next(line[: -len(line.lstrip(" "))] for line in body.split("\n") if line.strip())

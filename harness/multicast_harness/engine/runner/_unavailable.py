@@ -1,4 +1,4 @@
-"""The backend that replaces a lab backend on macOS and Windows, where its modules cannot be imported."""
+"""A placeholder for lab backends on macOS and Windows, where the real backends cannot be imported."""
 
 from __future__ import annotations
 
@@ -11,26 +11,32 @@ from multicast_harness.plan.types.model import Plan
 
 @dataclass
 class UnavailableBackend:
-    """Reports that labs require Linux, in the same way as any other requirement that a host lacks."""
+    """A placeholder backend that reports that labs require Linux.
+
+    The error is reported in the same way as any other missing host requirement.
+    """
 
     name: str
     virtual: bool = False
 
     def refusals(self, plan: Plan) -> tuple[str, ...]:
-        """Return no objections to the plan, because the problem is the host."""
+        """Return the reasons why this backend cannot run a plan.
+
+        The result is always empty, because the obstacle is the host's operating system and not the plan.
+        """
         del plan
         return ()
 
     def check_host(self) -> None:
-        """Raise HostError."""
+        """Raise HostError because labs require Linux."""
         require_linux()
 
     def check_tools(self, plan: Plan) -> None:
-        """Raise HostError."""
+        """Raise HostError because labs require Linux."""
         del plan
         require_linux()
 
     def run(self, plan: Plan, options: Options, emit: Emit) -> None:
-        """Raise HostError."""
+        """Raise HostError because labs require Linux."""
         del plan, options, emit
         require_linux()

@@ -17,7 +17,10 @@ Factory = Callable[..., Backend]
 DEFAULT = "netns"
 MODEL = "model"
 VIRTUAL = "virtual"
-"""Name of the virtual-time backend. A kernel may follow after a colon, as in ``virtual:6.12``."""
+"""The name of the virtual-time backend.
+
+A kernel version may be appended after a colon, as in ``virtual:6.12``.
+"""
 _FACTORIES: dict[str, str | Factory] = {
     MODEL: "multicast_harness.engine.model:ModelBackend",
     "netns": "multicast_harness.engine.netns:NetnsBackend",
@@ -31,7 +34,10 @@ _PRELOADED_MODULES: dict[str, str] = {
     "mininet": "multicast_harness.engine.netns.lab",
     MODEL: "multicast_harness.engine.model.simulation",
 }
-"""The slow module that each backend's runs import. For labs it takes a large part of a second (pyroute2)."""
+"""Maps each backend to a module that its runs need and that is slow to import.
+
+For labs, the import takes a large part of a second because of pyroute2.
+"""
 
 
 class UnknownBackendError(HarnessError):
@@ -56,7 +62,7 @@ def register(name: str, factory: str | Factory) -> None:
 
 
 def is_known(name: str) -> bool:
-    """Return whether there is a backend of this name."""
+    """Return whether a backend with the given name exists."""
     kind, colon, _ = name.partition(":")
     return kind in _FACTORIES and (not colon or kind == VIRTUAL)
 
@@ -78,7 +84,7 @@ def create(name: str) -> Backend:
 def first_available(names: Iterable[str] = (DEFAULT, "virtual")) -> str:
     """Return the first of the named backends that can run on this host.
 
-    Raises HostError, with the suggested fixes for all of them, if none can.
+    If no backend can run, raise a HostError that contains the suggested fix for each backend.
     """
     refused = []
     for name in names:
@@ -94,10 +100,10 @@ def first_available(names: Iterable[str] = (DEFAULT, "virtual")) -> str:
 
 
 def preload(name: str) -> None:
-    """Import the modules that a backend's runs need, so that forked processes inherit them.
+    """Import the modules that a backend's runs need, so that forked processes inherit the modules.
 
-    Objects that exist at this point live until exit. They are frozen so that the garbage collector skips
-    them, both here and in every lab.
+    All objects that exist after the import live until the process exits. These objects are frozen so that the
+    garbage collector skips them, both in this process and in every lab process.
     """
     if name in _PRELOADED_MODULES and _PRELOADED_MODULES[name] not in sys.modules:
         import_module(_PRELOADED_MODULES[name])

@@ -1,7 +1,8 @@
 """A common interface for running plans on any backend.
 
-Labs run in the pool, each in a separate process, and start as soon as there is capacity. Simulations take
-milliseconds and run in this process when the caller waits for them. Callers need not distinguish the two.
+Labs run in a process pool, each in a separate process, and start as soon as there is capacity. Simulations
+take milliseconds, and run in the current process when the caller waits for their result. Callers need not
+distinguish between labs and simulations.
 """
 
 from __future__ import annotations
@@ -20,9 +21,9 @@ from multicast_harness.plan.types.model import Plan
 
 
 class Runs:
-    """A set of runs with unique keys.
+    """Manages a set of runs, each of which is identified by a unique key.
 
-    Use it as a context manager. On exit it cancels all runs and reaps their processes.
+    Use the object as a context manager. On exit, all runs are cancelled and their processes are reaped.
     """
 
     def __init__(self, *, jobs: int | None = None, listen: Listener = ignore) -> None:
@@ -76,9 +77,10 @@ class Runs:
 
 
 def observe(plan: Plan, backend: str) -> tuple[Record, ...]:
-    """Run a plan and return its records, from memory for a simulation or from the run folder for a lab.
+    """Run a plan and return its records.
 
-    Raises HarnessError if the run ended with an error, or KeyboardInterrupt.
+    The records of a simulation come from memory, and the records of a lab are read from the run folder.
+    Raises HarnessError if the run ended with an error, and KeyboardInterrupt if it was interrupted.
     """
     if create(backend).virtual:
         prediction = predict(plan, backend=backend)

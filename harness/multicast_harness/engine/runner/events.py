@@ -23,9 +23,10 @@ class Queued:
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class PhaseEntered:
-    """A run entered a phase: first "start", then the phases of the ``Phase`` records.
+    """An event which reports that a run has entered a new phase.
 
-    ``folder`` is the directory that receives the run's records. It is set only for the "start" phase.
+    The first phase is "start", and the later phases are those of the run's ``Phase`` records. ``folder`` is
+    the directory that receives the run's records. It is set only for the "start" phase.
     """
 
     key: str
@@ -45,10 +46,10 @@ class Progress:
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class LabLeftRunning:
-    """The scenario has ended and been evaluated, and the lab is left running.
+    """An event that reports that a lab is left running after its scenario has ended and been evaluated.
 
-    ``doors`` contains instructions for entering the lab. ``lab`` is the name by which commands address it, or
-    empty if commands cannot address it.
+    ``doors`` contains instructions for entering the lab. ``lab`` is the name that commands use to select the
+    lab, and is empty if commands cannot connect to the lab.
     """
 
     key: str

@@ -1,8 +1,8 @@
 """Run folders, named ``.harness/<stem>-<variant>-<backend>-<seed>/``.
 
-A run locks its folder with flock(2) until it ends, so concurrent runs never share a folder: the second run
-takes the next free name. An unlocked folder is replaced entirely by a new run of the same variant of the same
-file. A run of a different file with the same name also takes the next free name.
+A run locks its folder with flock(2) until the run ends, so concurrent runs never share a folder: the second
+run takes the next free name. An unlocked folder is replaced entirely by a new run of the same variant of the
+same scenario file. A run of a different scenario file with the same file name also takes the next free name.
 """
 
 from __future__ import annotations
@@ -24,15 +24,28 @@ LOG = "lab.log"
 PLAN = "plan.json"
 RECORDS = "run.jsonl"
 SOURCE = "scenario-as-run.yaml"
-"""Deliberately not named like a scenario file, so that it is not collected as one."""
+"""The file name of the scenario's copy in a run folder.
+
+The name deliberately lacks the suffix of scenario files, so that the copy is not collected as a scenario.
+"""
 _MAX_VERSION_LENGTH = 80
-"""Keeps folder names within 255 bytes (NAME_MAX in linux/limits.h)."""
+"""The maximum length of the kernel version in a run folder's name.
+
+The limit keeps folder names within 255 bytes (NAME_MAX in linux/limits.h).
+"""
 _ATTEMPTS = 1000
 _TRASH_PREFIX = ".gone-"
 _UNPORTABLE = re.compile(r'[<>:"/\\|?*\x00-\x1f]')
-"""The characters that Windows rejects in a name. They include all that GitHub's artifact upload rejects."""
+"""Matches the characters that Windows does not allow in file names.
+
+These include every character that GitHub's artifact upload rejects.
+"""
 _RESERVED_START = re.compile(r"(?i)^(?=(?:con|prn|aux|nul|com[0-9]|lpt[0-9])?\.)")
-"""The start of a hidden name, which GitHub does not upload, or of a name that Windows takes for a device."""
+"""Matches the start of a folder name that is not portable and therefore needs a prefix.
+
+GitHub does not upload hidden files, whose names start with a dot, and Windows reserves device names such as
+CON and NUL.
+"""
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -42,7 +55,11 @@ class RunFolder:
     path: Path
     lock: int
     origin: str = ""
-    """The scenario file, relative to the folder's parent, and the variant."""
+    """The identifier of the scenario that was run.
+
+    The identifier consists of the scenario file's path, relative to the run folder's parent, and the variant
+    name.
+    """
 
     @property
     def log(self) -> Path:
@@ -51,12 +68,12 @@ class RunFolder:
 
     @property
     def plan(self) -> Path:
-        """The plan that was run."""
+        """The path of the file that stores the plan that was run."""
         return self.path / PLAN
 
     @property
     def source(self) -> Path:
-        """A copy of the scenario file."""
+        """The path of the run folder's copy of the scenario file."""
         return self.path / SOURCE
 
     @property
@@ -65,7 +82,10 @@ class RunFolder:
         return self.path / RECORDS
 
     def release(self) -> None:
-        """Close this process's lock descriptor. A process that inherited the lock still holds it."""
+        """Close this process's file descriptor for the folder lock.
+
+        A child process that inherited the descriptor continues to hold the lock.
+        """
         os.close(self.lock)
 
 
@@ -87,9 +107,10 @@ def is_locked(path: Path) -> bool:
 
 
 def name_of(plan: Plan, backend: str) -> str:
-    """Return a folder name for a run of this plan that is valid on Linux, Windows and in CI artifacts.
+    """Return the name of the run folder for a plan and a backend.
 
-    If the backend names a kernel by its path, the name includes the last two components of that path.
+    The name is valid on Linux, on Windows and in CI artifacts. If the backend specifies a kernel by its path,
+    the name includes the last two components of that path.
     """
     kind, colon, version = backend.partition(":")
     kernel = "-".join(version.split("/")[-2:])[-_MAX_VERSION_LENGTH:]
@@ -98,7 +119,10 @@ def name_of(plan: Plan, backend: str) -> str:
 
 
 def origin_of(plan: Plan, parent: Path) -> str:
-    """Return an identifier that distinguishes runs with the same name in one parent directory."""
+    """Return an identifier for the scenario file and variant that a run comes from.
+
+    The identifier distinguishes runs that would get the same folder name in one parent directory.
+    """
     return f"{relative_path(plan.file.resolve(), parent.resolve()).as_posix()}::{plan.variant}"
 
 

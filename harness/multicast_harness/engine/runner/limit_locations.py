@@ -1,7 +1,7 @@
-"""Report settings that a backend does not support at their location in the scenario file.
+"""Finds the line in a scenario file that causes a backend to reject the scenario.
 
-An error points to the offending duration, or else to ``speed``. The lookup uses the file as written, and a
-variant's own lines take precedence over those of the base scenario.
+The error message points to the unsupported duration or, failing that, to the ``speed`` setting. The lookup
+uses the file as written, and a variant's own lines take precedence over the lines of the base scenario.
 """
 
 from __future__ import annotations
@@ -26,7 +26,10 @@ def check_supported(plan: Plan, backend: Backend) -> None:
 
 
 def problem(plan: Plan, refusal: str) -> Problem:
-    """Locate a backend's error message at the relevant setting, or else at the start of the file."""
+    """Attach a location in the scenario file to a backend's error message.
+
+    The location is the relevant setting or, if no such setting is found, the start of the file.
+    """
     tree = source.read(plan.file)
     written = (_at(tree, "variants", plan.variant), tree)
     places = [_at(part, "speed") for part in written]
@@ -40,10 +43,10 @@ def problem(plan: Plan, refusal: str) -> Problem:
 
 
 def _settings(part: source.Node | None, refusal: UnsupportedSetting) -> Iterator[source.Node | None]:
-    """Yield the nodes that may define the setting.
+    """Yield the YAML nodes of a scenario file that may define an unsupported setting.
 
-    These are under the device's name, under the name of its counted group, or in a ``set`` step of the
-    timeline.
+    The setting may be under the device's name, under the name of a group of devices that is declared with
+    ``count``, or in a ``set`` step of the timeline.
     """
     chassis, vlan = split_vlan(refusal.device)
     for section in _SECTIONS:
@@ -59,7 +62,7 @@ def _settings(part: source.Node | None, refusal: UnsupportedSetting) -> Iterator
 
 
 def _has_duration(place: source.Node | None, value_s: float) -> bool:
-    """Return whether the node is a scalar that specifies this duration."""
+    """Return whether a YAML node is a scalar that specifies the given duration."""
     try:
         return isinstance(place, source.Scalar) and duration.parse(place.value) == value_s
     except ValueError:
@@ -67,7 +70,7 @@ def _has_duration(place: source.Node | None, value_s: float) -> bool:
 
 
 def _at(node: source.Node | None, *path: str) -> source.Node | None:
-    """Return the node at the given key path, or None."""
+    """Return the YAML node at the given key path, or None if there is no such node."""
     for name in path:
         node = node.get(name) if isinstance(node, source.Mapping) else None
     return node

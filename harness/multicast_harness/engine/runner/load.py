@@ -19,9 +19,12 @@ from multicast_harness.plan.workloads.corosync import PlanCorosync
 LABS_PER_CORE = 12
 """Maximum number of concurrent labs per core, regardless of the measured load."""
 LABS_PER_CORE_WITH_PRIORITY = 20
-"""The limit if labs have scheduling priority, so that building or evaluating one lab delays no other."""
+"""The maximum number of concurrent labs per core if labs have scheduling priority.
+
+With priority, building or evaluating one lab does not delay the other labs.
+"""
 BUSY_SHARE = 0.75
-"""No further lab starts while the cores are busier than this."""
+"""The CPU utilisation, from 0 to 1, above which no further lab is started."""
 WINDOW_S = 0.05
 """The shortest interval over which the kernel's counters (10 ms ticks) give a usable load figure."""
 EXCLUSIVE_HOSTS = 100
@@ -29,18 +32,28 @@ EXCLUSIVE_DELIVERIES_PER_SECOND = 50_000.0
 HOSTS_PER_SLOT = 16
 DELIVERIES_PER_SLOT = 8_000.0
 MESSAGES_PER_SLOT = 500.0
-"""Ring messages per second per slot. A program handles each at both ends, and the token adds further load."""
+"""The corosync message rate, per second, at which a lab occupies one slot in the pool of concurrent labs.
+
+Each message is processed at both the sender and the receiver, and the token adds further load.
+"""
 COST_FACTORS = {"mininet": 4}
-"""Cost factors for backends whose labs are CPU-intensive to build. They take more slots and more time."""
+"""Cost multipliers for backends whose labs are CPU-intensive to build.
+
+Such labs occupy more pool slots and take more time.
+"""
 SPEEDUP_FACTORS = {"model": 20}
-"""Speed-up factors for backends that build no lab, measured on the bundled scenarios."""
+"""The factor by which each simulated backend runs faster than a lab.
+
+The factors were measured on the bundled scenarios.
+"""
 
 
 class CpuLoad:
-    """Measures the fraction of time that the host's cores have been busy since the last ``mark``.
+    """Measures the host's CPU utilisation since the last call to ``mark``.
 
-    If ``labs`` is given, it returns the process IDs of the labs, and only their CPU time and the kernel's
-    network processing count. Labs with scheduling priority can only be delayed by each other.
+    The optional ``labs`` callback returns the process IDs of the labs. If the callback is given, only the CPU
+    time of those processes and the kernel's network processing are counted. Other load is ignored because a
+    lab with scheduling priority can be delayed only by other labs.
     """
 
     def __init__(
@@ -51,19 +64,25 @@ class CpuLoad:
         self.mark()
 
     def mark(self) -> None:
-        """Begin a new window."""
+        """Start a new measurement interval."""
         self._began_s = time.monotonic()
         self._busy, self._total = self._read()
 
     def share(self) -> float | None:
-        """Return the busy fraction, from 0 to 1. Return None if the window is still too short."""
+        """Return the CPU utilisation, from 0 to 1.
+
+        Return None if the measurement interval is still too short.
+        """
         if time.monotonic() - self._began_s < WINDOW_S:
             return None
         busy, total = self._read()
         return (busy - self._busy) / (total - self._total) if total > self._total else 0.0
 
     def _read(self) -> tuple[int, int]:
-        """Return the busy and total ticks of all cores, or zeros (never busy) if they are unavailable."""
+        """Return the busy and total CPU ticks of all cores.
+
+        Return zeros if the counters are unavailable, so that the host appears idle.
+        """
         try:
             line = self._source.read_text(encoding="ascii").splitlines()[0]
         except OSError:
@@ -106,13 +125,16 @@ def deliveries_per_second(plan: Plan) -> float:
 
 
 def messages_per_second(plan: Plan) -> float:
-    """Return the number of messages that the nodes of the plan's rings receive per real second."""
+    """Return the total number of messages that the plan's corosync nodes receive per wall-clock second."""
     rings = (tool for tool in plan.tools if isinstance(tool, PlanCorosync))
     return sum(len(ring.hosts) * (len(ring.hosts) - 1) * plan.speed / ring.period_s for ring in rings)
 
 
 def weight(plan: Plan, backend: str = "") -> int:
-    """Return the number of pool slots that a lab occupies. A small lab occupies one."""
+    """Return the number of slots that a lab occupies in the pool of concurrent labs.
+
+    A small lab occupies one slot.
+    """
     by_hosts = math.ceil(len(plan.hosts) / HOSTS_PER_SLOT)
     by_traffic = (
         deliveries_per_second(plan) / DELIVERIES_PER_SLOT + messages_per_second(plan) / MESSAGES_PER_SLOT
@@ -121,7 +143,7 @@ def weight(plan: Plan, backend: str = "") -> int:
 
 
 def needs_exclusive_run(plan: Plan) -> bool:
-    """Return whether a lab is so large that concurrent labs would delay it."""
+    """Return whether a lab is so large that it must run alone, because concurrent labs would delay it."""
     return len(plan.hosts) >= EXCLUSIVE_HOSTS or deliveries_per_second(plan) > EXCLUSIVE_DELIVERIES_PER_SECOND
 
 

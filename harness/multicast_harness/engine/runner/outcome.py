@@ -1,4 +1,4 @@
-"""The result of one run: its verdicts, or the error that prevented them.
+"""The result of one run: its verdicts, or the error that prevented the evaluation.
 
 Outcomes are sent through a pipe from the lab process, so all of their contents must be picklable. This module
 does not run, print or evaluate anything.
@@ -36,7 +36,7 @@ class Outcome:
     plan: Plan
     backend: str
     virtual: bool = False
-    """Whether the run was simulated, in which case there is no lab to keep."""
+    """Whether the run was simulated. A simulated run has no lab that could be left running."""
     kernel: str = ""
     verdicts: tuple[Verdict, ...] = ()
     status: Status | None = None
@@ -46,14 +46,14 @@ class Outcome:
     interrupted: bool = False
     impairments: str = ""
     lost: bool = False
-    """Whether the host dropped frames, which is more serious than a delay."""
+    """Whether the test host dropped frames during the run, which is more serious than a scheduling delay."""
     remarks: tuple[str, ...] = ()
     other: Outcome | None = None
     comparison: Comparison | None = None
     given: tuple[str, ...] = ()
-    """Command-line options needed to repeat the run, such as ("--folder", "runs")."""
+    """The command-line options that are needed to repeat the run, such as ("--folder", "runs")."""
     strict: bool = False
-    """Whether a pass that rests on assumptions counts as unverified."""
+    """Whether a passing run counts as unverified if the result depends on assumptions."""
 
     @property
     def assumptions(self) -> tuple[Assumption, ...]:
@@ -63,12 +63,12 @@ class Outcome:
 
     @property
     def is_unverified(self) -> bool:
-        """Return whether the run passed but rests on assumptions."""
+        """Return whether the run passed but the result depends on assumptions."""
         return self._lenient_exit_code is ExitCode.PASSED and bool(self.assumptions)
 
     @property
     def exit_code(self) -> ExitCode:
-        """Return the exit code of ``mcast run`` for this run alone."""
+        """Return the exit code that ``mcast run`` would return for this run alone."""
         return ExitCode.UNVERIFIED if self.strict and self.is_unverified else self._lenient_exit_code
 
     @property
@@ -94,7 +94,7 @@ class Outcome:
     def replay(self) -> str:
         """Return a shell command that repeats the run from the same directory.
 
-        The command never keeps the lab, so it terminates by itself when pasted.
+        The command never leaves the lab running, so it terminates without user action.
         """
         plan = self.plan
         file = f"./{plan.file}" if str(plan.file).startswith("-") else str(plan.file)

@@ -31,14 +31,20 @@ _POLL_INTERVAL_S = 1.0
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class LabRequest:
-    """A request for a persistent lab. If ``attached`` is true, the lab also ends when this process ends."""
+    """A request to start a persistent lab.
+
+    If ``attached`` is true, the lab ends when the requesting process ends.
+    """
 
     scenario: LiveScenario
     plan: Plan
     backend: str
     name: str
     named: bool = False
-    """Whether the user chose the name. If so, no other name is substituted when it is taken."""
+    """Whether the user chose the lab's name.
+
+    A name that the user chose is never replaced, even if it is already in use.
+    """
     attached: bool = False
 
 
@@ -150,7 +156,7 @@ def _wait_until_ready(worker: Worker, plan: Plan, listen: Listener, log: int) ->
 
 
 def _reap(worker: Worker, log: int, when: str) -> LabError:
-    """Reap a lab process, and return the error to raise if it ended without reporting a reason."""
+    """Reap a lab process, and return the error to raise if the process exited without reporting a reason."""
     how = worker.reap()
     output = os.pread(log, 1 << 16, 0).decode(errors="replace").strip()
     return LabError(f"the lab process {how}{when}\n{output}".strip())

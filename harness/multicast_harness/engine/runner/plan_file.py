@@ -32,24 +32,31 @@ _TEXT_TYPES: dict[str, Any] = {
 }
 
 _FORMER_NAMES = {"Where": "Origin"}
-"""Former class names that may appear in run folders of format 1."""
+"""Maps former class names, which may appear in run folders of format 1, to the current names."""
 
 _ORIGIN = "origin"
 _MAX_ORIGIN_LENGTH = 8192
-"""Twice the maximum path length."""
+"""The number of characters to read from a plan file to find its origin field.
+
+The value is twice the maximum length of a path.
+"""
 
 
 def dump(plan: Plan, origin: str = "") -> str:
     """Serialise a plan as JSON.
 
-    If ``origin`` is given, it is written first so that it can be read quickly.
+    ``origin`` identifies the scenario file and variant. If it is given, it is written first so that it can be
+    read without parsing the whole plan.
     """
     before = {_ORIGIN: origin} if origin else {}
     return json.dumps({**before, **_encode(plan)}, ensure_ascii=False)
 
 
 def origin(path: Path) -> str:
-    """Return the origin of a plan file without reading the whole file, or an empty string if it has none."""
+    """Return the origin field of a plan file without reading the whole file.
+
+    Return an empty string if the file has no origin field.
+    """
     try:
         with path.open(encoding="utf-8") as file:
             head = file.read(_MAX_ORIGIN_LENGTH)

@@ -1,8 +1,8 @@
 """Run many labs concurrently on one host, with a queue, a CPU load limit and timeouts.
 
-The pool is single-threaded, and only the lab processes make progress between calls. ``wait`` and ``close``
-process events, start queued labs and stop labs that time out. The longest labs start first. Large labs run
-exclusively, after the others. A run that host load invalidated is retried.
+The pool is single-threaded, and only the lab processes make progress between calls to the pool. ``wait`` and
+``close`` process events, start queued labs and stop labs that time out. The longest-running labs start first.
+Large labs run alone, after all other labs. If host load invalidates a run, the pool retries the run.
 """
 
 from __future__ import annotations
@@ -36,9 +36,15 @@ from multicast_harness.net.sockets.termination_signals import signals_blocked
 GRACE_S = 60.0
 """Time allowed for building and tearing down a lab, in addition to the scenario's duration."""
 GRACE_PER_HOST_S = 0.1
-"""Additional time allowed per host (measured at 2 ms on an idle host)."""
+"""The extra time, in seconds, allowed for each host in a lab when computing the lab's timeout.
+
+On an idle machine, each lab host was measured to take 2 ms.
+"""
 EVALUATION_TIMEOUT_S = 600.0
-"""Time allowed for evaluation and comparison, which can be many times slower on a busy host."""
+"""The time limit, in seconds, for evaluating a run and comparing it with another run.
+
+These steps can be many times slower than usual on a busy host.
+"""
 TEAR_DOWN_LIMIT_S = 15.0
 """How long an interrupted lab may take to tear down before its process is killed."""
 _POLL_S = 0.02
@@ -52,11 +58,11 @@ class _Job:
     request: RunRequest
     alone: bool
     computes: bool
-    """Whether the job is CPU-bound rather than paced by the clock."""
+    """Whether the job is CPU-bound, as opposed to running in real time."""
     weight: int
     expected_s: float
     spoilt: tuple[Outcome, ...] = ()
-    """Outcomes of earlier attempts that host load invalidated."""
+    """The outcomes of earlier attempts that were invalidated by host load."""
 
 
 @dataclass(slots=True, kw_only=True)
@@ -66,7 +72,7 @@ class _Running:
     folder: RunFolder
     began_s: float
     heard_s: float
-    """Time of the last event from the worker."""
+    """The time at which the pool last received an event from the lab's worker process."""
     interrupted_s: float | None = None
     reason: str = ""
     phase: str = "start"
@@ -76,10 +82,10 @@ class _Running:
 class Pool:
     """Runs labs in child processes.
 
-    At most ``jobs`` small labs run at once. If ``jobs`` is None, the limit depends on the load. With
-    ``repeats=False``, the caller is responsible for retrying runs that host load invalidated.
+    At most ``jobs`` small labs run at once. If ``jobs`` is None, the limit depends on the CPU load. With
+    ``repeats=False``, the caller is responsible for retrying runs that were invalidated by host load.
 
-    Use the pool as a context manager. On exit it cancels all runs and reaps their processes.
+    Use the pool as a context manager. On exit, the pool cancels all runs and reaps their processes.
     """
 
     def __init__(self, *, jobs: int | None = None, listen: Listener = ignore, repeats: bool = True) -> None:
@@ -119,7 +125,10 @@ class Pool:
         return outcome
 
     def poll(self, key: str, timeout_s: float) -> Outcome | None:
-        """Process events once, waiting up to ``timeout_s``. Return the outcome if the run has ended."""
+        """Process pending events once, waiting up to ``timeout_s``.
+
+        Return the outcome of the run ``key``, or None if the run has not ended.
+        """
         if key not in self._finished:
             if key not in self._running and all(job.key != key for job in self._queue):
                 raise KeyError(key)
@@ -184,7 +193,10 @@ class Pool:
         self._listen(Queued(key=job.key, alone=job.alone))
 
     def _start_queued(self, urgent: str | None) -> None:
-        """Start queued labs while there is capacity, beginning with ``urgent``, the run being awaited."""
+        """Start queued labs while there is capacity.
+
+        ``urgent`` is the key of the run that the caller is waiting for, which starts first.
+        """
         while self._queue:
             together = [job for job in self._queue if not job.alone]
             job = next((job for job in together if job.key == urgent), (together or self._queue)[0])
@@ -208,9 +220,11 @@ class Pool:
         return share is not None and share < load.BUSY_SHARE
 
     def _has_free_kernel(self) -> bool:
-        """Return whether another virtual-time kernel can start.
+        """Return whether the pool has capacity to start another run in a virtual-time kernel.
 
-        There is one kernel per core, and load cannot delay it. A run that is being evaluated needs no kernel.
+        The pool allows one kernel per CPU core. The measured host load is ignored, because load cannot affect
+        virtual time. Runs that have reached the evaluation phase no longer occupy a kernel and are not
+        counted.
         """
         in_kernels = sum(running.phase != JUDGE_PHASE for running in self._running.values())
         return in_kernels < load.cores() and len(self._running) < min(self._places, 2 * load.cores())
@@ -258,7 +272,7 @@ class Pool:
     # --- watching -----------------------------------------------------------------------------------------
 
     def _pump(self, timeout_s: float = _IDLE_POLL_S) -> None:
-        """Wait briefly for worker activity and handle it."""
+        """Wait briefly for events from the worker processes, and handle the events."""
         timeout_s = min(_POLL_S, timeout_s) if self._queue else timeout_s
         ready = {key.data.job.key: key.data for key, _ in self._selector.select(timeout_s)}
         for running in ready.values():
@@ -284,7 +298,11 @@ class Pool:
             self._listen(event)
 
     def _leave_running(self, running: _Running, event: LabLeftRunning) -> None:
-        """Leave the first failed lab running. Later ones are stopped so as not to obstruct other runs."""
+        """Leave a failed lab running for inspection, unless another lab has already been left running.
+
+        Only the first failed lab is kept. Labs that fail later are stopped, so that they do not obstruct
+        other runs.
+        """
         if self._left or not event.lab:
             self._interrupt(running, "")
             return
@@ -317,9 +335,10 @@ class Pool:
         self._finish_or_retry(running.job, outcome)
 
     def _enforce_timeouts(self, running: _Running) -> None:
-        """Interrupt a lab that has timed out, and kill one whose teardown has timed out.
+        """Interrupt a lab that has timed out, or kill the lab if its teardown has timed out.
 
-        The duration of a CPU-bound run depends on host load, so its timeout counts from its last event.
+        The duration of a CPU-bound run depends on host load, so the timeout of such a run is measured from
+        its last event.
         """
         now_s = time.monotonic()
         plan = running.job.request.plan
@@ -352,7 +371,7 @@ class Pool:
     # --- ending -------------------------------------------------------------------------------------------
 
     def _finish_or_retry(self, job: _Job, outcome: Outcome) -> None:
-        """Finish a run with this outcome, or queue a retry if host load invalidated it."""
+        """Finish a run with the given outcome, or queue a retry if the run was invalidated by host load."""
         again = self._repeats and not self._closing
         request = plan_retry(job.request, outcome, job.spoilt) if again else None
         if request is not None:
@@ -369,7 +388,7 @@ class Pool:
 
 
 def _is_cpu_bound(backend: str) -> bool:
-    """Return whether a backend's runs are CPU-bound rather than paced by the clock."""
+    """Return whether a backend's runs are CPU-bound, as opposed to running in real time."""
     try:
         return getattr(create(backend), "computes", False)
     except HarnessError:  # reported when the run starts
@@ -381,7 +400,10 @@ def _interrupted(job: _Job) -> Outcome:
 
 
 def _crash_outcome(running: _Running, ending: str) -> Outcome:
-    """Build an outcome for a lab process that ended without one. The error quotes the end of its log."""
+    """Build an outcome for a lab process that exited without reporting a result.
+
+    The error message quotes the last lines of the lab's log.
+    """
     request = running.job.request
     if running.interrupted_s is not None and not running.reason:
         return Outcome(

@@ -1,7 +1,7 @@
-"""Run a plan through the model and evaluate it, in memory and without a run folder or worker process.
+"""Run a plan in the simulator and evaluate the result, without a run folder or a worker process.
 
-This serves callers that need an immediate result: ``mcast predict``, what-if analysis, explanations and
-comparisons. The records are the same as a run folder would contain.
+This module serves callers that need an immediate result: ``mcast predict``, what-if analysis, explanations
+and comparisons. The records stay in memory, and are identical to the records that a run folder would contain.
 """
 
 from __future__ import annotations

@@ -35,9 +35,9 @@ from multicast_harness.plan.types.model import Plan
 from multicast_harness.scenario.source.duration import format_elapsed
 
 HOLD_PHASE = "hold"
-"""The phase in which a lab is left running after its scenario.
+"""The name of the phase in which a lab is left running after its scenario has ended.
 
-The record's detail explains how to enter it.
+The detail field of the phase record explains how to enter the lab.
 """
 _PROGRESS_EVERY_S = 0.2
 
@@ -66,9 +66,10 @@ class MemoryStore:
 
 
 class RunMonitor:
-    """Stores the records of one run, reports its progress to a listener, and evaluates it at the end.
+    """Stores the records of one run, reports progress to a listener, and evaluates the run when it ends.
 
-    ``kept`` returns all records so far. ``began_s`` is the start time of the run, from ``time.monotonic``.
+    ``kept`` is a function that returns all records stored so far. ``began_s`` is the start time of the run,
+    from ``time.monotonic``.
     """
 
     def __init__(
@@ -154,7 +155,7 @@ class RunMonitor:
         self._keeper.flush()
 
     def outcome_so_far(self) -> Outcome:
-        """End and evaluate the run while its lab is still running."""
+        """Mark the run as complete and evaluate it, while its lab is still running."""
         self.end("complete")
         return self.outcome()
 
@@ -190,9 +191,9 @@ class RunMonitor:
 
 
 def impairments(records: Iterable[HostDisturbance], speed: float) -> str:
-    """Describe the host's drops and delays, in wall-clock time.
+    """Describe the frame drops and delays that the host machine caused, in wall-clock time.
 
-    Return an empty string if there were none.
+    Return an empty string if there were no drops or delays.
     """
     dropped: Counter[str] = Counter()
     late_s = 0.0
@@ -207,7 +208,10 @@ def impairments(records: Iterable[HostDisturbance], speed: float) -> str:
 
 
 def _kernel(backend: Backend) -> str:
-    """Return the release of the lab's kernel, which is the host's unless the backend specifies another."""
+    """Return the release of the kernel that a lab runs on.
+
+    This is the host's kernel, unless the backend specifies a different kernel.
+    """
     return "" if backend.virtual else getattr(backend, "kernel", "") or platform.release()
 
 

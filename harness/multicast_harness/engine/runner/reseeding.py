@@ -1,8 +1,8 @@
-"""Compare a lab run with the model, retrying the model with other seeds if they differ.
+"""Compare a lab run with the model, and rerun the model with other random seeds if the results differ.
 
-It is random which host answers a query first. With report suppression, that determines the state of the next
-switch until the next query. A difference that disappears with another seed is therefore ignored. Verdicts
-must not depend on randomness, so a differing verdict counts immediately.
+The host that answers a query first is chosen at random. With report suppression, this choice determines the
+snooping table of the next switch until the next query. A difference that disappears with another seed is
+therefore ignored. Verdicts must not depend on randomness, so a differing verdict is reported immediately.
 """
 
 from __future__ import annotations
@@ -17,15 +17,21 @@ from multicast_harness.engine.runner.predict import predict
 from multicast_harness.plan.types.model import Plan
 
 MAX_SEEDS = 24
-"""With this many seeds, a behaviour that one seed in four shows is missed once in a thousand comparisons."""
+"""The maximum number of random seeds to try when the model differs from a lab run.
+
+If a behaviour occurs with a quarter of all seeds, this limit gives a probability of 1 in 1000 that a
+comparison misses the behaviour.
+"""
 
 
 def compare_with_reseeding(
     plan: Plan, lab: Iterable[Record], model: Iterable[Record], name: str, *, model_leads: bool = False
 ) -> Comparison:
-    """Compare a lab's records with those of the simulated backend ``name``.
+    """Compare a lab run with a simulation, and repeat the simulation with other random seeds if the results
+    differ.
 
-    If ``model_leads`` is true, the model's run comes first in the comparison.
+    ``name`` is the name of the simulated backend. If ``model_leads`` is true, the simulated run comes first
+    in the comparison.
     """
     seen = tuple(lab)
 

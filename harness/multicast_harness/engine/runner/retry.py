@@ -1,9 +1,9 @@
 """Retry policy for runs that host load may have affected.
 
-A run is retried if the host delayed or dropped something and the result was not the expected one. The retry
-uses virtual time, which has no scheduling delays, if a suitable kernel is available. Otherwise it runs with
-no other lab on the host and at a lower speed, so that the same delay amounts to less scenario time. A verdict
-that still depends on host delays after that is inconclusive.
+A run is retried if the test host caused scheduling delays or dropped packets, and the result was not as
+expected. If a suitable kernel is available, the retry uses virtual time, which has no scheduling delays.
+Otherwise the retry runs with no other lab on the host and at a lower speed, so that the same delay amounts to
+less scenario time. A verdict that still depends on host delays after the retries is inconclusive.
 """
 
 from __future__ import annotations
@@ -23,13 +23,22 @@ from multicast_harness.plan.types.tools import Made
 from multicast_harness.plan.workloads.corosync import PlanCorosync
 
 MAX_RETRIES = 2
-"""Maximum number of retries in real time. A single retry in virtual time is conclusive."""
+"""The maximum number of times that a run is retried in real time.
+
+In virtual time, a single retry is conclusive.
+"""
 SLOWDOWN_FACTOR = 4.0
-"""Factor by which each retry is slower than the previous run, subject to ``MAX_RETRY_DURATION_S``."""
+"""The factor by which each retry runs more slowly than the previous attempt.
+
+``MAX_RETRY_DURATION_S`` limits the slowdown.
+"""
 MAX_RETRY_DURATION_S = 120.0
-"""A retry is not slowed down so far that its scenario takes longer than this."""
+"""The maximum duration, in seconds, of a scenario that is slowed down for a retry."""
 MAX_VIRTUAL_DELIVERIES = 1_000_000.0
-"""Delivery limit for a retry in virtual time (a minute or two of CPU). Larger runs retry in real time."""
+"""The maximum number of datagram deliveries for a retry in virtual time.
+
+This many deliveries take one or two minutes of CPU time. Larger runs are retried in real time.
+"""
 
 
 def plan_retry(request: RunRequest, outcome: Outcome, earlier: Sequence[Outcome] = ()) -> RunRequest | None:
@@ -56,7 +65,7 @@ def is_final(request: RunRequest, outcome: Outcome) -> bool:
 
 
 def remark(spoilt: Sequence[Outcome], last: Outcome) -> str:
-    """Return the remark that tells the reader of a report that the run was retried, and why."""
+    """Return a message for the run's report that states that the run was retried and gives the reason."""
     first = spoilt[0]
     why = describe_disturbance(first) or "this host may have been overloaded"
     seen = f" (see {first.folder})" if first.folder else ""
@@ -76,9 +85,9 @@ def remark(spoilt: Sequence[Outcome], last: Outcome) -> str:
 
 
 def describe_disturbance(outcome: Outcome) -> str:
-    """Describe the host's delays and drops in a run or in its comparison run.
+    """Describe the delays and frame drops that the host machine caused in a run or its comparison run.
 
-    Return an empty string if there were none.
+    Return an empty string if there were no delays or drops.
     """
     return outcome.impairments or (outcome.other.impairments if outcome.other is not None else "")
 
@@ -104,10 +113,10 @@ def _may_depend_on_load(outcome: Outcome) -> bool:
 
 
 def _in_virtual_time(request: RunRequest) -> RunRequest | None:
-    """Return a request for the same run in virtual time.
+    """Return a request to repeat a run in virtual time.
 
-    Return None if virtual time cannot run it or would take too long. A lab that is to be kept on failure must
-    run in real time.
+    Return None if the virtual backend cannot run the plan or would take too long. A lab that is to be left
+    running on failure must run in real time.
     """
     plan = replace(request.plan, speed=1.0)
     if request.backend != DEFAULT or request.hold_failed or _is_expensive(plan):
@@ -122,7 +131,10 @@ def _in_virtual_time(request: RunRequest) -> RunRequest | None:
 
 
 def _is_expensive(plan: Plan) -> bool:
-    """Return whether a plan is expensive in virtual time. The real corosync is, because it busy-waits."""
+    """Return whether a plan would be expensive to run in virtual time.
+
+    A plan is expensive if it delivers very many datagrams, or if it runs the real corosync, which busy-waits.
+    """
     waits = any(isinstance(tool, PlanCorosync) and tool.made is Made.SYSTEM for tool in plan.tools)
     return waits or load.deliveries_per_second(plan) * plan.duration_s > MAX_VIRTUAL_DELIVERIES
 

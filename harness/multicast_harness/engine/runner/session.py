@@ -1,8 +1,8 @@
 """Run one plan in the current process, producing an outcome and a run folder that can be re-evaluated.
 
-``prepare_run`` performs the checks that are possible before anything is built. ``execute_run`` runs the lab,
-records it and evaluates it. It may be called in a dedicated worker process, because a lab may move its
-process into namespaces. This module contains no verdict logic and prints nothing.
+``prepare_run`` performs the checks that are possible before the lab is built. ``execute_run`` runs the lab,
+and records and evaluates the run. ``execute_run`` may be called in a dedicated worker process, because a lab
+may move its process into namespaces. This module contains no verdict logic and prints nothing.
 """
 
 from __future__ import annotations
@@ -37,10 +37,11 @@ _Run = tuple[Outcome, Sequence[Record]]
 
 
 def order_backends(backend: str, compare: str) -> tuple[str, str, bool]:
-    """Return the ``backend``, ``compare`` and ``compare_leads`` fields for a comparison request.
+    """Decide which of two backends executes a run and which is used for comparison.
 
-    ``backend`` is the primary backend. Raises ValueError, with a message for the user, if the two cannot be
-    compared.
+    Return the values of the ``RunRequest`` fields ``backend``, ``compare`` and ``compare_leads``. The
+    ``backend`` argument is the user's primary backend. Raises ValueError, with a message for the user, if the
+    two backends cannot be compared.
     """
     if backend == compare:
         raise ValueError(

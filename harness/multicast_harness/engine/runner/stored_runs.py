@@ -41,7 +41,7 @@ def folders(path: Path) -> Iterator[Path]:
 
 
 def load(folder: Path) -> StoredRun:
-    """Load a run folder and, if the run completed, evaluate it as it was evaluated originally.
+    """Load a run folder. If the run completed, evaluate its records against the original expectations.
 
     Raises ScenarioError if the folder is damaged or is not a run folder.
     """

@@ -21,7 +21,7 @@ class Transcripts:
 
     def __init__(self, recorder: Recorder, folder: Path, plan: Plan) -> None:
         self.records: list[Record] = []
-        """All records so far, so that they can be evaluated without reading the file back."""
+        """All records written so far, kept in memory so that evaluation does not have to read the file."""
         self._recorder = recorder
         self._folder = folder
         self._names = {tool.number: tool.name for tool in plan.tools}

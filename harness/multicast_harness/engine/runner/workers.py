@@ -45,14 +45,20 @@ from multicast_harness.plan.types.model import Plan
 PIDFD_HINT = "use Linux 5.4 or newer; in a container, also use a seccomp profile that allows pidfd_open"
 _HEADER = struct.Struct("!I")
 _CRASHED = 70
-"""EX_SOFTWARE from sysexits.h: the child hit an internal error. The traceback is in the lab's log."""
+"""The exit status of a child process that had an internal error (EX_SOFTWARE from sysexits.h).
+
+The traceback is in the lab's log.
+"""
 _READ_SIZE = 1 << 16
 _FULL_GC_THRESHOLD = 1000
-"""Threshold for full garbage collections, which walk all records and would delay a lab. The default is 10."""
+"""The garbage collector's threshold for full collections in a lab process. Python's default is 10.
+
+The threshold is high because a full collection scans all of the run's records and would delay the lab.
+"""
 
 
 class _Pickler(pickle.Pickler):
-    """Pickles an event without its plan, which the parent already has."""
+    """Pickles a run event without the run's plan, which the parent process already has."""
 
     def __init__(self, file: io.BytesIO, plan: Plan) -> None:
         super().__init__(file, protocol=pickle.HIGHEST_PROTOCOL)
@@ -64,14 +70,14 @@ class _Pickler(pickle.Pickler):
 
 
 class _Unpickler(pickle.Unpickler):
-    """The counterpart of ``_Pickler``."""
+    """Unpickles an event from a lab process and restores the plan that ``_Pickler`` omitted."""
 
     def __init__(self, file: io.BytesIO, plan: Plan) -> None:
         super().__init__(file)
         self._plan = plan
 
     def persistent_load(self, pid: str) -> Plan:
-        """Return the plan, which is the only object with a persistent ID."""
+        """Return the plan, which is the only object that is pickled as a persistent ID."""
         assert pid == "plan"
         return self._plan
 
@@ -97,7 +103,10 @@ Lab = Callable[[Listener], None]
 
 
 def lab_of(request: RunRequest, backend: Backend, folder: RunFolder, key: str) -> Lab:
-    """Return the main function for a run's child process. Its last event carries the outcome."""
+    """Return the main function for the child process that executes a run.
+
+    The last event that the function reports contains the run's outcome.
+    """
 
     def run(tell: Listener) -> None:
         tell(Finished(key=key, outcome=execute_run(request, backend, folder, tell, key)))
@@ -108,9 +117,10 @@ def lab_of(request: RunRequest, backend: Backend, folder: RunFolder, key: str) -
 class Worker:
     """A child process that runs one lab.
 
-    ``pipe`` carries its events, and ``pidfd`` becomes readable when it exits. Its output is written to
-    ``log``. The ``plan`` is not sent with events but restored on the parent's side. For a lab that may
-    outlive this process, ``needs`` lists the inherited file descriptors that must stay open.
+    ``pipe`` carries the child's events, and ``pidfd`` becomes readable when the child exits. The child's
+    output is written to ``log``. The ``plan`` is omitted from the events that the child sends, and the parent
+    restores it. For a lab that may outlive this process, ``needs`` lists the inherited file descriptors that
+    must stay open.
     """
 
     def __init__(
@@ -169,7 +179,7 @@ class Worker:
         os.close(self.pidfd)
 
     def reap(self) -> str:
-        """Reap the child, kill the rest of its process group, and describe how it ended.
+        """Reap the child process, kill the rest of its process group, and describe how the child ended.
 
         The result is a phrase such as "exited with status 1".
         """
@@ -219,10 +229,11 @@ def _release_descriptors(kept: tuple[int, ...]) -> None:
 
 
 def _fork() -> int:
-    """Fork, even from a multi-threaded process such as a pytest-xdist worker.
+    """Fork this process, even if it is multi-threaded, as a pytest-xdist worker is.
 
-    Python 3.12 warns about such forks in general. This one is safe because the child has only the calling
-    thread, uses no locks of other threads, replaces the standard streams and exits through ``os._exit``.
+    Python 3.12 warns about forking a multi-threaded process. This fork is safe because the child has only the
+    calling thread, uses no locks of other threads, replaces the standard streams and exits through
+    ``os._exit``.
     """
     with warnings.catch_warnings():
         warnings.simplefilter("ignore", DeprecationWarning)

@@ -20,16 +20,31 @@ if TYPE_CHECKING:
     from multicast_harness.engine.virtual.guest_kernel import GuestKernel
 
 _machines: dict[Path, list[GuestKernel]] = {}
-"""The machines started by this process, keyed by kernel. They are reused and exit with this process."""
+"""The guest kernels that this process has started, keyed by the path of the kernel executable.
+
+The guest kernels are reused, and they exit with this process.
+"""
 
 
 class VirtualBackend:
-    """Runs a plan in a kernel built by ``mcast kernel build``: the named kernel, or by default the newest."""
+    """Runs a plan in a kernel built by ``mcast kernel build``.
+
+    The newest kernel is used unless a kernel is named.
+    """
 
     virtual = False
-    """Not a pure simulation: like other lab backends, this one writes captures to the run folder."""
+    """Whether the backend is a pure simulation.
+
+    This backend is not, because it builds real labs in a guest kernel.
+
+    Like the other lab backends, this backend writes packet captures to the run folder.
+    """
     computes = True
-    """A run occupies one core for as long as it needs, so no wall-clock deadline applies to it."""
+    """Whether the backend's runs are CPU-bound instead of paced by the wall clock.
+
+    A virtual-time run is CPU-bound: the run occupies one core until the scenario ends, and has no wall-clock
+    deadline.
+    """
 
     def __init__(self, kernel: str = "") -> None:
         self.name = f"virtual:{kernel}" if kernel else "virtual"
@@ -43,7 +58,10 @@ class VirtualBackend:
         return release(self._found())
 
     def refusals(self, plan: Plan) -> tuple[str, ...]:
-        """Return the reasons why this backend cannot run the plan. Timers are checked at speed 1."""
+        """Return the reasons why this backend cannot run the plan.
+
+        Timer limits are checked against the unscaled timers, regardless of the plan's speed.
+        """
         from multicast_harness.engine.netns.network.limits import refusals  # noqa: PLC0415
 
         return refusals(replace(plan, speed=1.0))
@@ -59,7 +77,10 @@ class VirtualBackend:
         NetnsBackend().check_tools(plan)
 
     def prepare(self) -> None:
-        """Start another kernel, up to one per core, for the labs of this process and its forks."""
+        """Start an additional guest kernel for the labs of this process and its child processes.
+
+        At most one kernel is started per CPU core.
+        """
         from multicast_harness.engine.virtual.guest_kernel import GuestKernel  # noqa: PLC0415
 
         kernel = self._found()
@@ -68,9 +89,9 @@ class VirtualBackend:
             started.append(GuestKernel(kernel))
 
     def run(self, plan: Plan, options: Options, emit: Emit) -> None:
-        """Run a lab in any free kernel and emit its records.
+        """Run a lab in any free guest kernel and emit the lab's records.
 
-        If the lab is to be left running, it is then built again in a kernel that runs in real time.
+        If the lab is to be left running, it is then rebuilt in a kernel that runs in real time.
         """
         keep = options.keep
         if keep is None or not keep.scenario.at_rest:

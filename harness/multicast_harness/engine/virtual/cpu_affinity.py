@@ -1,7 +1,8 @@
-"""Pin a UML kernel and its programs to one CPU.
+"""Pin a User Mode Linux kernel and its guest programs to one CPU.
 
-They wait for each other on every system call, so only one of them runs at a time. By default, the host
-schedules them on different CPUs, and waking an idle CPU takes as long as the system call itself.
+The kernel and a guest program wait for each other on every system call, so only one of them runs at a time.
+By default, the host schedules them on different CPUs, and waking an idle CPU takes as long as the system call
+itself.
 """
 
 from __future__ import annotations
@@ -18,10 +19,10 @@ _CLAIM = "\0mcast-processor-"
 
 @contextmanager
 def pinned_to_one_cpu(group: int) -> Iterator[None]:
-    """Pin a kernel's process group to a CPU, and reserve that CPU against other kernels during the block.
+    """Pin a guest kernel's process group to one CPU, and reserve the CPU during the ``with`` block.
 
-    The caller's current CPU is tried first, because the scheduler chose it based on load. It is shared if no
-    CPU is free.
+    Other guest kernels avoid a reserved CPU. The caller's current CPU is tried first, because the scheduler
+    chose that CPU based on load. If no CPU is free, the caller's CPU is shared.
     """
     here = current_processor()
     allowed = sorted(os.sched_getaffinity(0), key=lambda number: (number < here, number))
@@ -35,7 +36,10 @@ def pinned_to_one_cpu(group: int) -> Iterator[None]:
 
 
 def _claims(claim: socket.socket, processor: int) -> bool:
-    """Try to reserve a CPU by binding an abstract socket name, which is released when its process exits."""
+    """Try to reserve a CPU by binding an abstract socket name, and return whether that succeeded.
+
+    The name is released when the owning process exits.
+    """
     try:
         claim.bind(f"{_CLAIM}{processor}")
     except OSError:

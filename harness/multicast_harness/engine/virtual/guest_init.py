@@ -1,7 +1,8 @@
-"""The init process of a UML kernel in virtual time. It mounts what labs need and runs them in sequence.
+"""The init process of a User Mode Linux (UML) kernel that runs in virtual time.
 
-It is started with ``python -m`` and the path of the machine's folder (see ``Job``). Its root directory is the
-host's file system, with the permissions of the user who started the kernel.
+The process mounts the file systems that labs need and runs the labs in sequence. It is started with ``python
+-m`` and the path of the guest's job folder (see ``Job``). Its root directory is the host's file system, with
+the permissions of the user who started the kernel.
 """
 
 from __future__ import annotations
@@ -33,7 +34,10 @@ from multicast_harness.net.sockets.system_calls import (
 )
 
 _POLL_INTERVAL_S = 1.0
-"""The polling interval in virtual seconds, which pass almost instantly while the kernel is idle."""
+"""The polling interval, in seconds of virtual time.
+
+Virtual time passes almost instantly while the guest kernel is idle.
+"""
 _TICK_NS = 10_000_000
 _START_ALIGNMENT_NS = 25 * 8**5 * _TICK_NS
 """Labs start at multiples of this interval, so that timers are rounded identically in every lab.
@@ -42,20 +46,23 @@ The kernel rounds timers of up to six hours to powers of eight ticks, and some t
 (kernel/time/timer.c).
 """
 _DATE_S = 946_684_800
-"""Every lab starts on 1 January 2000, because programs seed random generators from the date."""
-_BEFORE_A_TICK_NS = 10
-"""How long before a tick the date is set.
+"""The date at which every lab starts, 1 January 2000, as a Unix timestamp.
 
-Coarse clocks count their steps from that time. If it were between two ticks, their values would depend on
-whether the idle kernel had skipped a tick.
+The date is fixed because programs use it to seed their random number generators.
+"""
+_BEFORE_A_TICK_NS = 10
+"""The time, in nanoseconds, by which setting the guest kernel's date precedes the next timer tick.
+
+Coarse clocks advance in steps that are counted from the time at which the date was set. If the date were set
+midway between two ticks, the clock values would depend on whether the idle kernel had skipped a tick.
 """
 _SEED = Path("/sys/module/random/parameters/seed")
 _RNDRESEEDCRNG = 0x5207
-"""linux/random.h"""
+"""The ioctl request that reseeds the kernel's random number generator, from linux/random.h."""
 
 
 def serve(machine: Path) -> None:
-    """Run the machine's jobs, each in a separate process, until the kernel is stopped."""
+    """Run the guest kernel's jobs, each in a separate process, until the kernel is stopped."""
     mount("proc", "/proc", "proc")
     mount("sysfs", "/sys", "sysfs")
     mount("tmpfs", "/dev/shm", "tmpfs")  # noqa: S108  private to the guest kernel
@@ -82,7 +89,10 @@ def serve(machine: Path) -> None:
 
 
 def _wait(running: int, following: Job) -> int:
-    """Wait until a job exits or is abandoned. Return the signal that killed it unexpectedly, or 0."""
+    """Wait until a job's process exits or the job is abandoned.
+
+    Return the number of the signal that killed the process unexpectedly, or 0 if there was no such signal.
+    """
     while True:
         sleep_until(_next_start_time() + _START_ALIGNMENT_NS // 2)
         ended, status = os.waitpid(running, os.WNOHANG)
@@ -95,7 +105,7 @@ def _wait(running: int, following: Job) -> int:
 
 
 def _run(job: Job) -> HarnessError | None:
-    """Run a job's lab. Return the error that made it fail, or None."""
+    """Run the lab that a job requests. Return the error if the lab failed, or None if it succeeded."""
     try:
         plan, options = job.read()
         _reset_state(plan.seed)
@@ -126,12 +136,18 @@ def _reset_state(seed: int) -> None:
 
 
 def _next_start_time() -> int:
-    """Return the next monotonic time at which a lab may start, which is in the middle of a tick."""
+    """Return the next monotonic time at which a lab may start.
+
+    Start times lie halfway between two kernel timer ticks.
+    """
     return (time.monotonic_ns() // _START_ALIGNMENT_NS + 1) * _START_ALIGNMENT_NS + _TICK_NS // 2
 
 
 def _turn_clock_back(by_ns: int) -> None:
-    """Offset the monotonic clock so that every lab sees the same values and the same float rounding."""
+    """Offset Python's monotonic clock so that every lab reads the same timestamps.
+
+    Identical timestamps also produce identical floating-point rounding.
+    """
     look = time.monotonic_ns
     changed = {"monotonic_ns": lambda: look() - by_ns, "monotonic": lambda: (look() - by_ns) / 1e9}
     for name, function in changed.items():

@@ -1,9 +1,9 @@
-"""Start UML kernels, run labs in them one at a time, and collect the records.
+"""Start User Mode Linux (UML) kernels, run labs in them one at a time, and collect the records.
 
-Booting takes a few seconds, mostly for Python's imports, so a kernel is started once and reused. It is
-suspended between labs, because its clock would otherwise keep skipping ahead. Guest programs are host
-processes that would outlive their kernel. They therefore share one process group, which a guard process kills
-when the parent exits for any reason.
+Booting takes a few seconds, mostly for Python's imports, so a kernel is started once and reused. The kernel
+is suspended between labs, because its clock would otherwise keep skipping ahead. Guest programs are host
+processes that would outlive their kernel. These programs therefore share one process group, which a guard
+process kills when the parent exits for any reason.
 """
 
 from __future__ import annotations
@@ -33,9 +33,14 @@ from multicast_harness.plan.types.model import Plan
 
 _POLL_INTERVAL_S = 0.01
 _GUARD = 'read group; read _; kill -KILL "-$group"; rm -rf "$1"'
-"""The cleanup script, which runs when this process exits and its pipe reaches end of file."""
+"""The shell script that kills a guest kernel's process group and removes the kernel's folder.
+
+The script cleans up when its input pipe reaches end of file, which happens when this process exits.
+"""
 _GUARDED = 'read _ && exec "$@" </dev/null'
-"""The wrapper that delays the kernel's start until the guard knows its process group."""
+"""A shell wrapper that delays a guest kernel's start until the cleanup process knows the kernel's process
+group.
+"""
 _IN_VIRTUAL_TIME = (
     "time-travel=inf-cpu",
     "seccomp=auto",  # faster system calls than ptrace, where supported
@@ -49,10 +54,10 @@ _DISK_FULL_HINT = "free some disk space, or set TMPDIR to another folder"
 
 
 class GuestKernel:
-    """A running UML kernel, which is killed when the process that created it exits.
+    """A running User Mode Linux kernel, which is killed when the process that created it exits.
 
-    If ``line`` is given, that socket becomes the kernel's serial line. The kernel then runs in real time, is
-    never suspended, and hosts the persistent lab described by ``wanted``.
+    If the socket ``line`` is given, the socket becomes the kernel's serial line. The kernel then runs in real
+    time, is never suspended, and hosts the persistent lab that the ``wanted`` argument describes.
     """
 
     def __init__(self, kernel: Path, *, line: int | None = None, wanted: bytes = b"") -> None:
@@ -94,7 +99,10 @@ class GuestKernel:
 
     @contextmanager
     def taken(self) -> Iterator[bool]:
-        """Lock and resume the machine for the duration of the block. Yields False if it is in use."""
+        """Lock and resume the guest kernel for the duration of the ``with`` block.
+
+        Yield False if the kernel is already in use.
+        """
         lock = os.open(self._folder, os.O_RDONLY | os.O_CLOEXEC)
         try:
             try:
@@ -136,7 +144,10 @@ class GuestKernel:
             raise error
 
     def console_tail(self) -> str:
-        """Return the last console output, including the reason for a panic but not the dump after it."""
+        """Return the last lines of the kernel's console output.
+
+        After a kernel panic, the result includes the reason but not the dump that follows.
+        """
         output = self._console.read_text(encoding="utf-8", errors="replace").partition("\nCPU: ")[0]
         return "\n".join(output.splitlines()[-_LAST_LINES:])
 
@@ -165,7 +176,7 @@ def _send_line(process: subprocess.Popen[bytes], line: str) -> None:
 
 
 def run(machines: Sequence[GuestKernel], plan: Plan, options: Options, emit: Emit) -> None:
-    """Run a lab in the first machine that becomes free."""
+    """Run a lab in the first guest kernel that becomes free."""
     while True:
         for machine in machines:
             with machine.taken() as free:

@@ -15,12 +15,18 @@ from multicast_harness.errors import HarnessError, LabError
 from multicast_harness.plan.types.model import Plan
 
 _RESULT_BYTES = 65536
-"""The bytes reserved for the result, which is more than an error with its traceback needs."""
+"""The disk space, in bytes, reserved for a job's result.
+
+The space is more than enough for an error and its traceback.
+"""
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class Job:
-    """One lab run, whose records go to ``records``. A machine's jobs are folders numbered from 1."""
+    """One lab run in a guest kernel. Each job is a folder, and the jobs of a kernel are numbered from 1.
+
+    The lab's records are written to the file ``records``.
+    """
 
     folder: Path
 
@@ -31,7 +37,7 @@ class Job:
 
     @classmethod
     def next_in(cls, machine: Path) -> Self:
-        """Create the next job. The caller must have exclusive use of the machine."""
+        """Create the folder for the next job. The caller must have exclusive use of the guest kernel."""
         last = machine / "last"
         number = int(last.read_text(encoding="ascii")) + 1 if last.exists() else 1
         last.write_text(str(number), encoding="ascii")
@@ -41,17 +47,20 @@ class Job:
 
     @property
     def records(self) -> Path:
-        """The file containing the lab's records, in the same format as a run's record file."""
+        """The file that contains the lab's records, in the same format as ``run.jsonl``."""
         return self.folder / "records.jsonl"
 
     def write(self, plan: Plan, options: Options) -> None:
-        """Write the request, and reserve space for the result in case the disk fills up."""
+        """Write the plan and the options to the job's folder.
+
+        Disk space for the job's result is reserved in advance, in case the disk fills up.
+        """
         with (self.folder / "ending.new").open("wb") as room:
             os.posix_fallocate(room.fileno(), 0, _RESULT_BYTES)
         _write(self.folder / "wanted", (plan, options))
 
     def is_wanted(self) -> bool:
-        """Return whether the request has been written."""
+        """Return whether the host has written the request file for this job."""
         return (self.folder / "wanted").exists()
 
     def read(self) -> tuple[Plan, Options]:
@@ -60,7 +69,7 @@ class Job:
         return plan, options
 
     def end(self, error: HarnessError | None) -> None:
-        """Write the result: the error that made the job fail, or None."""
+        """Write the job's result, which is the error if the job failed, or None if it succeeded."""
         _write(self.folder / "ending", error)
 
     def ended(self) -> tuple[bool, HarnessError | None]:

@@ -1,7 +1,7 @@
-"""Choose the folder for the file that backs a UML kernel's memory, which it maps as executable.
+"""Choose the folder for the file that backs the memory of a User Mode Linux (UML) kernel.
 
-Containers often have a 64 MB /dev/shm mounted noexec, with which the kernel would exit without an error
-message. The kernel uses the folder named by ``$TMPDIR``.
+The kernel maps the file as executable. Containers often have a 64 MB /dev/shm mounted noexec, which would
+make the kernel exit without an error message. The kernel uses the folder named by ``$TMPDIR``.
 """
 
 from __future__ import annotations
@@ -18,13 +18,19 @@ _SHARED = "/dev/shm"  # noqa: S108  the kernel creates an unlinked file there
 
 
 def candidate_folders() -> tuple[str, ...]:
-    """Return the candidate folders: ``$TMPDIR``, then shared memory, then the default temporary folder."""
+    """Return the folders that may hold a guest kernel's memory file, in order of preference.
+
+    The order is ``$TMPDIR``, the shared memory folder, and the default temporary folder.
+    """
     own = os.environ.get("TMPDIR")
     return (*((own,) if own else ()), _SHARED, tempfile.gettempdir())
 
 
 def choose_folder(places: Iterable[str]) -> str:
-    """Return the first folder that has enough space and allows execution. Raises HostError if none does."""
+    """Return the first folder that has enough free space and allows files to be executed.
+
+    Raises HostError if no folder is suitable.
+    """
     refused = []
     for folder in dict.fromkeys(places):
         if why := _refusal(folder):

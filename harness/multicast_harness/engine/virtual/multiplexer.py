@@ -28,7 +28,7 @@ _HEADER = struct.Struct("!IBI")
 _NUMBER = struct.Struct("!I")
 _CHUNK = 1 << 14
 _UNREAD = 3000
-"""The maximum number of unread bytes on the line into the guest."""
+"""The maximum number of unread bytes on the serial line from the host to the guest kernel."""
 _WINDOW_BYTES = 1 << 16
 """The flow control window of each connection, in bytes."""
 
@@ -47,17 +47,19 @@ class _Connection:
     sock: socket.socket
     may_send: int = _WINDOW_BYTES
     taken: int = 0
-    """The bytes delivered locally since the last window update was sent."""
+    """The number of bytes delivered to the connection's local socket since the last flow control window
+    update was sent.
+    """
     unwritten: bytearray = field(default_factory=bytearray)
     is_closing: bool = False
     """Whether the other end has closed the connection while data is still waiting to be written."""
 
 
 class Multiplexer:
-    """One end of the multiplexed line, which must be a non-blocking descriptor.
+    """One end of the multiplexed serial line. ``line`` must be a non-blocking file descriptor.
 
-    The host's end initiates connections and is given ``noted``, which handles notes from the lab. The guest's
-    end is given ``opened``, which returns the socket for each new connection.
+    The host's end initiates connections and takes the callback ``noted``, which handles status messages from
+    the lab. The guest's end takes the callback ``opened``, which returns the socket for each new connection.
     """
 
     def __init__(
@@ -78,19 +80,23 @@ class Multiplexer:
         self._last = 0
 
     def connect(self, sock: socket.socket) -> None:
-        """Forward a connection to the other end. Only one of the two ends may call this."""
+        """Forward a socket connection over the serial line.
+
+        All connections must be initiated from the same end of the serial line.
+        """
         self._last += 1
         self._add(self._last, sock)
         self._send(self._last, _Kind.OPEN)
 
     def note(self, data: bytes) -> None:
-        """Send a note to the other end."""
+        """Send a status message, which belongs to no connection, to the other end of the serial line."""
         self._send(0, _Kind.NOTE, data)
 
     def turn(self, others: Mapping[int, Callable[[], None]], timeout_s: float | None) -> None:
-        """Wait up to ``timeout_s`` for I/O and process it, calling back for readable ``others``.
+        """Wait up to ``timeout_s`` for I/O on the serial line and its connections, and process the I/O.
 
-        Raises LabError if the other end has disconnected.
+        ``others`` maps additional file descriptors to callbacks, which are called when the descriptor is
+        readable. Raises LabError if the other end of the line has disconnected.
         """
         is_free = len(self._unsent) < _WINDOW_BYTES
         wanted = dict.fromkeys(others, select.POLLIN)

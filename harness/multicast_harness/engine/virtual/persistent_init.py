@@ -1,8 +1,8 @@
-"""The init process of a UML kernel that hosts a persistent lab.
+"""The init process of a User Mode Linux kernel that hosts a persistent lab.
 
-It runs the lab and routes user connections from the serial line to it. It is started with ``python -m`` and
-the path of a folder that contains the request from ``hold``. This kernel runs in real time and exits with the
-lab.
+The process runs the lab, and routes user connections from the serial line to the lab. The process is started
+with ``python -m`` and the path of a folder that contains the lab request, which ``hold`` writes. The kernel
+runs in real time and exits with the lab.
 """
 
 from __future__ import annotations
@@ -38,7 +38,7 @@ _STREAMS = {"fd": "", "stdin": "/0", "stdout": "/1", "stderr": "/2"}
 
 
 def serve(folder: Path) -> None:
-    """Run the lab and serve its users until it exits."""
+    """Run the persistent lab and serve client connections until the lab exits."""
     _mount_file_systems()
     plan, scenario, name, home = pickle.loads((folder / "wanted").read_bytes())  # noqa: S301  written by our parent
     import_module("multicast_harness.engine.netns.lab")  # reads /proc
@@ -76,7 +76,9 @@ def serve(folder: Path) -> None:
 
 
 def _mount_file_systems() -> None:
-    """Mount the standard file systems, with a /dev that belongs to this kernel."""
+    """Mount the standard file systems in the guest kernel, including a /dev that is separate from
+    the host's.
+    """
     mount("proc", "/proc", "proc")
     mount("sysfs", "/sys", "sysfs")
     mount("devtmpfs", "/dev", "devtmpfs")
@@ -89,7 +91,10 @@ def _mount_file_systems() -> None:
 
 
 def _run_lab(plan: Plan, scenario: LiveScenario, name: str, notes: socket.socket) -> NoReturn:
-    """Run the lab, sending its phases and errors as notes. An empty note marks its exit."""
+    """Run the lab, and send its phases and errors to the ``notes`` socket.
+
+    An empty message signals that the lab has exited.
+    """
     try:
         signal.signal(signal.SIGCHLD, signal.SIG_DFL)
         os.setpgid(0, 0)

@@ -1,7 +1,8 @@
-"""Run a persistent lab in a dedicated UML kernel that uses real time.
+"""Run a persistent lab in a dedicated User Mode Linux kernel that uses real time.
 
-To clients, this process is the lab daemon. It owns the lab's address and forwards each connection over the
-serial line into the kernel. It exits when the lab exits, and the kernel exits with it.
+From the clients' point of view, this process is the lab daemon. The process owns the lab's socket address,
+and forwards each connection over a serial line into the guest kernel. When the lab exits, this process and
+the guest kernel exit too.
 """
 
 from __future__ import annotations
@@ -23,16 +24,21 @@ from multicast_harness.errors import HarnessError, HostError, LabError
 from multicast_harness.plan.types.model import Plan
 
 _NICE = -10
-"""The kernel gets a higher priority, because it is interactive and must keep up with real time."""
+"""The nice value of a guest kernel that hosts a persistent lab.
+
+The kernel gets a higher priority because it is interactive and must keep up with real time.
+"""
 _BACKLOG = 16
 _POLL_INTERVAL_S = 1.0
 HOLD = "hold"
 
 
 def limit_speed(plan: Plan, keep: PersistentLabSettings) -> Plan:
-    """Return the plan, with its speed reduced if that is too high to run in real time.
+    """Return the plan with its speed reduced, if necessary, so that a persistent lab can keep up in real
+    time.
 
-    For a lab at rest, raises HostError instead, because the user chose the speed explicitly.
+    If the lab does not run its scenario (``at_rest``), the user chose the speed explicitly, so an excessive
+    speed raises HostError instead.
     """
     while plan.speed > 1 and (problems := refusals(plan)):
         if keep.scenario.at_rest:
@@ -44,10 +50,11 @@ def limit_speed(plan: Plan, keep: PersistentLabSettings) -> Plan:
 
 
 def hold(kernel: Path, plan: Plan, keep: PersistentLabSettings, emit: Emit) -> None:
-    """Build a lab, run its scenario unless it is at rest, and keep it running until a user shuts it down.
+    """Build a persistent lab and keep it running until a user shuts it down.
 
-    Emits the lab's phases. Raises KeyboardInterrupt on a normal shutdown, re-raises any error from the lab,
-    and raises LabError if the kernel fails.
+    The scenario is run first, unless ``at_rest`` is set. The lab's phases are passed to ``emit``. Raises
+    KeyboardInterrupt on a normal shutdown, re-raises any error from the lab, and raises LabError if the
+    kernel fails.
     """
     with suppress(OSError):  # not permitted for unprivileged users
         os.setpriority(os.PRIO_PROCESS, 0, _NICE)
@@ -71,7 +78,7 @@ def hold(kernel: Path, plan: Plan, keep: PersistentLabSettings, emit: Emit) -> N
 
 
 class _HostEndpoint:
-    """The host's end of the serial line."""
+    """The host's end of the serial line that connects to the guest kernel of a persistent lab."""
 
     def __init__(self, line: socket.socket, keep: PersistentLabSettings, emit: Emit) -> None:
         self._keep = keep
@@ -96,7 +103,9 @@ class _HostEndpoint:
             sock.close()
 
     def _handle_note(self, note: bytes) -> None:
-        """Handle a note from the lab: a phase, an error, or an empty note when the lab has exited."""
+        """Handle a status message from the lab: a phase, an error, or an empty message when the lab has
+        exited.
+        """
         if not note:
             if self.error is not None:
                 raise self.error

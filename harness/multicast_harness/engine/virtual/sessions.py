@@ -32,7 +32,7 @@ _TERMINAL_SIGNALS = (signal.SIGINT, signal.SIGQUIT, signal.SIGCONT)
 
 
 def serve(sock: socket.socket, lab: str) -> None:
-    """Handle the single request on a connection, then run the client's program if there is one."""
+    """Handle the single request on a connection, then run any program that the client requested."""
     request = messages.receive(sock)
     if request is None:
         return
@@ -66,7 +66,7 @@ class _Session:
         """Input that has been received but not yet written to the program."""
         self._is_asked = False
         self._outputs: dict[int, int] = {}
-        """Maps each descriptor to read from to the number of the program's stream."""
+        """Maps each file descriptor that carries program output to its stream number (stdout or stderr)."""
         self._terminal = -1
 
     def run(self) -> None:
@@ -133,7 +133,7 @@ class _Session:
     # --- streams ------------------------------------------------------------------------------------------
 
     def _feed(self) -> None:
-        """Write pending input to the program, and request more once all of it has been written."""
+        """Write pending input to the program. Once all input is written, request more from the client."""
         if self._unread:
             try:
                 self._unread = self._unread[os.write(self._input, self._unread) :]
@@ -152,7 +152,7 @@ class _Session:
         self._input = -1
 
     def _read_outputs(self, descriptors: Iterable[int]) -> bool:
-        """Send the program's available output to the client. Return whether there was any."""
+        """Send the program's available output to the client. Return whether any output was available."""
         found = False
         for descriptor in tuple(descriptors):
             number = self._outputs[descriptor]
@@ -179,7 +179,10 @@ class _Session:
             os.close(descriptor)
 
     def _drain_background_output(self) -> None:
-        """Keep draining the output of background processes, which a closed stream would terminate."""
+        """Read and discard the output of background processes until they close their streams.
+
+        Closing the streams earlier would terminate those processes.
+        """
         while self._outputs:
             ready(dict.fromkeys(self._outputs, select.POLLIN))
             for descriptor in tuple(self._outputs):
@@ -210,7 +213,10 @@ class _Session:
             os.close(descriptor)
 
     def _open_terminal(self, size: Size) -> int:
-        """Open a pseudo-terminal as this session's controlling terminal, and return the program's end."""
+        """Open a pseudo-terminal as this session's controlling terminal.
+
+        Return the file descriptor of the terminal side that the user's program will use.
+        """
         self._terminal, slave = os.openpty()
         _set_size(self._terminal, size)
         os.setsid()
@@ -247,7 +253,10 @@ class _Session:
             os._exit(code)
 
     def _ended(self) -> int | None:
-        """Return the program's exit status, or None if it has not exited. Notify the client if it stops."""
+        """Return the program's exit status, or None if the program has not exited.
+
+        Notify the client if the program has been suspended.
+        """
         process, status = os.waitpid(self._child, os.WNOHANG | os.WUNTRACED)
         if not process:
             return None

@@ -28,7 +28,10 @@ _WORD = re.compile(r"[\w.:@-]+")
 
 
 class _Places:
-    """Finds the first used line that mentions a name or an address."""
+    """Finds the first configuration line that mentions a name or an address.
+
+    Only lines that the parser marked as used are searched.
+    """
 
     def __init__(self, found: Configuration) -> None:
         self._source = found.ledger.source
@@ -39,7 +42,10 @@ class _Places:
                     self._lines.setdefault(word.rstrip(":"), line.number)
 
     def of(self, word: str = "") -> Place:
-        """Return the line that mentions a word, or else the first used line."""
+        """Return the location of the first configuration line that mentions ``word``.
+
+        If no line does, return the location of the first line that the parser used.
+        """
         return Place(source=self._source, line=self._lines.get(word) or self._lines.get("", 1))
 
 
@@ -102,7 +108,11 @@ def _snooping(device: Device, bridge: Bridge, at: Place) -> Iterator[Snooping]:
 
 
 def _tagged(device: Device, bridge: Bridge, at: Place) -> Iterator[TaggedBridge]:
-    """Yield a snooping bridge if the host removes the tags above it and it does not snoop per VLAN."""
+    """Yield a fact for a snooping bridge that carries tagged traffic but does not snoop per VLAN.
+
+    The fact applies if the host has VLAN interfaces on top of the bridge, which remove the tags only after
+    bridging.
+    """
     addressed = {name for name, _ in _addresses(device)}
     own = [
         str(link.vlan)

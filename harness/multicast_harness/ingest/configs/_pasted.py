@@ -1,7 +1,7 @@
-"""Locates the configurations in a pasted text and passes each to its parser.
+"""Locates the device configurations in pasted input and passes each configuration to its parser.
 
-A text may contain files of several hosts, switch configurations or fragments of them, command output and
-prose. The parsers see one device at a time, without the output and the prose.
+The input may contain files of several hosts, whole or partial switch configurations, command output and
+prose. The parsers receive one device at a time, without the command output and the prose.
 """
 
 from __future__ import annotations
@@ -24,7 +24,7 @@ from multicast_harness.ingest.outputs.read import ParsedOutput
 _SWITCH_SETTING = re.compile(
     r"^\s*(?:interface|vlan|set|hostname|sysname)\s+\S|^\s*\w+\s*\{\s*$|^/interface ", re.MULTILINE
 )
-"""A line that occurs only in configurations."""
+"""Matches a line that occurs only in switch configurations, never in command output or prose."""
 _SNOOPING = re.compile(r"\b(?:igmp|mld)[ -]?snooping\b")
 _SHOW = re.compile(r"(?:sh(?:ow?)?|dis(?:play)?|more|cat) ")
 _HEADING = re.compile(r"[=*-]{2,} .* [=*-]{2,}$")
@@ -33,7 +33,10 @@ _ONE_FILE_PER_INTERFACE = frozenset({"systemd-networkd", "networkmanager", "ifcf
 
 
 def add_configurations(reading: ParsedOutput, lines: Sequence[Line], blocks: Sequence[Block]) -> ParsedOutput:
-    """Add the configurations among ``lines`` to a reading. ``blocks`` hold the lines that are not output."""
+    """Parse the device configurations in ``lines`` and add them to the parsed command output.
+
+    ``blocks`` contains the lines that are not command output.
+    """
     output = _output_lines(reading)
     rest = [line for line in lines if line.number not in output and not is_log_line(line.text)]
     if not reading.sections and not any(block.host for block in blocks):
@@ -67,7 +70,9 @@ def add_configurations(reading: ParsedOutput, lines: Sequence[Line], blocks: Seq
 
 
 def _is_context(line: Line) -> bool:
-    """Return whether a line only introduces a part of a configuration."""
+    """Return whether a line only introduces configuration text, like a show command or a Junos ``[edit]``
+    line.
+    """
     typed = parse_prompt(line.text)
     return line.text.lstrip().startswith("[edit") or (
         typed is not None and _SHOW.match(typed.command) is not None
@@ -75,7 +80,7 @@ def _is_context(line: Line) -> bool:
 
 
 def _output_lines(reading: ParsedOutput) -> set[int]:
-    """Return the numbers of the lines that the output parsers accepted."""
+    """Return the line numbers that were parsed as command output."""
     outputs = (section for section in reading.sections if section.name != _JUNOS_FRAGMENT)
     return _spanned(outputs) - {line.number for line in reading.unknown}
 
@@ -85,13 +90,17 @@ def _text(lines: Iterable[Line]) -> str:
 
 
 def _host_of(session: Sequence[Line], blocks: Sequence[Block]) -> str:
-    """Return the host that a heading names for the lines of a session."""
+    """Return the host name from the heading above a terminal session, or "" if no heading names a host."""
     numbers = {line.number for line in session}
     return next((block.host for block in blocks if block.host and block.lines[0].number in numbers), "")
 
 
 def _sessions(lines: Iterable[Line]) -> Iterator[tuple[str, list[Line]]]:
-    """Split a terminal log wherever a display command is entered on another device."""
+    """Split a terminal log into one session per device.
+
+    A new session starts where a command that displays information is entered at the prompt of a different
+    device.
+    """
     host = ""
     session: list[Line] = []
     for line in lines:
@@ -106,10 +115,10 @@ def _sessions(lines: Iterable[Line]) -> Iterator[tuple[str, list[Line]]]:
 
 
 def _host_files(lines: Sequence[Line], blocks: Sequence[Block]) -> dict[tuple[str, str, int], list[Line]]:
-    """Return the lines of host and cluster files, by host and platform.
+    """Return the lines of the host and cluster configuration files, grouped by host and platform.
 
-    The network files of a host are parsed together, because one may refer to another. Each cluster file is
-    parsed separately, so its key also contains its first line number.
+    The network files of a host are parsed together, because they may refer to each other. Each cluster file
+    is parsed separately, so its key also contains its first line number.
     """
     files: dict[tuple[str, str, int], list[Line]] = {}
     for block in blocks:
@@ -125,7 +134,10 @@ def _host_files(lines: Sequence[Line], blocks: Sequence[Block]) -> dict[tuple[st
 
 
 def _files_in(block: Block) -> Iterator[tuple[str, Platform, list[Line]]]:
-    """Yield the host and cluster files in a block, each with the comments and the heading above it."""
+    """Yield the host and cluster configuration files in a block of pasted input.
+
+    Each file includes the comments and the heading above it.
+    """
     lines = [line for line in block.lines if not is_log_line(line.text)]
     positions = {line.number: position for position, line in enumerate(lines)}
     start = 0
@@ -145,7 +157,7 @@ def _files_in(block: Block) -> Iterator[tuple[str, Platform, list[Line]]]:
 
 
 def _trim(lines: list[Line], platform: Platform) -> list[Line]:
-    """Remove the prose and the headings that surround a file."""
+    """Remove the prose and the headings that surround a pasted configuration file."""
     closing = _LAST_CHARACTER.get(platform.name)
     closings = [position for position, line in enumerate(lines) if closing and line.text.endswith(closing)]
     if closings and (closing == ">" or _text(lines).count("{") <= _text(lines).count("}")):
@@ -164,7 +176,10 @@ def _is_decoration(text: str) -> bool:
 
 
 def _complete(platform: str, file: Sequence[Line]) -> str:
-    """Return the text of a file. A fragment of cluster.conf gets the root element that its parser needs."""
+    """Join the lines of a pasted configuration file into text that can be parsed.
+
+    A fragment of cluster.conf is wrapped in the root element that the parser needs.
+    """
     text = _text(file)
     if platform == "cman" and re.search(r"<cluster[\s>]", text) is None:
         return f'<cluster name="unnamed" config_version="1">{text}</cluster>'

@@ -1,4 +1,4 @@
-"""Converts the port-level model of a switch into facts for the diagnosis."""
+"""Converts the parsed port settings of a switch into facts for the diagnosis."""
 
 from __future__ import annotations
 
@@ -23,15 +23,21 @@ from multicast_harness.ingest.configs.read import Configuration
 from multicast_harness.ingest.configs.switches._port_filters import MULTICAST, refused_prefixes
 
 UNUSED = re.compile(r"\b(?:spare|unused|free|not (?:in use|used)|disabled|reserved|parked)", re.IGNORECASE)
-"""Matches the description of a port to which nothing is connected."""
+"""Matches a port description that marks the switch port as unused, such as "spare"."""
 _ALL_HOSTS, _IGMPV3_ROUTERS = IPv4Network("224.0.0.1/32"), IPv4Network("224.0.0.22/32")
 _FIRST_USER_PORT = 1024
 _Problem = tuple[PortRestriction, str, str, tuple[str, ...]]
-"""A restriction, the key of its source line, its description, and the groups that it applies to."""
+"""A setting that restricts a switch port's traffic.
+
+The tuple contains the type of restriction, the key for looking up the setting's configuration line, a
+description, and the affected multicast groups.
+"""
 
 
 def port_facts(found: Configuration) -> Iterator[Fact]:
-    """Yield the ports that have a description, and the settings that keep ports from forwarding."""
+    """Yield diagnosis facts about a switch's ports: the port descriptions, and the settings that prevent
+    forwarding.
+    """
     device, source = found.device, found.ledger.source
     ports = switchports(device)
     in_use = [port for port in ports.values() if not UNUSED.search(port.description) and port.lines]
@@ -57,7 +63,11 @@ def port_facts(found: Configuration) -> Iterator[Fact]:
 
 
 def _vlans(port: Port) -> str:
-    """Return the VLANs of a port. Any VLAN may have been intended for one that does not switch."""
+    """Return the VLANs of a switch port as text.
+
+    The result is "all" for a port that does not switch traffic, because the port may have been intended for
+    any VLAN.
+    """
     return str(port.vlan) if port.mode == "access" else port.allowed or "all"
 
 
@@ -111,7 +121,11 @@ def _problems(device: Device, port: Port, ports: dict[str, Port]) -> Iterator[_P
 
 
 def _acl_problems(key: str, name: str, entries: tuple[AclEntry, ...]) -> Iterator[_Problem]:
-    """Yield what an access list certainly drops, or else that it may drop some cluster traffic."""
+    """Yield the problems that an access list causes for cluster traffic.
+
+    A problem names the traffic that the list is certain to drop. If no drop is certain, a problem may instead
+    warn that the list could drop some cluster traffic.
+    """
     acl = f"has the access list {name}, which"
     igmp, data = (_denied(entries, protocol, is_certain=True) for protocol in ("igmp", "udp"))
     needed = _IGMPV3_ROUTERS if key == "acl_in" else _ALL_HOSTS
@@ -127,7 +141,9 @@ def _acl_problems(key: str, name: str, entries: tuple[AclEntry, ...]) -> Iterato
 
 
 def _is_well_known(entry: AclEntry) -> bool:
-    """Return whether an entry matches only well-known destination ports, which no cluster uses."""
+    """Return whether an access list entry matches only well-known destination ports, which no
+    cluster uses.
+    """
     return bool(entry.destination_ports) and int(entry.destination_ports.split("-")[-1]) < _FIRST_USER_PORT
 
 
@@ -143,7 +159,11 @@ def _may_drop_unicast(entries: Sequence[AclEntry]) -> bool:
 
 @lru_cache(maxsize=256)
 def _denied(entries: tuple[AclEntry, ...], protocol: str, *, is_certain: bool) -> tuple[str, ...]:
-    """Return the groups that a list denies for all sources and ports, or else for at least some."""
+    """Return the multicast groups for which an access list denies a protocol.
+
+    If ``is_certain`` is true, a group must be denied for all sources and ports. Otherwise, a denial for some
+    sources or ports is sufficient.
+    """
     rules = []
     for entry in (*filterfalse(_is_well_known, entries), AclEntry(action="deny")):
         is_partial = bool(entry.source or entry.source_ports or entry.destination_ports)
@@ -153,7 +173,9 @@ def _denied(entries: tuple[AclEntry, ...], protocol: str, *, is_certain: bool) -
 
 
 def _vlan_problems(found: Configuration, ports: Sequence[Port]) -> Iterator[PortProblem]:
-    """Yield the VLANs that have ports but are suspended or missing, and the SVIs that may drop IGMP."""
+    """Yield a problem for each suspended or missing VLAN that has ports, and for each VLAN interface (SVI)
+    that may drop IGMP.
+    """
     device = found.device
     problems: list[tuple[int, int, PortRestriction, str]] = [
         (vlan.number, vlan.lines["state"], PortRestriction.VLAN_INACTIVE, "is suspended")

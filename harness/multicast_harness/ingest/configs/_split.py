@@ -1,4 +1,4 @@
-"""Splits a text that contains the configurations of several switches, such as a terminal log."""
+"""Splits input that contains the configurations of several switches, such as a terminal log."""
 
 from __future__ import annotations
 
@@ -8,7 +8,7 @@ from collections.abc import Iterator, Sequence
 from multicast_harness.ingest.outputs.base.text import Line, parse_prompt
 
 UNNAMED = re.compile(r"switch|router|console|hp|h3c|hpe|huawei|dell|brocade|os10|telnet|vlan", re.IGNORECASE)
-"""The host name in the prompt of a switch that has its factory default name."""
+"""Matches the factory default host names that appear in the prompts of unnamed switches."""
 _NAME = re.compile(r'\s*(?:hostname|sysname|switchname|(?:set system )?host-name) "?(?P<name>[^\s";]+)')
 _HEADER = re.compile(
     r"\s?(?:Building configuration|[!]?Current configuration|Running configuration|!\s?Command: show run"
@@ -16,16 +16,17 @@ _HEADER = re.compile(
     r"|; .{0,40} Configuration Editor|# .{0,40} by RouterOS \d|!RANCID-CONTENT-TYPE)",
     re.IGNORECASE,
 )
-"""A line that a switch prints at the start of its configuration."""
+"""Matches a line that a switch prints at the start of its configuration."""
 _BODY = re.compile(r"\s*(?:interfaces? |set interfaces |vlan \d|/interface )")
 _COMMAND = re.compile(r"(?:sh|show?|dis|display|more|conf|configure|sys|system-view)\b|/export")
 
 
 def split(lines: Sequence[Line]) -> Iterator[Sequence[Line]]:
-    """Yield the lines of each configuration. A text with one configuration is yielded whole.
+    """Split input into switch configurations, and yield the lines of each configuration.
 
-    After the interfaces or VLANs of one switch, the next switch starts at a prompt with another host name, at
-    a configuration header, or at a line that sets another host name.
+    Input with a single configuration is yielded whole. Once a switch's interfaces or VLANs have appeared, a
+    new configuration starts at a prompt with a different host name, at a configuration header, or at a line
+    that sets a different host name.
     """
     start, name, has_body = 0, "", False
     last_prompt: int | None = None
@@ -52,10 +53,17 @@ def split(lines: Sequence[Line]) -> Iterator[Sequence[Line]]:
 
 
 def _is_header(text: str) -> bool:
-    """Whether a line starts a configuration. An indented ``version`` belongs to a block, such as RIP."""
+    """Return whether a line marks the start of a device configuration.
+
+    An indented ``version`` line does not count, because it belongs to a block such as the RIP configuration.
+    """
     return _HEADER.match(text) is not None and (not text[0].isspace() or "," in text)
 
 
 def _is_same_host(first: str, second: str) -> bool:
-    """Compare host names, allowing for a domain and for prompts, which IOS truncates to 20 characters."""
+    """Return whether two host names refer to the same device.
+
+    The comparison ignores the domain and uses only 20 characters, because IOS truncates the name in prompts
+    to that length.
+    """
     return first.partition(".")[0][:20] == second.partition(".")[0][:20]

@@ -1,8 +1,8 @@
 """Settings that the switch parsers store but that the simulation does not use.
 
-Such a setting stays in the ``Device``, so that ``mcast import --json`` can print it, but its line does not
-count as used. Every settings key must be listed in one of the tables below. A key that is in none of
-them is reported with a generic reason.
+Such a setting stays in the ``Device``, so that ``mcast import --json`` can print it, but its configuration
+line does not count as used. Every settings key must be listed in one of this module's tables. An unlisted key
+is reported with a generic reason.
 """
 
 from __future__ import annotations
@@ -44,7 +44,10 @@ CONSUMED = {
     ),
     "routed": frozenset(("igmp", "igmp_version", "igmp_interval", "igmp_max_response")),
 }
-"""The keys that a draft turns into scenario settings, by the owner of the settings."""
+"""The keys of the parsed settings that are converted into settings of a draft scenario.
+
+The keys are grouped by the kind of object that has the setting, such as snooping or querier.
+"""
 
 DERIVED = {
     "snooping": frozenset(("feature",)),
@@ -57,7 +60,11 @@ DERIVED = {
         )
     ),
 }
-"""Labels, and keys that the parser itself has already translated into consumed fields."""
+"""The keys of the parsed switch settings that need no conversion when a draft scenario is generated.
+
+Each of these settings is either purely descriptive, or has already been translated by the parser into fields
+that the draft uses.
+"""
 
 PER_PORT = {
     "native_tagged": "tagging of the native VLAN is not modelled",
@@ -65,13 +72,16 @@ PER_PORT = {
     "separate_bridge": "the switch has several bridges, but they are modelled as one",
     "untagged_vlans": "several untagged VLANs on one port are not modelled",
 }
-"""Port settings that result from several used lines together. A draft reports them for the ports it uses."""
+"""Unsupported port settings that result from a combination of several configuration lines.
+
+A draft scenario reports these settings for the ports that it uses.
+"""
 
 
 @dataclass(frozen=True, slots=True)
 class _Setting:
     syntax: str
-    """A pattern that finds the lines with this setting, on any platform."""
+    """A regular expression that matches the configuration lines for this setting on any platform."""
     feature: str
     impact: Impact = Impact.UNMODELLED
     topic: AssumptionTopic | None = None
@@ -131,11 +141,14 @@ UNMODELLED = {
     "interface_restart_query_ms": _RESTART,
     "suspended": _Setting(r"^state suspend", "a suspended VLAN"),
 }
-"""The keys that no plan represents. ProCurve's negated port lists have the prefix ``no_``."""
+"""The parsed switch settings that the simulation does not model, keyed by setting name.
+
+If a ProCurve configuration negates a setting for a list of ports, the key has the prefix ``no_``.
+"""
 
 
 def report_unmodelled(device: Device, ledger: LineCoverage) -> None:
-    """Remove the status "used" from the lines whose settings the simulation ignores."""
+    """Stop counting configuration lines as "used" if the simulation ignores their settings."""
     keys = dict.fromkeys(unmodelled_keys(device))
     used = [line for line in ledger.lines if ledger.fate(line) is LineStatus.USED] if keys else []
     for key in keys:
@@ -163,7 +176,10 @@ def _sets(clause: Clause, syntax: re.Pattern[str]) -> bool:
 
 
 def unmodelled_keys(device: Device) -> Iterator[str]:
-    """Yield the keys of a switch's settings that are neither consumed nor derived."""
+    """Yield the keys of the switch settings that the simulation ignores.
+
+    These are the keys that are not listed in ``CONSUMED``, ``DERIVED`` or ``PER_PORT``.
+    """
     for owner, settings in all_settings(device):
         known = CONSUMED.get(owner, frozenset()) | DERIVED.get(owner, frozenset())
         yield from (key for key in settings if key not in known and key not in PER_PORT)
@@ -172,7 +188,9 @@ def unmodelled_keys(device: Device) -> Iterator[str]:
 
 
 def all_settings(device: Device) -> Iterator[tuple[str, Settings]]:
-    """Yield every settings dictionary of a switch, with the kind of its owner."""
+    """Yield every settings dictionary of a switch, with the kind of object it belongs to, such as
+    "snooping".
+    """
     groups: Groups
     for groups in (device, device.mld):
         for owner, feature in (("snooping", groups.snooping), ("querier", groups.querier)):

@@ -25,7 +25,7 @@ from multicast_harness.ingest.configs.base.vlan_ranges import format_ranges
 
 _DATA = dict[str, object]
 _NAMED = frozenset({"name", "number", "is_derived", "is_transport_set"})
-"""Fields that are renamed in the output."""
+"""The device model fields that have a different name in JSON and YAML output."""
 
 
 def device_data(device: Device) -> _DATA:
@@ -65,7 +65,10 @@ def device_data(device: Device) -> _DATA:
 
 
 def feature_data(feature: Feature) -> _DATA:
-    """Return the global and per-VLAN state and settings of snooping or a querier."""
+    """Return the state and settings of snooping or of a querier as a dictionary.
+
+    The dictionary contains both the global values and the per-VLAN values.
+    """
     found: _DATA = {"global": feature.state.value, **_settings(feature.settings)}
     vlans = {vlan: _of_vlan(settings) for vlan, settings in sorted(feature.vlans.items())}
     if any(vlans.values()):
@@ -81,7 +84,7 @@ def _static_groups(groups: Groups) -> list[_DATA]:
 
 
 def _mld(groups: Groups) -> _DATA | None:
-    """Return the MLD settings, or None if there are none."""
+    """Return the MLD settings of a switch as a dictionary, or None if MLD is not configured."""
     found: _DATA = {"snooping": feature_data(groups.snooping), "querier": feature_data(groups.querier)}
     found = {name: data for name, data in found.items() if data != feature_data(Feature())}
     return found | ({"static_groups": _static_groups(groups)} if groups.static_groups else {}) or None
@@ -93,7 +96,7 @@ def _of_vlan(feature: Feature) -> object:
 
 
 def _settings(settings: Settings) -> _DATA:
-    """Return the settings with booleans replaced by state names."""
+    """Return the settings with each Boolean value replaced by a name such as "enabled" or "disabled"."""
     return {key: state(value).value if isinstance(value, bool) else value for key, value in settings.items()}
 
 
@@ -201,7 +204,7 @@ def _cluster(cluster: Cluster) -> _DATA:
 
 
 def _other_fields(item: Tunnel | Ring | ClusterNode | Cluster) -> _DATA:
-    """Return the fields that keep their names in the output."""
+    """Return the dataclass fields of ``item`` that are not renamed in JSON and YAML output."""
     return {field.name: getattr(item, field.name) for field in fields(item) if field.name not in _NAMED}
 
 

@@ -30,11 +30,14 @@ from multicast_harness.ingest.outputs.base.text import Line, parse_prompt
 from multicast_harness.ingest.outputs.read import ParsedOutput, Section
 
 _MIN_USED = 3
-"""A text with fewer used lines is a fragment, or output that resembles a configuration."""
+"""The minimum number of lines that a parser must use for the input to count as a configuration.
+
+Input with fewer used lines is a fragment, or command output that resembles a configuration.
+"""
 _MAX_VLANS = 64
 _NO_HOSTS = frozenset({"trunk", "routed", "member"})
 _JUNOS_FRAGMENT = "show protocols igmp-snooping (Junos)"
-"""An output format that also matches part of a complete Junos configuration."""
+"""The name of a command output format that also matches part of a complete Junos configuration."""
 _SECTION_NAMES = {
     "linux-ifupdown": "/etc/network/interfaces",
     "linux-ifupdown2": "/etc/network/interfaces",
@@ -47,10 +50,10 @@ _DISPLAY_COMMAND = re.compile(r"(?:sh(?:ow?)?|dis(?:play)?|term\w*|cat) |$")
 
 
 def with_configuration(reading: ParsedOutput, found: Configuration | None) -> ParsedOutput:
-    """Return a reading with the facts of a configuration that was parsed from the same text.
+    """Add the facts from a configuration to the command output that was parsed from the same input.
 
-    Command output in the text is kept. ``ingest.outputs.read.read`` already adds the configurations that it
-    recognises, so this function is only needed for one whose platform was named explicitly.
+    The parsed command output is kept. ``ingest.outputs.read.read`` already adds the configurations that it
+    recognises, so this function is needed only if the configuration's platform was named explicitly.
     """
     if found is None or len(_used(found)) < _MIN_USED:
         return reading
@@ -64,9 +67,10 @@ def _used(found: Configuration) -> list[Line]:
 def _merge(
     reading: ParsedOutput, found: Iterable[tuple[Configuration, Sequence[Line], bool]]
 ) -> ParsedOutput:
-    """Add configurations to a reading.
+    """Add parsed configurations to parsed command output.
 
-    Each comes with the lines of the text that it was parsed from, and a flag that marks a fragment.
+    Each item of ``found`` is a configuration, the input lines that it was parsed from, and a flag that is
+    true if the configuration is only a fragment.
     """
     added = [
         (_section(configuration, lines, is_fragment=is_fragment), configuration, lines)
@@ -114,12 +118,14 @@ def _is_display_command(line: Line) -> bool:
 
 
 def _is_replaced(old: Section, new: Section) -> bool:
-    """Return whether ``old`` is another interpretation of the lines of the configuration ``new``."""
+    """Return whether the configuration section ``new`` supersedes ``old``, which was parsed from overlapping
+    lines.
+    """
     return old.name in {_JUNOS_FRAGMENT, new.name} and old.first <= new.last and new.first <= old.last
 
 
 def _section(found: Configuration, lines: Sequence[Line], *, is_fragment: bool) -> Section:
-    """Return the section of a configuration, with the line numbers of the whole text."""
+    """Build the ``Section`` for a parsed configuration, using line numbers relative to the whole input."""
     used = [lines[line.number - 1].number for line in _used(found)]
     return Section(
         name=_SECTION_NAMES.get(found.platform.name, f"configuration ({found.platform.title})"),
@@ -134,7 +140,9 @@ def _section(found: Configuration, lines: Sequence[Line], *, is_fragment: bool) 
 
 
 def _renumber(fact: Fact, lines: Sequence[Line]) -> Fact:
-    """Convert the line numbers of a fact from those of its configuration to those of the whole text."""
+    """Convert the line numbers in a diagnosis fact so that they refer to the whole input instead of a single
+    configuration.
+    """
 
     def convert(number: int) -> int:
         return number and lines[number - 1].number
@@ -154,7 +162,10 @@ def _renumber(fact: Fact, lines: Sequence[Line]) -> Fact:
 
 
 def _shut_interfaces(found: Configuration, lines: Sequence[Line]) -> Iterator[Gap]:
-    """Yield the interfaces that are shut down although they appear to be used and have no port fact."""
+    """Yield a diagnosis gap for each interface that is shut down but appears to be in use.
+
+    Interfaces that are already covered by a fact about a switch port are skipped.
+    """
     device = found.device
     ports = () if found.platform.profile else (*device.ports.values(), *device.lags.values())
     names = [
@@ -178,7 +189,7 @@ def _shut_interfaces(found: Configuration, lines: Sequence[Line]) -> Iterator[Ga
 
 
 def _unchecked(found: Configuration, at: Place) -> Iterator[Gap]:
-    """Yield the parts of a configuration that its facts leave out."""
+    """Yield a diagnosis gap for each aspect of a configuration that the diagnosis does not check."""
     subject = _TOPOLOGY if found.device.cluster is None else _CLUSTER_SETTINGS
     yield Gap(kind=GapKind.NOT_CHECKED, reason=subject, at=at)
     if found.platform.profile and (count := len(_vlans(found.device))) > _MAX_VLANS:
@@ -187,10 +198,11 @@ def _unchecked(found: Configuration, at: Place) -> Iterator[Gap]:
 
 
 def facts(found: Configuration) -> Iterator[Fact]:
-    """Yield the facts of a configuration.
+    """Yield the facts that the diagnosis needs from a parsed configuration.
 
-    A switch has snooping and querier settings per VLAN, and trunks that lack VLANs. A host has addresses,
-    bridges, MTUs and tunnels. A cluster has its transport settings.
+    For a switch, the facts are the snooping and querier settings of each VLAN, and the VLANs missing from
+    trunks. For a host, they are the addresses, bridges, MTUs and tunnels. For a cluster, they are the
+    transport settings.
     """
     if not found.platform.profile:
         yield from host_facts(found)
@@ -204,7 +216,10 @@ def facts(found: Configuration) -> Iterator[Fact]:
 
 
 def _fragment_facts(found: Configuration) -> Iterator[Fact]:
-    """Yield the facts of a few pasted lines. A querier that they do not mention may be set elsewhere."""
+    """Yield the diagnosis facts from a pasted configuration fragment.
+
+    If the fragment does not mention a querier, a querier may still be configured elsewhere.
+    """
     device = found.device
     explicit = {State.ENABLED, State.DISABLED, State.WITHOUT_EFFECT}
     vlans: list[int | None] = [*_vlans(device)[:_MAX_VLANS]]
@@ -238,10 +253,10 @@ def _snooping(found: Configuration, vlan: int | None) -> Snooping:
 
 
 def _trunks(found: Configuration) -> Iterator[TrunkLacks]:
-    """Yield the trunks that have a description and do not carry all VLANs of the access ports.
+    """Yield the trunk ports that have a description but do not carry every VLAN used by access ports.
 
     Trunks whose descriptions start with the same word may lead to the same switch, so a VLAN counts as
-    missing only if none of them carries it.
+    missing only if none of those trunks carries it.
     """
     ports = [*found.device.lags.values(), *found.device.ports.values()]
     hosts = {port.vlan for port in ports if port.vlan and port.mode not in _NO_HOSTS and not port.is_down}
@@ -263,7 +278,7 @@ def _trunks(found: Configuration) -> Iterator[TrunkLacks]:
 
 
 def _of_port(found: Configuration, port: Port) -> Place:
-    """Return the line that starts a port's settings, or else the line with its description."""
+    """Return the location of a port's ``interface`` line, or of its description if there is no such line."""
     lines = _used(found)
     heads = (line for line in lines if line.text.lower() == f"interface {port.name}".lower())
     line = next(heads, None) or next((line for line in lines if port.description in line.text), lines[0])
@@ -320,10 +335,10 @@ def _addresses(device: Device, vlan: int | None) -> Iterator[IPv4Interface]:
 
 
 def _place(found: Configuration, vlan: int | None) -> Place:
-    """Return the location of the most relevant line.
+    """Return the location of the configuration line that is most relevant to IGMP in a VLAN.
 
     Prefer a line that mentions both IGMP and the VLAN, then IGMP only, then the VLAN only, and finally any
-    used line.
+    line that the parser used.
     """
     used = _used(found)
     of_vlan = [line for line in used if vlan is not None and str(vlan) in line.text.split()]

@@ -1,7 +1,7 @@
 """Entry point for parsing a configuration: detect the platform, build the device and classify the lines.
 
-Each platform family defines its ``PLATFORMS``. A text that matches none of them may be command output, which
-the ``ingest.outputs`` package handles.
+The module of each platform family defines ``PLATFORMS``. Input that matches no platform may be command
+output, which the ``ingest.outputs`` package handles.
 """
 
 from __future__ import annotations
@@ -51,10 +51,15 @@ _LIKE_CISCO = re.compile(
     r"^(?:[^\n]{0,60}?(?:switchport (?:access|trunk|mode) |ip igmp snooping)|\s{0,9}sw (?:mo|tr|acc?) )",
     re.MULTILINE,
 )
-"""Matches Cisco-style lines that many vendors use. A text with no other evidence is parsed as IOS."""
+"""Matches Cisco-style lines that many vendors use.
+
+Input that contains such lines but matches no specific platform is parsed as Cisco IOS.
+"""
 _MAX_EXCERPT_LINES = 200
 _CERTAIN = 100
-"""The score of a text that has a conclusive mark of its platform."""
+"""The minimum platform detection score of a configuration that contains a line which identifies the platform
+conclusively.
+"""
 _TYPED = re.compile(
     r"(?:sh(?:ow?)?|dis(?:play)?|sys(?:tem-view)?|conf(?:igure)?|interface|int|vlan|ip|set|edit|exit|end)"
     r"(?: |$)"
@@ -71,7 +76,7 @@ class Configuration:
 
 
 def detect_platform(text: str) -> Platform | None:
-    """Return the platform that best matches a text, or None if none matches."""
+    """Return the platform that best matches the configuration text, or None if no platform matches."""
     best = max(PLATFORMS, key=lambda platform: platform.match_score(text))
     if best.match_score(text):
         return best
@@ -84,7 +89,10 @@ def read(text: str, source: str = "", platform: str = "") -> Configuration | Non
 
 
 def read_all(text: str, source: str = "", platform: str = "") -> tuple[Configuration, ...]:
-    """Read every configuration of a text. A terminal log can contain those of several switches."""
+    """Parse every configuration in the input.
+
+    A terminal log can contain the configurations of several switches.
+    """
     lines = numbered_lines(text)
     parts = list(split(lines))
     if len(parts) > 1 and (switches := _read_parts(parts, source, platform)):
@@ -94,7 +102,10 @@ def read_all(text: str, source: str = "", platform: str = "") -> tuple[Configura
 
 
 def _read_parts(parts: Iterable[Sequence[Line]], source: str, platform: str) -> tuple[Configuration, ...]:
-    """Read the parts of a log, joining those of the same switch. Return nothing if one is from a host."""
+    """Parse the sections of a terminal log, merging the sections that come from the same switch.
+
+    Return an empty tuple if any section comes from a host instead of a switch.
+    """
     groups: list[tuple[str, list[Line]]] = []
     for part in parts:
         found = _read_lines(part, source, platform)
@@ -154,7 +165,10 @@ def _read_as(found: Platform, lines: Sequence[Line], source: str) -> Configurati
 
 
 def _prompted(lines: Iterable[Line]) -> str:
-    """Return the switch name from the first prompt with a known command, or an empty string."""
+    """Return the switch name from the first CLI prompt that is followed by a known command.
+
+    Return an empty string if there is no such prompt.
+    """
     typed = (parsed for line in lines if (parsed := parse_prompt(line.text)) is not None)
     return next(
         (entry.host for entry in typed if _TYPED.match(entry.command) and not UNNAMED.fullmatch(entry.host)),

@@ -20,9 +20,10 @@ _End = tuple[str, str]
 
 
 class SwitchCables:
-    """The cables between switches, each between two physical ports. An unknown port is an empty string.
+    """Determines the physical links between switches, and the port at each end of each link.
 
-    Neighbour tables take precedence over the cables of an earlier state, and those over descriptions.
+    An unknown port is represented by an empty string. Neighbour tables take precedence over the links from an
+    earlier draft, and those links take precedence over port descriptions.
     """
 
     def __init__(
@@ -34,15 +35,19 @@ class SwitchCables:
         earlier: Iterable[DraftLink] = (),
         taken: Iterable[_End] = (),
     ) -> None:
-        """``taken`` are the ports that nodes use."""
+        """Pair the switch ports into links. ``taken`` lists the ports that are already connected to nodes."""
         self._index, self._vlan = index, vlan
         self._taken = set(taken)
         self._connected: dict[frozenset[str], set[_End]] = {}
         self.cables: list[DraftLink] = []
         self.unpaired: list[SwitchLinkEnd] = []
-        """The ports that name another switch but are in no link, because their far end is unknown."""
+        """The switch ports that are known to lead to another switch, but form no link because the remote port
+        is unknown.
+        """
         self.ambiguous: list[SwitchLinkEnd] = []
-        """The first port of each set of parallel links that had to be paired by their order."""
+        """The first switch port of each set of parallel links whose ends could be paired only by
+        port order.
+        """
         ends = (*ends, *self._peer_links())
         self._far_switches = self._find_far_switches(ends)
         for link in discovered.cables:
@@ -60,9 +65,10 @@ class SwitchCables:
             self._pair(found)
 
     def links(self) -> list[DraftLink]:
-        """Return the links, with a guessed chain for the remaining switches.
+        """Return the links between switches for a draft scenario.
 
-        A link names a LAG instead of its members if the LAG leads to only one far port or LAG.
+        Switches without any known link are connected in series as a guess. A link refers to a LAG instead of
+        the LAG's member ports if the LAG leads to only one remote port or LAG.
         """
         bundles: dict[frozenset[_End], list[DraftLink]] = {}
         for cable in self.cables:
@@ -83,7 +89,7 @@ class SwitchCables:
         return [*found, *(DraftLink(between=pair) for pair in chain)]
 
     def _find_far_switches(self, ends: Iterable[SwitchLinkEnd]) -> dict[_End, list[str]]:
-        """Return the switches that each port or LAG names."""
+        """Return the remote switches to which each port or LAG is reported to lead."""
         found: dict[_End, dict[str, None]] = {}
         for end in ends:
             found.setdefault(_end(end), {})[end.other] = None
@@ -107,14 +113,16 @@ class SwitchCables:
             self._connected.setdefault(frozenset(cable.between), set()).update(self._groups(cable))
 
     def _connect(self, here: _End, there: _End, why: str) -> None:
-        """Add the cables between two ports or LAGs."""
+        """Add the physical links that connect two switch ports or LAGs."""
         for ports in zip(self._free(here, there[0]), self._free(there, here[0]), strict=False):
             self._add(DraftLink(between=(here[0], there[0]), ports=ports, why=why))
 
     def _free(self, end: _End, other: str) -> list[str]:
-        """Return the unused physical ports of a port or LAG that may lead to another switch.
+        """Return the unused physical ports of a switch interface that could be connected to the switch
+        ``other``.
 
-        A LAG that leads to several switches, such as an MLAG pair, shares its members between them.
+        The interface is a port or a LAG. If a LAG leads to several switches, such as an MLAG pair, its member
+        ports are divided between those switches.
         """
         switch, name = end
         members = self._index.port(switch, name).members or [name]
@@ -126,7 +134,7 @@ class SwitchCables:
         return [port for port in members if (switch, port) not in self._taken]
 
     def _pair(self, ends: Sequence[SwitchLinkEnd]) -> None:
-        """Add the cables between two switches for the ports that are not yet in a link."""
+        """Add links between two switches by pairing the ports that are not yet part of a link."""
         first = ends[0]
         pair = frozenset((first.switch, first.other))
         near, far = (self._loose(ends, switch) for switch in (first.switch, first.other))
@@ -157,7 +165,10 @@ class SwitchCables:
         self._connect(_end(here), _end(there), here.why)
 
     def _add_half(self, end: SwitchLinkEnd) -> None:
-        """Add a link whose far port is unknown. That port is assumed to match in the cluster's VLAN."""
+        """Add a link between switches for which only one of the two ports is known.
+
+        The unknown port is assumed to carry the cluster's VLAN in the same way as the known port.
+        """
         switch, name = _end(end)
         is_untagged = bool(name) and untagged_vlan(self._index.group(switch, name)) == self._vlan
         port = self._free((switch, name), end.other)[0] if name else ""
@@ -165,7 +176,9 @@ class SwitchCables:
         self._add(DraftLink(between=(switch, end.other), ports=(port, ""), vlan=vlan, why=end.why))
 
     def _loose(self, ends: Sequence[SwitchLinkEnd], switch: str) -> list[SwitchLinkEnd]:
-        """Return the ports and LAGs of a switch that are not yet connected to the other switch."""
+        """Return the ports and LAGs of a switch that lead to a neighbouring switch but are not yet part of a
+        link.
+        """
         found: dict[str, SwitchLinkEnd] = {}
         for end in ends:
             is_connected = _end(end) in self._connected.get(frozenset((end.switch, end.other)), ())
@@ -174,7 +187,9 @@ class SwitchCables:
         return list(found.values())
 
     def _named_in(self, end: SwitchLinkEnd, candidates: Sequence[SwitchLinkEnd]) -> SwitchLinkEnd | None:
-        """Return the far end that a description such as ``birch Gi1/0/24`` names."""
+        """Return the remote switch port that a local port's description, such as ``birch Gi1/0/24``, refers
+        to.
+        """
         if len(candidates) < 2:
             return None
         words = _PORT_IN_TEXT.findall(self._index.port(*_end(end)).description)
@@ -183,12 +198,14 @@ class SwitchCables:
         return next((candidate for candidate in candidates if _end(candidate)[1] in names), None)
 
     def _naming(self, end: SwitchLinkEnd, candidates: Sequence[SwitchLinkEnd]) -> SwitchLinkEnd | None:
-        """Return the far end whose description names this port."""
+        """Return the remote switch port whose description refers to the given local port."""
         others = [replace(end, port=None), end]
         return next((far for far in candidates if self._named_in(far, others) is end), None)
 
     def _rank(self, end: SwitchLinkEnd) -> tuple[bool, bool]:
-        """Sort the ports that carry the cluster's VLAN first, and then the other trunks."""
+        """Return a sort key that puts ports carrying the cluster's VLAN first, followed by the other trunk
+        ports.
+        """
         return not self._index.forwards(*_end(end), self._vlan), self._index.port(*_end(end)).mode != "trunk"
 
     def _settings(self, end: SwitchLinkEnd) -> tuple[object, ...]:
@@ -203,7 +220,10 @@ def _end(end: SwitchLinkEnd) -> _End:
 def match_unknown_lags(
     index: PortIndex, nodes: Iterable[DraftNode], links: Iterable[DraftLink]
 ) -> Iterator[_End]:
-    """Give each LAG whose mode or members the input omits those of its far end, and yield these LAGs."""
+    """Complete each LAG whose mode or member ports are missing from the input, and yield the completed LAGs.
+
+    The missing settings are chosen to match the device at the other end of the link.
+    """
     far_ends = [
         (end, _BOND_LACP.get(str(node.bond.get("mode")), ""), len(node.ends))
         for node in nodes
@@ -222,9 +242,9 @@ def match_unknown_lags(
 
 
 def mlag_peers(index: PortIndex) -> dict[str, str]:
-    """Return the peer of each switch in an MLAG pair.
+    """Return the peer of each switch that belongs to an MLAG pair.
 
-    Several pairs may use the same domain. The description of the peer link then identifies the peer.
+    If several pairs use the same MLAG domain, the port description of the peer link identifies the peer.
     """
     domains: dict[str, list[str]] = {}
     for switch, device in index.devices.items():

@@ -1,8 +1,8 @@
-"""The part of a corosync.conf or cluster.conf that a scenario needs, without secrets or comments.
+"""Reduces a corosync.conf or cluster.conf file to the settings that a scenario needs.
 
-Every setting that can affect membership or quorum is kept, including unknown ones, because the planner
-reports the settings that it ignores. A value is copied only if its key is known or the value is a number, a
-boolean or an address.
+Secrets and comments are removed. Every setting that can affect membership or quorum is kept, including
+unknown settings, because the planner reports the settings that it ignores. A value is copied only if its key
+is known or the value is a number, a boolean or an address.
 """
 
 from __future__ import annotations
@@ -21,7 +21,10 @@ from multicast_harness.scenario.source.decoding import normalise_pasted_text
 
 _FILE = Path("cluster")
 _OMITTED = frozenset({"logging", "uidgid", "aisexec", "fence", "unfence", "fencedevices", "rm"})
-"""Sections and elements that affect neither membership nor quorum."""
+"""The cluster configuration sections and elements that are left out of a draft scenario.
+
+They affect neither membership nor quorum.
+"""
 _KNOWN_KEYS = frozenset().union(*keys.COROSYNC.values(), *keys.CMAN.values()) - {"key", "alias"}
 _KNOWN_KEY = re.compile(
     r"ring[0-7]_addr|memberaddr|knet_\w+|model|host|algorithm|tie_breaker|tls|mode|compatibility|label|device"
@@ -37,9 +40,9 @@ _TYPOGRAPHIC_QUOTES = str.maketrans(dict.fromkeys("\u201c\u201d\u201e\u201f\u203
 
 
 def without_secrets(text: str) -> str:
-    """Return a cluster configuration that describes the same ring and contains no secrets.
+    """Return an equivalent cluster configuration that contains no secrets.
 
-    XML that cannot be parsed yields an empty string.
+    Return an empty string if the configuration is XML that cannot be parsed.
     """
     text = normalise_pasted_text(text.replace("\r\n", "\n").replace("\r", "\n"))
     start = _XML_START.search(text)

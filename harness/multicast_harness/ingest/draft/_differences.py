@@ -19,28 +19,31 @@ from multicast_harness.ingest.draft.text import _OF_HOSTS, _flow, _link_data, _n
 
 Data = Mapping[str, Any]
 _FORMER_UNSUPPORTED_RULE = "# not known here:"
-"""Earlier releases wrote this marker in place of ``UNSUPPORTED_RULE``."""
+"""The comment that earlier releases wrote to mark an unsupported firewall rule.
+
+``UNSUPPORTED_RULE`` replaces it.
+"""
 _LACKS_CLUSTER = "the input has a cluster, but the traffic of the scenario does not"
 _UNSET = "nothing"
 
 
 def mapping(value: Any) -> Data:
-    """Return a value if it is a mapping, and otherwise an empty mapping."""
+    """Return ``value`` if it is a mapping, and an empty mapping otherwise."""
     return value if isinstance(value, Mapping) else {}
 
 
 def items(value: Any) -> list[Any]:
-    """Return a value as a list: a single value becomes one item, and None becomes none."""
+    """Convert a value to a list. A single value becomes a one-item list, and None becomes an empty list."""
     return list(value) if isinstance(value, list | tuple) else [] if value is None else [value]
 
 
 def switch_of(end: Any) -> str:
-    """Return the switch of a link end, which may also name a VLAN or a port."""
+    """Return the switch name from a link endpoint, without any VLAN or port suffix."""
     return re.sub(r"(?:\.\d+)?(?::.*)?$", "", str(end), count=1)
 
 
 def link_ends(link: Any) -> frozenset[str]:
-    """Return the switches that an entry of ``links`` connects."""
+    """Return the switches that an entry in a scenario's ``links`` list connects."""
     return frozenset(map(switch_of, items(link.get("between") if isinstance(link, Mapping) else link)))
 
 
@@ -52,7 +55,10 @@ def attached_to(device: Any) -> frozenset[str]:
 
 
 def nodes_of(network: Data) -> dict[str, Data]:
-    """Return the nodes of a network by name, with entries that have a ``count`` expanded."""
+    """Return the nodes of a scenario's network by name.
+
+    A node definition with a ``count`` is expanded into individual nodes.
+    """
     found: dict[str, Data] = {}
     for name, node in mapping(network.get("nodes")).items():
         count = mapping(node).get("count")
@@ -62,7 +68,7 @@ def nodes_of(network: Data) -> dict[str, Data]:
 
 
 def network_of(draft: Draft) -> Data:
-    """Return a draft's network in the form in which a scenario file contains it."""
+    """Convert a draft's network to the data structure of a scenario file's ``network`` section."""
     return {
         "switches": {switch.name: {**switch.settings, "bond": switch.bond} for switch in draft.switches},
         "nodes": {node.name: _node_data(node) for node in draft.nodes},
@@ -84,9 +90,10 @@ def access_switches(network: Data, node: Data) -> frozenset[str]:
 
 
 def differences(scenario: Data, draft: Draft, with_rules: Collection[str] = ()) -> dict[str, str]:
-    """Describe the difference for each part that the input specifies. Parts that agree map to "".
+    """Compare an existing scenario with a new draft, and describe each difference.
 
-    ``with_rules`` names the nodes whose firewall rules are part of the input.
+    The result has one entry for each link, node or other item that the imported files specify. Items that
+    agree map to an empty string. ``with_rules`` names the nodes whose firewall rules were imported.
     """
     network = mapping(scenario.get("network"))
     found = dict(_links(network, draft)) | dict(_nodes(network, draft, with_rules))
@@ -126,18 +133,22 @@ def _nodes(network: Data, draft: Draft, with_rules: Collection[str]) -> Iterator
 
 
 def firewall_difference(node: DraftNode) -> tuple[str, str]:
-    """Return the subject and the description of a difference from a node's imported firewall rules."""
+    """Return a title and a message stating that a node's imported firewall rules differ from the scenario."""
     checksum = _checksum(repr(_rules(node.firewall)))
     return f"firewall of {node.name}", f"the input has different firewall rules (checksum {checksum})"
 
 
 def _checksum(text: str) -> str:
-    """Identify a version of the input, so that accepting one difference does not accept later ones."""
+    """Return a checksum that identifies one version of the imported text.
+
+    Messages about differences include the checksum, so that accepting one difference does not also accept
+    later differences.
+    """
     return f"{zlib.crc32(text.encode(errors='replace')):08x}"
 
 
 def is_placed(draft: Draft, node: DraftNode) -> bool:
-    """Return whether the input specifies where a node, or the bridge in front of it, is connected."""
+    """Return whether the imported files specify where a node, or the node's host bridge, is connected."""
     bridges = (switch for switch in draft.switches if switch.settings["profile"] in _OF_HOSTS)
     bridge = next((switch for switch in bridges if switch.name == node.on), None)
     return not _is_guess(node.why if bridge is None else bridge.why)
@@ -192,7 +203,10 @@ def _links(network: Data, draft: Draft) -> Iterator[tuple[str, str]]:
 
 
 def _named_links(written: Sequence[Any], links: Sequence[DraftLink]) -> str:
-    """Compare the links between two switches. The user may have named a port that the input does not."""
+    """Compare an existing scenario's links between two switches with the newly imported links.
+
+    The comparison allows for port names that the user added and that the imported files do not specify.
+    """
     old = [sorted(map(str, items(mapping(link).get("between", link)))) for link in written]
     known = [{f"{switch}:{port}" for switch, port in link.ends if port} for link in links]
     if len(old) == len(links) and all(any(ports <= set(ends) for ends in old) for ports in known):

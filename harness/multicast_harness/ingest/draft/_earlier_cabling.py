@@ -1,4 +1,4 @@
-"""Carries the cabling of an earlier draft over to a changed configuration."""
+"""Reuses the physical connections from an earlier draft scenario when a changed configuration is imported."""
 
 from __future__ import annotations
 
@@ -12,7 +12,10 @@ from multicast_harness.ingest.draft.model import _NodeCable
 
 
 def node_cables(places: Sequence[AttachmentPoint], ends: Sequence[tuple[str, str]]) -> Iterator[_NodeCable]:
-    """Yield the cables of a node. ``ends`` are the switch ports that it was attached to."""
+    """Yield the physical links of a node, for reuse in a later draft.
+
+    ``ends`` lists the switch ports to which the current draft attaches the node.
+    """
     for switch, port in ends:
         own = [place for place in places if place.switch == switch]
         exact = [place for place in own if place.name == port]
@@ -30,10 +33,12 @@ def carried_over(
     discovered: DiscoveredLinks,
     vlan: int | None,
 ) -> tuple[AttachmentPoint, ...]:
-    """Return the ports of a node after a change. ``found`` are the ports that the new input names.
+    """Return the switch ports to which a node is connected after a configuration change.
 
-    A neighbour table moves a cable. Descriptions move it only if no earlier port names the node any longer,
-    and a newly named port forwards the cluster's VLAN.
+    ``earlier`` lists the node's previous links, and ``found`` lists the ports that the new input associates
+    with the node. A neighbour table can move a link to a new port. Port descriptions move a link only if none
+    of the previous ports is still described as leading to the node, and a newly described port forwards the
+    cluster's VLAN.
     """
     kept = []
     for cable in (cable for cable in earlier if cable.switch in index.devices):

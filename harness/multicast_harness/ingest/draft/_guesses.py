@@ -1,4 +1,7 @@
-"""The parts of a draft that no input specifies: the VLAN, the cabling, and devices without a file."""
+"""Reports what the importer had to guess for a draft scenario.
+
+The guesses cover the VLAN, the links between devices, and devices that have no configuration file.
+"""
 
 from __future__ import annotations
 
@@ -25,7 +28,7 @@ _GUESS = AssumptionKind.GUESS
 
 
 def guesses(site: Site, why_vlan: str, neighbours: Sequence[Neighbour]) -> Iterator[Assumption]:
-    """Yield everything that the importer had to choose or simplify to connect the devices."""
+    """Yield an assumption for each choice or simplification that the importer made to connect the devices."""
     if not site.files:
         return
     cluster = next((found for found in site.files if found.device.cluster is not None), None)
@@ -61,7 +64,7 @@ def guesses(site: Site, why_vlan: str, neighbours: Sequence[Neighbour]) -> Itera
 
 
 def _link_ports(site: Site) -> Iterator[Assumption]:
-    """Yield the links between switches whose ports are not all known."""
+    """Yield an assumption for each link between switches that has an unknown port."""
     for link in (link for link in site.links if link.why and not all(link.ports)):
         (switch, port), (other, _) = sorted(link.ends, key=lambda end: not end[1])
         reason = f"the port of {other} that leads to {switch} is unknown, so it is assumed to match"
@@ -81,7 +84,9 @@ def _link_ports(site: Site) -> Iterator[Assumption]:
 
 
 def _acl_addresses(site: Site) -> Iterator[Assumption]:
-    """Yield the ACL entries that match unicast addresses, if the address of any node is unknown."""
+    """Yield assumptions about access list entries that match unicast addresses, if any node's address is
+    unknown.
+    """
     if all(node.address and not node.has_made_up_address for node in site.nodes):
         return
     for switch, transcriber in site.transcribers.items():
@@ -98,7 +103,10 @@ def _is_multicast(prefix: str) -> bool:
 
 
 def _unused_files(site: Site) -> Iterator[Assumption]:
-    """Yield the host files that belong to no node, and the unknown lines next to command outputs."""
+    """Yield assumptions about input that the draft does not use.
+
+    This covers host files that belong to no node, and unrecognised lines next to command output.
+    """
     used = {id(uplink.host) for uplink in site.uplinks.values() if uplink is not None}
     for configuration in site.files:
         ledger = configuration.ledger
@@ -156,7 +164,10 @@ def _has_querier(site: Site) -> bool:
 
 
 def _unknown_neighbours(site: Site) -> Iterator[Assumption]:
-    """Yield the trunks that carry the VLAN to a device whose configuration was not given."""
+    """Yield an assumption for each trunk that carries the cluster's VLAN to an unknown device.
+
+    A device is unknown if its configuration was not imported.
+    """
     names = (*site.switches, *(node.name for node in site.nodes))
     known = {(switch, port.name) for switch, port, _ in site.index.naming(names)}
     for switch, device in site.devices.items() if site.vlan is not None else ():
@@ -174,7 +185,7 @@ def _unknown_neighbours(site: Site) -> Iterator[Assumption]:
 def _in_file(
     configuration: Configuration, kind: AssumptionKind, reason: str, node: DraftNode | None = None
 ) -> Assumption:
-    """Return an assumption about a file, at the first line that names the node."""
+    """Return an assumption that points to the first line of a configuration file that mentions the node."""
     names = () if node is None else tuple(filter(None, (node.name, node.address)))
     lines = (line for line, fate, _ in configuration.ledger if fate is LineStatus.USED)
     number = next((line.number for line in lines if any(mentions(line.text, name) for name in names)), 0)

@@ -1,7 +1,8 @@
-"""The parts of a host's configuration that could affect its cluster traffic but are not modelled.
+"""Reports the parts of a host's configuration that could affect cluster traffic but are not modelled.
 
-The draft gives a host one address, one VLAN tag, at most one bridge and at most one bond. This module reports
-where the real interfaces differ from that. A plain, healthy host yields nothing.
+A draft scenario gives a host one address, one VLAN tag, at most one bridge and at most one bond. This module
+reports an assumption wherever the host's real interfaces differ from this model. A simple, correctly
+configured host produces no assumptions.
 """
 
 from __future__ import annotations
@@ -45,9 +46,10 @@ _VLAN_ID = r"vlan.id|\bid ?[=:]|\btag\b"
 def host_assumptions(
     node: DraftNode, way: Uplink, vlan: int | None, *, subnet: str = ""
 ) -> Iterator[Assumption]:
-    """Yield the assumptions about the interfaces between a node's address and its physical link.
+    """Yield assumptions about the host interfaces between a node's cluster address and its physical link.
 
-    ``node`` is the node before it is moved behind its bridge. ``vlan`` and ``subnet`` are the cluster's.
+    ``node`` must still be attached directly to its switch, not to its host bridge. ``vlan`` and ``subnet``
+    are the cluster's VLAN and subnet.
     """
     path = HostPath(way)
     found = (
@@ -121,7 +123,9 @@ def _tags(path: HostPath, vlan: int | None) -> Iterator[Assumption]:
 
 
 def _memberships(path: HostPath) -> Iterator[Assumption]:
-    """Yield the interfaces on the path that are enslaved to an unrelated bridge or bond."""
+    """Yield an assumption for each interface that carries cluster traffic but belongs to an unrelated bridge
+    or bond.
+    """
     device = path.device
     masters = [(name, bridge.ports) for name, bridge in device.bridges.items()]
     masters += [(name, lag.members) for name, lag in device.lags.items()]
@@ -169,7 +173,10 @@ def _bridge(path: HostPath, node: DraftNode, bridge: Bridge) -> Iterator[Assumpt
 
 
 def _table_entries(path: HostPath, bridge: Bridge) -> Iterator[Assumption]:
-    """Yield the static groups and the per-VLAN multicast settings, which are stored for the whole host."""
+    """Yield assumptions about a host bridge's static groups and per-VLAN multicast settings.
+
+    The parser stores these settings for the whole host, not per bridge.
+    """
     device = path.device
     features = (*device.snooping.vlans.values(), *device.querier.vlans.values())
     if snoops_per_vlan(bridge) and has_vlan_filter(path, bridge):
@@ -186,7 +193,9 @@ def _table_entries(path: HostPath, bridge: Bridge) -> Iterator[Assumption]:
 
 
 def _vlan_filter(path: HostPath, bridge: Bridge) -> Iterator[Assumption]:
-    """Report a VLAN filter that is not transcribed, if it drops the cluster's frames or changes their tag."""
+    """Yield an assumption if a host bridge's VLAN filter drops or retags cluster traffic but is not included
+    in the draft.
+    """
     below, tags = path.below(bridge.name), path.tags(path.above(bridge.name))
     tag = tags[0] if tags else None
     frames = "untagged frames" if tag is None else f"VLAN {tag}"
@@ -202,7 +211,11 @@ def _vlan_filter(path: HostPath, bridge: Bridge) -> Iterator[Assumption]:
 
 
 def _own_vlans(path: HostPath, bridge: Bridge) -> Iterator[Assumption]:
-    """Report a bridge device that is not a member of its VLAN interface's VLAN. ifupdown2 adds it itself."""
+    """Yield an assumption if a host bridge has a VLAN interface, but the bridge device is not a member of
+    that VLAN.
+
+    ifupdown2 adds this membership automatically.
+    """
     tag = next(iter(path.tags(path.above(bridge.name))), None)
     is_ovs, is_ifupdown = bridge.kind == OVS, path.way.host.platform.name.startswith("linux-ifupdown")
     own_vlan = bridge.settings.get("pvid", bridge.settings.get("default_pvid", 1))
@@ -216,7 +229,10 @@ def _own_vlans(path: HostPath, bridge: Bridge) -> Iterator[Assumption]:
 
 
 def _passes(port: Port, tag: int | None, own_vlan: object) -> bool:
-    """Return whether a Linux bridge port passes frames unchanged. ``own_vlan`` is the bridge's own PVID."""
+    """Return whether a Linux bridge port forwards frames without changing their VLAN tagging.
+
+    ``own_vlan`` is the PVID of the bridge itself.
+    """
     untagged = port.vlan if port.mode == "access" else port.native if port.mode == "trunk" else 1
     if tag is None:
         return untagged == own_vlan
@@ -224,7 +240,10 @@ def _passes(port: Port, tag: int | None, own_vlan: object) -> bool:
 
 
 def _ovs_passes(port: Port, bridge: Bridge, tag: int | None) -> bool:
-    """Return whether an Open vSwitch port passes frames unchanged. By default, it trunks all VLANs."""
+    """Return whether an Open vSwitch port forwards frames without changing their VLAN tagging.
+
+    By default, such a port is a trunk for all VLANs.
+    """
     mode = bridge.port_options.get(port.name, {}).get("vlan_mode", "trunk")
     if port.mode == "access" or mode not in {"trunk", "native-tagged", "native-untagged"}:
         return False
@@ -262,7 +281,10 @@ def _bond(path: HostPath) -> Iterator[Assumption]:
 
 
 def _has_link_monitor(path: HostPath, lag: Port) -> bool:
-    """The kernel's default for miimon is 0. NetworkManager and Open vSwitch monitor links by default."""
+    """Return whether link monitoring is enabled on a bond.
+
+    The kernel's default for miimon is 0 (disabled). NetworkManager and Open vSwitch monitor links by default.
+    """
     is_ovs = any(bridge.kind == OVS and lag.name in bridge.ports for bridge in path.bridges)
     return "miimon" in lag.settings or is_ovs or path.way.host.platform.name in {"networkmanager", "nmcli"}
 
@@ -277,7 +299,7 @@ def _tunnels(path: HostPath) -> Iterator[Assumption]:
 
 
 def _mtus(path: HostPath, node: DraftNode) -> Iterator[Assumption]:
-    """Yield the interfaces whose MTU is below the one that the model uses for the whole node."""
+    """Yield an assumption for each host interface whose MTU is lower than the node's MTU in the model."""
     modelled = node.mtu or STANDARD_MTU
     for name in path.interfaces:
         mtu = _interface_mtu(path.device, name) or (STANDARD_MTU if name == path.layers[-1] else modelled)

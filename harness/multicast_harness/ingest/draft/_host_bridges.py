@@ -1,13 +1,14 @@
-"""Transcribes the Linux bridge of a host, with the VLAN devices above and below it.
+"""Converts the Linux bridge of a host, and the VLAN interfaces above and below the bridge, to scenario
+settings.
 
-============================  ==============================================================================
-Interface stack               Scenario
-============================  ==============================================================================
-VLAN-aware bridge             The uplink has its PVID and VLAN list, and ``vlan_snooping`` is always written.
-Plain bridge that sees tags   ``vlan_aware: off``. The address is on a VLAN device, or the uplink is a trunk.
-Bridge on a VLAN device       A bridge with one VLAN, which is tagged on its uplink.
-Plain bridge without tags     A bridge without VLANs.
-============================  ==============================================================================
+A VLAN-aware bridge keeps the PVID and the VLAN list of its uplink, and ``vlan_snooping`` is always written.
+
+A plain bridge that receives tagged frames is written with ``vlan_aware: off``. This case applies if the
+node's address is on a VLAN interface or the uplink is a trunk.
+
+A bridge on top of a VLAN interface becomes a bridge with a single VLAN, which is tagged on the uplink.
+
+A plain bridge that receives no tagged frames becomes a bridge without VLANs.
 """
 
 from __future__ import annotations
@@ -35,15 +36,18 @@ VLAN_QUERIER_KEYS = {"interval": "query_interval", "version": "igmp_version"} | 
         *("other_querier_interval", "membership_interval"),
     )
 }
-"""Maps the settings of ``bridge vlan global set`` that are transcribed to those of a whole bridge."""
+"""Maps each supported per-VLAN setting of ``bridge vlan global set`` to the equivalent
+bridge-wide setting.
+"""
 _DEFAULT_BOND = "bond0"
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class HostBridge:
-    """A node behind its own bridge. ``link`` is None if the uplink is a bond.
+    """A host's Linux bridge in a draft scenario, with the node that is connected through the bridge.
 
-    ``uplink`` has the VLANs of the bridge's uplink. It is None unless the bridge forwards tagged frames.
+    ``link`` connects the bridge to a switch, and is None if the uplink is a bond. ``uplink`` holds the VLAN
+    settings of the bridge's uplink port, and is None unless the bridge forwards tagged frames.
     """
 
     node: DraftNode
@@ -59,7 +63,10 @@ class HostBridge:
         return self.switch.ends if self.link is None else self.link.ends[:1]
 
     def with_firewall(self, rules: Mapping[str, str], *, has_node: bool = True) -> HostBridge:
-        """Return the bridge with the rules whose FORWARD chain filters its guests' packets."""
+        """Return a copy of the host bridge with firewall rules added.
+
+        The FORWARD chain of the rules filters the packets of the guests on the bridge.
+        """
         if not rules or self.switch.settings["profile"] == "ovs":
             return self
         firewall: _Entry = {
@@ -73,7 +80,10 @@ class HostBridge:
         return replace(self, switch=replace(self.switch, settings=settings))
 
     def with_vlans(self, vlans: Iterable[int]) -> DraftSwitch:
-        """Return the bridge with further VLANs if it forwards tagged frames."""
+        """Return the host bridge as a draft switch with the given VLANs added.
+
+        A bridge that does not forward tagged frames is returned unchanged.
+        """
         own = self.switch.settings.get("vlans")
         if self.uplink is None or not isinstance(own, Mapping):
             return self.switch
@@ -85,10 +95,11 @@ class HostBridge:
 def host_bridge(
     node: DraftNode, path: HostPath, *, is_on_trunk: bool = False, untagged_vlan_id: int = DEFAULT_VLAN
 ) -> HostBridge | None:
-    """Move a node behind its bridge, or return None if the node has no bridge that can affect it.
+    """Insert a node's host bridge between the node and its switch in a draft scenario.
 
-    ``node`` is attached to its switch. ``is_on_trunk`` specifies whether its port there is a trunk.
-    ``untagged_vlan_id`` is the VLAN that stands for the untagged frames of a plain bridge.
+    Return None if the host has no bridge that can affect the node's traffic. ``node`` must still be attached
+    directly to its switch. ``is_on_trunk`` specifies whether the node's switch port is a trunk.
+    ``untagged_vlan_id`` is the VLAN that represents untagged frames on a bridge that is not VLAN-aware.
     """
     bridge = path.way.bridge
     if bridge is None or (bridge.kind == OVS and bridge.snooping.is_on is False):
@@ -101,10 +112,12 @@ def host_bridge(
 
 
 def sibling_bridges(node: DraftNode, path: HostPath) -> Iterator[HostBridge]:
-    """Yield the other Linux bridges on a node's uplink, such as vmbr10 on bond0.10. Only guests use them.
+    """Yield the Linux bridges that share a node's uplink but are used only by guests, such as vmbr10 on
+    bond0.10.
 
-    ``node`` is attached to its switch. A VLAN that a VLAN device takes is left out of a bridge on the whole
-    uplink, so the bridges of a host never share a VLAN.
+    ``node`` must still be attached directly to its switch. If the uplink has a VLAN interface for a VLAN, a
+    bridge that sits directly on the uplink does not receive that VLAN. The bridges of a host therefore never
+    share a VLAN.
     """
     if node.vlan is None or not all(port for _, port in node.ends):
         return
@@ -126,12 +139,14 @@ def sibling_bridges(node: DraftNode, path: HostPath) -> Iterator[HostBridge]:
 
 
 def has_vlan_filter(path: HostPath, bridge: Bridge) -> bool:
-    """Return whether the VLAN filter of a bridge is transcribed."""
+    """Return whether the draft scenario includes the VLAN filtering of a host bridge."""
     return bridge.vlan_aware and is_transparent(path, bridge)
 
 
 def is_transparent(path: HostPath, bridge: Bridge) -> bool:
-    """Return whether a bridge is the node's Linux bridge and receives frames with the switch's tags."""
+    """Return whether a Linux bridge carries the node's cluster traffic and receives frames with their VLAN
+    tags intact.
+    """
     is_own = bridge is path.way.bridge and bridge.kind != OVS and bridge.name in path.layers
     return is_own and not path.tags(path.below(bridge.name))
 
@@ -142,7 +157,10 @@ def snoops_per_vlan(bridge: Bridge) -> bool:
 
 
 def _inside_one_vlan(node: DraftNode, path: HostPath, bridge: Bridge) -> HostBridge:
-    """Return a bridge whose frames are untagged, although a VLAN device below it may tag them."""
+    """Convert a host bridge that forwards only untagged frames.
+
+    A VLAN interface below the bridge may still tag the frames on the uplink.
+    """
     uplink = _uplink_name(path, bridge)
     is_tagged = node.tagged and any(port for _, port in node.ends)
     settings = _multicast_settings(node, path, bridge, uplink)
@@ -156,7 +174,7 @@ def _inside_one_vlan(node: DraftNode, path: HostPath, bridge: Bridge) -> HostBri
 
 
 def _with_tags(node: DraftNode, path: HostPath, bridge: Bridge, untagged_vlan_id: int) -> HostBridge:
-    """Return a bridge that forwards tagged frames."""
+    """Convert a host bridge that forwards VLAN-tagged frames to its form in a draft scenario."""
     uplink = _uplink_port(path, bridge, untagged_vlan_id)
     pvid = (
         bridge.settings.get("pvid", bridge.settings.get("default_pvid"))
@@ -186,9 +204,10 @@ def _uplink_name(path: HostPath, bridge: Bridge) -> str:
 
 
 def _uplink_port(path: HostPath, bridge: Bridge, untagged_vlan_id: int) -> Port:
-    """Return the VLANs that the bridge receives on its uplink.
+    """Return the uplink port of a host bridge, with the VLANs that the bridge receives on that port.
 
-    A VLAN device on the uplink, such as bond0.20 beside vmbr0, takes its frames before the bridge does.
+    A VLAN is excluded if the uplink has a separate VLAN interface for it, such as bond0.20 next to vmbr0.
+    Such an interface receives the VLAN's frames before the bridge does.
     """
     name = _uplink_name(path, bridge)
     written = path.device.lags.get(name) or path.device.ports.get(name) or Port(name=name)
@@ -206,7 +225,10 @@ def _uplink_port(path: HostPath, bridge: Bridge, untagged_vlan_id: int) -> Port:
 
 
 def _multicast_settings(node: DraftNode, path: HostPath, bridge: Bridge, uplink: str) -> _Entry:
-    """Return the bridge-wide settings. The node stands for the bridge device in per-port settings."""
+    """Return the bridge-wide multicast settings of a host bridge.
+
+    In per-port settings, the node's name represents the bridge's own interface.
+    """
     found = _settings(bridge, bridge.address.partition("/")[0] if path.way.address else node.address)
     if bridge.snooping.is_on is False:
         found = {"profile": found["profile"], "snooping": False}
@@ -221,7 +243,7 @@ def _multicast_settings(node: DraftNode, path: HostPath, bridge: Bridge, uplink:
 
 
 def _per_vlan_settings(path: HostPath, bridge: Bridge) -> _Entry:
-    """Return the settings of ``bridge vlan global set``."""
+    """Return a host bridge's per-VLAN multicast settings, as configured with ``bridge vlan global set``."""
     found: _Entry = {}
     if bridge.snooping.is_on is False or not path.lines(bridge.name, "vlan global"):
         return found
@@ -237,7 +259,10 @@ def _per_vlan_settings(path: HostPath, bridge: Bridge) -> _Entry:
 
 
 def _lines(path: HostPath, bridge: Bridge, uplink: str, port: _Entry) -> _Entry:
-    """Return the source lines of the uplink. With ifupdown2, a port inherits the VLANs of its bridge."""
+    """Return the numbers of the configuration lines that define a host bridge's uplink port.
+
+    With ifupdown2, a port inherits the VLANs of its bridge, so the bridge's lines may be cited.
+    """
     patterns = {
         "port": rf"\b(?:{'|'.join(('ports', 'interfaces', 'addif', 'master', 'controller', 'bridge ?='))})",
         "vlans": r"vids\b|bridge.trunk|\bvlans? ?[=:]|_VLANS|vlan add",
@@ -255,7 +280,10 @@ def _lines(path: HostPath, bridge: Bridge, uplink: str, port: _Entry) -> _Entry:
 def _connect(
     node: DraftNode, moved: DraftNode, path: HostPath, settings: _Entry, far_vlan: int | None
 ) -> HostBridge:
-    """Connect a bridge in the place of its node. An unknown switch port is an access port in ``far_vlan``."""
+    """Connect a host bridge to the node's switch ports, and attach the node to the bridge.
+
+    An unknown switch port is assumed to be an access port in the VLAN ``far_vlan``.
+    """
     bridge = path.way.bridge or Bridge(name="")
     name, uplink = _bridge_name(node, bridge), _uplink_name(path, bridge)
     suffix = "" if far_vlan is None else f".{far_vlan}"

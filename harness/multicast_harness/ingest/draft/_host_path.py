@@ -25,9 +25,9 @@ _MAX_SEARCHED = 1000
 
 
 class HostPath:
-    """The path of one node's cluster traffic through its own interfaces.
+    """The stack of host interfaces that carries one node's cluster traffic.
 
-    ``layers`` runs from the interface with the cluster address down to the bond or network card.
+    ``layers`` lists the interfaces from the one with the cluster address down to the bond or network card.
     """
 
     def __init__(self, way: Uplink) -> None:
@@ -38,38 +38,47 @@ class HostPath:
 
     @cached_property
     def bridges(self) -> tuple[Bridge, ...]:
-        """The bridges on the path, from the top."""
+        """The bridges in the host's interface stack, starting with the bridge nearest the cluster address."""
         return tuple(self.device.bridges[name] for name in self.layers if name in self.device.bridges)
 
     @cached_property
     def interfaces(self) -> tuple[str, ...]:
-        """The layers, followed by the members of the bond."""
+        """The names of all interfaces that carry the cluster traffic: ``layers``, followed by any bond
+        members.
+        """
         bond = self.device.lags.get(self.layers[-1])
         return tuple(dict.fromkeys((*self.layers, *(bond.members if bond is not None else ()))))
 
     @cached_property
     def vlan_devices(self) -> tuple[VlanInterface, ...]:
-        """All VLAN interfaces of the host, including those that only a bridge's port list implies."""
+        """All VLAN interfaces of the host, including undeclared interfaces that appear only in a bridge's
+        port list.
+        """
         ports = (port for bridge in self.device.bridges.values() for port in bridge.ports)
         names = dict.fromkeys((*self.device.vlan_ifs, *self.device.routed, *ports))
         return tuple(found for name in names if (found := vlan_interface(self.device, name)) is not None)
 
     def includes(self, name: str) -> bool:
-        """Return whether an interface is on the path. systemd-networkd names interfaces by patterns."""
+        """Return whether the named interface carries the node's cluster traffic.
+
+        Names are also matched as glob patterns, because systemd-networkd selects interfaces by pattern.
+        """
         if name in self.interfaces:
             return True
         return any(fnmatchcase(own, name) or fnmatchcase(name, own) for own in self.interfaces)
 
     def above(self, name: str) -> tuple[str, ...]:
-        """Return the layers above a layer."""
+        """Return the interfaces that are stacked above the named interface, towards the cluster address."""
         return self.layers[: self.layers.index(name)]
 
     def below(self, name: str) -> tuple[str, ...]:
-        """Return the layers below a layer."""
+        """Return the interfaces that are stacked below the named interface, towards the physical link."""
         return self.layers[self.layers.index(name) + 1 :]
 
     def tags(self, names: Iterable[str]) -> list[int]:
-        """Return the VLAN tags that these layers add, including those of Open vSwitch internal ports."""
+        """Return the VLAN tags that the named interfaces add, including the tags of Open vSwitch internal
+        ports.
+        """
         found: list[int | None] = []
         for name in names:
             if (interface := vlan_interface(self.device, name)) is not None:
@@ -79,7 +88,7 @@ class HostPath:
         return [tag for tag in found if tag is not None]
 
     def uplinks(self, bridge: Bridge) -> list[str]:
-        """Return the ports of a bridge that may lead to the network."""
+        """Return the ports of a host bridge that may lead to the physical network."""
         is_ovs = bridge.kind == OVS
         return [
             name
@@ -90,7 +99,10 @@ class HostPath:
         ]
 
     def not_understood(self) -> Iterator[Assumption]:
-        """Yield the lines that were not understood, except those that concern only other interfaces."""
+        """Yield an assumption for each host configuration line that was not understood.
+
+        Lines are skipped if they apply only to interfaces that carry no cluster traffic.
+        """
         previous = ""
         for line, fate, note in self._ledger:
             subjects = self._ledger.subjects(line)
@@ -105,14 +117,15 @@ class HostPath:
             previous = note
 
     def lines(self, interface: str, pattern: str) -> list[Line]:
-        """Return the used lines of an interface that match a pattern."""
+        """Return the parsed configuration lines of an interface that match a regular expression."""
         lines = self._used_lines.get(interface, [])
         return [line for line in lines if re.search(pattern, line.text[:_MAX_SEARCHED], re.IGNORECASE)]
 
     def assume(self, kind: AssumptionKind, reason: str, interface: str, pattern: str = "") -> Assumption:
-        """Return an assumption at the last line of an interface that matches ``pattern``.
+        """Return an assumption that points to the last configuration line of an interface that matches
+        ``pattern``.
 
-        Without such a line, the assumption points to the line that declares the interface.
+        If no line matches, the assumption points to the line that declares the interface.
         """
         name = rf"(?<![\w.-]){re.escape(interface)}(?![\w.-])"
         candidates = (
@@ -126,7 +139,10 @@ class HostPath:
         return self._at(line, kind, reason)
 
     def assume_all(self, kind: AssumptionKind, reason: str, interface: str, pattern: str) -> list[Assumption]:
-        """Like ``assume``, but return an assumption for every matching line."""
+        """Return an assumption for each configuration line of an interface that matches a pattern.
+
+        If no line matches, return the single assumption that ``assume`` creates.
+        """
         lines = self.lines(interface, pattern)
         return [self._at(line, kind, reason) for line in lines] or [self.assume(kind, reason, interface)]
 
@@ -161,7 +177,9 @@ class HostPath:
         return tuple(layers)
 
     def _lower(self, name: str) -> str:
-        """Return the interface below another, or an empty string at the bottom."""
+        """Return the interface directly beneath the named interface, or an empty string for the lowest
+        interface.
+        """
         device, bridge = self.device, self.way.bridge
         if name in device.bridges:
             ports = self.uplinks(device.bridges[name])

@@ -1,7 +1,8 @@
-"""Parsed host settings that the draft does not include.
+"""Reports the parsed host settings that a draft scenario does not include.
 
-A setting is consumed if the draft changes without it. Every other setting is reported, unless it has its
-default value or a rule here shows that it has no effect. New settings are therefore reported by default.
+A setting counts as consumed if removing it would change the draft. Every other setting is reported, unless it
+has its default value or a rule in this module shows that it has no effect. Newly parsed settings are
+therefore reported by default.
 """
 
 from __future__ import annotations
@@ -51,15 +52,21 @@ _DEFAULTS: Mapping[str, Collection[Value]] = {
     "min_links": (0, 1),
     "resend_igmp": (1,),
 }
-"""Values with which the host behaves like the model: the defaults of Linux and Open vSwitch."""
+"""The default values of Linux and Open vSwitch settings. A host with these values behaves like the model."""
 _CHECKED_ELSEWHERE = frozenset({"mtu", "vlans", "pvid", "vlan_mode", "other_addresses"})
-"""``_host_assumptions`` checks these against the rest of the path."""
+"""The host settings that this module skips because ``_host_assumptions`` checks them.
+
+That module compares them with the other interfaces that carry the cluster traffic.
+"""
 _QUERIER_ONLY = frozenset({"query_use_ifaddr", "query_interval", "startup_interval", "startup_count"})
 _BRIDGE_WIDE = _QUERIER_ONLY | {
     *("router", "igmp_version", "mld_version", "membership_interval"),
     *("last_member_count", "last_member_interval", "max_response", "other_querier_interval"),
 }
-"""The settings that have no effect with ``mcast_vlan_snooping``, because each VLAN then has its own."""
+"""The bridge-wide multicast settings that have no effect if ``mcast_vlan_snooping`` is enabled.
+
+With that option, each VLAN has separate values for these settings.
+"""
 _SNOOPING_ONLY = _BRIDGE_WIDE | {
     *("vlan_snooping", "hash_max"),
     *("fast_leave", "multicast_to_unicast", "max_groups", "flood_all", "flood_reports"),
@@ -69,7 +76,9 @@ _UNUSED_IN_MODE: Mapping[str, Collection[str]] = {
     "balance-xor": ("primary", "resend_igmp", "lacp_rate", "min_links"),
     "active-backup": ("xmit_hash_policy", "lacp_rate", "min_links"),
 }
-"""Bond options that the kernel ignores in a mode (Documentation/networking/bonding.rst)."""
+"""Maps each bonding mode to the options that the kernel ignores in that mode
+(Documentation/networking/bonding.rst).
+"""
 _HANDLED_FIELDS = frozenset(
     {
         *("name", "description", "settings", "address", "mtu", "vlan", "over"),
@@ -102,11 +111,17 @@ _SPELLINGS = {
     "miimon": r"mii.?mon",
     "lacp_rate": r"lacp.?(?:transmit)?(?:rate|time)",
 }
-"""Patterns that find the line of a setting in any format, where its key is not enough."""
+"""Patterns that locate the configuration line of a host setting in any file format.
+
+A setting is listed only if searching for its key would not find the line.
+"""
 
 
 def unconsumed_settings(path: HostPath, node: DraftNode) -> Iterator[Assumption]:
-    """Yield the settings of the interfaces on the path that the draft does not include."""
+    """Yield an assumption for each host interface setting that the draft scenario omits.
+
+    Only the interfaces that carry cluster traffic are checked.
+    """
     device = path.device
     for table in (device.routed, device.vlan_ifs, device.ports, device.lags):
         for name, interface in table.items():
@@ -153,7 +168,10 @@ def _of_bridge(path: HostPath, node: DraftNode, bridge: Bridge) -> Iterator[Assu
 
 
 def _consumed_by_bond(path: HostPath, interface: Port | RoutedInterface) -> set[str]:
-    """Return the keys of a bond's settings that the draft includes or that have no effect."""
+    """Return the names of the bond settings that need no assumption.
+
+    These settings are either included in the draft scenario or have no effect.
+    """
     way = path.way
     if way.bond is None or interface is not way.bond:
         return set()

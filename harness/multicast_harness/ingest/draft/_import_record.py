@@ -1,9 +1,10 @@
 """Tracks the assumptions that earlier imports wrote, so that a re-import can preserve the user's edits.
 
-A comment at the end of the scenario lists a digest of every assumption that an import has written, grouped
-by device. An assumption that is listed there but missing from the scenario was deleted by the user, and is
-not written again. An assumption that is not listed was added by the user, and stays. Without the comment,
-deleted assumptions return, which is the safe direction. ``_switch_merge`` adds the settings of each switch.
+The import record is a comment at the end of the scenario file. It lists a digest of every assumption that an
+import has written, grouped by device. An assumption that is in the record but missing from the scenario was
+deleted by the user, and is not written again. An assumption that is not in the record was added by the user,
+and is kept. If the record is missing, deleted assumptions are written again, which is the safer behaviour.
+``_switch_merge`` adds the settings of each switch to the record.
 """
 
 from __future__ import annotations
@@ -27,13 +28,16 @@ _MAX_DEPTH = 8
 _STDIN = "-"
 _FLAT_SECTION = re.compile(r"interface |vlan |/|\[")
 DIFFERS = "not updated by the import: "
-"""The start of the reason of an assumption about a difference between the scenario and the input."""
+"""The message prefix for assumptions that report a difference between the scenario and the imported files."""
 
 Record = dict[str, set[str]]
 
 
 def split_record(text: str) -> tuple[str, Record]:
-    """Return a scenario without its record, and the record."""
+    """Separate the import record comment from the text of a scenario file.
+
+    Return the remaining text and the parsed record.
+    """
     record: Record = {}
     for group, digests in _LINE.findall(text):
         record.setdefault(group, set()).update(digests.split())
@@ -41,7 +45,7 @@ def split_record(text: str) -> tuple[str, Record]:
 
 
 def with_record(text: str, record: Record) -> str:
-    """Append a record to a scenario."""
+    """Append the import record, as a comment, to the text of a scenario file."""
     lines: list[str] = []
     for group, digests in sorted(record.items()):
         ordered = sorted(digests)
@@ -52,7 +56,7 @@ def with_record(text: str, record: Record) -> str:
 
 @dataclass(slots=True, kw_only=True)
 class _Source:
-    """An input file. ``group`` identifies its device, which stays the same if the file is moved."""
+    """An imported file. ``group`` identifies the file's device and does not change if the file is moved."""
 
     group: str
     sections: dict[int, str] = field(default_factory=dict)
@@ -68,11 +72,12 @@ def merge_assumptions(
     *,
     is_partial: bool = False,
 ) -> tuple[list[Any], Record]:
-    """Return the entries of ``assumptions:`` after an import, and the new record.
+    """Merge newly imported assumptions into a scenario's ``assumptions:`` list.
 
-    Entries about the files that were read, and about the ``compared`` parts of the scenario, are replaced.
-    If the import ``is_partial``, it cannot reproduce entries that depend on other files, so these remain.
-    Entries that the user added remain too, unless there is no record to recognise them by.
+    Return the new list and the new import record. Assumptions about the imported files, and about the
+    ``compared`` parts of the scenario, are replaced. A partial import (``is_partial``) cannot reproduce
+    assumptions that depend on other files, so those assumptions are kept. Assumptions that the user added are
+    also kept, unless there is no import record to identify them.
     """
     sources = _sources(configurations, assumptions)
     listed = [entry.get("text") for entry in entries if isinstance(entry, Mapping)]
@@ -124,9 +129,10 @@ def merge_assumptions(
 
 
 def _record_remaining(record: Record, entries: Iterable[Any], imported: Collection[str] | None) -> None:
-    """Add the remaining imported entries to a record, so that a later import of their file can replace them.
+    """Add the assumptions kept from earlier imports to the import record.
 
-    If ``imported`` is None, the origin of the entries is unknown, and all of them count as imported.
+    A later import of their source file can then replace them. If ``imported`` is None, the origin of the
+    assumptions is unknown, and all of them count as imported.
     """
     known = {digest for digests in record.values() for digest in digests}
     for entry in (entry for entry in entries if isinstance(entry, Mapping)):
@@ -136,16 +142,21 @@ def _record_remaining(record: Record, entries: Iterable[Any], imported: Collecti
 
 
 def _may_still_apply(entry: Mapping[str, Any], sources: Mapping[str, _Source]) -> bool:
-    """Return whether an entry could depend on files that were not read, and its own line still exists."""
+    """Return whether an assumption from an earlier import may still be valid after a partial import.
+
+    This is the case if the assumption could depend on files that were not imported again, and the
+    configuration line that it quotes still exists.
+    """
     text = str(entry.get("text", ""))
     is_local = entry.get("kind") == AssumptionKind.NOT_PARSED
     return not is_local and (not text or any(text in source.lines for source in sources.values()))
 
 
 def _deleted(recorded: Iterable[Assumption], entries: Iterable[Mapping[str, Any]]) -> set[Assumption]:
-    """Return the recorded assumptions that are certainly missing from the entries.
+    """Return the previously imported assumptions that the user has definitely deleted from the scenario.
 
-    Identical lines are told apart by their position. If they have moved, they all count as present.
+    Assumptions about identical configuration lines are distinguished by line position. If the lines have
+    moved, all of these assumptions count as present.
     """
     present: dict[str, set[str]] = {}
     for entry in entries:
@@ -187,7 +198,10 @@ def _identity(configuration: Configuration) -> str:
 
 
 def _sections(lines: Mapping[int, str]) -> Iterator[tuple[int, str]]:
-    """Yield the headings above each line, so that a line that moves to another port counts as changed."""
+    """Yield the number of each configuration line with the headings of its enclosing blocks.
+
+    The headings ensure that a line counts as changed if it moves to another port.
+    """
     enclosing: list[tuple[int, str]] = []
     flat_heading = ""
     for number, text in lines.items():
@@ -215,5 +229,5 @@ def _entry_digest(entry: Mapping[str, Any]) -> str:
 
 
 def digest_of(text: str) -> str:
-    """Return the short hash by which the record identifies a text."""
+    """Return the short hash that identifies a string in a scenario's import record."""
     return hashlib.sha256(text.encode(errors="replace")).hexdigest()[:8]

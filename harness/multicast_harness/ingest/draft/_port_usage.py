@@ -27,7 +27,10 @@ class Interface:
 
     @property
     def group(self) -> Port:
-        """The port's LAG, whose settings override those of the port, or else the port itself."""
+        """The LAG that the port belongs to, or the port itself if it is not in a LAG.
+
+        The settings of a LAG override the settings of its member ports.
+        """
         return self.device.lags.get(self.port.lag, self.port)
 
     @property
@@ -37,7 +40,10 @@ class Interface:
 
     @property
     def is_up(self) -> bool:
-        """Whether the interface is enabled. A LAG also needs one enabled member."""
+        """Whether the switch interface is enabled.
+
+        A LAG counts as enabled only if a member port is also enabled.
+        """
         members = self.members
         return not (self.port.is_down or self.group.is_down or (members and all(m.is_down for m in members)))
 
@@ -50,7 +56,7 @@ class Interface:
 
     @property
     def untagged(self) -> int:
-        """The VLAN of untagged frames."""
+        """The VLAN to which the switch interface assigns untagged frames."""
         return (self.group.native if self.is_trunk else self.group.vlan) or DEFAULT_VLAN
 
     def forwards(self, vlan: int) -> bool:

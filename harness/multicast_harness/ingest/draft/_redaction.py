@@ -1,4 +1,4 @@
-"""Removal of secrets from the input that a draft or a listing quotes."""
+"""Removes secrets from the configuration text that is quoted in draft scenarios and line listings."""
 
 from __future__ import annotations
 
@@ -36,7 +36,10 @@ def redacted_lines(ledger: LineCoverage) -> dict[int, str]:
 
 
 def keywords_only(line: str) -> str:
-    """Reduce a redacted line to its leading keywords. Lines without influence are listed in this form."""
+    """Reduce a redacted configuration line to its leading keywords.
+
+    Lines that have no influence on multicast are displayed in this form.
+    """
     keywords = _KEYWORDS.match(line)
     end = keywords.end() if keywords else 0
     if not line[end:].strip(" \t{};"):
@@ -45,7 +48,10 @@ def keywords_only(line: str) -> str:
 
 
 def redact_note(note: str, original: str, redacted: str) -> str:
-    """Hide the quotations in a note that repeat a hidden part of the note's line."""
+    """Redact the quoted text in a note about a configuration line.
+
+    A quotation is hidden if it repeats text that was redacted from the line.
+    """
     if original == redacted:
         return note
     return _QUOTED.sub(
@@ -54,7 +60,10 @@ def redact_note(note: str, original: str, redacted: str) -> str:
 
 
 def redact_description(description: str, names: Collection[str]) -> str:
-    """Reduce a port description to device names and cabling terms. ``names`` must be in lower case."""
+    """Redact a port description, keeping only device names and cabling terms.
+
+    ``names`` must be in lower case.
+    """
     words: list[str] = []
     for word in redact(description).split():
         bare = word.strip(_PUNCTUATION).lower()
@@ -66,21 +75,29 @@ def redact_description(description: str, names: Collection[str]) -> str:
 
 
 def redact_vlan_name(name: str, platform: str) -> str:
-    """Reduce a VLAN name to its first word on the platforms where it may come from a description."""
+    """Redact a VLAN name by keeping only its first word.
+
+    This applies only to platforms on which the name may come from a free-text description.
+    """
     if platform not in _DESCRIBES_VLANS:
         return name
     return redact_description(name, re.findall(r"^[\w.-]+(?=\s|$)", name.lower()))
 
 
 def device_names(draft: Draft) -> frozenset[str]:
-    """Return the names and addresses that a draft publishes anyway, in lower case."""
+    """Return the device names and addresses of a draft scenario, in lower case.
+
+    They appear in the scenario in any case, so they need no redaction.
+    """
     names = [switch.name for switch in draft.switches]
     names += [name for node in draft.nodes for name in (node.name, node.address) if name]
     return frozenset(spelling.lower() for name in names for spelling in (name, name.partition(".")[0]))
 
 
 def redact_draft(draft: Draft, configurations: Sequence[Configuration]) -> Draft:
-    """Return a draft whose comments and assumptions quote no secrets and no free text."""
+    """Return a copy of a draft scenario with secrets and free text removed from its comments and
+    assumptions.
+    """
     names = device_names(draft)
     quotations = {
         f": {description}": f": {safe}"

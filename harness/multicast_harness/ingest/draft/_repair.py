@@ -23,15 +23,20 @@ from multicast_harness.ingest.draft.uplinks import is_in_subnet
 
 _MAX_ASSUMPTIONS = 1000
 _MAX_TEXT = 200
-"""These two limits keep a scenario below the size that the loader accepts."""
+"""The maximum length, in characters, of text quoted in an assumption.
+
+Together with the limit on the number of assumptions, it keeps a scenario file within the size that the loader
+accepts.
+"""
 _WIDEST_PREFIX = 8
 _OPTIONAL_NODE_FIELDS: Mapping[str, Any] = {"address": "", "mtu": None, "port_mtu": None}
 
 
 def fit_to_scenario(draft: Draft, configurations: Sequence[Configuration]) -> Draft:
-    """Return a draft whose subnet contains all nodes, and whose assumptions fit into a scenario file.
+    """Adjust a draft so that it can be written as a valid scenario file.
 
-    Raises ScenarioError if two devices have the same name.
+    In the returned draft, the subnet contains all nodes and the assumptions are within the limits of the
+    scenario format. Raises ScenarioError if two devices have the same name.
     """
     names = [switch.name for switch in draft.switches] + [node.name for node in draft.nodes]
     for name, count in Counter(names).items():
@@ -87,7 +92,10 @@ def _cut(text: str, length: int = _MAX_TEXT) -> str:
 def remove_invalid_values(
     draft: Draft, errors: Mapping[KeyPath, str], configurations: Sequence[Configuration]
 ) -> Draft:
-    """Return a draft without the optional values at the paths of some validation errors."""
+    """Return a copy of a draft without the optional values that failed validation.
+
+    ``errors`` maps the key path of each invalid value to its error message.
+    """
     for path, message in errors.items():
         if path[:1] == ("timeline",):  # the link that should fail is already disconnected
             draft = replace(draft, tests_failover=False)
@@ -105,7 +113,10 @@ def remove_invalid_values(
 
 
 def _remove(draft: Draft, path: KeyPath) -> tuple[Draft, Any]:
-    """Return a draft without the value at a path, and the value. A required value is not removed."""
+    """Remove the value at a key path from a draft, and return the new draft and the value.
+
+    Required values are not removed.
+    """
     match path:
         case ("network", "switches", name, key, *rest) if key != "profile":
             for index, switch in enumerate(draft.switches):
@@ -173,9 +184,9 @@ def _put(items: tuple[Any, ...], index: int, item: Any) -> tuple[Any, ...]:
 def locate(
     draft: Draft, path: KeyPath, configurations: Sequence[Configuration], text: str
 ) -> tuple[str, int]:
-    """Return the input file and line from which a part of a draft most likely comes.
+    """Return the input file and line number that a value in a draft scenario most likely came from.
 
-    ``text`` contains the value in question. The line is 0 if no used line contains that value.
+    ``text`` contains the value in question. The line number is 0 if no parsed line contains that value.
     """
     name = str(path[2]) if len(path) > 2 else ""
     if path[:2] == ("network", "links") and name:
@@ -204,7 +215,10 @@ def _is_named(configuration: Configuration, name: str) -> bool:
 
 
 def _line_with(configuration: Configuration, values: Iterable[str]) -> int:
-    """Return the last used line that contains one of the values, or 0. A plain number must be unique."""
+    """Return the number of the last parsed configuration line that contains one of ``values``.
+
+    Return 0 if no line matches. A value that is a plain number counts only if it matches exactly one line.
+    """
     used = [line for line, fate, _ in configuration.ledger if fate is LineStatus.USED]
     for value in values:
         pattern = re.compile(rf"(?:(?<![\w./-])|(?<=lan)){re.escape(value)}(?![\w.-])")

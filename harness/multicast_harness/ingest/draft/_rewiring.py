@@ -1,7 +1,9 @@
-"""Re-import of the ports to which nodes, host bridges and links are connected.
+"""Updates the switch ports to which nodes, host bridges and links are connected when a scenario is
+re-imported.
 
-An entry is updated if it stays on the same switches and the user has not edited its wiring. That is the case
-if the record of the previous import has its digest, or if it equals the outline that earlier releases wrote.
+A node, bridge or link is updated only if it stays on the same switches and the user has not edited its
+connections. The connections count as unedited if the record of the previous import contains their digest, or
+if they equal the simplified form without port names that earlier releases wrote.
 """
 
 from __future__ import annotations
@@ -34,14 +36,19 @@ _LINK_KEYS = ("between", "vlan", "vlans", "mtu")
 _VLAN_KEYS = ("vlan_aware", "vlan_snooping", "vlans", "ports")
 _NUMBERED_PORT = re.compile(r'[":]p\d+"')
 _SUBJECT = 4
-"""The number of characters of a digest that identify its node or link."""
+"""The length of the digest prefix that identifies a node or link in the import record.
+
+The rest of the digest covers the connections of that node or link.
+"""
 
 
 @dataclass(kw_only=True)
 class Rewired:
-    """A scenario's network after its wiring was updated, and the draft to merge its switches with.
+    """The result of updating a scenario's connections during a re-import.
 
-    ``conflicts`` describes, by subject, the parts that had to stay in the form of earlier releases.
+    ``network`` is the updated network section, and ``draft`` is the draft whose switch settings are to be
+    merged into that section. ``conflicts`` describes the items that had to stay in the format of earlier
+    releases, keyed by item.
     """
 
     network: dict[str, Any]
@@ -51,7 +58,11 @@ class Rewired:
 
 
 def rewire(scenario: Data, draft: Draft, previous: Set[str]) -> Rewired:
-    """Update the wiring of a scenario. ``previous`` contains the digests of the previous import."""
+    """Update the connections of a scenario's nodes, host bridges and links from a new draft.
+
+    ``previous`` contains the digests that the previous import recorded, which are used to detect manual
+    edits.
+    """
     network = mapping(scenario.get("network"))
     result = Rewired(network=dict(network), draft=draft)
     if draft.outline is None:
@@ -87,7 +98,11 @@ def rewire(scenario: Data, draft: Draft, previous: Set[str]) -> Rewired:
 
 
 def wiring_digests(draft: Draft, previous: Set[str] = frozenset()) -> set[str]:
-    """Return the digests of a draft's wiring, and the ``previous`` digests that it cannot replace."""
+    """Return the digests of a draft's node and link connections, for storing in the import record.
+
+    Digests from the previous import (``previous``) are kept for the nodes and links that the draft does not
+    supersede.
+    """
     network = network_of(draft)
     found = {_digest(node.name, [_host(network, node.name), node.is_read]) for node in draft.nodes}
     found |= {_digest(sorted(ends), _wires(links)) for ends, links in _switch_links(network).items()}
@@ -97,7 +112,10 @@ def wiring_digests(draft: Draft, previous: Set[str] = frozenset()) -> set[str]:
 
 
 def ends_in(network: Data) -> Iterator[tuple[str, Any]]:
-    """Yield each link end of a network as it is written, with the ``vlan`` of its entry."""
+    """Yield each link endpoint in a scenario's network section, as written in the file.
+
+    Each endpoint is paired with the ``vlan`` setting of the link or device that specifies the endpoint.
+    """
     hosts = (*nodes_of(network).values(), *map(mapping, mapping(network.get("routers")).values()))
     nics = (mapping(nic) for host in hosts for nic in mapping(host.get("nics")).values())
     switches = (
@@ -111,7 +129,10 @@ def ends_in(network: Data) -> Iterator[tuple[str, Any]]:
 
 
 def named_ports(ends: Iterator[str], network: Data) -> Iterator[tuple[str, str]]:
-    """Yield the switch and port of the link ends that name a port of a switch other than a host's bridge."""
+    """Yield a (switch, port) pair for each link endpoint that specifies a switch port by name.
+
+    Ports of host bridges are skipped.
+    """
     for end in ends:
         switch, port = switch_of(end), end.partition(":")[2]
         entry = mapping(mapping(network.get("switches")).get(switch))
@@ -135,13 +156,15 @@ def _without_ports(switch: DraftSwitch) -> DraftSwitch:
 
 
 def _bridge_of(network: Data, name: str) -> str:
-    """Return the host bridge that a node is on, or an empty string."""
+    """Return the name of the host bridge to which a node is attached, or an empty string if the node is not
+    on a host bridge.
+    """
     on = str(mapping(mapping(network.get("nodes")).get(name)).get("on"))
     return on if mapping(mapping(network.get("switches")).get(on)).get("profile") in _OF_HOSTS else ""
 
 
 def _host(network: Data, name: str) -> dict[str, Any]:
-    """Return the wiring of a node and of its bridge, in a form that can be compared."""
+    """Return the connections of a node and its host bridge, normalised for comparison."""
     node, bridge = mapping(mapping(network.get("nodes")).get(name)), _bridge_of(network, name)
     return {
         "node": normalized({key: node[key] for key in _NODE_KEYS if key in node}),
@@ -173,7 +196,10 @@ def _wires(links: list[Any]) -> list[Any]:
 
 
 def _switch_links(network: Data) -> dict[frozenset[str], list[Any]]:
-    """Return the entries of ``links`` by the switches that they connect, without those of host bridges."""
+    """Return a scenario's links between switches, grouped by the pair of switches that they connect.
+
+    Links to host bridges are omitted.
+    """
     switches = mapping(network.get("switches"))
     found: dict[frozenset[str], list[Any]] = {}
     for link in items(network.get("links")):
@@ -200,7 +226,10 @@ def _replace_links(result: Rewired, drafted: Data, outline: Data, previous: Set[
 
 
 def _substitute(result: Rewired, old: list[Any], new: list[Any]) -> None:
-    """Replace some entries of ``links``. Their other settings, such as impairments, are kept."""
+    """Replace the ``old`` links in a scenario's ``links`` list with the ``new`` links.
+
+    Settings that do not describe the connection, such as impairments, are carried over to the new links.
+    """
     replacements = list(new)
     for position, link in enumerate(old[: len(new)]):
         if others := {key: value for key, value in mapping(link).items() if key not in _LINK_KEYS}:
@@ -238,7 +267,11 @@ def _replace_host(result: Rewired, name: str, drafted: Data) -> None:
 
 
 def _add_sibling_bridges(result: Rewired, drafted: Data) -> None:
-    """Connect the new bridges that have no node, or omit them if the scenario does not use their ports."""
+    """Add uplinks to the scenario for newly imported host bridges that have no cluster node.
+
+    A bridge is omitted from the draft if the scenario does not already use the switch ports of the bridge's
+    uplink.
+    """
     draft = result.draft
     known = {*mapping(result.network.get("switches")), *(node.on for node in draft.nodes)}
     used = {end for end, _ in ends_in(result.network)}
@@ -258,7 +291,9 @@ def _add_sibling_bridges(result: Rewired, drafted: Data) -> None:
 
 
 def _keep_bridge_in_outline(result: Rewired, name: str) -> None:
-    """Keep a bridge untagged if the user has edited the wiring that an earlier release wrote for it."""
+    """Keep a host bridge in the untagged form that earlier releases wrote, because the user has edited its
+    connections.
+    """
     written = mapping(mapping(result.network.get("switches")).get(name))
     draft = result.draft
     own = next((switch for switch in draft.switches if switch.name == name), None)

@@ -1,6 +1,7 @@
-"""Firewall rules that scenarios do not support: ``ebtables -L`` listings and Proxmox VE ``.fw`` files.
+"""Recognises firewall rules that scenarios do not support: ``ebtables -L`` listings and Proxmox VE ``.fw``
+files.
 
-They are recognised so that the draft can report them. Their rules are not evaluated.
+The rules are not evaluated. They are recognised only so that the draft scenario can report them.
 """
 
 from __future__ import annotations
@@ -16,7 +17,7 @@ from multicast_harness.ingest.outputs.base.text import Line
 PROXMOX = "pve-firewall"
 _SECTION = r"\[(?:OPTIONS|RULES|ALIASES|IPSET [\w-]+|group [\w-]+)\]"
 BEGINS = re.compile(rf"^(?:Bridge table: \w+$|{_SECTION})")
-"""The first lines of these texts."""
+"""Matches the first line of an ``ebtables -L`` listing or of a Proxmox VE ``.fw`` file."""
 _EBTABLES = re.compile(r"Bridge (?:table|chain): |(?:\d+\. )?-[-\w]+ |$")
 _ADDRESS = r"[\da-fA-F]*[.:][\da-fA-F.:/]+"
 _PROXMOX = re.compile(
@@ -26,7 +27,7 @@ _PROXMOX = re.compile(
 
 
 def read(lines: Sequence[Line], first: int, host: str, source: str) -> ParsedOutput:
-    """Read one listing or file, without its comments and disabled rules."""
+    """Parse one ``ebtables -L`` listing or Proxmox VE ``.fw`` file, skipping comments and disabled rules."""
     tool, form = ("ebtables", _EBTABLES) if lines[first].text.startswith("Bridge") else (PROXMOX, _PROXMOX)
     taken = list(takewhile(lambda line: form.match(line.text), lines_from(lines, first)))
     used = [line for line in taken if line.text.strip()[:1] not in {"", "#", "|"}]

@@ -1,4 +1,4 @@
-"""The tables of a host's firewall output, each with the line numbers of its rules."""
+"""Splits a host's firewall listing into tables, keeping the line numbers of the rules."""
 
 from __future__ import annotations
 
@@ -16,7 +16,7 @@ _MAX_QUOTED = 160
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class Table:
-    """One table of iptables or nft, or all rules of another tool."""
+    """One iptables or nftables table. For other firewall tools, a single ``Table`` holds all rules."""
 
     tool: str
     source: str
@@ -26,7 +26,7 @@ class Table:
 
     @property
     def text(self) -> str:
-        """The table as its tool prints it."""
+        """The text of the table, as printed by the firewall tool."""
         return "\n".join(self.lines)
 
     @property
@@ -35,18 +35,21 @@ class Table:
         return self.lines[0].removeprefix("*").removeprefix("table ").partition("{")[0].strip()
 
     def matching(self, pattern: str) -> list[int]:
-        """Return the indexes of the lines that match a pattern."""
+        """Return the indexes of the firewall table's lines that match a regular expression."""
         return [index for index, line in enumerate(self.lines) if re.search(pattern, line)]
 
     def assume(self, kind: AssumptionKind, reason: str, index: int = 0) -> Assumption:
-        """Return an assumption at one line of the table, by default the first."""
+        """Return an assumption that points to a line of the firewall table, by default the first line."""
         text = " ".join(redact(self.lines[index]).split())[:_MAX_QUOTED]
         number = self.numbers[index] if index < len(self.numbers) else 0
         return Assumption(kind=kind, file=self.source, line=number, reason=reason, text=text)
 
 
 def tables(rules: HostRules) -> Iterator[Table]:
-    """Yield the tables of one output. A table that lacks its last line is marked as incomplete."""
+    """Yield the tables in a listing of firewall rules.
+
+    A table without its closing line is marked as incomplete.
+    """
 
     def table(first: int, end: int, *, is_complete: bool) -> Table:
         lines, numbers = rules.lines[first:end], rules.numbers[first:end]

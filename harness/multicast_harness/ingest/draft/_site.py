@@ -1,4 +1,7 @@
-"""The intermediate results of drafting, from which the assumptions of a draft are derived."""
+"""Intermediate results from building a draft scenario.
+
+The draft's assumptions are derived from these results.
+"""
 
 from __future__ import annotations
 
@@ -23,12 +26,12 @@ from multicast_harness.ingest.draft.uplinks import Uplink
 from multicast_harness.ingest.outputs.base.text import Line
 
 MAX_QUOTED = 120
-"""The number of characters of a line that an assumption quotes."""
+"""The maximum number of characters that an assumption quotes from a configuration line."""
 
 
 @dataclass(frozen=True, kw_only=True)
 class Site:
-    """The switches of a draft, and how its nodes and links were placed on their ports."""
+    """The switches of a draft scenario, and the assignment of nodes and links to switch ports."""
 
     files: Sequence[Configuration]
     switches: Mapping[str, Configuration]
@@ -36,17 +39,23 @@ class Site:
     cables: SwitchCables
     vlan: int | None
     nodes: Sequence[DraftNode]
-    """The nodes as they are attached to the switches, before they are moved behind their ``bridges``."""
+    """The cluster nodes, attached directly to their switches, before the host bridges (``bridges``) are
+    inserted.
+    """
     places: Mapping[str, Sequence[AttachmentPoint]]
     uplinks: Mapping[str, Uplink | None]
     bridges: Mapping[str, HostBridge]
     siblings: Sequence[HostBridge]
-    """The other bridges on the uplinks of the nodes."""
+    """The host bridges that share an uplink with a cluster node but do not carry the node's traffic."""
     links: Sequence[DraftLink]
     peers: Mapping[str, Mapping[str, str]]
-    """For each switch, the node or switch that each of its transcribed ports and LAGs leads to."""
+    """The device that is connected to each port and LAG in the draft, keyed by switch name and then by port
+    name.
+    """
     matched_lags: Sequence[tuple[str, str]]
-    """The LAGs whose mode or members are unknown, and are assumed to match the far end."""
+    """The LAGs whose mode or member ports are unknown and are assumed to match the device at the other end of
+    the link.
+    """
     transcribers: Mapping[str, SwitchTranscriber]
 
     @property
@@ -55,7 +64,10 @@ class Site:
         return self.index.devices
 
     def unnamed_vlans(self, hosts: Sequence[DraftNode] = ()) -> set[tuple[str, int | None]]:
-        """Return the switches and VLANs that unknown ports use. A scenario requires these VLANs to exist."""
+        """Return the (switch, VLAN) pairs used by nodes and links whose switch port is unknown.
+
+        A scenario is valid only if these VLANs exist on these switches.
+        """
         nodes = (*self.nodes, *hosts)
         found = {(switch, node.vlan) for node in nodes for switch, port in node.ends if not port}
         links = (link for link in self.links if link.vlan is not None or not any(link.ports))
@@ -63,7 +75,7 @@ class Site:
 
     @property
     def has_guesses(self) -> bool:
-        """Whether the port of any node or link is unknown."""
+        """Whether the switch port of any node or link is unknown and had to be guessed."""
         return not all(node.why for node in self.nodes) or not all(link.why for link in self.links)
 
     @cached_property
@@ -76,7 +88,10 @@ class Site:
         return index
 
     def find(self, switch: str, subject: str, syntax: str) -> Line | None:
-        """Return the first line of a port or VLAN that matches a pattern. An empty subject means any line."""
+        """Return the first configuration line of a port or VLAN that matches the pattern ``syntax``.
+
+        ``subject`` names the port or VLAN. If it is empty, all lines of the switch are searched.
+        """
         ledger = self.switches[switch].ledger
         for line in self._lines.get((switch, subject), ()):
             if any(re.search(syntax, clause.text) for clause in ledger.clauses(line)):
@@ -86,7 +101,8 @@ class Site:
     def assume(
         self, kind: AssumptionKind, reason: str, switch: str, subject: str = "", syntax: str = ""
     ) -> Assumption:
-        """Return an assumption at the line of a port or VLAN that matches ``syntax``.
+        """Return an assumption that points to the configuration line of a port or VLAN that matches
+        ``syntax``.
 
         If no line matches, the assumption points to the first line of that port or VLAN, or to the file.
         """

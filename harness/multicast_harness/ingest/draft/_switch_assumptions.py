@@ -1,4 +1,4 @@
-"""The switch settings that could affect a draft's VLAN but are not part of the draft."""
+"""Finds switch settings that could affect the cluster's VLAN but are not included in the draft scenario."""
 
 from __future__ import annotations
 
@@ -29,16 +29,16 @@ _FILTERS = {
     "storm_control": "storm|suppression",
     "refused_groups": "filter|access-group",
 }
-"""The filters of a port, with a pattern that finds their lines."""
+"""Maps each port filter setting to a pattern that finds the setting's lines in a switch configuration."""
 _BLOCKS_UPLINK = (
     r"^(?!no |undo ).*(?:bpdu-?(?:guard|protection|filter)(?! disable|=no)|guard root|root-guard)"
 )
 
 
 def switch_assumptions(site: Site, other_vlans: Collection[int] = ()) -> Iterator[Assumption]:
-    """Yield the ignored switch settings that concern the draft's VLAN, its nodes or its links.
+    """Yield assumptions about ignored switch settings that affect the draft scenario's VLAN, nodes or links.
 
-    ``other_vlans`` are the VLANs that can affect the cluster through the bridge of a node.
+    ``other_vlans`` lists additional VLANs that can affect the cluster through a node's host bridge.
     """
     required = site.unnamed_vlans()
     yield from _tagged_queries(site)
@@ -51,9 +51,11 @@ def switch_assumptions(site: Site, other_vlans: Collection[int] = ()) -> Iterato
 
 
 def _tagged_queries(site: Site) -> Iterator[Assumption]:
-    """Yield the trunks that send tagged queries in the VLAN that is untagged on a bridge's uplink.
+    """Yield an assumption for each switch trunk that sends tagged queries in the native VLAN of a host
+    bridge's uplink.
 
-    Linux accepts these frames, whereas the planner disconnects a VLAN that is tagged at only one end.
+    Linux accepts these frames, whereas the planner disconnects a VLAN that is tagged at only one end of a
+    link.
     """
     for bridge in site.bridges.values():
         pvid = None if bridge.uplink is None else untagged_vlan(bridge.uplink)
@@ -75,7 +77,7 @@ def _tagged_queries(site: Site) -> Iterator[Assumption]:
 
 
 def _peers(site: Site, switch: str) -> dict[str, str]:
-    """Return the node or switch that each port leads to, including the members of LAGs."""
+    """Return the node or switch that is connected to each port of a switch, including LAG member ports."""
     peers = dict(site.peers[switch])
     for node in site.nodes:
         places = [place for place in site.places[node.name] if place.vlan == node.vlan]
@@ -87,7 +89,9 @@ def _peers(site: Site, switch: str) -> dict[str, str]:
 
 
 def _ports(site: Site, switch: str, peers: dict[str, str]) -> Iterator[Assumption]:
-    """Yield the ports of nodes and links that have settings which the draft cannot express."""
+    """Yield assumptions about connected switch ports that have settings which a draft scenario cannot
+    express.
+    """
     for name, peer in peers.items():
         port, group = site.index.parsed(switch, name), site.index.group(switch, name)
         if port.mode not in KNOWN_MODES:
@@ -110,7 +114,9 @@ def _ports(site: Site, switch: str, peers: dict[str, str]) -> Iterator[Assumptio
 
 
 def _vlan(site: Site, switch: str, peers: dict[str, str], is_required: bool) -> Iterator[Assumption]:
-    """Yield the cluster's VLAN if the scenario has it although the switch may not create it."""
+    """Yield an assumption if the scenario uses the cluster's VLAN on a switch that may not define
+    that VLAN.
+    """
     vlan = site.vlan or DEFAULT_VLAN
     exists = site.devices[switch].has_vlan(vlan)
     users = [name for name in peers if site.index.forwards(switch, name, vlan)]
@@ -121,7 +127,9 @@ def _vlan(site: Site, switch: str, peers: dict[str, str], is_required: bool) -> 
 
 
 def _multicast(site: Site, switch: str) -> Iterator[Assumption]:
-    """Yield the snooping and querier settings that the draft omits or completes."""
+    """Yield assumptions about the snooping and querier settings that the draft scenario omits or has to
+    guess.
+    """
     device, vlan = site.devices[switch], site.vlan
     subject = "" if vlan is None else vlan_subject(vlan)
     settings = vlan_settings(device, vlan)
@@ -149,7 +157,10 @@ def _multicast(site: Site, switch: str) -> Iterator[Assumption]:
 
 
 def _static_entries(site: Site, switch: str) -> Iterator[Assumption]:
-    """Yield the router ports and static groups on ports whose neighbour is not part of the draft."""
+    """Yield assumptions about static router ports and static groups that the draft scenario omits.
+
+    These settings are omitted if the port leads to a device that is not part of the draft.
+    """
     device, known = site.devices[switch], site.transcribers[switch].labels(site.vlan)
     own = device.snooping.vlans.get(site.vlan or 0)
     if State.DISABLED in {device.snooping.state, own.state if own else None}:
@@ -172,7 +183,10 @@ def _static_entries(site: Site, switch: str) -> Iterator[Assumption]:
 def _ignored_lines(
     site: Site, switch: str, peers: dict[str, str], other_vlans: Collection[int]
 ) -> Iterator[Assumption]:
-    """Yield the lines that were not understood, except those that only concern unrelated ports or VLANs."""
+    """Yield assumptions about the switch configuration lines that were not understood.
+
+    Lines that apply only to unrelated ports or VLANs are skipped.
+    """
     configuration = site.switches[switch]
     ledger, vlan = configuration.ledger, site.vlan or DEFAULT_VLAN
     ignored = [(line, note) for line, fate, note in ledger if fate is LineStatus.NOT_UNDERSTOOD]
@@ -201,7 +215,10 @@ def _ignored_lines(
 
 
 def _rank(ledger: LineCoverage, line: Line) -> int:
-    """Sort the settings of ports and VLANs first, because a summary shows the first line of each reason."""
+    """Return a sort key that puts port and VLAN settings before other configuration lines.
+
+    The order matters because a summary shows only the first line for each reason.
+    """
     is_in_interface = any(
         "".join(clause.context[:1]).startswith("interface") for clause in ledger.clauses(line)
     )

@@ -1,4 +1,4 @@
-"""Transcribes the ports, VLANs and filters of a switch into its scenario entry."""
+"""Converts the ports, VLANs and filters of a parsed switch to the switch's definition in a scenario file."""
 
 from __future__ import annotations
 
@@ -15,18 +15,24 @@ from multicast_harness.ingest.draft.switch_settings import vlan_settings
 _Entry = dict[str, ScenarioValue]
 _ACL_KEYS = ("action", "protocol", "source", "destination", "source_ports", "destination_ports")
 _ALWAYS_CITED = frozenset({"port", "lacp", "storm_control", "refused_groups"})
-"""The source lines of a port that have no key of the same name in its entry."""
+"""The port settings whose configuration line numbers are always cited in a draft scenario.
+
+The line of any other setting is cited only if the port's definition in the scenario has a key with the same
+name.
+"""
 _SECONDARY = frozenset({"isolated", "community"})
 _BORROWS_ADDRESS = frozenset({"cisco-ios"})
-"""Platforms whose querier uses the address of another interface if the SVI of its VLAN has none."""
+"""The platforms whose querier uses another interface's address if the VLAN's own interface (SVI) has no
+address.
+"""
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class SwitchTranscriber:
-    """Writes the entry of one switch.
+    """Builds the definition of one switch for a scenario file.
 
-    ``connected`` are the ports and LAGs that nodes and links use, and ``addresses`` are the addresses that
-    the switch may be given in the cluster's VLAN.
+    ``connected`` lists the ports and LAGs that nodes and links use. ``addresses`` lists the addresses that
+    may be assigned to the switch in the cluster's VLAN.
     """
 
     name: str
@@ -38,7 +44,10 @@ class SwitchTranscriber:
     mlag_peer: str = ""
 
     def entry(self, vlans: Collection[int] | None, ports: Collection[str], mtu: int | None) -> _Entry:
-        """Return the entry with some VLANs, ports and LAGs. ``vlans`` is None if the network has no VLANs."""
+        """Return the switch's definition for a scenario file, including the given VLANs, ports and LAGs.
+
+        ``vlans`` is None if the network has no VLANs.
+        """
         found: _Entry = {"profile": self.configuration.platform.profile}
         if mtu is not None:
             found["mtu"] = mtu
@@ -58,7 +67,9 @@ class SwitchTranscriber:
         return found
 
     def labels(self, vlan: int | None) -> dict[str, str]:
-        """Map the connected ports of a VLAN, and their members, to their names in the scenario."""
+        """Map the connected switch ports in a VLAN, including LAG member ports, to the port names that the
+        scenario uses.
+        """
         ports = (self.index.port(self.name, name) for name in self.connected)
         return {
             name: port.name
@@ -68,7 +79,7 @@ class SwitchTranscriber:
         }
 
     def vlan(self, number: int) -> _Entry:
-        """Return the settings of a VLAN."""
+        """Return the scenario settings for one VLAN of the switch."""
         declared, svi = self._device.vlans.get(number), svi_of(self._device, number)
         found: _Entry = {}
         lines: dict[str, int] = {}
@@ -90,7 +101,7 @@ class SwitchTranscriber:
         return found | self._lines(lines)
 
     def used_acls(self, ports: Iterable[str], vlans: Iterable[int]) -> dict[str, tuple[AclEntry, ...]]:
-        """Return the ACLs that are applied to some ports and VLANs."""
+        """Return the access lists that are applied to the given switch ports and VLANs."""
         svis = (svi_of(self._device, number) for number in vlans)
         users: tuple[Port | RoutedInterface, ...] = (
             *(self.index.port(self.name, name) for name in ports),
@@ -116,7 +127,7 @@ class SwitchTranscriber:
         return found | ({"line": f"{self.configuration.ledger.source}:{entry.line}"} if entry.line else {})
 
     def _port_limits(self, ports: Iterable[Port]) -> _Entry:
-        """Return the storm control and the IGMP filters of some ports."""
+        """Return the scenario settings for storm control and IGMP filters on the given switch ports."""
         rates: _Entry = {}
         refused: dict[str, tuple[str, ...]] = {}
         for port in (port for port in ports if port.mode in {"access", "trunk"}):
@@ -129,7 +140,10 @@ class SwitchTranscriber:
         return {key: value for key, value in limits.items() if value}
 
     def _port_entries(self, name: str) -> Iterator[tuple[str, _Entry]]:
-        """Yield the entry of a port or LAG, and those of the members that have their own settings."""
+        """Yield the name and scenario settings of a switch port or LAG.
+
+        For a LAG, also yield each member port that has individual settings.
+        """
         port = self.index.port(self.name, name)
         found = vlan_keys(port) | self._link_keys(port, self._device.max_packet_size())
         if port.members:
@@ -158,7 +172,10 @@ class SwitchTranscriber:
 
 
 def vlan_keys(port: Port) -> _Entry:
-    """Return the mode and VLANs of a port, which must have its defaults applied. Defaults are omitted."""
+    """Return the scenario settings for a switch port's mode and VLANs, omitting default values.
+
+    The platform's defaults must already be applied to the port.
+    """
     if port.mode in {"routed", "monitor"}:
         return {"mode": port.mode}
     if port.mode != "trunk":
@@ -177,7 +194,9 @@ def svi_of(device: Device, vlan: int | None) -> RoutedInterface | None:
 
 
 def borrows_address(device: Device) -> bool:
-    """Return whether the querier of a VLAN whose SVI is down may send from another interface's address."""
+    """Return whether a switch's querier may use another interface's address when the VLAN's own interface
+    (SVI) is down.
+    """
     return device.platform in _BORROWS_ADDRESS and has_address(device)
 
 

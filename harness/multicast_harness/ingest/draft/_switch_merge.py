@@ -1,6 +1,7 @@
-"""A three-way merge of a switch's settings: the scenario, the configuration and the previous import.
+"""Three-way merge of a switch's settings from the scenario, the configuration and the previous import.
 
-The previous import is known only by the digests of its keys and values, which the scenario's record stores.
+Only digests of the previously imported keys and values are available. They are stored in the import record, a
+comment at the end of the scenario file.
 """
 
 from __future__ import annotations
@@ -23,23 +24,27 @@ _PLATFORM_DEFAULTS = frozenset(
         *("unregistered", "report_suppression", "on_topology_change", "topology_change_queries", "lookup"),
     }
 )
-"""The settings that take their value from the profile if the configuration does not mention them."""
+"""The switch settings that default to the platform profile's value if the configuration omits them."""
 _IMPORTED_KEYS = _PLATFORM_DEFAULTS | {
     *("profile", "mtu", "vlans", "name", "address", "querier", "mld"),
     *("router_ports", "fast_leave_ports", "static_groups"),
     *("ports", "acls", "mlag_peer", "vlan_aware", "vlan_snooping", "forward_firewall", "host"),
     *("state", "svi", "private", "acl_in", "acl_out", "storm_control", "refused_groups", "lines"),
 }
-"""The settings of a switch or VLAN that an import can write. All others belong to the user."""
+"""The switch and VLAN settings that an import can write. All other settings are left to the user."""
 _GROUPINGS = frozenset({"vlans", "mld", "static_groups", "ports", "acls", "refused_groups", "storm_control"})
-"""Keys that only group other settings. In contrast, a VLAN or a querier has an effect even if it is empty."""
+"""The scenario keys that only group other settings and have no effect when they are empty.
+
+In contrast, a VLAN or a querier has an effect even if it has no settings.
+"""
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class MergedSwitch:
-    """The settings of a switch after a re-import, and one line for each value that was changed or kept.
+    """The settings of a switch after a re-import, with a note for each value that was changed or kept.
 
-    ``conflicts`` describes the manual edits that contradict the configuration, by the path of their key.
+    ``conflicts`` maps the key path of each manual edit that contradicts the configuration to a description of
+    the conflict.
     """
 
     settings: Data
@@ -48,7 +53,7 @@ class MergedSwitch:
 
 
 def record_group(switch: str) -> str:
-    """Return the group under which the record lists the settings of a switch."""
+    """Return the key under which a scenario's import record lists the settings of a switch."""
     return digest_of(f"settings of {switch}")
 
 
@@ -63,7 +68,7 @@ def digests(settings: Data, path: _Path = ()) -> Iterator[str]:
 
 
 def merge_switch(name: str, written: Data, imported: Data, previous: Set[str] | None) -> MergedSwitch:
-    """Merge the settings of a scenario with newly imported ones.
+    """Merge the settings of a switch in an existing scenario with the newly imported settings.
 
     ``previous`` contains the digests of the previous import. If it is None, manual edits cannot be
     recognised, and the configuration replaces every setting that an import can write.
@@ -74,7 +79,7 @@ def merge_switch(name: str, written: Data, imported: Data, previous: Set[str] | 
 
 
 class _Merge:
-    """The state of one merge. None represents a value that is absent."""
+    """The state of the three-way merge of one switch's settings. None represents an absent value."""
 
     def __init__(self, switch: str, profile: str, previous: Set[str] | None) -> None:
         self._switch, self._profile, self._previous = switch, profile, previous
@@ -102,7 +107,7 @@ class _Merge:
         return merged
 
     def _moves_to_querier(self, path: _Path, old: Data, new: Data) -> bool:
-        """Return whether the configuration now has a querier that uses the address of the switch."""
+        """Return whether the re-imported configuration adds a querier that uses the switch's own address."""
         querier = mapping(new.get("querier"))
         is_new = not self._was_imported((*path, "querier"), querier)
         return is_new and "address" in querier and old.get("address") == querier["address"]
@@ -125,7 +130,10 @@ class _Merge:
         return new
 
     def _was_imported(self, path: _Path, value: Any) -> bool:
-        """Return whether the previous import had this value, or also lacked it."""
+        """Return whether the previous import wrote the same value at a key path.
+
+        If ``value`` is None, return whether the previous import also had no value there.
+        """
         if self._previous is None:
             return False
         if value is None:
@@ -151,7 +159,10 @@ class _Merge:
             self.conflicts[key] = f"the scenario {_sets(old)}, but the configuration {_sets(new)}"
 
     def _is_unverified_default(self, path: _Path) -> bool:
-        """Return whether the profile only guesses this value, so that the user may supply it."""
+        """Return whether the switch profile's default for a setting is unverified.
+
+        The user may supply the real value of such a setting.
+        """
         if path[-2:-1] == ("querier",):
             setting = f"querier_defaults.{path[-1]}"
         elif path[-1] in _PLATFORM_DEFAULTS:
@@ -163,7 +174,10 @@ class _Merge:
 
 
 def _is_source_line(path: _Path) -> bool:
-    """Return whether a key only cites configuration lines. Every import replaces such keys."""
+    """Return whether a scenario key only records configuration line numbers.
+
+    Every import replaces such keys.
+    """
     return path[-1] == "lines" and len(path) != 2
 
 
@@ -174,7 +188,10 @@ def _without_lines(value: Any) -> Any:
 
 
 def _belongs_to_user(path: _Path, value: Any) -> bool:
-    """Return whether a value is the user's own profile, or a setting that no import writes."""
+    """Return whether a scenario value must be left unchanged by imports.
+
+    This applies to a custom profile file and to any setting that imports never write.
+    """
     if path == ("profile",):
         return isinstance(value, str) and profiles.is_file(value)
     if path[0] in {"ports", "acls"}:
@@ -188,7 +205,7 @@ def _is_grouping(path: _Path) -> bool:
 
 
 def _children(path: _Path, value: Any) -> Data | None:
-    """Return the nested settings of a value, or None if the value must be merged as a whole."""
+    """Return the settings nested in a switch setting, or None if its value must be merged as a whole."""
     if path == ("vlans",) and isinstance(value, list | tuple):
         return {str(number): {} for number in value}
     if (value is None and _is_grouping(path)) or (path[-1] == "querier" and normalized(value) == "on"):

@@ -1,7 +1,8 @@
-"""Selects the VLANs, besides those of the nodes, that a draft must contain.
+"""Selects the VLANs that a draft scenario must include in addition to the VLANs of the cluster nodes.
 
-A Linux bridge has one querier state for all of its VLANs, so a querier in any VLAN that reaches the bridge
-affects the cluster. Uplinks usually allow every VLAN, so equivalent VLANs are represented by one of them.
+A Linux bridge shares one querier state between all its VLANs, so a querier in any VLAN that reaches the
+bridge affects the cluster. Uplinks usually allow every VLAN, so the draft includes only one representative of
+each set of equivalent VLANs.
 """
 
 from __future__ import annotations
@@ -18,7 +19,10 @@ from multicast_harness.ingest.draft.model import DraftLink, ScenarioValue
 from multicast_harness.ingest.draft.ports import DEFAULT_VLAN
 
 MAX_UNGROUPED = 8
-"""Up to this number of other VLANs are all listed, even if some are equivalent."""
+"""The maximum number of additional VLANs that a draft scenario lists individually.
+
+Above this limit, equivalent VLANs are replaced by a single representative.
+"""
 _LABELS = frozenset({"name", "lines", "line", "address"})
 
 
@@ -29,7 +33,7 @@ def configured_vlans(device: Device) -> set[int]:
 
 
 def joined_vlans(index: PortIndex, links: Sequence[DraftLink]) -> Iterator[int]:
-    """Yield the untagged VLANs of the links whose ends disagree about them."""
+    """Yield the VLANs that are joined by a native VLAN mismatch between the two ends of a link."""
     for link in (link for link in links if all(link.ports)):
         untagged = {vlan for end in link.ends if (vlan := untagged_vlan(index.group(*end)))}
         yield from untagged if len(untagged) > 1 else ()
@@ -41,7 +45,10 @@ def bridged_vlans(
     bridges: Sequence[HostBridge],
     listed: Collection[int],
 ) -> dict[int, tuple[int, ...]]:
-    """Return the VLANs that reach a bridge and are not ``listed``, each with those that it represents."""
+    """Return the additional VLANs that reach a host bridge, excluding the VLANs in ``listed``.
+
+    Each returned VLAN maps to the equivalent VLANs that it represents in the draft scenario.
+    """
     bridges = [bridge for bridge in bridges if bridge.uplink is not None]
     ends = [end for bridge in bridges for end in bridge.ends]
     if not ends or not switches:
@@ -69,7 +76,9 @@ def bridged_vlans(
 
 
 def group_remarks(groups: Mapping[int, Sequence[int]]) -> Iterator[str]:
-    """Yield a remark for each VLAN that represents others."""
+    """Yield a remark for each VLAN that stands in for other VLANs with the same settings in a
+    draft scenario.
+    """
     for vlan, others in groups.items():
         if others:
             yield f"VLAN {vlan} also represents these VLANs with the same settings: {format_ranges(others)}"

@@ -17,7 +17,10 @@ from multicast_harness.scenario.source.reader import resolve
 KeyPath = tuple[str | int, ...]
 _LOADER: type = getattr(yaml, "CSafeLoader", yaml.SafeLoader)
 _LINKS = ("network", "links")
-"""The sequence whose items are updated in place, so that each keeps its comment."""
+"""The key path of a scenario's list of links.
+
+The items of this YAML list are edited in place, so that each link keeps its comment.
+"""
 _COMMENT = re.compile(r"#.*")
 _COMMENT_OR_INDICATOR = re.compile(r"#.*|([-?])")
 _COMMENT_OR_COMMA = re.compile(r"(#.*)|,")
@@ -25,7 +28,10 @@ _COMMENT_OR_COMMA = re.compile(r"(#.*)|,")
 
 @dataclass(slots=True, kw_only=True, eq=False)
 class _Span:
-    """A YAML node and its character range. A block collection ends at the end of its last line."""
+    """A YAML node and its character range in the document.
+
+    The range of a block collection extends to the end of the collection's last line.
+    """
 
     start: int
     end: int
@@ -33,7 +39,7 @@ class _Span:
     entries: list[_Entry] = field(default_factory=list)
     is_block: bool = False
     target: _Span | None = None
-    """The anchored node, if this node is an alias."""
+    """The anchored YAML node that an alias refers to, or None if this node is not an alias."""
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -56,17 +62,17 @@ def normalized(value: Any) -> Any:
 
 
 def edited(text: str, wanted: Mapping[str, Any], blocks: Mapping[KeyPath, Sequence[str]]) -> str:
-    """Return a valid YAML text, changed so that it contains the wanted data.
+    """Edit a valid YAML document so that it contains the data in ``wanted``, and return the new text.
 
     New entries are written in flow style, unless ``blocks`` has unindented lines for their path and their
-    parent is in block style. The caller must parse the result to confirm it.
+    parent is in block style. The caller must parse the result to verify it.
     """
     root = _Parser(text).root()
     return text[: root.start] + _Editor(text, blocks).render(root, wanted, ()) + text[root.end :]
 
 
 def paths_at(text: str, positions: Iterable[tuple[int, int]]) -> Iterator[KeyPath]:
-    """Yield the path of the innermost entry at each position, given as a line and a column."""
+    """Yield the key path of the innermost YAML entry at each (line, column) position."""
     root = _Parser(text).root()
     line_starts = [0, *(match.end() for match in re.finditer("\n", text))]
     for line, column in positions:
@@ -81,7 +87,7 @@ def paths_at(text: str, positions: Iterable[tuple[int, int]]) -> Iterator[KeyPat
 
 
 class _Parser:
-    """Builds the tree of spans from PyYAML's events."""
+    """Builds a tree of YAML nodes with their character ranges from PyYAML's parser events."""
 
     def __init__(self, text: str) -> None:
         self._text = text
@@ -133,7 +139,7 @@ def _end_of_line(text: str, position: int) -> int:
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class _Change:
-    """An entry of the edited collection. ``old`` is None for a new entry."""
+    """A planned change to one entry of a YAML mapping or sequence. ``old`` is None for a new entry."""
 
     old: _Entry | None
     name: str | int
@@ -142,13 +148,16 @@ class _Change:
 
 
 class _Editor:
-    """Renders spans with new data, in document order."""
+    """Rewrites the text of YAML nodes with new data, in document order."""
 
     def __init__(self, text: str, blocks: Mapping[KeyPath, Sequence[str]]) -> None:
         self._text = text
         self._blocks = blocks
         self._written: dict[_Span, Any] = {}
-        """The new data of the nodes that remain. An alias remains only if its anchor has the right data."""
+        """The new data of each YAML node that is kept.
+
+        An alias is kept only if its anchor has the required data.
+        """
 
     def render(self, node: _Span, wanted: Any, path: KeyPath) -> str:
         if not self._remains(node, wanted):
@@ -164,7 +173,7 @@ class _Editor:
         return self._block(node, changes, path) if node.is_block else self._flow(node, changes, path)
 
     def _remains(self, node: _Span, wanted: Any) -> bool:
-        """Return whether a node can be kept or edited, instead of being replaced as a whole."""
+        """Return whether a YAML node can be kept or edited in place, instead of being replaced as a whole."""
         if node.target is not None:
             is_there = node.target in self._written
             return is_there and normalized(self._written[node.target]) == normalized(wanted)
@@ -233,12 +242,15 @@ class _Editor:
         return "".join(pieces) + text[position : node.end]
 
     def _inline_comments(self, entry: _Entry) -> str:
-        """Return the comments of an entry, followed by the indentation at which the text can continue."""
+        """Return the comments of a YAML entry as text.
+
+        Each comment is followed by a newline and by the indentation of the entry.
+        """
         indent = " " * (entry.start - self._text.rfind("\n", 0, entry.start))
         return "".join(f" {comment}\n{indent}" for comment in self._comments(entry, entry.value.end))
 
     def _comments(self, entry: _Entry, end: int) -> Iterator[str]:
-        """Yield the comments of an entry that is removed or replaced."""
+        """Yield the comments inside a YAML entry that is being removed or replaced."""
         position = entry.start
         for leaf in (*_leaves(entry), _Span(start=end, end=end)):
             yield from _COMMENT.findall(self._text, position, leaf.start)
@@ -260,7 +272,10 @@ def _new_entry(change: _Change, item_prefix: str) -> str:
 
 
 def _changes(node: _Span, wanted: Any) -> list[_Change]:
-    """Pair the entries of a collection with their new data. A new entry follows its predecessor."""
+    """Pair the entries of a YAML mapping or sequence with their new data.
+
+    A new entry is inserted after the entry that precedes it in the new data.
+    """
     if not node.entries:
         return []
     old_keys: Sequence[Hashable]

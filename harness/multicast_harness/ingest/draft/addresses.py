@@ -17,13 +17,17 @@ from multicast_harness.ingest.draft.uplinks import is_in_subnet
 
 _DEFAULT_PREFIX = 24
 _FIRST_ASSIGNED_HOST = 101
-"""The first host number assigned in a large subnet. Administrators tend to allocate from both ends."""
+"""The first host number that is assigned automatically in a large subnet.
+
+The value avoids both ends of the subnet, where administrators tend to allocate addresses.
+"""
 
 
 def subnet_of(found: Sequence[Configuration], vlan: int | None, nodes: Iterable[str]) -> str:
-    """Return the subnet of the VLAN, taken from a routed interface, a node or a querier, in that order.
+    """Return the subnet of the cluster's VLAN.
 
-    Raises ScenarioError if a node's address is invalid.
+    The subnet is taken from a routed interface, a node address or a querier address, in that order of
+    preference. Raises ScenarioError if a node's address is invalid.
     """
     nodes = [_checked(address, found) for address in nodes if address]
     for configuration in found:
@@ -55,7 +59,10 @@ def switch_addresses(devices: Mapping[str, Device], vlan: int | None, subnet: st
 def with_addresses(
     nodes: Sequence[DraftNode], found: Sequence[Configuration], vlan: int | None, subnet: str
 ) -> tuple[DraftNode, ...]:
-    """Assign an unused address to each node that has none. The next free one might belong to a querier."""
+    """Assign an unused address to each node that has no address.
+
+    The addresses are assigned explicitly because the next address in sequence might belong to a querier.
+    """
     if not subnet:
         return tuple(nodes)
     taken = {node.address for node in nodes}
@@ -71,7 +78,7 @@ def with_addresses(
 
 
 def _is_valid(address: str) -> bool:
-    """Return whether a text is an IPv4 address, with or without a prefix length."""
+    """Return whether a string is an IPv4 address, with or without a prefix length."""
     try:
         IPv4Interface(address)
     except ValueError:
@@ -80,7 +87,11 @@ def _is_valid(address: str) -> bool:
 
 
 def _checked(address: str, found: Sequence[Configuration]) -> str:
-    """Return a node's address. Raises ScenarioError at the line that contains an invalid one."""
+    """Validate a node's IPv4 address and return it unchanged.
+
+    If the address is invalid, raise a ScenarioError that points to the configuration line containing the
+    address.
+    """
     if _is_valid(address):
         return address
     ordered = sorted(found, key=lambda configuration: configuration.device.cluster is None)
@@ -113,9 +124,10 @@ def _queriers(found: Sequence[Configuration], vlan: int | None) -> Iterator[str]
 
 
 def _hosts(network: IPv4Network) -> Iterator[str]:
-    """Yield the host addresses of a network in order of preference, starting at 101 in a large network.
+    """Yield the host addresses of a subnet in the order in which they are assigned to nodes.
 
-    The highest addresses come last because the planner assigns them to switches.
+    A large subnet starts at host number 101. The highest addresses come last because the planner assigns them
+    to switches.
     """
     first = int(network.network_address)
     count = network.num_addresses - 1

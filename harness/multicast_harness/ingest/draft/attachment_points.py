@@ -14,10 +14,11 @@ from multicast_harness.ingest.draft.uplinks import Uplink
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class AttachmentPoint:
-    """A node's link at a switch, with its VLAN there. ``why`` cites the source line.
+    """A switch port or LAG to which a node is connected, and the node's VLAN on that port.
 
-    ``lag`` is the LAG that contains the port. If the source refers to the whole LAG, ``port`` is None.
-    ``said`` is source text that may name the node's interface.
+    ``why`` cites the input line that shows the connection. ``lag`` is the LAG that contains the port. If the
+    input refers to the whole LAG, ``port`` is None. ``said`` is input text that may name the node's
+    interface.
     """
 
     switch: str
@@ -27,9 +28,11 @@ class AttachmentPoint:
     lag: Port | None = None
     said: str = ""
     lacks_tag: bool = False
-    """Whether the trunk carries the cluster's VLAN tagged while the node sends untagged frames."""
+    """Whether the port is a trunk that tags the cluster's VLAN, although the node sends untagged frames."""
     is_certain: bool = False
-    """Whether the link is known to carry the cluster's traffic, whatever the VLANs of the port."""
+    """Whether the node's link is known to carry cluster traffic, regardless of the switch port's VLAN
+    settings.
+    """
 
     @property
     def name(self) -> str:
@@ -51,9 +54,10 @@ def find_attachment_points(
     *,
     index: PortIndex | None = None,
 ) -> tuple[AttachmentPoint, ...]:
-    """Return a node's switch ports, matched by name and address. Neighbour tables take precedence.
+    """Return the switch ports to which a node is connected, found by matching the node's name and address.
 
-    Ports that are shut down come last. Pass an ``index`` of the devices to look up several nodes.
+    Neighbour tables take precedence over port descriptions, and ports that are shut down come last. When
+    looking up several nodes, pass an ``index`` of the switches' ports.
     """
     index = index or PortIndex(devices)
     found: dict[tuple[str, str], AttachmentPoint] = {}
@@ -72,7 +76,9 @@ def find_attachment_points(
 
 
 def with_tags(place: AttachmentPoint, way: Uplink | None, vlan: int | None) -> AttachmentPoint:
-    """Move a place to the native VLAN of its trunk if the node is known to send untagged frames."""
+    """Assign an attachment point to the native VLAN of its trunk if the node is known to send untagged
+    frames.
+    """
     trunk = place.lag or place.port
     if way is None or not way.address or way.vlan is not None or trunk is None or trunk.mode != "trunk":
         return place
@@ -82,7 +88,11 @@ def with_tags(place: AttachmentPoint, way: Uplink | None, vlan: int | None) -> A
 
 
 def vlan_mismatch_warning(place: AttachmentPoint, node: str, way: Uplink | None, vlan: int | None) -> str:
-    """Return a warning about a port that only appears to be in the VLAN, or else an empty string."""
+    """Return a warning if a node's switch port only appears to be in the cluster's VLAN.
+
+    This applies if the node sends tagged frames to an access port, or if the port has no VLAN configuration.
+    Otherwise, return an empty string.
+    """
     port = place.lag or place.port
     if port is None or vlan is None or place.vlan != vlan:
         return ""
@@ -95,7 +105,7 @@ def vlan_mismatch_warning(place: AttachmentPoint, node: str, way: Uplink | None,
 
 
 def missing_vlan_remark(place: AttachmentPoint, node: str, vlan: int | None) -> str:
-    """Return the remark for a node's port that does not carry the cluster's VLAN."""
+    """Return a message stating that a node's switch port does not connect the node to the cluster's VLAN."""
     port = place.port or place.lag
     called = "" if port is None else f"{port.name} on {place.switch}"
     if place.lacks_tag:
@@ -104,7 +114,7 @@ def missing_vlan_remark(place: AttachmentPoint, node: str, vlan: int | None) -> 
 
 
 def format_port_description(switch: str, port: Port) -> str:
-    """Format the description of a port, prefixed with the port and its switch."""
+    """Format a port's description, prefixed with the names of the port and its switch."""
     return f"{port.name} on {switch}: {port.description}"
 
 

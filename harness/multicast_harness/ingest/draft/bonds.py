@@ -39,9 +39,9 @@ _MIIMON_MS = 100
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class DraftBond:
-    """A bond in scenario terms. ``ends`` lists the switch of each member link.
+    """A bond as it will be written to a draft scenario. ``ends`` lists the switch of each member link.
 
-    If the bond requires several switches to act as one, ``as_one`` lists them.
+    If the bond requires a multi-chassis LAG, ``as_one`` lists the switches involved.
     """
 
     mode: str
@@ -51,12 +51,18 @@ class DraftBond:
     as_one: tuple[str, ...] = ()
     remarks: tuple[str, ...] = ()
     ports: tuple[tuple[str, str], ...] = ()
-    """The switch and port of each member link. An unknown port is an empty string."""
+    """The switch and port to which each member link of the bond is connected.
+
+    An unknown port is an empty string.
+    """
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class _MemberLink:
-    """A member link at a switch. ``interface`` is the host's member interface, if the input names it."""
+    """One member link of a node's bond, identified by its switch port.
+
+    ``interface`` is the host's member interface, if the input names that interface.
+    """
 
     place: AttachmentPoint
     interface: str = ""
@@ -66,9 +72,9 @@ class _MemberLink:
 def bond(
     name: str, way: Uplink | None, places: Sequence[AttachmentPoint], guesses: Sequence[str]
 ) -> DraftBond | None:
-    """Return the bond of a node, or None if it has no bond with at least two links.
+    """Return the bond of a node, or None if the node has no bond with at least two member links.
 
-    ``guesses`` are the switches to use for links whose far end is unknown.
+    ``guesses`` are the switches to use for member links whose switch is unknown.
     """
     own = way.bond if way is not None else None
     members = list(own.members) if own is not None else []
@@ -100,9 +106,10 @@ def bond(
 def _ends(
     members: Sequence[str], cables: Sequence[_MemberLink], guesses: Sequence[str], count: int
 ) -> tuple[tuple[str, str], ...]:
-    """Return the switch and port of each link, in member order. Unknown links go to the first known switch.
+    """Return the switch and port of each member link of a bond, in the order of the member interfaces.
 
-    A LAG whose members are missing from the input stands for all the links that are left.
+    Links with an unknown switch are assigned to the first known switch. If the input omits the member ports
+    of a switch LAG, all remaining links are assigned to that LAG.
     """
     if not cables:
         return tuple((guesses[number % len(guesses)], "") for number in range(count))
@@ -118,7 +125,10 @@ def _ends(
 
 
 def _member_links(places: Sequence[AttachmentPoint], own: Port | None) -> Iterator[_MemberLink]:
-    """Yield each member link once. A LAG contributes all its members, even those that are not described."""
+    """Yield each member link of a node's bond once.
+
+    If a switch LAG leads to the node, all of its member ports are included, even ports without a description.
+    """
     members = own.members if own is not None else []
     found = _bond_places(places, own) if own is not None else places
     for place in found:
@@ -133,7 +143,10 @@ def _member_links(places: Sequence[AttachmentPoint], own: Port | None) -> Iterat
 
 
 def _bond_places(places: Sequence[AttachmentPoint], own: Port) -> Sequence[AttachmentPoint]:
-    """Drop the places that belong to other interfaces, provided the input uses the node's interface names."""
+    """Filter a node's switch ports, removing the ports that connect to interfaces outside the bond.
+
+    The filter applies only if the port descriptions or neighbour tables use the node's interface names.
+    """
     mine = {own.name, *own.members}
     named = [(place, set(_INTERFACE.findall(place.said))) for place in places]
     if not any(names & mine for _, names in named):
@@ -142,7 +155,10 @@ def _bond_places(places: Sequence[AttachmentPoint], own: Port) -> Sequence[Attac
 
 
 def _switch_lag_mode(cables: Sequence[_MemberLink]) -> str:
-    """Return the LAG mode that the switches use for all these links, or an empty string if there is none."""
+    """Return the LAG mode that the switches use for all member links of a bond.
+
+    Return an empty string if the links have no LAG mode in common.
+    """
     found = {link.place.lag.bundling or "static" if link.place.lag is not None else "" for link in cables}
     return found.pop() if len(found) == 1 else ""
 
@@ -169,7 +185,7 @@ def _settings(own: Port | None, mode: str, members: Sequence[str]) -> Iterator[t
 
 
 def _lag_mismatches(called: str, mode: str, cables: Sequence[_MemberLink]) -> Iterator[str]:
-    """Yield a remark for each link whose LAG settings on the switch do not match the node's bond."""
+    """Yield a warning for each member link whose LAG settings on the switch do not match the node's bond."""
     for link in cables:
         port, lag = link.place.port, link.place.lag
         if port is None and lag is None:

@@ -1,4 +1,6 @@
-"""The multicast settings of host bridges, and their form in the outline of a draft."""
+"""Converts the multicast settings of host bridges, and builds the simplified form of a bridge without VLANs
+or port names.
+"""
 
 from __future__ import annotations
 
@@ -22,10 +24,10 @@ _COUNTS = {"startup_count": "startup_count", "igmp_version": "version"}
 def attach_to_bridge(
     node: DraftNode, way: Uplink | None
 ) -> tuple[DraftNode, DraftSwitch | None, DraftLink | None]:
-    """Move a node behind its own snooping bridge, and return the node, the bridge and the uplink.
+    """Attach a node to its host's snooping bridge, and return the node, the bridge and the bridge's uplink.
 
-    The bridge has no VLANs and no named ports. The bridge and the link are None if the node has no such
-    bridge. The link is also None for a bond.
+    The returned bridge has no VLANs and no named ports. The bridge and the uplink are None if the host has no
+    snooping bridge. The uplink is also None if the host uses a bond.
     """
     bridge = way.bridge if way is not None else None
     if way is None or bridge is None or bridge.snooping.is_on is False:

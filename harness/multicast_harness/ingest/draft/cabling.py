@@ -18,9 +18,10 @@ from multicast_harness.ingest.draft.names import (
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class DiscoveredEnd:
-    """One end of a link. ``interface`` is the port name in the neighbour table.
+    """One end of a link that was found in a neighbour table.
 
-    ``port`` is None if no configuration defines the port.
+    ``interface`` is the port name as the table prints it. ``port`` is None if no configuration defines the
+    port.
     """
 
     name: str
@@ -39,7 +40,9 @@ class DiscoveredLink:
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class DiscoveredLinks:
-    """All known links, and the names of the devices that may be at their ends."""
+    """All links found in neighbour tables, and the names of the switches and nodes that the links may
+    connect.
+    """
 
     cables: tuple[DiscoveredLink, ...] = ()
     known: frozenset[str] = frozenset()
@@ -59,13 +62,13 @@ class DiscoveredLinks:
                     self._by_port.setdefault((end.name, name), []).append((position, other.name))
 
     def at(self, switch: str, port: Port) -> tuple[str, ...]:
-        """Return the devices connected to a port or to another member of its LAG."""
+        """Return the devices that are connected to a switch port or to another member of the port's LAG."""
         names = (port.name, port.lag, *port.members)
         found = {entry for name in names for entry in self._by_port.get((switch, name), ())}
         return tuple(name for _, name in sorted(found))
 
     def leading_to(self, name: str) -> Sequence[DiscoveredLink]:
-        """Return the links from a switch to a device."""
+        """Return the links that neighbour tables show from any switch to the named device."""
         return self._by_device.get(name, ())
 
     def contradicts(self, switch: str, port: Port, name: str) -> bool:
@@ -77,7 +80,10 @@ class DiscoveredLinks:
 def discover_links(
     devices: Mapping[str, Device], neighbours: Sequence[Neighbour], nodes: Mapping[str, str]
 ) -> DiscoveredLinks:
-    """Return the links that involve any of these switches. ``nodes`` maps node names to addresses."""
+    """Return the links in neighbour tables that involve a switch in ``devices``.
+
+    ``nodes`` maps node names to addresses.
+    """
     known = (*devices, *nodes)
     found = (_cable(devices, neighbour, nodes) for neighbour in neighbours)
     return DiscoveredLinks(cables=tuple(link for link in found if link is not None), known=frozenset(known))

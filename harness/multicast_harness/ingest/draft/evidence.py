@@ -11,9 +11,9 @@ from multicast_harness.ingest.outputs.base.text import Line
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class Neighbour:
-    """An entry of a neighbour table: ``host`` sees the device ``name`` on its local ``port``.
+    """An entry of an LLDP or CDP neighbour table: the device ``name`` is connected to ``port`` on ``host``.
 
-    ``host`` is empty if no prompt identifies the device, in which case the file name may identify it.
+    ``host`` is empty if no prompt identifies the local device, in which case the file name may identify it.
     ``far_port`` and ``address`` are the neighbour's port and address. ``is_cut`` is true if the name may have
     been truncated to fit its column.
     """
@@ -30,46 +30,55 @@ class Neighbour:
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class HostRules:
-    """The firewall of a host as its tool printed it, for example iptables, ip6tables or nft."""
+    """The firewall rules of a host, as printed by a tool such as iptables, ip6tables or nft."""
 
     host: str
     tool: str
     source: str
     lines: tuple[str, ...]
     numbers: tuple[int, ...] = ()
-    """The line number in ``source`` of each entry of ``lines``."""
+    """The original line number, in the file ``source``, of each line in ``lines``."""
     assumptions: tuple[Assumption, ...] = ()
-    """The parts of the output that could not be parsed or had to be guessed."""
+    """Assumptions about the parts of the firewall listing that could not be parsed or had to be guessed."""
 
 
 @dataclass(slots=True, kw_only=True)
 class Evidence:
-    """The neighbours and firewall rules from one or more files."""
+    """The neighbour table entries and host firewall rules that were found in one or more input files."""
 
     neighbours: list[Neighbour] = field(default_factory=list)
     rules: list[HostRules] = field(default_factory=list)
 
     def of(self, host: str) -> Evidence:
-        """Return a copy in which entries without a host are attributed to ``host``."""
+        """Return a copy in which the neighbours and firewall rules that have no host name are attributed to
+        ``host``.
+        """
         return Evidence(
             neighbours=[replace(neighbour, host=neighbour.host or host) for neighbour in self.neighbours],
             rules=[replace(rules, host=rules.host or host) for rules in self.rules],
         )
 
     def add(self, other: Evidence) -> None:
-        """Add the entries of another file."""
+        """Add the neighbours and firewall rules that were parsed from another file."""
         self.neighbours.extend(other.neighbours)
         self.rules.extend(other.rules)
 
 
 def lines_from(lines: Sequence[Line], first: int) -> Iterator[Line]:
-    """Yield the lines from index ``first`` on. Avoids a copy because a text may contain many outputs."""
+    """Yield the lines starting at index ``first``.
+
+    The lines are not copied, because the input may contain the output of many commands.
+    """
     return (lines[at] for at in range(first, len(lines)))
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class ParsedOutput:
-    """One parsed output: its length in lines, the line numbers used, and its neighbours or rules."""
+    """The result of parsing one neighbour table or firewall listing.
+
+    It contains the length of the output in lines, the numbers of the lines that were used, and the neighbours
+    or rules.
+    """
 
     length: int
     used: frozenset[int]

@@ -1,6 +1,7 @@
-"""Drafts the node firewall rules that may affect multicast.
+"""Adds the node firewall rules that may affect multicast to a draft scenario.
 
-A scenario node has a single interface, so rules for the cluster interface are rewritten to use its name.
+A scenario node has a single interface, so rules for the host's cluster interface are rewritten to use the
+name of that single interface.
 """
 
 from __future__ import annotations
@@ -22,23 +23,33 @@ from multicast_harness.net.protocols.firewall.rules import Action, Ruleset, Unsu
 
 _HOOKS = ("prerouting", "input", "output", "postrouting")
 _OTHER = "other0"
-"""An interface name that no scenario node has."""
+"""A placeholder interface name for firewall rules that do not apply to the cluster interface.
+
+No scenario node has an interface with this name.
+"""
 _MADE_BY_IPTABLES = re.compile(r"chain (?:PREROUTING|INPUT|FORWARD|OUTPUT|POSTROUTING) ")
-"""nft also lists the tables that iptables creates, with these chains."""
+"""Matches the chain names that identify a table created by iptables in the output of nft."""
 _LINK_LAYER = re.compile(r"(?:bridge|netdev|arp) ")
 _LINK_LAYER_VERDICT = r"(?i)\b(?:drop|reject|queue|fwd|redirect|[sd]nat|set)\b"
 _REWRITES = (
     r"^(?!.*(?:(?<!! )-p |\b(?<!!= ))(?:tcp|icmp)\b)"
     r".*(?:-j (?:[DS]NAT|REDIRECT|NETMAP)|\b(?:[ds]nat|redirect|drop))\b"
 )
-"""A rule of a NAT table that changes or drops packets, unless it is limited to TCP or ICMP."""
+"""Matches a NAT table rule that rewrites or drops packets, unless the rule is limited to TCP or ICMP."""
 _USES_BR_NETFILTER = r"\bphysdev\b|\b(?:DOCKER|KUBE-FORWARD|PVEFW-FORWARD)\b"
-"""Matches the rules of programs that enable br_netfilter, and matches that work only with it."""
+"""Matches firewall rules that indicate that br_netfilter is enabled.
+
+Such rules either come from a program that enables br_netfilter, or use a match extension that requires
+br_netfilter.
+"""
 _STATE_ACTIONS = frozenset({Action.NO_TRACKING, Action.SET_MARK})
 _NOT_MODELLED = AssumptionKind.NOT_MODELLED
 _SET = re.compile(r"--match-set (?P<name>\S+)")
 _IDLE_WITH_SET = re.compile(r"^-A (?=.* -p (?:tcp|icmp) ).*--match-set .*(?:\n|$)", re.MULTILINE)
-"""Matches ipset rules for traffic that no scenario sends. A lab would reject them as it lacks the set."""
+"""Matches ipset rules for TCP or ICMP, which no scenario sends.
+
+A lab would reject these rules because the sets do not exist in the lab.
+"""
 
 
 def with_firewalls(
@@ -46,7 +57,8 @@ def with_firewalls(
 ) -> tuple[tuple[DraftNode, ...], tuple[str, ...]]:
     """Return the nodes with their firewall rules, and remarks for the user to review.
 
-    ``interfaces`` maps each node to its cluster interface, if its configuration identifies one.
+    ``interfaces`` maps each node to its cluster interface, if the node's configuration identifies that
+    interface.
     """
     result = _convert(nodes, rules, interfaces, ())
     return tuple(result.nodes), tuple(dict.fromkeys(result.remarks))
@@ -59,16 +71,17 @@ def firewall_assumptions(
     *,
     bridged: Collection[str] | None = None,
 ) -> Iterator[Assumption]:
-    """Yield the firewall input that ``with_firewalls`` leaves out or guesses, if it could affect the result.
+    """Yield assumptions about the firewall rules that ``with_firewalls`` omits or has to guess.
 
-    ``bridged`` names the nodes that are behind their own bridge. By default, any node may be.
+    Only rules that could affect the result are reported. ``bridged`` names the nodes that are connected
+    through a host bridge. By default, every node is treated as possibly having such a bridge.
     """
     behind = [node.name for node in nodes] if bridged is None else bridged
     yield from dict.fromkeys(_convert(nodes, rules, interfaces, behind).assumptions)
 
 
 def _forward_rules(nodes: Sequence[DraftNode], rules: Sequence[HostRules]) -> Mapping[str, Mapping[str, str]]:
-    """Return the rules that filter the packets on the bridges of each node, by tool."""
+    """Return the firewall rules that filter bridged packets, keyed by node and then by firewall tool."""
     return _convert(nodes, rules, {}, [node.name for node in nodes]).forward
 
 
@@ -78,7 +91,7 @@ class _Result:
     remarks: list[str] = field(default_factory=list)
     assumptions: list[Assumption] = field(default_factory=list)
     forward: dict[str, dict[str, str]] = field(default_factory=dict)
-    """The rules that filter bridged packets, by node and tool."""
+    """The firewall rules that filter bridged packets, keyed by node and then by firewall tool."""
 
 
 def _convert(
@@ -112,7 +125,10 @@ def _convert(
 
 
 def _unusable(table: Table) -> list[Assumption] | None:
-    """Return the assumptions about a table that scenarios do not support, or None for any other table."""
+    """Return the assumptions about a firewall table that cannot be used in a scenario.
+
+    Return None if the table is supported.
+    """
     if not table.is_complete:
         reason = "this table is truncated, so its rules are ignored"
         return [table.assume(AssumptionKind.NOT_PARSED, reason)]
@@ -129,7 +145,10 @@ def _unusable(table: Table) -> list[Assumption] | None:
 
 
 def _distinct(found: Sequence[Table], result: _Result) -> list[Table]:
-    """Return the last version of each table of a node, without nft's copies of the iptables tables."""
+    """Remove duplicates from a node's firewall tables, keeping the last version of each table.
+
+    Tables that nft lists but iptables created also count as duplicates.
+    """
     latest: dict[tuple[str, str], Table] = {}
     for table in found:
         earlier = latest.get((table.tool, table.name))
@@ -151,7 +170,10 @@ def _distinct(found: Sequence[Table], result: _Result) -> list[Table]:
 
 
 def _with_tables(node: DraftNode, own: Sequence[Table], interface: str, result: _Result) -> DraftNode:
-    """Return a node with the tables that can drop its traffic, and record what is left out or guessed."""
+    """Return a copy of a node with the firewall tables that can drop the node's traffic.
+
+    Anything that is omitted or guessed is recorded in ``result``.
+    """
     kept: dict[str, list[str]] = {}
     omitted: list[Table] = []
     open_names: set[str] = set()
@@ -216,7 +238,10 @@ def _omitted_table_assumptions(table: Table, node: DraftNode, *, has_filter: boo
 
 
 def _add_forward_rules(node: str, own: Sequence[Table], result: _Result) -> None:
-    """Add the tables whose forward chain can drop bridged packets, if br_netfilter is evidently on."""
+    """Record a node's firewall tables whose forward chain can drop bridged packets.
+
+    The tables are recorded only if the rules show that br_netfilter is enabled.
+    """
     is_loaded = any(table.matching(_USES_BR_NETFILTER) for table in own)
     for table in own:
         assumptions = list(_forwarding(table))
@@ -228,7 +253,10 @@ def _add_forward_rules(node: str, own: Sequence[Table], result: _Result) -> None
 
 
 def _forwarding(table: Table) -> Iterator[Assumption]:
-    """Report a forward chain that can drop packets, by evaluating it in place of the other base chains."""
+    """Yield an assumption if the FORWARD chain of a firewall table can drop packets.
+
+    The chain is tested by evaluating it in place of the table's other base chains.
+    """
     if table.tool == "nft":
         text = re.sub(r"type \w+ hook (?!forward)\w+ [^\n]*", "", table.text).replace(
             "hook forward", "hook input"
@@ -243,10 +271,10 @@ def _forwarding(table: Table) -> Iterator[Assumption]:
 
 
 def _relevant_rules(tool: str, table: str, interface: str, open_names: set[str]) -> str:
-    """Return a table in scenario form, or an empty string if it cannot affect multicast.
+    """Return a firewall table rewritten for a scenario, or "" if the table cannot affect multicast.
 
-    If the host's ``interface`` is unknown, any interface in the rules may be the cluster interface. Their
-    names are then added to ``open_names``.
+    If the host's cluster ``interface`` is unknown, any interface in the rules may be the cluster interface.
+    The names of those interfaces are then added to ``open_names``.
     """
     ruleset = _ruleset(tool, table)
     named = set(_interfaces(ruleset)) if ruleset is not None else set()
@@ -263,7 +291,7 @@ def _relevant_rules(tool: str, table: str, interface: str, open_names: set[str])
 
 
 def _ruleset(tool: str, table: str) -> Ruleset | None:
-    """Parse a single table. Return None if it contains an unsupported rule."""
+    """Parse a single firewall table. Return None if the table contains an unsupported rule."""
     try:
         return nft_ruleset(table) if tool == "nft" else iptables_ruleset(tool, table.splitlines())
     except UnsupportedRuleError:
@@ -271,7 +299,7 @@ def _ruleset(tool: str, table: str) -> Ruleset | None:
 
 
 def _can_matter(tool: str, table: str) -> bool:
-    """Return whether a table may drop an IPv4 packet sent by a cluster or a switch."""
+    """Return whether a firewall table may drop an IPv4 packet sent by a cluster node or a switch."""
     if tool == "ip6tables" or re.match(r"table (?!inet |ip )", table):
         return False
     ruleset = _ruleset(tool, table)
@@ -293,7 +321,10 @@ def _interfaces(ruleset: Ruleset) -> Iterator[str]:
 
 
 def _renamed(text: str, interface: str, named: set[str]) -> str:
-    """Rename the cluster interface to the scenario's interface name, and rename any conflicting interface."""
+    """Rewrite firewall rules to use the scenario's interface name for the cluster interface.
+
+    Any other interface that already has that name is renamed.
+    """
     if interface != INTERFACE:
         text = _replace_interface(text, INTERFACE, _OTHER)
     for name in named:

@@ -1,4 +1,7 @@
-"""Derives the links between switches from neighbour tables, then port descriptions, and else by guessing."""
+"""Derives the links between switches from neighbour tables or, failing that, from port descriptions.
+
+Links that neither source shows are guessed.
+"""
 
 from __future__ import annotations
 
@@ -32,7 +35,10 @@ def links(
     *,
     index: PortIndex | None = None,
 ) -> Iterator[DraftLink]:
-    """Yield one link without port names for each connected pair of switches, and a chain for the others."""
+    """Yield one link, without port names, for each pair of connected switches.
+
+    Switches without any known link are connected in series as a guess.
+    """
     found: dict[frozenset[str], list[SwitchLinkEnd]] = {}
     for end in switch_link_ends(devices, cables, index=index):
         found.setdefault(frozenset((end.switch, end.other)), []).append(end)
@@ -61,7 +67,10 @@ def remarks(
 
 
 def _draft_link(devices: Mapping[str, Device], ends: Sequence[SwitchLinkEnd], vlan: int | None) -> DraftLink:
-    """Return the link between two switches. If an end lacks the VLAN, use another VLAN that both carry."""
+    """Return the draft link between two switches.
+
+    If either port does not carry the cluster's VLAN, the link gets another VLAN that both ports carry.
+    """
     passing = [end for end in ends if _passes(devices, end, vlan)]
     first = next(iter(passing), ends[0])
     between = (first.switch, first.other)
@@ -79,7 +88,10 @@ def _draft_link(devices: Mapping[str, Device], ends: Sequence[SwitchLinkEnd], vl
 
 
 def _carried(devices: Mapping[str, Device], ends: Sequence[SwitchLinkEnd]) -> tuple[int, ...]:
-    """Return one VLAN to represent those that a trunk carries, or nothing if its ends share no VLAN."""
+    """Return a tuple with one representative VLAN that both ends of a trunk carry.
+
+    Return an empty tuple if the two ends have no VLAN in common.
+    """
     named = [{*devices[name].vlans, *devices[name].named} for name in (ends[0].switch, ends[0].other)]
     for numbers in (set.intersection(*named), set.union(*named)):
         for number in sorted(numbers):
@@ -91,7 +103,11 @@ def _carried(devices: Mapping[str, Device], ends: Sequence[SwitchLinkEnd]) -> tu
 def switch_link_ends(
     devices: Mapping[str, Device], cables: DiscoveredLinks, *, index: PortIndex | None = None
 ) -> Iterator[SwitchLinkEnd]:
-    """Yield the link ends from neighbour tables, then those from descriptions that no table contradicts."""
+    """Yield the ports that connect one switch to another.
+
+    Ports from neighbour tables come first. They are followed by ports identified by their descriptions,
+    unless a neighbour table contradicts the description.
+    """
     for link in cables.cables:
         if link.there.name in devices:
             for here, there in ((link.here, link.there), (link.there, link.here)):
@@ -104,7 +120,10 @@ def switch_link_ends(
 
 
 def _group(device: Device, port: Port | None) -> Port | None:
-    """Return the LAG of a port, which holds the VLANs of its members, or else the port itself."""
+    """Return the LAG that a port belongs to, or the port itself if it is not in a LAG.
+
+    The VLAN settings of member ports are stored on the LAG.
+    """
     return None if port is None else device.lags.get(port.lag, port)
 
 

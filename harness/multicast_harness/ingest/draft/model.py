@@ -1,4 +1,4 @@
-"""The data model of a draft: the contents of a scenario, each part with its source."""
+"""The data model of a draft scenario, in which each item records the input that it was derived from."""
 
 from __future__ import annotations
 
@@ -12,19 +12,22 @@ ScenarioValue = str | int | float | bool | Mapping[str, "ScenarioValue"] | tuple
 """A value that can appear in a scenario file."""
 
 GUESSED_VLAN = "a guess: "
-"""The start of ``Draft.why_vlan`` if nothing in the input identifies the cluster's VLAN."""
+"""The prefix of ``Draft.why_vlan`` when the input does not identify the cluster's VLAN."""
 GUESSED_BOND_MEMBERS = "the switch ports of the other bond members are guessed"
-"""The end of ``why`` if the input locates only some member links of a bond."""
+"""The text appended to a bond's source comment (``why``) when only some of its switch ports are known."""
 NO_CLUSTER = "no cluster configuration"
-"""The start of the assumption that generic traffic replaces the cluster's. A re-import looks for it."""
+"""The message prefix of the assumption that generic traffic stands in for the cluster's traffic.
+
+A re-import uses the prefix to find this assumption.
+"""
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class DraftSwitch:
-    """A switch with its configured settings for the VLANs of the draft.
+    """A switch in a draft scenario, with its configured settings for the draft's VLANs.
 
-    ``is_read`` is true if its configuration was part of the input. For a host bridge, ``bond`` describes the
-    uplink bond and ``why`` cites its source.
+    ``is_read`` is true if the switch's configuration was part of the input. For a host bridge, ``bond``
+    describes the uplink bond and ``why`` cites where the bond was found in the input.
     """
 
     name: str
@@ -36,7 +39,10 @@ class DraftSwitch:
 
     @property
     def ends(self) -> tuple[tuple[str, str], ...]:
-        """The switch and port at which each link of the bond ends. An unknown port is an empty string."""
+        """The switch and port to which each member link of a host bridge's uplink bond is connected.
+
+        An unknown port is an empty string.
+        """
         return _bond_ends(self.bond)
 
 
@@ -48,10 +54,11 @@ def _bond_ends(bond: Mapping[str, ScenarioValue]) -> tuple[tuple[str, str], ...]
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class DraftNode:
-    """A node and its attachment. ``why`` cites the source line, and is empty if the attachment is a guess.
+    """A node of a draft scenario and its connection to a switch.
 
-    If ``bond`` is set, it determines where the links end. An MTU of None means the default. ``firewall`` maps
-    each firewall tool to its rules.
+    ``why`` cites the input line that shows the connection, and is empty if the connection is a guess. If
+    ``bond`` is set, it determines the switches that the node is connected to. An MTU of None means the
+    default. ``firewall`` maps each firewall tool to its rules.
     """
 
     name: str
@@ -65,24 +72,31 @@ class DraftNode:
     why: str = ""
     firewall: Mapping[str, str] = field(default_factory=dict)
     port: str = ""
-    """The port of the switch ``on``, if it is known. The port then decides ``vlan`` and ``port_mtu``."""
+    """The switch port to which the node is connected, or an empty string if the port is unknown.
+
+    If the port is known, its settings determine ``vlan`` and ``port_mtu``.
+    """
     tagged: bool = False
-    """Whether the node tags its frames with ``vlan`` itself."""
+    """Whether the node sends frames that are already tagged with its VLAN ID (``vlan``)."""
     is_read: bool = False
     """Whether the node's network configuration was part of the input."""
 
     @property
     def ends(self) -> tuple[tuple[str, str], ...]:
-        """The switch and port at which each link of the node ends. An unknown port is an empty string."""
+        """The switch and port to which each of the node's links is connected.
+
+        An unknown port is an empty string.
+        """
         return _bond_ends(self.bond) or ((self.on, self.port),)
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class DraftLink:
-    """A link between two switches. ``why`` cites its source, and is empty if the link is a guess.
+    """A link between two switches in a draft scenario.
 
-    ``vlan`` is the VLAN that the link carries untagged. If it is None, the link carries the VLANs in
-    ``vlans``, or all VLANs common to both ends if ``vlans`` is also None.
+    ``why`` cites where the link was found in the input, and is empty if the link is a guess. ``vlan`` is the
+    VLAN that the link carries untagged. If ``vlan`` is None, the link carries the VLANs in ``vlans``, or all
+    VLANs common to both ends if ``vlans`` is also None.
     """
 
     between: tuple[str, str]
@@ -91,19 +105,25 @@ class DraftLink:
     mtu: tuple[int, int] | None = None
     why: str = ""
     ports: tuple[str, str] = ("", "")
-    """The port at each end, or an empty string if it is unknown. ``vlan`` applies only to unknown ports."""
+    """The switch port at each end of the link, or an empty string for an unknown port.
+
+    The link's ``vlan`` field applies only to unknown ports.
+    """
     is_bundled: bool = False
-    """Whether the link shares a LAG with an earlier link, so that it does not close a loop."""
+    """Whether the link belongs to the same LAG as an earlier link, and therefore does not create a loop."""
 
     @property
     def ends(self) -> tuple[tuple[str, str], ...]:
-        """The switch and port at each end."""
+        """The switch and port at each end of the link."""
         return tuple(zip(self.between, self.ports, strict=True))
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class _NodeCable:
-    """A link of a node. ``interface`` is the source text that may name the node's interface."""
+    """A physical link from a node to a switch port.
+
+    ``interface`` is text from the input that may contain the name of the node's interface.
+    """
 
     switch: str
     port: str
@@ -113,10 +133,12 @@ class _NodeCable:
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class _Cabling:
-    """The facts that a configuration change does not alter, for drafting a later state of the network.
+    """The nodes and physical connections of a draft, kept for drafting the same network after a configuration
+    change.
 
-    ``nodes`` has the name and address of each node. ``tags`` specifies which nodes tag their frames if their
-    own configuration does not show it. ``guesses`` has the switch of each node whose port is unknown.
+    ``nodes`` contains the name and address of each node. ``tags`` specifies whether a node sends tagged
+    frames, for nodes whose host configuration does not show this. ``guesses`` contains the guessed switch of
+    each node whose port is unknown.
     """
 
     nodes: tuple[tuple[str, str], ...] = ()
@@ -140,16 +162,22 @@ class Draft:
     """The original text of the cluster configuration, or an empty string."""
     remarks: tuple[str, ...] = ()
     assumptions: tuple[Assumption, ...] = ()
-    """Input that could affect the result and is ignored, guessed or approximated by this draft."""
+    """The parts of the input that could affect the result but that the draft ignores, guesses or
+    approximates.
+    """
     vlan_groups: Mapping[int, tuple[int, ...]] = field(default_factory=dict)
-    """The omitted VLANs that each listed VLAN represents, because their settings are equivalent."""
+    """Maps each VLAN in the draft to the omitted VLANs that it represents because they have equivalent
+    settings.
+    """
     tests_failover: bool = True
     """Whether the timeline disconnects one link of a bond that spans several switches."""
     cabling: _Cabling = field(default_factory=_Cabling, compare=False)
     outline: Draft | None = field(default=None, compare=False)
-    """The same network without port names, in which each host bridge is untagged inside one VLAN.
+    """A simplified version of the draft, with no port names and with each host bridge untagged in a single
+    VLAN.
 
-    Earlier releases wrote this form, and a re-import uses it to recognise entries that were not edited.
+    Earlier releases wrote scenarios in this form. A re-import compares an existing scenario with this version
+    to recognise the nodes and links that the user has not edited.
     """
 
     @property

@@ -17,7 +17,10 @@ def with_mtus(
     spots: Mapping[str, Sequence[AttachmentPoint]],
     devices: Mapping[str, Device],
 ) -> Iterator[DraftNode]:
-    """Yield the nodes with their MTUs, and with their port MTUs where these differ from the switch's."""
+    """Yield each node with its MTU set.
+
+    The MTU of the node's switch port is also set if it differs from the default MTU of the switch.
+    """
     for node in nodes:
         way = ways[node.name]
         cables = spots[node.name] if node.bond else spots[node.name][:1]
@@ -29,7 +32,7 @@ def with_mtus(
 def switch_mtu(device: Device, nodes: Sequence[DraftNode]) -> int | None:
     """Return the default port MTU of a switch.
 
-    Return None if it is not configured and is irrelevant for the packet sizes that the nodes send.
+    Return None if the MTU is not configured and does not matter for the packet sizes that the nodes send.
     """
     size = device.max_packet_size()
     matters = size != STANDARD_MTU and any(node.mtu is not None and node.mtu > STANDARD_MTU for node in nodes)
@@ -47,7 +50,7 @@ def link_mtus(
 
 
 def remarks(nodes: Sequence[DraftNode], ways: Mapping[str, Uplink | None]) -> Iterator[str]:
-    """Yield a remark for each interface whose MTU exceeds that of the underlying port."""
+    """Yield a remark for each host interface whose MTU is larger than the MTU of its underlying port."""
     for node in nodes:
         way = ways[node.name]
         if way is None or way.port in {"", way.interface} or node.mtu is None:
@@ -61,20 +64,25 @@ def remarks(nodes: Sequence[DraftNode], ways: Mapping[str, Uplink | None]) -> It
 
 
 def _smallest_mtu(devices: Mapping[str, Device], ports: Sequence[tuple[str, Port | None]]) -> int | None:
-    """Return the smallest MTU of the ports, or None if they all use the default of their switch."""
+    """Return the smallest MTU of the given switch ports, or None if every port uses its switch's
+    default MTU.
+    """
     sizes = {devices[name].max_packet_size(port) for name, port in ports if port is not None}
     usual = {devices[name].max_packet_size() for name, port in ports if port is not None}
     return min(sizes) if sizes != usual else None
 
 
 def _node_mtu(way: Uplink) -> int | None:
-    """Return the MTU of the interface with the node's address, or else of the first lower one with an MTU."""
+    """Return the MTU of the interface that has the node's address.
+
+    If that interface has no MTU setting, use the first underlying interface that has an MTU.
+    """
     names = (way.interface, way.bridge.name if way.bridge is not None else "", way.port)
     return next((size for name in names if (size := _of(way.host.device, name)) is not None), None)
 
 
 def _of(device: Device, name: str) -> int | None:
-    """Return the configured MTU of a host interface, or None if it has none."""
+    """Return the configured MTU of a host interface, or None if no MTU is configured."""
     bridge = device.bridges.get(name)
     if bridge is not None:
         size = bridge.settings.get("mtu")

@@ -14,12 +14,15 @@ _ASSIGNMENT = re.compile(r"[=:]")
 _PORT = re.compile(r"^(?P<kind>[A-Za-z-]*?)[ -]?(?P<number>\d[\d/.:]*?)(?:(?<=/\d)\.0|(?<=/\d\d)\.0)?$")
 _MANAGEMENT_PORT = re.compile(r"(?:re\d:)?(?:mgmt|ma\d|management|me\d|fxp\d|vme|em\d|oob)", re.IGNORECASE)
 _DEFAULT_HOST_NAME = re.compile(r"switch|router|localhost|console|", re.IGNORECASE)
-"""Matches the default prompt names of devices that have no host name."""
+"""Matches the default names that appear in the prompt of a device without a configured host name."""
 
 
 @lru_cache(maxsize=4096)
 def to_scenario_name(text: str) -> str:
-    """Convert text to a valid scenario name. Return an empty string if nothing remains."""
+    """Convert text to a name that is valid in a scenario file.
+
+    Return "" if the text has no usable characters.
+    """
     if (assignment := _ASSIGNMENT.search(text)) is not None and redact(text) != text:
         text = text[: assignment.start()]  # a description such as "password=..." must not become a name
     name = _NOT_IN_NAMES.sub("-", text).strip("-.")
@@ -33,15 +36,16 @@ def base_name(source: str) -> str:
 
 
 def mentions(text: str, name: str) -> bool:
-    """Return whether a text contains a name as a whole word."""
+    """Return whether ``text`` contains ``name`` as a whole word, ignoring case."""
     return re.search(rf"(?<![\w-]){re.escape(name)}(?![\w-])", text, re.IGNORECASE) is not None
 
 
 def match_device_name(text: str, known: Iterable[str], *, is_cut: bool = False) -> str:
-    """Return the known name that a table entry refers to, or an empty string if there is no unique match.
+    """Return the known device name that a name from a neighbour table refers to.
 
-    Either name may include a domain that the other lacks, and NX-OS appends a serial number in parentheses.
-    If ``is_cut`` is true, the text may be only a prefix of the name.
+    Return an empty string if there is no unique match. Either name may include a domain that the other lacks,
+    and NX-OS appends a serial number in parentheses. If ``is_cut`` is true, ``text`` may be only a prefix of
+    the name.
     """
     written = to_scenario_name(text.partition("(")[0]).lower()
     names = {to_scenario_name(name).lower(): name for name in known}
@@ -58,7 +62,10 @@ def match_device_name(text: str, known: Iterable[str], *, is_cut: bool = False) 
 
 
 def source_device(host: str, source: str, known: Iterable[str]) -> str:
-    """Return the device that produced an output, from its prompt or the longest match in its file name."""
+    """Return the name of the device that produced some command output.
+
+    The name is taken from the prompt or, failing that, is the longest known device name in the file name.
+    """
     if not _DEFAULT_HOST_NAME.fullmatch(host):
         return match_device_name(host, known)
     file = base_name(source)

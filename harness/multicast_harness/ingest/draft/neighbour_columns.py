@@ -25,7 +25,10 @@ _TITLES = {
     "port": r"LocalPort|LOCAL-PORT|Local Int(?:f|erface)|Lcl Port|Loc PortID|INTERFACE|Interface|Intf|Port",
     "other": r"#|\S+(?: \S+)*",
 }
-"""The column titles. ``device`` provides the name if there is no ``name`` column."""
+"""Patterns for the column titles of neighbour tables, keyed by field.
+
+The ``device`` column provides the neighbour's name if there is no ``name`` column.
+"""
 _TITLE = re.compile("|".join(rf"(?P<{key}>(?:{words})(?=\s|$))" for key, words in _TITLES.items()))
 _DETAIL = re.compile(r'^ *\d+ +(?:[A-Z]+ +)?interface=(?P<port>[^\s,]+).* identity="(?P<name>[^"]*)"')
 BEGINS = re.compile(
@@ -35,7 +38,9 @@ BEGINS = re.compile(
     r"|# +INTERFACE +(?:[A-Z0-9-]+ +)*IDENTITY)"
     r"|^ *\d+ +(?:[A-Z]+ +)?interface=\S+ "
 )
-"""The headings of these tables, and the first line of RouterOS's ``print detail``."""
+"""Matches the heading of a column-aligned neighbour table, or the first line of RouterOS's
+``print detail``.
+"""
 _RULE = re.compile(r"[-=+ ]*-[-=+ ]*")
 _ADDRESS = re.compile(r"address4?=(?P<address>\d+(?:\.\d+){3})")
 _FAR = re.compile(r'interface-name="(?P<far>[^"]+)"')
@@ -45,7 +50,9 @@ _CUT = re.compile(r" ?\.{3}$")
 
 
 def read(lines: Sequence[Line], first: int, host: str, source: str) -> ParsedOutput:
-    """Parse a table from its heading up to the first line that is not a row."""
+    """Parse a column-aligned neighbour table, from its heading up to the first line that is not a
+    table row.
+    """
     if "=" in lines[first].text:
         return _details(lines, first, host, source)
     starts = _columns(lines[first].text)
@@ -76,7 +83,7 @@ def read(lines: Sequence[Line], first: int, host: str, source: str) -> ParsedOut
 
 
 def _columns(heading: str) -> list[tuple[str, int]]:
-    """Return the key and the start position of each column."""
+    """Return the field name and the start position of each column in a neighbour table heading."""
     found: list[tuple[str, int]] = []
     for match in _TITLE.finditer(heading):
         key = match.lastgroup or "other"
@@ -86,7 +93,9 @@ def _columns(heading: str) -> list[tuple[str, int]]:
 
 
 def _below(starts: Sequence[tuple[str, int]], rule: str) -> list[tuple[str, int]]:
-    """Move each column start to the start of its dashes, because titles may be centred."""
+    """Align the start of each table column with the dashes below the heading, because titles may
+    be centred.
+    """
     runs = [match.span() for match in re.finditer("-+", rule)]
     found: list[tuple[str, int]] = []
     for key, start in starts:
@@ -104,7 +113,9 @@ def _cells(starts: Sequence[tuple[str, int]], text: str) -> dict[str, str]:
 
 
 def _edge(text: str, start: int) -> int:
-    """Return the start of a cell, which may be slightly to the left of its title."""
+    """Return the position at which a table cell starts, which may be slightly to the left of the column
+    title.
+    """
     before = text[max(0, start - _MAX_MISALIGNMENT) : start]
     is_within = (
         before.strip() and not before.endswith(" ") and " " in before and text[start : start + 1].strip()
@@ -113,7 +124,7 @@ def _edge(text: str, start: int) -> int:
 
 
 def _neighbour(cells: dict[str, str], host: str, source: str, line: Line) -> Neighbour | None:
-    """Convert a row to a neighbour. Return None if it has no name."""
+    """Convert a row of a neighbour table to a ``Neighbour``. Return None if the row has no device name."""
     name = cells["name"] or cells["device"]
     if not name.strip("-") or MAC.fullmatch(name):
         return None

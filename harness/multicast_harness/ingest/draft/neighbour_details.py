@@ -19,22 +19,22 @@ BEGINS = re.compile(
     r"|CDP neighbors information|LLDP neighbor-information of port |LLDP Neighbor Information *$"
     r"|(?:Local Interface )?[A-Za-z]+ ?[\d/.:]+ has \d+ neighbor|\s*Remote Chassis ID Subtype:)"
 )
-"""The first lines of these outputs."""
+"""Matches the first line of detailed LLDP or CDP neighbour output."""
 
 _FIRST = re.compile(
     r"^\s*(?:Local Intf: |LLDP Neighbor Information:|Local Interface +: |Device[ -]ID: ?\S"
     r"|Interface: +\S+, via: |Interface \S+ detected |Local Port *: |Local port: |Port +: |Local Interface: "
     r"|LLDP neighbor-information of port |(?:Local Interface )?[A-Za-z]+ ?[\d/.:]+ has \d+ neighbor)"
 )
-"""Matches lines that always start a new entry."""
+"""Matches a line that always starts a new neighbour entry in detailed LLDP or CDP output."""
 _PORT_HEADING = re.compile(
     r"^\s*(?:Interface (?P<arista>\S+) detected \d+ LLDP neighbors"
     r"|LLDP neighbor-information of port \d+ ?\[(?P<comware>[^\]]+)\]"
     r"|(?:Local Interface )?(?P<others>[A-Za-z]+ ?[\d/.:]+) has \d+ neighbor)"
 )
-"""Matches a port heading that is followed by all neighbours on that port."""
+"""Matches a heading that names a local port and precedes the entries for all neighbours on that port."""
 _NEXT = re.compile(r"^\s*(?:Neighbor \S+, age |Neighbor index +:|Remote Chassis ID Subtype:)")
-"""Matches the start of another entry for the current port."""
+"""Matches the first line of a further neighbour entry on the same local port."""
 _CDP_PORTS = re.compile(
     r"^\s*Interface: (?P<port>[^,]+), +Port ID \(outgoing port\): *(?P<far>\S.*)$", re.IGNORECASE
 )
@@ -76,13 +76,13 @@ MAC = re.compile(
     r"(?:mac )?(?:[\da-f]{2}[ :-]){5}[\da-f]{2}|(?:[\da-f]{4}[.-]){2}[\da-f]{4}|[\da-f]{6}-[\da-f]{6}",
     re.IGNORECASE,
 )
-"""Matches a MAC address in any vendor notation. Some devices report one instead of a name."""
+"""Matches a MAC address in any vendor notation. Some devices report a MAC address instead of a name."""
 _IPV4 = re.compile(r"\d+(?:\.\d+){3}")
 _NOTHING = re.compile(r"-? ?not advertised|null|-", re.IGNORECASE)
 
 
 def read(lines: Sequence[Line], first: int, host: str, source: str) -> ParsedOutput:
-    """Parse all neighbours from index ``first`` to the end of the output."""
+    """Parse all neighbour entries from line index ``first`` to the end of the command output."""
     records: list[dict[str, tuple[str, int]]] = [{}]
     used: set[int] = set()
     length = 0
@@ -129,7 +129,10 @@ def _fields(text: str) -> Sequence[tuple[str, str]]:
 
 
 def _neighbour(record: dict[str, tuple[str, int]], host: str, source: str) -> Neighbour | None:
-    """Convert a record to a neighbour. Return None if it has neither a name nor an address."""
+    """Convert the fields of one neighbour entry to a ``Neighbour``.
+
+    Return None if the entry has neither a name nor an address.
+    """
     identity = record.get("name") or record.get("address")
     if identity is None:
         return None

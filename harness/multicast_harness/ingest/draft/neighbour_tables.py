@@ -18,12 +18,12 @@ _JUNOS = re.compile(r"^ ?Local Interface +(?P<parent>Parent Interface +)?Chassis
 BEGINS = re.compile(
     "|".join(re.sub(r"\?P<\w+>", "?:", heading.pattern) for heading in (_CISCO, _ARISTA, _JUNOS))
 )
-"""The headings of these tables."""
+"""Matches the heading of a Cisco, Arista or Junos neighbour table."""
 
 _PORT = r"[A-Za-z][A-Za-z-]{0,30} ?\d[\d/.:]{0,20}"
 _CISCO_ROW = re.compile(rf"^(?P<name>\S.{{0,90}}?)?\s+(?P<port>{_PORT})\s+\d+(?:\s+(?P<rest>\S.*))?$")
 _CONTINUED_ROW = re.compile(rf"^\s*{_PORT}\s+\d+(?:\s|$)")
-"""Matches a row whose name is on the previous line."""
+"""Matches a neighbour table row whose device name was printed on the previous line."""
 _LAST_PORT = re.compile(rf"(?:^|\s)(?P<port>{_PORT}|\S+)$")
 _ARISTA_ROW = re.compile(r"^ ?(?P<port>[A-Za-z]+\d[\d/.]*)\s+(?P<name>\S+)\s+(?P<far>\S.{0,80}?)(?:\s+\d+)?$")
 _RULE = re.compile(r"^[- ]*$")
@@ -31,7 +31,7 @@ _MAX_LENGTH = 400
 
 
 def read(lines: Sequence[Line], first: int, host: str, source: str) -> ParsedOutput:
-    """Parse a table from its heading up to the first line that is not a row."""
+    """Parse a Cisco, Arista or Junos neighbour table, up to the first line that is not a table row."""
     heading = lines[first].text
     row = _row_of(heading)
     found: list[Neighbour] = []
@@ -67,11 +67,15 @@ def read(lines: Sequence[Line], first: int, host: str, source: str) -> ParsedOut
 
 
 _Row = tuple[str, str, str, bool]
-"""The neighbour's name, the local port, the neighbour's port, and whether the name may be truncated."""
+"""A parsed row of a neighbour table.
+
+The fields are the neighbour's name, the local port, the neighbour's port, and whether the name may be
+truncated.
+"""
 
 
 def _row_of(heading: str) -> Callable[[str], _Row | None]:
-    """Return the row parser for a table heading."""
+    """Return the function that parses the rows of the neighbour table with this heading."""
     if (cisco := _CISCO.match(heading)) is not None:
         is_aligned = heading[cisco.start("port") - 2] == " "
         width = cisco.start("port") if is_aligned else 0  # web pages collapse runs of spaces
@@ -99,7 +103,10 @@ def _arista(text: str) -> _Row | None:
 
 
 def _junos(text: str, before: int) -> _Row | None:
-    """Parse a row in which ``before`` tokens precede the neighbour's port. The name may be missing."""
+    """Parse a row of a Junos neighbour table. The neighbour's name may be missing.
+
+    ``before`` is the number of tokens that precede the neighbour's port.
+    """
     words = text.split()
     if len(words) <= before or not re.match(r"[a-z]+\d*[-:]?[\w/:.-]*\d$", words[0]):
         return None

@@ -81,13 +81,13 @@ def draft(  # noqa: PLR0913  the first six parameters are released
     ports: Iterable[tuple[str, str]] = (),
     complete: bool = False,
 ) -> Draft:
-    """Draft the network around the cluster's VLAN, which is detected unless ``vlan`` is given.
+    """Build a draft of the network around the cluster's VLAN, which is detected unless ``vlan`` is given.
 
-    ``evidence`` is the data from the accompanying command output. ``also`` lists further VLANs to include.
-    ``cabling`` is that of the draft of an earlier state, and applies unless the input contradicts it.
-    ``hosts`` are further nodes, on switch ports or on host bridges, and ``ports`` are further switch ports in
-    use. If ``complete`` is true, the switches have all of their ports and VLANs instead of only those that
-    can affect the nodes.
+    ``evidence`` is the data from the accompanying command output. ``also`` lists additional VLANs to include.
+    ``cabling`` contains the connections from an earlier draft, which apply unless the input contradicts them.
+    ``hosts`` lists additional nodes, on switch ports or on host bridges, and ``ports`` lists additional
+    switch ports that are in use. If ``complete`` is true, the draft includes all ports and VLANs of each
+    switch, instead of only the ports and VLANs that can affect the nodes.
     """
     placement = _Placement(found, cluster, vlan, evidence or Evidence(), cabling or _Cabling())
     site = placement.site(hosts, ports)
@@ -164,7 +164,11 @@ class _Placement:
         self._nodes, self._node_remarks = self._attach(self._index)
 
     def site(self, hosts: Sequence[DraftNode], ports: Iterable[tuple[str, str]]) -> Site:
-        """Return the nodes, bridges and links with their switch ports, including further ones."""
+        """Return the draft's nodes, host bridges and links, with the switch ports that they use.
+
+        The result also includes the additional nodes in ``hosts`` and the additional switch ports in
+        ``ports``.
+        """
         index, ends = self._index, tuple(switch_link_ends(self._devices, self._cables, index=self._index))
         taken = [end for node in self._nodes for end in node.ends]
         cables = SwitchCables(index, self._vlan, self._cables, ends, self._earlier.switch_cables, taken)
@@ -220,7 +224,9 @@ class _Placement:
         yield from mtus.remarks(self._nodes, self._ways)
 
     def assumptions(self, site: Site, other_vlans: Collection[int]) -> Iterator[Assumption]:
-        """Yield the input that the draft ignores, guesses or approximates."""
+        """Yield an assumption for each part of the input that the draft scenario ignores, guesses or
+        approximates.
+        """
         yield from switch_assumptions(site, other_vlans)
         for node in site.nodes:
             if (way := self._ways[node.name]) is not None:
@@ -231,7 +237,9 @@ class _Placement:
         yield from guesses(site, self.why_vlan, self._evidence.neighbours)
 
     def cabling(self, site: Site) -> _Cabling:
-        """Return the cabling, for the draft of a later state."""
+        """Return the draft's physical connections, for reuse when the network is drafted again after a
+        configuration change.
+        """
         return _Cabling(
             nodes=tuple(self._named),
             node_cables={n.name: tuple(node_cables(self._spots[n.name], n.ends)) for n in site.nodes},
@@ -241,7 +249,9 @@ class _Placement:
         )
 
     def outline(self, drafted: Draft) -> Draft:
-        """Return the nodes, links and host bridges of a draft without port names."""
+        """Return a simplified copy of a draft, in which the nodes, links and host bridges have no
+        port names.
+        """
         nodes = self._attach(None)[0]
         placed = [attach_to_bridge(node, self._ways[node.name]) for node in nodes]
         joined = tuple(links(self._devices, self._vlan, self._cables, index=self._index))
@@ -283,7 +293,11 @@ class _Placement:
         )
 
     def _attach(self, index: PortIndex | None) -> tuple[tuple[DraftNode, ...], tuple[str, ...]]:
-        """Return the nodes with their addresses and firewalls, and remarks. An ``index`` names the ports."""
+        """Attach the nodes to their switches, and return the nodes with remarks for the user.
+
+        The returned nodes include their addresses and firewall rules. If ``index`` is given, they also
+        include the names of their switch ports.
+        """
         unplaced = [name for name, spots in self._spots.items() if not spots]
         guessed = [self._earlier.guesses.get(name, "") for name in unplaced]
         if not guessed or not self._devices.keys() >= set(guessed):
@@ -323,7 +337,11 @@ class _Placement:
 
 
 def _is_needed(bridge: HostBridge, site: Site, hosts: Sequence[DraftNode]) -> bool:
-    """Return whether to draft a bridge that has no node. Many are left out unless they have a querier."""
+    """Return whether the draft should include a host bridge that has no cluster node.
+
+    If there are many such bridges, a bridge is included only if it has a querier or one of ``hosts`` is
+    attached to it.
+    """
     is_few = len(site.siblings) <= MAX_UNGROUPED * len(site.nodes)
     return (
         is_few or "querier" in bridge.switch.settings or any(host.on == bridge.switch.name for host in hosts)
@@ -331,12 +349,12 @@ def _is_needed(bridge: HostBridge, site: Site, hosts: Sequence[DraftNode]) -> bo
 
 
 def _tags_above_bridge(path: HostPath) -> bool:
-    """Return whether the cluster's frames cross a Linux bridge with a tag."""
+    """Return whether the cluster's frames are VLAN-tagged when they pass through the host's Linux bridge."""
     return path.way.vlan is not None and path.way.bridge is not None and is_transparent(path, path.way.bridge)
 
 
 def _untagged_vlans(site: Site, hosts: Sequence[DraftNode]) -> Iterator[int | None]:
-    """Yield the VLANs in which the untagged frames of hosts and of their bridges arrive."""
+    """Yield the VLANs to which the switches assign untagged frames from hosts and host bridges."""
     nodes = (node for node in (*site.nodes, *hosts) if not node.tagged)
     yield from (untagged_vlan(site.index.group(*end)) for node in nodes for end in node.ends if end[1])
     for switch, peers in site.peers.items():

@@ -1,4 +1,8 @@
-"""Determines the cluster nodes from the cluster configuration, or else from switch ports and host files."""
+"""Determines the cluster nodes from the cluster configuration.
+
+Without a cluster configuration, the nodes are inferred from the switch ports and the host configuration
+files.
+"""
 
 from __future__ import annotations
 
@@ -28,11 +32,14 @@ _IPV4 = re.compile(r"\d+(?:\.\d+){3}")
 _GUESSED_NODES = 3
 
 NodeIdentity = tuple[str, str]
-"""The name and address of a node. Either may be empty if it is unknown."""
+"""The name and address of a node. Each string is empty if the value is unknown."""
 
 
 def known_nodes(hosts: Sequence[Configuration], cluster: ClusterConfig | None) -> dict[str, str]:
-    """Return the names and addresses of the cluster nodes, or else of the hosts, for matching link ends."""
+    """Map the names of the cluster nodes to their addresses, for matching against neighbour tables.
+
+    If no cluster configuration lists the nodes, use the names of the imported hosts.
+    """
     if cluster is not None and cluster.nodes:
         return {node.name or node.address: node.address for node in cluster.nodes}
     return {names[0]: "" for host in hosts if (names := possible_host_names(host))}
@@ -45,7 +52,10 @@ def named_nodes(
     vlan: int | None,
     cables: DiscoveredLinks,
 ) -> tuple[NodeIdentity, ...]:
-    """Return the cluster nodes. If the input mentions none, return three nodes with generic names."""
+    """Return the name and address of each cluster node.
+
+    If the input mentions no nodes, return three nodes with generic names.
+    """
     if cluster is not None and cluster.nodes:
         return tuple((node.name, node.address) for node in cluster.nodes)
     found = dict.fromkeys(_at_access_ports(devices, vlan, cables))
@@ -68,11 +78,12 @@ def attach_nodes(
     index: PortIndex | None = None,
     tags: Mapping[str, bool] | None = None,
 ) -> tuple[tuple[DraftNode, ...], tuple[str, ...]]:
-    """Attach the nodes to their switches, and return them with remarks about their links.
+    """Attach the nodes to their switches, and return the nodes with remarks about their links.
 
-    ``ways`` and ``spots`` are keyed by node name. Nodes without a known port are distributed round-robin over
-    ``switches``. With an ``index`` of the switches, the nodes name their ports. ``tags`` specifies which
-    nodes tag their frames if their own configuration is unknown.
+    ``ways`` (the host uplinks) and ``spots`` (the candidate switch ports) are keyed by node name. Nodes
+    without a known port are distributed round-robin over ``switches``. If a port ``index`` is given, the
+    returned nodes include the names of their switch ports. ``tags`` specifies whether a node sends tagged
+    frames, for nodes whose host configuration is unknown.
     """
     found: list[DraftNode] = []
     remarks: dict[str, None] = {}
@@ -124,9 +135,10 @@ def attach_nodes(
 def _cluster_links(
     places: Sequence[AttachmentPoint], way: Uplink | None, vlan: int | None
 ) -> Sequence[AttachmentPoint]:
-    """Return the ports that carry a node's cluster traffic, or all of its ports if none is in the VLAN.
+    """Return the switch ports that carry a node's cluster traffic.
 
-    A port outside the VLAN counts if it belongs to the same bond or multi-chassis LAG as one inside.
+    A port outside the cluster's VLAN is included if it shares a bond or multi-chassis LAG with a port in that
+    VLAN. If no port is in the cluster's VLAN, return all of the node's switch ports.
     """
     inside = [place for place in places if place.vlan == vlan or place.is_certain]
     bond_names = () if way is None or way.bond is None else (way.bond.name, *way.bond.members)
@@ -150,9 +162,10 @@ def _on_ports(
     vlan: int | None,
     was_tagged: bool | None,
 ) -> DraftNode:
-    """Return a node that names its switch ports and tags its frames as its host does.
+    """Return a copy of a draft node with its switch port names and VLAN tagging filled in.
 
-    A node without a host configuration is assumed to match its port.
+    The tagging follows the host configuration. Without a host configuration, the tagging is assumed to match
+    the switch port.
     """
     if node.bond.get("mode") in _HASHING_MODES and not all(port for _, port in ends):
         ends = [(node.on, "")] * len(ends)
@@ -175,7 +188,7 @@ def _on_ports(
 
 
 def _multi_chassis_remarks(found: Mapping[tuple[str, ...], Sequence[str]]) -> Iterator[str]:
-    """Yield a remark for the nodes whose bonds require several switches to act as one."""
+    """Yield a remark about the nodes whose bonds require a multi-chassis LAG."""
     for switches, names in found.items():
         if switches:
             yield (
@@ -188,9 +201,10 @@ def _multi_chassis_remarks(found: Mapping[tuple[str, ...], Sequence[str]]) -> It
 def free_ports(
     devices: Mapping[str, Device], vlan: int | None, cables: DiscoveredLinks, count: int
 ) -> tuple[str, ...]:
-    """Return the switch of each port in the VLAN that has neither a description nor a known neighbour.
+    """Return the switch name for each unused access port in the VLAN.
 
-    Return all switches instead if there are fewer such ports than the ``count`` nodes to be placed.
+    A port is unused if it has neither a description nor a known neighbour. If there are fewer unused ports
+    than the ``count`` nodes to be placed, return all switches instead.
     """
     found = tuple(
         switch
@@ -202,7 +216,10 @@ def free_ports(
 
 
 def interfaces_of(nodes: Sequence[DraftNode], ways: Mapping[str, Uplink | None]) -> dict[str, str]:
-    """Return the interface that has each node's address, where the host configuration identifies it."""
+    """Map each node to the interface that has the node's address.
+
+    Nodes are omitted if their host configuration does not identify the interface.
+    """
     known = ((node, ways[node.name]) for node in nodes if node.address)
     return {
         node.name: way.interface for node, way in known if way is not None and way.address == node.address

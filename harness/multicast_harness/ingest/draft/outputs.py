@@ -1,4 +1,4 @@
-"""Finds and parses command output in a text that may also contain a configuration.
+"""Finds and parses command output in input that may also contain a configuration.
 
 The output must be removed before the configuration is parsed, because lines such as ``interface Ethernet1
 detected ...`` look like settings.
@@ -29,12 +29,16 @@ _LEGEND = re.compile(
     r"|Total (?:cdp )?(?:entries|neighbors) displayed)",
     re.IGNORECASE,
 )
-"""The legends, headings, rules and totals around a neighbour table."""
+"""Matches the legends, headings, separator lines and totals that surround a neighbour table."""
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class Outputs:
-    """The data from the outputs in a text, the line numbers used, and all line numbers of the outputs."""
+    """The neighbour tables and firewall listings found in one input file.
+
+    ``evidence`` holds the parsed data. ``lines`` contains the numbers of all lines of command output, and
+    ``used`` contains the numbers of the lines that the parsers used.
+    """
 
     evidence: Evidence
     used: frozenset[int]
@@ -42,7 +46,7 @@ class Outputs:
 
 
 def outputs(lines: Sequence[Line], source: str) -> Outputs:
-    """Parse all supported outputs in a text."""
+    """Parse all neighbour tables and firewall listings in the input."""
     evidence = Evidence()
     used: set[int] = set()
     theirs: set[int] = set()
@@ -57,7 +61,7 @@ def outputs(lines: Sequence[Line], source: str) -> Outputs:
 
 
 def _readings(lines: Sequence[Line], source: str) -> Iterator[tuple[Sequence[Line], ParsedOutput]]:
-    """Yield the lines of each output together with its parsed contents."""
+    """Yield the lines of each neighbour table or firewall listing, together with the parsed result."""
     for host, part in _command_outputs(lines):
         at = 0
         while at < len(part):
@@ -74,7 +78,10 @@ def _readings(lines: Sequence[Line], source: str) -> Iterator[tuple[Sequence[Lin
 
 
 def _command_outputs(lines: Sequence[Line]) -> Iterator[tuple[str, Sequence[Line]]]:
-    """Yield the lines between prompts, each group with the host from the most recent prompt."""
+    """Split a terminal log at prompts.
+
+    Yield each group of lines with the host name from the most recent prompt.
+    """
     host, first = "", 0
     for at, line in enumerate(lines):
         typed = parse_prompt(line.text)

@@ -27,7 +27,10 @@ def access_ports(device: Device) -> Iterator[Port]:
 
 
 def vlan_of_host(device: Device, port: Port, vlan: int | None) -> int | None:
-    """Return the VLAN of a host on a port: the access VLAN, or the cluster's VLAN if a trunk carries it."""
+    """Return the VLAN of a host that is connected to a switch port.
+
+    This is the port's access VLAN, or the cluster's VLAN if the port is a trunk that carries that VLAN.
+    """
     if port.mode != "trunk" and port.vlan is not None:
         secondary = device.vlans.get(port.vlan)
         return vlan if vlan is not None and secondary is not None and secondary.primary == vlan else port.vlan
@@ -50,6 +53,6 @@ def carries(device: Device, port: Port, vlan: int | None) -> bool:
 
 @lru_cache(maxsize=256)
 def _allowed(text: str) -> frozenset[int] | None:
-    """Return the VLANs of a trunk's allowed list, or None if the list does not restrict them."""
+    """Return the VLAN IDs in a trunk's allowed list, or None if the trunk allows all VLANs."""
     numbers = () if text == "none" else listed(text)
     return None if numbers is None else frozenset(numbers)

@@ -19,9 +19,9 @@ from multicast_harness.ingest.outputs.base.text import Line
 from multicast_harness.ingest.outputs.firewall import iptables_listing
 
 BEGINS = re.compile(rf"^-P [A-Z]+ (?:ACCEPT|DROP)|{iptables_listing.LISTING_START}")
-"""The first lines of these outputs."""
+"""Matches the first line of ``iptables -S`` or ``iptables -L`` output."""
 UNSUPPORTED_RULE = "# unsupported rule:"
-"""The prefix that turns a rule into a comment if it cannot be converted."""
+"""The prefix that comments out a firewall rule that cannot be converted."""
 _RULES = re.compile(r"^-[PNA] \S+")
 _LISTED = re.compile(
     r"^(?:Chain |\s*(?:num +)?(?:pkts +bytes +)?target +prot |.* (?:all|tcp|udp|icmp|igmp|\d+) )"
@@ -33,12 +33,15 @@ _TABLES = (
     ("nat", {"PREROUTING", "INPUT", "OUTPUT", "POSTROUTING"}),
     ("raw", {"PREROUTING", "OUTPUT"}),
 )
-"""The built-in chains of each table. The mangle table has all five, and filter has three."""
+"""The built-in chains of the nat and raw tables, used to infer which table a listing shows.
+
+The mangle table has all five built-in chains, and the filter table has three.
+"""
 _FILTER_CHAIN_COUNT = 3
 
 
 def read(lines: Sequence[Line], first: int, host: str, source: str) -> ParsedOutput:
-    """Parse one table of one host."""
+    """Parse the ``iptables -S`` or ``iptables -L`` output for one table of one host."""
     is_listed = lines[first].text.startswith("Chain")
     form = _LISTED if is_listed else _RULES
     taken = list(takewhile(lambda line: not line.text or form.match(line.text), lines_from(lines, first)))
@@ -59,7 +62,7 @@ def read(lines: Sequence[Line], first: int, host: str, source: str) -> ParsedOut
 def _listing_assumptions(
     lines: Sequence[Line], written: Sequence[iptables_listing.RuleLine], source: str
 ) -> Iterator[Assumption]:
-    """Yield the lines of ``iptables -L`` that were not converted exactly."""
+    """Yield an assumption for each line of ``iptables -L`` output that could not be converted exactly."""
     converted = {rule.line.number: rule.text for rule in written}
     can_drop = any(re.search(r"\b(?:DROP|REJECT)\b", line.text) for line in lines)
     for line in lines:
@@ -74,7 +77,10 @@ def _listing_assumptions(
 
 
 def _saved(rules: Sequence[Line], first: int) -> Iterator[Line]:
-    """Yield the lines of ``iptables-save`` for those of ``iptables -S``, which begin at line ``first``."""
+    """Convert ``iptables -S`` output to ``iptables-save`` format.
+
+    ``first`` is the line number at which the output starts.
+    """
     policies = {words[1] for rule in rules if (words := rule.text.split())[0] == "-P"}
     several = "mangle" if len(policies) > _FILTER_CHAIN_COUNT else "filter"
     yield Line(

@@ -16,7 +16,10 @@ from multicast_harness.ingest.draft.names import find_port
 _LISTS = {"router_ports": "router_ports", "fast_leave_ports": "fast_leave_ports"}
 _GROUPS = "static_groups"
 Neighbours = Mapping[str, str]
-"""Maps the port names of a switch to the names that a scenario uses: a port, its LAG or its neighbour."""
+"""Maps each port name of a switch to the name by which a scenario refers to the port.
+
+The scenario uses the name of the port, of the port's LAG, or of the connected device.
+"""
 NO_NEIGHBOURS: Neighbours = {}
 
 
@@ -29,8 +32,8 @@ def neighbours(
 ) -> dict[str, dict[str, str]]:
     """Return, for each switch, the devices connected to its ports in the cluster's VLAN.
 
-    ``nodes`` pairs each node with the name under which the switches see it. ``ends`` are the ends of the
-    links between switches, and ``links`` are the links in the draft.
+    ``nodes`` pairs each node with the name of the device that is directly attached to the switch port.
+    ``ends`` are the ends of the links between switches, and ``links`` are the links in the draft.
     """
     found: dict[str, dict[str, str]] = {}
     for node, name in nodes:
@@ -48,7 +51,7 @@ def neighbours(
 def per_port_settings(
     device: Device, groups: Groups, vlan: int | None, there: Neighbours
 ) -> dict[str, ScenarioValue]:
-    """Return the IGMP or MLD settings of the ports that have a known neighbour."""
+    """Return the per-port IGMP or MLD settings for the switch ports whose connected device is known."""
     of_vlan = groups.snooping.vlans.get(vlan) if vlan is not None else None
     settings = {**groups.snooping.settings, **(of_vlan.settings if of_vlan is not None else {})}
     found: dict[str, ScenarioValue] = {}
@@ -68,7 +71,7 @@ def per_port_settings(
 def restrict_to_devices(
     settings: Mapping[str, ScenarioValue], names: Collection[str]
 ) -> dict[str, ScenarioValue]:
-    """Return the settings without the per-port entries for devices that are not in ``names``."""
+    """Return a switch's settings without the per-port entries for devices that are not in ``names``."""
     found: dict[str, ScenarioValue] = {}
     for key, value in settings.items():
         kept = value

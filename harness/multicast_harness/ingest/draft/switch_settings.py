@@ -33,7 +33,9 @@ _SNOOPING_SETTINGS = {
 _TOPOLOGY_CHANGE_SETTINGS = ("on_topology_change", "topology_change_queries")
 _ROUTER_SETTINGS = {"igmp_interval": "query_interval", "igmp_max_response": "max_response"}
 _READ_BY_VERSION = frozenset({"comware", "comware-5", "huawei"})
-"""Platforms on which the snooping version is the newest protocol version that the switch parses."""
+"""The platforms on which the configured snooping version limits the protocol versions that the
+switch parses.
+"""
 
 
 def vlan_settings(
@@ -89,7 +91,10 @@ def _unregistered(settings: Settings) -> str | None:
 
 
 def _querier(device: Device, vlan: int | None) -> ScenarioValue | None:
-    """Return the settings of the router interface that queries in the VLAN, or of the snooping querier."""
+    """Return the IGMP querier settings of a switch for a VLAN.
+
+    A routed interface that sends queries in the VLAN takes precedence over the snooping querier.
+    """
     own = _effective_settings(device.querier, vlan)
     svi, address = _interface(device, vlan), _address(device, vlan)
     if svi is not None and svi.is_igmp_querier:
@@ -102,7 +107,10 @@ def _querier(device: Device, vlan: int | None) -> ScenarioValue | None:
 
 
 def _mld_querier(device: Device, vlan: int | None) -> ScenarioValue | None:
-    """Like ``_querier``, but for MLD, whose queriers use link-local addresses and are off by default."""
+    """Return the MLD querier settings of a switch for a VLAN, as ``_querier`` does for IGMP.
+
+    MLD queriers use link-local addresses and are off by default.
+    """
     svi, own = _interface(device, vlan), _effective_settings(device.mld.querier, vlan)
     if svi is not None and svi.is_mld_querier:
         return True
@@ -121,7 +129,7 @@ def _own_querier(own: Feature, address: str) -> ScenarioValue | None:
 
 
 def _interface(device: Device, vlan: int | None) -> RoutedInterface | None:
-    """Return the layer 3 interface of the switch in a VLAN."""
+    """Return the switch's layer 3 interface in a VLAN, or None if the switch has no such interface."""
     return next(
         (interface for interface in device.routed.values() if vlan is not None and interface.vlan == vlan),
         None,
@@ -142,9 +150,9 @@ def _seconds(value: Value) -> str:
 
 
 def _effective_settings(feature: Feature, vlan: int | None) -> Feature:
-    """Return the effective settings in a VLAN.
+    """Return the effective snooping or querier settings of a VLAN.
 
-    VLAN settings override global ones, except that a globally disabled feature is off in every VLAN.
+    VLAN settings override global settings, except that a globally disabled feature is off in every VLAN.
     """
     own = feature.vlans.get(vlan) if vlan is not None else None
     if own is None:

@@ -25,24 +25,32 @@ _SPEED = 100
 _BRIDGE = "linux-bridge"
 _OF_HOSTS = frozenset({_BRIDGE, "ovs"})
 _SPEED_OF_BRIDGES = 30
-"""Limited because the kernel bridge does not support query intervals shorter than one second."""
+"""The maximum speed-up factor for a draft scenario that contains Linux bridges.
+
+The limit exists because the kernel bridge does not support query intervals shorter than one second.
+"""
 _UNPRINTABLE = re.compile("[^\t\x20-\x7e\xa0-\u2027\u202a-\ud7ff\ue000-\ufffd\U00010000-\U0010ffff]")
-"""Characters that YAML rejects or treats as line breaks."""
+"""Matches the characters that YAML rejects or treats as line breaks."""
 _ASSUMPTIONS = "assumptions:  # input that this scenario does not represent; delete an entry to accept it"
 
 
 def scenario_text(draft: Draft, read: Iterable[str], *, max_speed: int = _SPEED) -> str:
-    """Return the scenario file. The lines in ``read`` describe the input and become its first comments."""
+    """Return the text of the scenario file for a draft.
+
+    The lines in ``read`` describe the imported files and are written as comments at the top.
+    """
     return _joined((*(f"# {line}" for line in read), *_lines(draft, max_speed), ""))
 
 
 def network_text(draft: Draft) -> str:
-    """Return only the ``network`` section."""
+    """Return the YAML text of a draft's ``network`` section."""
     return _joined(_network(draft))
 
 
 def _joined(lines: Iterable[str]) -> str:
-    """Join lines, replacing the characters with which input text could break out of a comment."""
+    """Join lines, replacing unprintable characters so that imported text cannot escape from a
+    YAML comment.
+    """
     return "\n".join(_UNPRINTABLE.sub("?", line) for line in lines)
 
 
@@ -87,7 +95,7 @@ SWITCHES = "  switches:  # imported from the configurations; updated when you ru
 
 
 def switch_lines(switch: DraftSwitch) -> Iterator[str]:
-    """Yield the lines of an entry of ``switches``, with its bond last."""
+    """Yield the YAML lines for one switch in the ``switches`` section. Any bond is written last."""
     yield f"    {_key(switch.name)}:  # {switch.title}"
     for key, value in switch.settings.items():
         yield from _setting_lines(key, value)
@@ -150,7 +158,7 @@ def _nodes(nodes: tuple[DraftNode, ...]) -> Iterator[str]:
 
 
 def node_lines(node: DraftNode) -> Iterator[str]:
-    """Yield an entry of ``nodes``."""
+    """Yield the YAML lines for one node in the ``nodes`` section."""
     settings = _node_data(node)
     why = f"  # {node.why}" if node.why else ""
     if not node.firewall:
@@ -189,7 +197,7 @@ def _links(links: tuple[DraftLink, ...]) -> Iterator[str]:
 
 
 def link_line(link: DraftLink) -> str:
-    """Return an entry of ``links``."""
+    """Return the YAML line for one link in the ``links`` section."""
     return f"    - {_flow(_link_data(link))}" + (f"  # {link.why}" if link.why else "")
 
 
@@ -228,7 +236,10 @@ def _traffic(draft: Draft) -> Iterator[str]:
 
 
 def _failover_step(draft: Draft) -> Iterator[str]:
-    """Yield a failover step for the first bond that spans several switches, which it should survive."""
+    """Yield a timeline step that triggers a failover of the first bond that connects to several switches.
+
+    Such a bond is expected to survive the failover.
+    """
     devices: tuple[DraftSwitch | DraftNode, ...] = (*draft.switches, *draft.nodes)
     for device in devices:
         name, bond, ends = device.name, device.bond, [switch for switch, _ in device.ends]
@@ -242,7 +253,10 @@ def _failover_step(draft: Draft) -> Iterator[str]:
 
 
 def _key(name: str) -> str:
-    """Return a mapping key. YAML 1.2 reads ``on`` as text, and a VLAN number needs no quotes."""
+    """Format a name as a YAML mapping key.
+
+    ``on`` is not quoted because YAML 1.2 reads it as a string, and VLAN numbers are not quoted either.
+    """
     return name if name == "on" or _WHOLE_NUMBER.fullmatch(name) else _flow(name)
 
 

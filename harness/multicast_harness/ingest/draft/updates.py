@@ -1,8 +1,9 @@
-"""Re-import: updating the switches and assumptions of a scenario that the user may have edited.
+"""Update the switches and assumptions of an existing scenario file when configurations are imported again.
 
-Names, expectations and the switches to which nodes and links are connected belong to the user after the first
-import. So do switches whose configuration is not given, and settings and ports that the user has edited.
-Where these parts contradict the input, the scenario gets an assumption.
+The user may have edited the file, so a re-import preserves names, expectations and the switches to which
+nodes and links are connected. It also preserves switches for which no configuration is given, and settings
+and ports that the user has edited. If a preserved value contradicts the imported files, an assumption is
+added to the scenario.
 """
 
 from __future__ import annotations
@@ -55,7 +56,10 @@ _UNNAMED = Path("scenario")
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class _Update:
-    """The result of a re-import. ``changes`` describe the switch settings that were changed or kept."""
+    """The result of re-importing configurations into an existing scenario file.
+
+    ``changes`` describes the switch settings that were changed or kept.
+    """
 
     text: str
     changes: tuple[str, ...]
@@ -63,7 +67,10 @@ class _Update:
 
 
 def update_scenario(before: str, draft: Draft) -> str | None:
-    """Return a scenario with updated switches and assumptions, or None if it cannot be updated."""
+    """Return the text of a scenario with updated switches and assumptions.
+
+    Return None if the scenario cannot be updated.
+    """
     try:
         return _update(before, draft, _UNNAMED).text
     except ScenarioError:
@@ -77,7 +84,10 @@ def _update(
     configurations: Sequence[Configuration] = (),
     with_rules: Collection[str] = (),
 ) -> _Update:
-    """Update a scenario. Raises ScenarioError if that is not possible without losing the user's edits."""
+    """Update an existing scenario file's text from a new draft.
+
+    Raises ScenarioError if the update would lose the user's edits.
+    """
     text, record = split_record(_editable(before))
     scenario = mapping(source.to_data(source.parse(before, file)))
     rewired = rewire(scenario, draft, record.get(RECORD_GROUP, set()))
@@ -143,9 +153,11 @@ def _update(
 
 
 def _recorded(text: str, draft: Draft, configurations: Sequence[Configuration]) -> str:
-    """Return a new scenario with the record of its assumptions and switches, which a later re-import needs.
+    """Append an import record to the text of a newly drafted scenario.
 
-    The firewall rules are recorded too. While they stay the same, a difference is the user's own edit.
+    The record lists the imported assumptions, switch settings and firewall rules for use by a later
+    re-import. If the scenario's firewall rules then differ although the imported rules are unchanged, the
+    difference is treated as an edit by the user.
     """
     edits = (
         _difference(_UNNAMED, *compare.firewall_difference(node)) for node in draft.nodes if node.firewall
@@ -155,7 +167,7 @@ def _recorded(text: str, draft: Draft, configurations: Sequence[Configuration]) 
 
 
 def _blocks(switch: DraftSwitch) -> dict[KeyPath, Sequence[str]]:
-    """Return the lines with which to add a switch, or one of its settings, to a scenario."""
+    """Return the YAML lines for adding a switch or one of its settings to a scenario, keyed by YAML path."""
     path = ("network", "switches", switch.name)
     blocks: dict[KeyPath, Sequence[str]] = {
         path: [line[4:] for line in _joined(switch_lines(switch)).split("\n")]
@@ -170,7 +182,11 @@ def _switch_record(switches: Sequence[DraftSwitch]) -> Record:
 
 
 def _compared_settings(switch: str, conflicts: Mapping[str, str], entries: Sequence[Any]) -> dict[str, str]:
-    """Return the conflicts of a switch by subject. Earlier conflicts that are resolved map to ""."""
+    """Map each setting of a switch that conflicts with the imported configuration to a description of the
+    conflict.
+
+    Settings whose earlier conflict has been resolved map to an empty string.
+    """
     prefix = f"{switch} setting "
     subjects = (str(mapping(entry).get("text")) for entry in entries)
     resolved = {subject: "" for subject in subjects if subject.startswith(prefix)}
@@ -178,7 +194,10 @@ def _compared_settings(switch: str, conflicts: Mapping[str, str], entries: Seque
 
 
 def _removed_assumptions(before: Sequence[Any], after: Sequence[Any]) -> Iterator[str]:
-    """Describe the entries that were removed from a file without a record. The user may have written them."""
+    """Yield a message for each assumption that was removed from a scenario file that has no import record.
+
+    The removal is reported because the user may have written the assumption.
+    """
     remaining = {(str(entry.get("text")), str(entry.get("reason"))) for entry in map(mapping, after)}
     for entry in map(mapping, before):
         if (str(entry.get("text")), str(entry.get("reason"))) not in remaining:
@@ -190,7 +209,7 @@ def _difference(file: Path, subject: str, reason: str) -> Assumption:
 
 
 def _assumptions_in(text: str) -> Iterator[Assumption]:
-    """Yield the assumptions of a valid scenario."""
+    """Yield the entries in the ``assumptions`` section of a valid scenario file."""
     for entry in items(_scenario(text).get("assumptions")):
         texts = {key: str(entry.get(key, "")) for key in ("file", "reason", "text")}
         yield Assumption(kind=AssumptionKind(entry["kind"]), line=int(entry.get("line", 0)), **texts)
@@ -201,7 +220,11 @@ def _error(file: Path, message: str) -> ScenarioError:
 
 
 def _editable(before: str) -> str:
-    """Return the text with Unix line endings, and with the loader's repairs if it needs them."""
+    """Prepare the text of a scenario file for editing.
+
+    Line endings are converted to Unix style. If necessary, copy-and-paste damage is repaired in the same way
+    as by the scenario loader.
+    """
     text = before.removeprefix("\ufeff").replace("\r\n", "\n").replace("\r", "\n")
     typed = normalise_pasted_text(text)
     return text if _without_comments(typed) == _without_comments(text) else typed
@@ -212,13 +235,16 @@ def _without_comments(text: str) -> str:
 
 
 def _is_needed(placeholder: DraftSwitch, draft: Draft, old: Data) -> bool:
-    """Return whether the bond of a new bridge is connected to the placeholder for an unknown switch."""
+    """Return whether a placeholder for an unknown switch must be added to the scenario.
+
+    The placeholder is needed if the bond of a newly imported bridge connects to it.
+    """
     new = (switch for switch in draft.switches if switch.name not in old)
     return any(placeholder.name in compare.attached_to({"bond": switch.bond}) for switch in new)
 
 
 def _node_vlans(before: str) -> set[int]:
-    """Return the VLANs that the nodes of a scenario are in, directly or through the link of their bridge."""
+    """Return the VLANs of a scenario's nodes, including VLANs that are set on the uplink of a host bridge."""
     network = _network(before)
     places = (*compare.nodes_of(network).values(), *map(mapping, items(network.get("links"))))
     switches = mapping(network.get("switches"))
@@ -228,7 +254,9 @@ def _node_vlans(before: str) -> set[int]:
 
 
 def _fitted(switch: DraftSwitch, network: Data) -> DraftSwitch:
-    """Return a switch without the settings that conflict with the nodes and links of the scenario."""
+    """Return a draft switch without the settings that conflict with the existing scenario's nodes
+    and links.
+    """
     was = mapping(network.get("switches")).get(switch.name)
     switch = _without_addresses(switch, mapping(was), _node_addresses(network))
     settings = _with_referenced_parts(switch, mapping(was), network)
@@ -236,9 +264,10 @@ def _fitted(switch: DraftSwitch, network: Data) -> DraftSwitch:
 
 
 def _with_referenced_parts(switch: DraftSwitch, was: Data, network: Data) -> dict[str, Any]:
-    """Return the settings of a switch with the VLANs and the MLAG peer that the scenario depends on.
+    """Return the settings of a switch, adding the VLANs and the MLAG peer that the scenario still needs.
 
-    An unnamed port requires its VLAN to be listed, so a VLAN that was deleted is suspended instead.
+    A VLAN that was deleted from the switch is marked as suspended instead of being removed, because a
+    connection that names no port requires its VLAN to be listed.
     """
     settings: dict[str, Any] = dict(switch.settings)
     if "vlans" in settings and "vlans" in was and settings["profile"] not in _OF_HOSTS:
@@ -263,7 +292,7 @@ def _with_referenced_parts(switch: DraftSwitch, was: Data, network: Data) -> dic
 
 
 def _connections(network: Data, switch: DraftSwitch) -> frozenset[str]:
-    """Return the devices that a scenario connects to a switch, and the ports that it uses for them."""
+    """Return the names of the devices connected to a switch in a scenario, and of the switch ports in use."""
     ports = mapping(switch.settings.get("ports"))
     used = {end.partition(":")[2] for end, _ in ends_in(network) if compare.switch_of(end) == switch.name}
     names = (name for name, port in ports.items() if not used.isdisjoint((name, *items(port.get("members")))))
@@ -272,13 +301,17 @@ def _connections(network: Data, switch: DraftSwitch) -> frozenset[str]:
 
 
 def _ports_in(before: str) -> list[tuple[str, str]]:
-    """Return the switch and name of each port that a scenario connects something to."""
+    """Return the switch name and port name of each switch port that is in use in a scenario."""
     network = _network(before)
     return list(named_ports((end for end, _ in ends_in(network)), network))
 
 
 def _is_corrected(assumption: Assumption, draft: Draft, scenario: Data) -> bool:
-    """Return whether the scenario has replaced a guess about cabling, or the stand-in for a cluster."""
+    """Return whether the user has already corrected an import assumption by editing the scenario.
+
+    Two kinds of assumption can be corrected: guessed links, and generic traffic that was used in place of a
+    cluster.
+    """
     network = mapping(scenario.get("network"))
     if assumption.kind is AssumptionKind.STAND_IN and assumption.reason.startswith(NO_CLUSTER):
         return compare.has_cluster(scenario)
@@ -304,7 +337,7 @@ def _is_corrected(assumption: Assumption, draft: Draft, scenario: Data) -> bool:
 
 
 def missing_entries(before: str, draft: Draft) -> Iterator[str]:
-    """Yield scenario lines for the nodes and links that are new since the file was written."""
+    """Yield YAML lines for the imported nodes and links that are missing from an existing scenario file."""
     network = _network(before)
     nodes = [node for node in draft.nodes if node.why and not mentions(before, node.name)]
     if nodes:
@@ -334,7 +367,7 @@ def vlans_in(before: str) -> frozenset[int]:
 
 
 def _node_addresses(network: Data) -> frozenset[str] | None:
-    """Return the addresses of a scenario's nodes, or None if some nodes get theirs automatically."""
+    """Return the addresses of a scenario's nodes, or None if any node's address is assigned automatically."""
     addresses = [str(node.get("address", "")) for node in compare.nodes_of(network).values()]
     return None if "" in addresses else frozenset(addresses)
 
@@ -348,7 +381,10 @@ def _connected_devices(network: Data, switch: str) -> frozenset[str]:
 
 
 def _without_addresses(switch: DraftSwitch, was: Data, held: frozenset[str] | None) -> DraftSwitch:
-    """Omit new switch addresses that a node of the scenario has, or may get automatically."""
+    """Return a copy of a switch without newly imported addresses that could conflict with a node.
+
+    An address conflicts if a node of the scenario has it or may be assigned it automatically.
+    """
     vlans = switch.settings.get("vlans")
     if not isinstance(vlans, Mapping):
         return switch
@@ -368,7 +404,10 @@ def _without_addresses(switch: DraftSwitch, was: Data, held: frozenset[str] | No
 
 
 def _scenario(text: str) -> Data:
-    """Return the data of a scenario, or an empty mapping if the text is not valid YAML."""
+    """Parse the text of a scenario file into plain data.
+
+    Return an empty mapping if the text is not valid YAML.
+    """
     try:
         return mapping(source.to_data(source.parse(text, _UNNAMED)))
     except ScenarioError:

@@ -20,18 +20,21 @@ _GENERIC_FILE_WORD = re.compile(
     r"|hosts?|nodes?|tmp|home|root|d",
     re.IGNORECASE,
 )
-"""Matches words in file names that are not host names."""
+"""Matches generic words in file names, such as "interfaces", that must not be mistaken for host names."""
 _TAGGED = re.compile(r"(?P<over>.+)\.(?P<vlan>\d{1,4})")
 _MAX_LAYERS = 8
-"""The maximum number of stacked interfaces. A configuration may contain a cycle."""
+"""The maximum number of stacked host interfaces to follow.
+
+The limit guards against cycles in a configuration.
+"""
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class Uplink:
-    """The uplink of a node: the ``interface`` that has its ``address``, and the layers below it.
+    """The uplink of a node: the ``interface`` that has the node's ``address``, and the underlying interfaces.
 
-    ``vlan`` is the VLAN that the host itself tags. ``port`` is the lowest interface, or the bond if there is
-    one.
+    ``vlan`` is the VLAN tag that the host itself adds. ``port`` is the bond, or the lowest interface if there
+    is no bond.
     """
 
     host: Configuration
@@ -70,14 +73,20 @@ def uplink(
 
 
 def _towards(ways: Sequence[Uplink], vlan: int | None) -> Uplink | None:
-    """Return the first uplink, unless it tags its frames with another VLAN and a later one does not."""
+    """Choose a host's uplink for a VLAN from a list of candidates.
+
+    The first candidate is chosen, unless it tags its frames with a different VLAN and a later candidate does
+    not.
+    """
     if vlan is None or not ways or ways[0].vlan in {None, vlan}:
         return next(iter(ways), None)
     return min(ways, key=lambda way: (way.vlan != vlan, way.vlan is not None, bool(way.address)))
 
 
 def _sibling_bridges(way: Uplink) -> Iterator[Uplink]:
-    """Yield the uplinks of a host's other bridges that use the same bond or network card."""
+    """Yield the uplinks of the host's other bridges that share a bond or network card with the
+    given uplink.
+    """
     for bridge in way.host.device.bridges.values():
         if bridge is not way.bridge and bridge.ports:
             other = _trace_uplink(way.host, bridge.name, "")
@@ -92,7 +101,11 @@ def is_host(one: Configuration) -> bool:
 
 
 def possible_host_names(one: Configuration) -> tuple[str, ...]:
-    """Return the possible names of a host, from its configuration or else its file and directory names."""
+    """Return the possible names of a host.
+
+    The names come from the host's configuration or, if that specifies no name, from the names of the
+    configuration file and its directory.
+    """
     if one.device.host:
         return tuple(dict.fromkeys((one.device.host, one.device.host.partition(".")[0])))
     folder, file = ("/", *re.split(r"[/\\]", one.ledger.source))[-2:]
@@ -152,6 +165,6 @@ def _bridge(device: Device, name: str) -> Bridge | None:
 
 
 def _port(device: Device, ports: Iterable[str]) -> str:
-    """Return the uplink port of a bridge: a bond if it has one, or else its first port."""
+    """Return the uplink port of a bridge: a bond if any port is a bond, and otherwise the first port."""
     names = list(ports)
     return next((name for name in names if name.partition(".")[0] in device.lags), next(iter(names), ""))

@@ -45,7 +45,7 @@ def cluster_vlan(
 def _by_address(
     devices: Mapping[str, Device], hosts: Sequence[Configuration], nodes: Mapping[str, str]
 ) -> tuple[int, str] | None:
-    """Find the VLAN from a switch interface in the nodes' subnet, or from the tag that a node uses."""
+    """Find the cluster's VLAN from a switch interface in the nodes' subnet, or from a node's VLAN tag."""
     for name, device in devices.items():
         for interface in device.routed.values():
             if interface.vlan is not None and any(
@@ -64,7 +64,9 @@ def _by_address(
 def _by_ports(
     devices: Mapping[str, Device], cables: DiscoveredLinks, nodes: Mapping[str, str]
 ) -> tuple[int, str] | None:
-    """Find the VLAN from the ports of the nodes, if they are all in the same VLAN."""
+    """Find the cluster's VLAN from the nodes' switch ports, provided that all those ports are in the same
+    VLAN.
+    """
     found = set(_vlans_of_ports(devices, cables, nodes))
     number = found.pop() if len(found) == 1 else None
     return None if number is None else (number, "the switch ports of the cluster nodes are in this VLAN")

@@ -17,13 +17,16 @@ CONFIG_START = re.compile(
     r"|(?:DEVICE|ONBOOT|STARTMODE|BOOTPROTO|TYPE)=|(?:totem|nodelist|quorum|logging)\s*\{"
     r"|\s*<(?:cluster|cman)\b|(?:no )?ip igmp snooping\b|(?:hostname|sysname) \S+$"
 )
-"""A line that starts a configuration, and therefore ends the command output above it."""
+"""Matches a line that starts a configuration and therefore ends any preceding command output."""
 
 
 def with_configurations(
     reading: ParsedOutput, lines: Sequence[Line], blocks: Sequence[Block]
 ) -> ParsedOutput:
-    """Add the configurations among ``lines`` to a reading. ``blocks`` hold the lines that are not output."""
+    """Parse the device configurations in ``lines`` and add them to the parsed command output.
+
+    ``blocks`` contains the lines that are not command output.
+    """
     # The configuration parsers import this package, so they cannot be imported at module level.
     from multicast_harness.ingest.configs._pasted import add_configurations  # noqa: PLC0415
 

@@ -93,21 +93,21 @@ _NOISE = re.compile(
     r"^\{master(?::\d+)?\}$|^\[edit[\w .-]*\]$|^\^[CZ]$|^<\?xml "
     r"|^Flags: [A-Z] --? |^ *[\d.]+ s +(?:IGMP|MLD) |^# Please read the \S+\.conf\.5 manual page$"
 )
-"""Lines to ignore.
+"""Matches lines of pasted input that are always ignored.
 
-These are Junos's routing engine and edit level markers, legends, the live output of mcast listen, and the
-first line of the default corosync.conf.
+The pattern covers the routing engine and edit level markers of Junos, table legends, the live output of
+``mcast listen``, and the first line of the default corosync.conf.
 """
 _SWITCH_OUTPUT = ("show ", "display ", "mctl ", "ovs-appctl ", "/interface ")
 _MAX_JSON_ATTEMPTS = 50
-"""The number of failed attempts to parse JSON after which no more are made."""
+"""The maximum number of failed attempts to parse JSON in one input. After that, JSON is no longer tried."""
 _MAX_LINE_LENGTH = 4000
-"""The maximum line length of any known format other than JSON."""
+"""The maximum line length, in characters, of any supported output format other than JSON."""
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class Section:
-    """A recognised part of the text, with its format name, host, line range and facts.
+    """A recognised section of pasted input, with its format name, host, line range and facts.
 
     ``verified`` is False if no documentation of the format was found.
     """
@@ -123,10 +123,10 @@ class Section:
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class ParsedOutput:
-    """The result of parsing a text: its sections in order, and the unrecognised lines.
+    """The result of parsing pasted input: the recognised sections in order, and the unrecognised lines.
 
-    ``gaps`` are the lines that may indicate a problem although no fact represents them, and the subjects that
-    the parsers did not check.
+    ``gaps`` lists the lines that may indicate a problem but from which no fact was extracted. It also lists
+    the topics that the parsers did not check.
     """
 
     source: str
@@ -136,13 +136,16 @@ class ParsedOutput:
 
     @property
     def facts(self) -> tuple[Fact, ...]:
-        """All facts, in the order of the text."""
+        """The facts from all sections, in input order."""
         return tuple(fact for section in self.sections for fact in section.facts)
 
 
 @dataclass(slots=True, kw_only=True)
 class _Part:
-    """The lines being collected for a block. A part without a shape is JSON, a configuration or unknown."""
+    """A block of input lines that is still being collected.
+
+    If ``shape`` (the output format) is None, the block is JSON, a configuration or unrecognised text.
+    """
 
     shape: OutputFormat | None
     host: str
@@ -152,7 +155,7 @@ class _Part:
 
 
 def read(text: str, source: str = "") -> ParsedOutput:
-    """Parse a text. ``source`` is the name used in line references, typically a file name."""
+    """Parse pasted command output. ``source`` is the name used in line references, typically a file name."""
     lines = _with_names(_dedent(numbered_lines(text)))
     sections: list[Section] = []
     unknown: list[Line] = []
@@ -180,7 +183,11 @@ def read(text: str, source: str = "") -> ParsedOutput:
 
 
 def _gaps(name: str, sheet: ParseContext, lines: Sequence[Line]) -> Iterator[Gap]:
-    """Yield the gaps that a parser reported, and the symptoms in the other lines that it accepted."""
+    """Yield a ``Gap`` for each possible problem in a parsed section that the extracted facts do not cover.
+
+    The result includes the gaps that the parser reported, and signs of problems in the other lines that the
+    parser accepted.
+    """
     yield from sheet.gaps
     reported = {gap.at.line for gap in sheet.gaps if gap.at is not None and gap.kind is GapKind.UNEXPLAINED}
     for number in sorted(sheet.understood - reported):
@@ -191,7 +198,11 @@ def _gaps(name: str, sheet: ParseContext, lines: Sequence[Line]) -> Iterator[Gap
 
 
 def _incidental(part: _Part, understood: set[int]) -> Iterator[int]:
-    """Yield the numbers of the lines that are part of a switch's output or of a harmless command's output."""
+    """Yield the numbers of the lines in an input block that matter to the diagnosis only if they report an
+    error.
+
+    These lines belong to recognised switch output, or to the output of a command unrelated to the network.
+    """
     if understood and part.shape is not None and part.shape.name.startswith(_SWITCH_OUTPUT):
         last = max(understood)
     elif part.shape is None and is_harmless_command(part.command):
@@ -205,10 +216,10 @@ def _incidental(part: _Part, understood: set[int]) -> Iterator[int]:
 
 
 def resolve_omping_hosts(readings: Sequence[ParsedOutput]) -> tuple[ParsedOutput, ...]:
-    """Determine the host of each omping output, using the peer names in all readings.
+    """Determine the host on which each omping run was made, using the peer names in all parsed inputs.
 
-    omping lists its peers but not itself. Its host is taken from the prompt or command line, or is the one
-    name that other outputs list and this output does not.
+    The host is taken from the prompt or command line if possible. Otherwise, because omping lists its peers
+    but not the local host, the host is the only name that appears in other runs but not in the run itself.
     """
     runs = [section for reading in readings for section in reading.sections if section.name == "omping"]
     all_nodes = tuple(dict.fromkeys(peer for run in runs for peer in _peers(run)))
@@ -255,7 +266,7 @@ def _section(name: str, sheet: ParseContext) -> Section:
 
 
 def _parts(lines: Sequence[Line]) -> list[_Part]:
-    """Split a text at prompts and at the start of each known format."""
+    """Split pasted input into blocks, at prompts and at the first line of each known output format."""
     parts: list[_Part] = []
     host = command = ""
     open_part: _Part | None = None
@@ -310,12 +321,15 @@ _HOST_BEFORE = re.compile(
     r"^(?:[\w./-]*/)?(?P<host>[A-Za-z0-9][\w.-]*?)(?:\.(?:txt|log|out))?: ?"
     r"(?=[^\s:]+ +: +(?:(?:uni|multi|broad)cast, |waiting for response|joined \(S,G\)|response message))"
 )
-"""The host or file name prefix that pdsh, clush and grep add to each line of omping's output."""
+"""Matches the host or file name prefix that pdsh, clush and grep add to each line of omping's output."""
 _ONE_VALUE = re.compile(r"^(?:sudo )?cat (?P<path>/(?:proc/sys|sys)/\S+)$")
 
 
 def _with_names(lines: Sequence[Line]) -> tuple[Line, ...]:
-    """Prefix a number printed by ``cat`` with its /proc/sys or /sys path, as ``grep .`` would."""
+    """Add the file path to each number that ``cat`` printed from a file in /proc/sys or /sys.
+
+    The resulting line looks like the output of ``grep .`` for the same file.
+    """
     found = list(lines)
     for at, (line, following) in enumerate(pairwise(lines)):
         if "cat /" in line.text and following.text.isdigit():
@@ -326,7 +340,7 @@ def _with_names(lines: Sequence[Line]) -> tuple[Line, ...]:
 
 
 def _dedent(lines: Sequence[Line]) -> tuple[Line, ...]:
-    """Remove the common indentation from outputs that were pasted with a margin."""
+    """Remove the common indentation from command outputs that were indented when they were pasted."""
     found: list[Line] = []
     margin = 0
     inside = False  # in a section without a margin, whose indentation is significant
@@ -345,7 +359,10 @@ def _dedent(lines: Sequence[Line]) -> tuple[Line, ...]:
 
 
 def _begins(text: str, first: OutputFormat | None = None) -> OutputFormat | None:
-    """Return the format that starts at this line, or None. ``first`` is tried before the others."""
+    """Return the output format whose first line matches ``text``, or None if no format matches.
+
+    The format ``first`` is tried before the others.
+    """
     if not text or len(text) > _MAX_LINE_LENGTH:
         return None
     if first is not None and first.begins.search(text):
@@ -356,7 +373,10 @@ def _begins(text: str, first: OutputFormat | None = None) -> OutputFormat | None
 
 
 def _heading(lines: Sequence[Line], at: int) -> str:
-    """Return the host named by a heading line if a known format follows it, otherwise an empty string."""
+    """Return the host name from a heading line that is followed by output in a known format.
+
+    Return an empty string for any other line.
+    """
     named = parse_heading(lines[at].text)
     marked = lines[at].text.startswith(("==", "--", "##", "**"))
     if at and not marked and lines[at - 1].text and parse_prompt(lines[at - 1].text) is None:
@@ -377,7 +397,10 @@ def _starts_section(text: str) -> bool:
 
 
 def _json_end(lines: Sequence[Line], at: int) -> int:
-    """Return the index of the line after the JSON value that starts at line ``at``, or 0 if there is none."""
+    """Return the index of the line after the JSON value that starts at line ``at``.
+
+    Return 0 if no valid JSON value starts there.
+    """
     text = "\n".join(line.text for line in lines[at:])
     try:
         _, end = json.JSONDecoder().raw_decode(text.lstrip())

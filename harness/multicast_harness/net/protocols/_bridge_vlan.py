@@ -1,12 +1,12 @@
-"""One VLAN of a Linux bridge that has a single multicast context for all VLANs (``mcast_vlan_snooping 0``).
+"""Models one VLAN of a Linux bridge whose VLANs share one multicast context (``mcast_vlan_snooping 0``).
 
 Such a bridge has one querier election, one "querier present" state and one set of router ports. Memberships
-are separate for each VLAN, unless the bridge is not VLAN-aware. Its own queries are never tagged, so they do
-not enter a VLAN through a port on which that VLAN is tagged (net/bridge/br_multicast.c).
+are separate for each VLAN, unless the bridge is not VLAN-aware. The bridge sends its own queries untagged, so
+these queries do not enter a VLAN through a port on which that VLAN is tagged (net/bridge/br_multicast.c).
 
-Each VLAN keeps a replica of the shared state. The driver passes the messages that ``take_shared`` returns to
-``observe`` of all other VLANs, and processes the timers of all VLANs together. Because the VLANs also have
-the same settings, the replicas stay identical.
+Each VLAN object keeps a replica of the shared state. The caller collects messages from each VLAN with
+``take_shared``, passes them to the ``observe`` method of all other VLANs, and processes the timers of all
+VLANs together. Because the VLANs also have the same settings, the replicas stay identical.
 """
 
 from __future__ import annotations
@@ -29,7 +29,11 @@ _CAUSED_BY_MESSAGE = frozenset({CauseKind.QUERY, CauseKind.PIM_HELLO, CauseKind.
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class SharedMessage:
-    """A frame that was accepted in ``vlan`` and affects the other VLANs. ``parsed`` is None for PIM."""
+    """A control frame that a Linux bridge accepted in one VLAN and that also affects the bridge's other
+    VLANs.
+
+    ``vlan`` is the VLAN in which the frame arrived. ``parsed`` is None for a PIM frame.
+    """
 
     vlan: int
     port: str
@@ -38,9 +42,11 @@ class SharedMessage:
 
 
 class BridgeVlan(SnoopingSwitch):
-    """A snooping switch for one VLAN, which shares its state while ``config.vlan_snooping`` is false.
+    """The snooping state machine for one VLAN of a Linux bridge.
 
-    ``tagged`` lists the ports on which the VLAN is tagged. A port has the same name in all VLANs.
+    While ``config.vlan_snooping`` is false, the querier and router port state is shared with the bridge's
+    other VLANs. ``tagged`` lists the ports on which the VLAN is tagged. A port has the same name in all
+    VLANs.
     """
 
     def __init__(
@@ -58,9 +64,15 @@ class BridgeVlan(SnoopingSwitch):
         self._vlan_aware = vlan_aware
         self._outbox: list[SharedMessage] = []
         self._observed_vlan = 0
-        """The other VLAN whose message is being processed, or 0."""
+        """The VLAN ID of the message being processed, if that message arrived in another VLAN of the bridge.
+
+        Otherwise, the value is 0.
+        """
         self._querier_vlan = 0
-        """The other VLAN in which the elected querier's last query arrived, or 0."""
+        """The ID of the VLAN in which the elected querier's last query arrived.
+
+        The value is 0 unless that query arrived in another VLAN of the bridge.
+        """
         self._last_query: tuple[str, Address, float] | None = None
         """The port, source and time of the last general query that all VLANs have processed."""
 
@@ -70,12 +82,15 @@ class BridgeVlan(SnoopingSwitch):
         return due_s is not None and due_s <= now
 
     def take_shared(self) -> list[SharedMessage]:
-        """Return the messages received since the last call that the other VLANs must observe."""
+        """Return and clear the queue of received messages that must be passed to the bridge's other VLANs."""
         messages, self._outbox = self._outbox, []
         return messages
 
     def observe(self, message: SharedMessage, now: float) -> list[Effect]:
-        """Update the shared state for a message of another VLAN, without logging or relaying the message."""
+        """Apply a message that arrived in another VLAN to this VLAN's copy of the bridge-wide snooping state.
+
+        The message is neither logged nor forwarded.
+        """
         port, parsed = message.port, message.parsed
         if self._config.vlan_snooping or not self._on:
             return []
@@ -102,7 +117,11 @@ class BridgeVlan(SnoopingSwitch):
         return [*effects, *self._learning.configure(config, _TOGGLED), *self._open(now, _TOGGLED)]
 
     def refresh_classified(self, meaning: FrameClassification, now: float) -> Sequence[str] | None:
-        """Use the fast path only if the other VLANs do not have to observe reports."""
+        """Refresh memberships from an already classified report, using the fast path.
+
+        Return None if the report needs full processing. This is always the case on a bridge that is not
+        VLAN-aware, because the bridge's other VLANs must also process the report.
+        """
         return super().refresh_classified(meaning, now) if self._vlan_aware else None
 
     def _learn(self, port: str, frame: bytes, read: membership.ControlFrame, now: float) -> list[Effect]:
@@ -113,10 +132,10 @@ class BridgeVlan(SnoopingSwitch):
         return super()._learn(port, frame, read, now)
 
     def _affects_other_vlans(self, port: str, source: Address, now: float) -> bool:
-        """Return whether a general query changes the shared state.
+        """Return whether a general query changes the snooping state that all VLANs of the bridge share.
 
-        A switch queries in all of its VLANs at once. Skipping the queries that lose the election or repeat
-        the previous one keeps the cost linear in the number of VLANs.
+        A switch sends queries in all of its VLANs at once. Queries that lose the election or repeat the
+        previous query are skipped, which keeps the cost linear in the number of VLANs.
         """
         config = self._config
         if config.report_suppression or config.on_topology_change is not TopologyChange.NOTHING:
@@ -162,7 +181,11 @@ class BridgeVlan(SnoopingSwitch):
         return super()._flush(cause, remember=remember)
 
     def _unreachable_ports(self) -> frozenset[str]:
-        """Return the ports through which the bridge's own frames do not enter this VLAN."""
+        """Return the ports on which frames that the bridge itself sends cannot reach this VLAN.
+
+        Without per-VLAN snooping, the bridge sends its frames untagged, so they miss the VLAN on every tagged
+        port.
+        """
         return frozenset() if self._config.vlan_snooping else self._tagged
 
     def _use_querier(self, querier: Querier | None) -> None:
@@ -178,7 +201,7 @@ class BridgeVlan(SnoopingSwitch):
 
 
 def _without_relay(effects: Iterable[Effect], frame: bytes) -> list[Effect]:
-    """Remove the log entry and the relayed copies of a received frame."""
+    """Filter a list of state machine actions, removing those that log or forward the given received frame."""
     return [
         effect
         for effect in effects
@@ -188,7 +211,10 @@ def _without_relay(effects: Iterable[Effect], frame: bytes) -> list[Effect]:
 
 
 def _attribute(effect: Effect, vlan: int) -> Effect:
-    """Add the VLAN of the message that caused a table change to the change's cause."""
+    """Return a state machine action with the given VLAN ID recorded in its cause.
+
+    Only snooping table changes that were caused by a received message are modified.
+    """
     if isinstance(effect, TableChange) and effect.cause.kind in _CAUSED_BY_MESSAGE:
         return replace(effect, cause=replace(effect.cause, vlan=vlan))
     return effect

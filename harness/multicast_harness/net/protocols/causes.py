@@ -1,7 +1,7 @@
 """Structured causes for changes to a switch's tables or forwarding mode.
 
-State machines attach a cause to every change they report, and records and explanations pass it on unmodified.
-The observations package converts causes to sentences and parses them back.
+State machines attach a cause to every change that they report. Run records and explanations carry the cause
+unmodified. The observations package converts causes to sentences and parses those sentences back into causes.
 """
 
 from __future__ import annotations
@@ -14,30 +14,39 @@ from multicast_harness.net.wire.membership import Address
 
 
 class CauseKind(Enum):
-    """The event behind a change. Where a kind mentions a field of ``Cause``, that field is set."""
+    """The type of event that caused a change to a switch's tables or forwarding mode.
+
+    The docstring of each enum member names the fields of ``Cause`` that are set for that type of event.
+    """
 
     UNKNOWN = auto()
-    """The record contains no cause, or an unrecognised one, which is stored in ``text``."""
+    """The cause is missing or not recognised. An unrecognised cause is stored in ``text``."""
 
     # members
     REPORT = auto()
-    """A member at ``address`` sent a report."""
+    """A group member at ``address`` sent a membership report."""
     FAST_LEAVE = auto()
-    """A member at ``address`` left, and fast leave is on."""
+    """A group member at ``address`` left the group, and fast leave is enabled."""
     LEAVE_UNANSWERED = auto()
     """No member answered the query that followed a leave."""
     SOURCE_UNANSWERED = auto()
-    """No member answered the query about a source."""
+    """No member answered a group-and-source-specific query."""
     MEMBER_AGED = auto()
     """No report was received within the membership interval."""
     SOURCE_AGED = auto()
-    """No report listed the source within the membership interval."""
+    """No membership report listed the multicast source within the membership interval."""
     MEMBER_AGED_IN_TURN = auto()
-    """Like MEMBER_AGED, but for Open vSwitch, which ages only the least recently reported group."""
+    """A membership timed out on Open vSwitch, which checks only the least recently reported group for expiry.
+
+    This cause is the Open vSwitch equivalent of MEMBER_AGED.
+    """
     LAST_MEMBER_LEFT = auto()
-    """Open vSwitch keeps an empty group until it reaches the head of the ageing queue."""
+    """The last member of a group left.
+
+    Open vSwitch keeps an empty group until the group reaches the head of the ageing queue.
+    """
     SOURCES_NOT_KEPT = auto()
-    """The switch was configured not to track sources."""
+    """The switch is configured not to track multicast sources."""
 
     # router ports and queriers
     QUERY = auto()
@@ -67,11 +76,13 @@ class CauseKind(Enum):
     SNOOPING_SWITCHED_ON = auto()
     SNOOPING_SWITCHED_OFF = auto()
     VLAN_SNOOPING_CHANGED = auto()
-    """A Linux bridge changed between shared and per-VLAN snooping state, which clears its tables."""
+    """A Linux bridge switched between bridge-wide and per-VLAN snooping, and therefore cleared its snooping
+    tables.
+    """
     TABLE_OVERFLOWED = auto()
     """More groups were reported than the table holds, so the switch stopped snooping."""
     CONFIGURED = auto()
-    """The change follows from the switch configuration."""
+    """The table or forwarding mode changed because of the switch configuration."""
     PORT_DOWN = auto()
     """The link at ``port`` went down."""
     PORT_UP = auto()
@@ -80,7 +91,9 @@ class CauseKind(Enum):
     # the forwarding mode
     SNOOPING_OFF = auto()
     TOPOLOGY_CHANGED = auto()
-    """All multicast is flooded until ``queries`` more general queries have been seen."""
+    """The spanning tree topology changed, so the switch floods all multicast for the next ``queries`` general
+    queries.
+    """
     QUERIER_KNOWN = auto()
     """The switch prunes multicast because it knows the querier at ``address``."""
     NO_QUERIER_KNOWN = auto()
@@ -89,18 +102,18 @@ class CauseKind(Enum):
     """All multicast is flooded while hosts have time to answer the first query."""
     ROUTER_PORT_KNOWN = auto()
     NO_ROUTER_PORT_KNOWN = auto()
-    """Unregistered groups flood until the switch knows a router port."""
+    """Unregistered groups are flooded until the switch learns a router port."""
 
     # real switches
     READ_FROM_LINUX_BRIDGE = auto()
-    """The change was read from the Linux bridge's tables, which do not record a cause."""
+    """The table change was observed in a Linux bridge, which does not record the cause."""
     READ_FROM_OPEN_VSWITCH = auto()
-    """The change was read from Open vSwitch's tables, which do not record a cause."""
+    """The table change was observed in Open vSwitch, which does not record the cause."""
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class Cause:
-    """The kind of event behind a change, with the details that apply to that kind."""
+    """The cause of a change to a switch's tables or forwarding mode: the type of event and its details."""
 
     kind: CauseKind
     address: str = ""
@@ -108,16 +121,22 @@ class Cause:
     queries: int = 0
     text: str = ""
     vlan: int = 0
-    """The VLAN in which the message arrived, if that is another VLAN of a bridge with shared state."""
+    """The VLAN of the message that caused a table change in a different VLAN, or 0 in all other cases.
+
+    A message can affect other VLANs on a bridge whose VLANs share their snooping state.
+    """
 
 
 @lru_cache(maxsize=64)
 def caused_by(kind: CauseKind, address: Address) -> Cause:
-    """Return a cause that refers to a device. Cached, because one query passes through many switches."""
+    """Return a ``Cause`` that refers to the device at ``address``.
+
+    The result is cached, because one query passes through many switches.
+    """
     return Cause(kind=kind, address=str(address))
 
 
 NO_CAUSE = Cause(kind=CauseKind.UNKNOWN)
 """Placeholder for a change with no known cause."""
 UNEXPLAINED = frozenset({CauseKind.READ_FROM_LINUX_BRIDGE, CauseKind.READ_FROM_OPEN_VSWITCH})
-"""Causes for real switches, which expose their tables but not the reasons for changes."""
+"""The cause kinds used for real switches, which expose their tables but not the reasons for changes."""

@@ -33,7 +33,11 @@ _ALL_NODES_GROUPS = (IPv4Address("224.0.0.1"), mld.ALL_NODES)
 _LINK_LOCAL_SCOPE = 2
 _SOLICITED_NODES = int(IPv6Address("ff02::1:ff00:0"))
 _PARSE_CACHE_SIZE = 1 << 17
-"""Parse cache size. Every device on a frame's path parses it, and hosts send identical reports repeatedly."""
+"""The maximum number of parsed IGMP or MLD frames to cache.
+
+Caching helps because every device on a frame's path parses the frame, and hosts send identical reports
+repeatedly.
+"""
 _READ_CACHE_SIZE = 1 << 10
 
 
@@ -44,14 +48,15 @@ class Dialect(Enum):
     MLD = "mld"
 
     __hash__ = object.__hash__
-    """Hash by identity.
+    """Hash members by identity, for speed.
 
-    Enum rehashes the member name on every call, and these are frequent dictionary keys.
+    The default Enum hash processes the member name on every call, and these members are often used as
+    dictionary keys.
     """
 
     @classmethod
     def of(cls, address: Address) -> Dialect:
-        """Return the protocol for the family of an address or group."""
+        """Return IGMP for an IPv4 address and MLD for an IPv6 address."""
         return cls.IGMP if address.version == 4 else cls.MLD
 
     @classmethod
@@ -66,17 +71,26 @@ class Dialect(Enum):
 
     @property
     def records_version(self) -> int:
-        """The version whose reports contain group records with sources (RFC 9776, RFC 9777)."""
+        """The protocol version whose reports contain group records with sources: IGMPv3 or MLDv2.
+
+        See RFC 9776 and RFC 9777.
+        """
         return 3 if self is Dialect.IGMP else 2
 
     @property
     def leaves_version(self) -> int:
-        """The lowest version with group queries and leaves (RFC 2236, RFC 2710)."""
+        """The lowest protocol version with group-specific queries and leave messages: IGMPv2 or MLDv1.
+
+        See RFC 2236 and RFC 2710.
+        """
         return 2 if self is Dialect.IGMP else 1
 
     @property
     def report_header_bytes(self) -> int:
-        """The number of octets that precede a report's records in the IP packet, including Router Alert."""
+        """The size in octets of the headers before the first group record in an IGMPv3 or MLDv2 report.
+
+        The size includes the IP header and the Router Alert option.
+        """
         return 24 + 8 if self is Dialect.IGMP else 40 + 8 + 8
 
     @property
@@ -124,7 +138,10 @@ class Dialect(Enum):
         return not frame.source.is_link_local or (isinstance(frame.message, Query) and not intact)
 
     def parse(self, frame: bytes) -> ControlFrame | None:
-        """Parse a frame. Return None if it carries another protocol. Raises Malformed if it is malformed."""
+        """Parse an IGMP or MLD frame. Return None if the frame carries another protocol.
+
+        Raises Malformed if the frame is malformed.
+        """
         return _read_igmp(frame) if self is Dialect.IGMP else _read_mld(frame)
 
     def frame(
@@ -138,11 +155,11 @@ class Dialect(Enum):
         hops: int = 1,
         router_alert: bool = True,
     ) -> bytes:
-        """Build an Ethernet frame for a message.
+        """Build an Ethernet frame for an IGMP or MLD message.
 
         The destination defaults to the address that the RFCs specify.
 
-        Raises ValueError if an address belongs to the other family.
+        Raises ValueError if an address does not belong to the protocol's address family.
         """
         match self, source, destination:
             case Dialect.IGMP, IPv4Address(), IPv4Address() | None:
@@ -173,7 +190,9 @@ class Dialect(Enum):
                 raise ValueError(msg)
 
     def representable_response_s(self, seconds: float, version: int) -> float:
-        """Return ``seconds`` as hosts decode it from the max response time field of this query version."""
+        """Round a max response time to the value that hosts would decode from a query of the
+        given version.
+        """
         if self is Dialect.IGMP:
             return igmp.representable_response_s(seconds, version)
         return mld.representable_response_s(seconds, version)
@@ -230,7 +249,10 @@ def never_pruned(group: Address) -> bool:
 
 
 def can_have_members(group: Address) -> bool:
-    """Return whether the address is a group that a switch may prune, and therefore keeps entries for."""
+    """Return whether an address is a multicast group for which a snooping switch tracks members.
+
+    Groups that are always flooded have no member entries.
+    """
     number = int(group)
     if group.version == 4:
         return number >> 28 == _MULTICAST_V4 and number >> 8 != _LINK_LOCAL_V4

@@ -1,4 +1,4 @@
-"""Effects: the actions that a protocol state machine requests from its driver.
+"""The actions (effects) that a protocol state machine asks its caller to perform.
 
 A state machine takes frames and timestamps and returns an ordered list of effects. It never sends, waits or
 reads a clock itself. The same effects drive both the model and a real lab, where frames go to sockets and
@@ -16,7 +16,7 @@ from multicast_harness.net.wire.membership import Address
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class Send:
-    """Transmit an Ethernet frame on a port."""
+    """A request to transmit an Ethernet frame on a port."""
 
     port: str
     frame: bytes
@@ -31,7 +31,7 @@ class Table(Enum):
 
 
 class FilterMode(Enum):
-    """Whether a filter lists the only sources to accept or the only sources to block."""
+    """The mode of a source filter: its sources are either the only ones accepted or the only ones blocked."""
 
     INCLUDE = "include"
     EXCLUDE = "exclude"
@@ -53,7 +53,10 @@ class SourceFilter:
         return (source in self.sources) == (self.mode is FilterMode.INCLUDE)
 
     def __str__(self) -> str:
-        """Format as ``include 10.77.0.3 10.77.0.4`` or ``exclude 10.77.0.3``. Empty if all sources pass."""
+        """Format the source filter as ``include 10.77.0.3 10.77.0.4`` or ``exclude 10.77.0.3``.
+
+        Return an empty string if the filter accepts all sources.
+        """
         if self.mode is FilterMode.EXCLUDE and not self.sources:
             return ""
         return " ".join((self.mode.value, *map(str, self.sources)))
@@ -64,16 +67,16 @@ ANY_SOURCE = SourceFilter()
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class TableChange:
-    """An entry was added to a switch table (``present``) or removed from it.
+    """The addition or removal of an entry in a snooping table. ``present`` is true for an addition.
 
-    For MEMBER, ``port`` starts or stops receiving ``group`` from the sources that ``filter`` accepts. A
-    changed filter is reported as another addition. An empty port means that ``group`` counts as registered
-    although it has no members (Open vSwitch).
+    In the MEMBER table, ``port`` starts or stops receiving ``group`` from the sources that ``filter``
+    accepts. A changed filter is reported as another addition. An empty port means that ``group`` counts as
+    registered although the group has no members (Open vSwitch).
 
-    For ROUTER_PORT, ``port`` becomes or ceases to be a multicast router port.
+    In the ROUTER_PORT table, ``port`` becomes or ceases to be a multicast router port.
 
-    For QUERIER, ``address`` becomes or ceases to be the querier known to the switch. If the switch itself is
-    the querier, this is its own address and ``port`` is empty.
+    In the QUERIER table, ``address`` becomes or ceases to be the querier known to the switch. If the switch
+    itself is the querier, ``address`` is the switch's own address and ``port`` is empty.
     """
 
     table: Table
@@ -86,7 +89,9 @@ class TableChange:
 
 
 class Unregistered(Enum):
-    """How a switch forwards a group outside 224.0.0.0/24 that has no members."""
+    """The forwarding policy of a switch for unregistered groups, which are groups outside 224.0.0.0/24
+    without members.
+    """
 
     FLOOD = "flood"
     ROUTER_PORTS = "router-ports"
@@ -95,7 +100,7 @@ class Unregistered(Enum):
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class ForwardingMode:
-    """How the data plane forwards traffic that the member table does not decide.
+    """The switch-wide rules for forwarding multicast, which apply in addition to the member table.
 
     If ``snooping`` is false, all multicast is flooded to every port. Otherwise, groups are forwarded to their
     member ports and to router ports, and ``unregistered`` applies to groups without members.
@@ -108,7 +113,9 @@ class ForwardingMode:
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class MessageSeen:
-    """A log entry for an IGMP message that the switch received or sent. The driver need not act on it.
+    """A log entry for an IGMP message that the switch received or sent.
+
+    No action is required from the caller.
 
     ``what`` is "query", "group query", "report v1", "report v2", "report v3" or "leave". If ``sent`` is true,
     the switch originated the message and ``port`` is empty. Otherwise the message arrived on ``port``.

@@ -28,19 +28,22 @@ from multicast_harness.net.protocols.effects import Effect, Table, TableChange
 from multicast_harness.net.wire.membership import Address
 
 MAX_OTHER_QUERIERS = 64
-"""Maximum number of other queriers tracked, so forged queries (RFC 9776 section 9) cannot exhaust memory."""
+"""The maximum number of other queriers that a device tracks.
+
+The limit prevents forged queries (RFC 9776 section 9) from exhausting memory.
+"""
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class ElectedQuerier:
-    """The elected querier as seen by a device. ``port`` is empty if it is the device itself."""
+    """The elected querier as seen by a device. ``port`` is empty if the device itself is the querier."""
 
     address: Address
     port: str
 
 
 class Election:
-    """The election state of one device, which is either a candidate or a passive listener."""
+    """The querier election state of one device. The device is either a candidate or a passive listener."""
 
     def __init__(self, *, interval_s: float, zero_address_wins: bool) -> None:
         self.interval_s = interval_s
@@ -48,11 +51,14 @@ class Election:
         self.first_come = False
         self.yields = True
         self.is_deaf = False
-        """If true, queries are ignored while no querier is known."""
+        """Whether the device ignores received queries for as long as it knows no querier."""
         self._own: Address | None = None
         self._suspended = False
         self._withdrawn_address: tuple[Address, float] | None = None
-        """The device's own source address before it withdrew, and the time until which it still counts."""
+        """The source address that the device used before it withdrew from the election, with an expiry time.
+
+        The address still takes part in address comparisons until that time.
+        """
         self._other_queriers: Deadlines[Address] = Deadlines()
         self._ports: dict[Address, str] = {}
         self._elected: ElectedQuerier | None = None
@@ -64,24 +70,24 @@ class Election:
 
     @property
     def won(self) -> bool:
-        """Whether the device itself is the querier."""
+        """Whether the local device has won the election and is the querier."""
         return self._own is not None and self._elected == ElectedQuerier(address=self._own, port="")
 
     def enter(self, own: Address, cause: Cause) -> list[Effect]:
-        """Enter the election with this address.
+        """Enter the querier election with the source address ``own``.
 
-        The device wins immediately unless a better querier is known or, with ``first_come``, any other
-        querier.
+        The device wins immediately unless it knows a querier with a lower address. With ``first_come``, any
+        known querier prevents the device from winning.
         """
         self._own = own
         self._withdrawn_address = None
         return self._update_winner(cause)
 
     def withdraw(self, cause: Cause, next_query_s: float | None = None) -> list[Effect]:
-        """Leave the election but keep tracking other queriers.
+        """Leave the querier election but keep tracking other queriers.
 
-        ``next_query_s`` is the time at which the device's next query would have been due, or None if none was
-        scheduled.
+        ``next_query_s`` is the time at which the device's next query would have been due, or None if no query
+        was scheduled.
         """
         if self.first_come and next_query_s is not None and self._own is not None:
             self._withdrawn_address = None if self._own.is_unspecified else (self._own, next_query_s)
@@ -89,7 +95,7 @@ class Election:
         return self._update_winner(cause)
 
     def accepts(self, source: Address, now: float) -> bool:
-        """Return whether this source is the current querier, or would become it by sending a query."""
+        """Return whether ``source`` is the current querier, or would win the election by sending a query."""
         if source.is_unspecified and not self.zero_address_wins:
             return False
         believed = self._elected
@@ -129,18 +135,23 @@ class Election:
         return effects
 
     def suspend(self, cause: Cause) -> list[Effect]:
-        """Withdraw and report no querier until the election is resumed. Other queriers stay remembered."""
+        """Suspend the querier election: withdraw, and report no querier until ``resume`` is called.
+
+        The addresses of other queriers are retained.
+        """
         self._own = None
         self._suspended = True
         return self._update_winner(cause)
 
     def resume(self, cause: Cause) -> list[Effect]:
-        """Resume a suspended election, restoring the previous querier unless it has timed out."""
+        """Resume a suspended querier election, restoring the previous querier unless that querier has timed
+        out.
+        """
         self._suspended = False
         return self._update_winner(cause)
 
     def forget_all(self, cause: Cause) -> list[Effect]:
-        """Leave the election and discard all state."""
+        """Withdraw the local device from the querier election and discard all election state."""
         self._own = None
         self._suspended = False
         self._withdrawn_address = None
@@ -149,7 +160,9 @@ class Election:
         return self._update_winner(cause)
 
     def next_deadline(self) -> float | None:
-        """Return the time at which the next remembered querier times out."""
+        """Return the earliest time at which another querier times out, or None if no other
+        querier is known.
+        """
         return self._other_queriers.next()
 
     def _forget(self, address: Address) -> None:
@@ -165,10 +178,11 @@ class Election:
         return None if other is None else ElectedQuerier(address=other, port=self._ports[other])
 
     def _beats_own(self, other: Address) -> bool:
-        """Return whether another querier beats this device.
+        """Return whether another querier wins the election against the local device.
 
         A device that queries from 0.0.0.0 yields to any querier. Another querier with the address 0.0.0.0 is
-        recorded only if it is allowed to win. With ``first_come``, any recorded querier has already won.
+        recorded only if that address is allowed to win. With ``first_come``, any recorded querier has already
+        won.
         """
         if not self.yields:
             return False

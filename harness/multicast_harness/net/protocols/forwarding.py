@@ -15,11 +15,14 @@ from multicast_harness.net.protocols.snooping_config import FloodUntil, Snooping
 from multicast_harness.net.wire.membership import Address
 
 ModeDecision = tuple[bool, Unregistered, CauseKind]
-"""Whether to prune, the rule for unregistered groups, and the reason."""
+"""A switch's multicast forwarding mode as a tuple.
+
+The elements are whether to prune multicast, how to forward unregistered groups, and the cause of the mode.
+"""
 
 
 class Forwarding:
-    """The current forwarding mode and the state that determines it."""
+    """Tracks a snooping switch's multicast forwarding mode and the state that determines the mode."""
 
     def __init__(self) -> None:
         self._mode: tuple[bool, Unregistered] | None = None
@@ -29,13 +32,15 @@ class Forwarding:
 
     @property
     def floods_everything(self) -> bool:
-        """Whether pruning is currently disabled."""
+        """Whether the switch currently floods all multicast instead of pruning it."""
         return self._mode is not None and not self._mode[0]
 
     def reset(self, *, keep_grace: bool = False) -> None:
-        """Reset to the power-on state, so that the mode is reported again.
+        """Reset the multicast forwarding state to its power-on values, so that the next update reports the
+        mode again.
 
-        ``keep_grace`` keeps the grace period of a query that arrived before the switch was started.
+        If ``keep_grace`` is true, the switch keeps the grace period in which hosts may answer a query that
+        arrived before the switch was started.
         """
         self._mode = None
         self._flood_queries_left = 0
@@ -44,15 +49,23 @@ class Forwarding:
             self._grace_until_s = None
 
     def skip_grace_period(self) -> None:
-        """Skip the grace period when a querier next becomes known, because hosts have already answered it."""
+        """Make the switch prune multicast as soon as it next learns of a querier, without a grace period for
+        reports.
+
+        The grace period is unnecessary because hosts have already answered that querier's queries.
+        """
         self._querier_was_known = True
 
     def repeat_grace_period(self) -> None:
-        """Start another grace period at the next update, although a querier is already known."""
+        """Make the next update of the forwarding mode start a new grace period, although a querier is already
+        known.
+
+        During the grace period, the switch floods multicast while hosts answer a query.
+        """
         self._querier_was_known = False
 
     def flood_for(self, queries: int) -> None:
-        """Flood all multicast until this many general queries have been received or sent."""
+        """Flood all multicast until the switch has received or sent the given number of general queries."""
         self._flood_queries_left = queries
 
     def count_queries(self, count: int = 1) -> None:
@@ -60,11 +73,14 @@ class Forwarding:
         self._flood_queries_left = max(self._flood_queries_left - count, 0)
 
     def next_deadline(self) -> float | None:
-        """Return the time at which the grace period ends, or None if there is none."""
+        """Return the time at which the grace period for answering the first query ends.
+
+        Return None if no grace period is running.
+        """
         return self._grace_until_s
 
     def disable_pruning(self, config: SnoopingConfig, cause: Cause) -> list[ForwardingMode]:
-        """Disable pruning."""
+        """Flood all multicast, and return the resulting change of forwarding mode, if any."""
         self._grace_until_s = None
         if self._mode == (False, config.unregistered):
             return []
@@ -78,7 +94,7 @@ class Forwarding:
         now: float,
         response_s: float,
     ) -> list[ForwardingMode]:
-        """Update the mode after a change of querier, router ports or configuration.
+        """Update the forwarding mode after a change of querier, router ports or configuration.
 
         ``response_s`` is the max response time of the query just received, or of the switch's own queries.
         """

@@ -1,9 +1,9 @@
-"""Forwarding decisions of a snooping switch's data plane, per datagram and port.
+"""Decide whether a snooping switch's data plane forwards a multicast datagram to a port.
 
-The tables accumulate ``TableChange`` and ``ForwardingMode`` effects from the control plane, and ``rule``
-looks up the decision for a port without side effects. The rules follow RFC 4541 section 2.1.2 (section 3 for
-IPv6). A lab installs the same rules in a real data plane, while the model and the delivery explanations
-evaluate them here.
+The forwarding tables are built from the ``TableChange`` and ``ForwardingMode`` updates that the control plane
+emits. The ``rule`` method looks up the decision for a port without side effects. The rules follow RFC 4541
+section 2.1.2 (section 3 for IPv6). A lab installs the same rules in a real data plane, whereas the model and
+the delivery explanations use this module to evaluate the rules.
 """
 
 from __future__ import annotations
@@ -25,7 +25,10 @@ from multicast_harness.net.wire.ethernet import multicast_mac
 from multicast_harness.net.wire.membership import Address
 
 _LINK_MACS = (b"\x01\x00\x5e\x00\x00", b"\x33\x33\x00\x00\x00\x01")
-"""MAC address prefixes of 224.0.0.0/24 and ff02::1, and of all groups that map to the same addresses."""
+"""The MAC address prefixes of the multicast groups that are always flooded, 224.0.0.0/24 and ff02::1.
+
+The prefixes also match every other group that maps to the same MAC addresses.
+"""
 
 
 class ForwardingRule(Enum):
@@ -39,16 +42,19 @@ class ForwardingRule(Enum):
     NO_MEMBER = "no-member"
     """The group has members, but this port is neither a member port nor a router port."""
     SOURCE_REFUSED = "source-refused"
-    """The port is a member, but its filter excludes this source."""
+    """The port is a member of the group, but its source filter excludes the datagram's source."""
     UNREGISTERED_TO_ROUTERS = "unregistered-to-routers"
-    """The group has no members, such groups go only to router ports, and this is not a router port."""
+    """The group has no members and the port is not a router port.
+
+    The switch forwards unregistered groups only to router ports.
+    """
     UNREGISTERED_DROPPED = "unregistered-dropped"
     SPARED = "spared"
     """The datagram is flooded, but this port is configured to be exempt from flooding."""
 
     @property
     def passes(self) -> bool:
-        """Whether the datagram is forwarded."""
+        """Whether this forwarding rule sends the datagram to the port."""
         return self in _PASSING
 
 
@@ -69,8 +75,8 @@ _PASSING = frozenset(
 class ForwardingTables:
     """The data plane of one switch for either IGMP or MLD.
 
-    All traffic is forwarded until the control plane sets a mode. Without source filtering, a member receives
-    its group from every source regardless of its filter.
+    All traffic is forwarded until the control plane sets a forwarding mode. If the switch does not filter by
+    source, a member port receives its group from every source, regardless of the port's source filter.
     """
 
     def __init__(self, settings: ForwardingSettings) -> None:

@@ -1,7 +1,7 @@
-"""A cache of frame classifications for a snooping switch, which receives the same frames repeatedly.
+"""Classify the frames that a snooping switch receives, and cache the results because the same frames recur.
 
-It distinguishes reports that can only refresh a membership from all other frames. Results are keyed by the
-frame's bytes and remain valid until the configuration changes.
+Each frame is classified either as a report that can only refresh a membership, or as a frame that needs full
+processing. Results are keyed by the frame's bytes and remain valid until the switch configuration changes.
 """
 
 from __future__ import annotations
@@ -22,16 +22,18 @@ _CACHE_SIZE = 1 << 17
 
 
 Renewal = tuple[Timer[Entry], float]
-"""A timer that a report restarts, and the interval to restart it with."""
+"""A membership timer that a report restarts, and the interval, in seconds, to which the timer is set."""
 
 
 @dataclass(slots=True, eq=False)
 class FrameClassification:
-    """The classification of a frame received on ``port`` under one configuration.
+    """The cached result of checking whether a frame received by a snooping switch only refreshes a
+    membership.
 
-    ``entry`` is the membership that the frame refreshes, or None if the frame may have any other effect. The
-    frame is relayed to ``onward``, which is ``ports`` without the ingress port. Equivalent frames share one
-    instance, including the most recently computed ``renewal``.
+    The result applies to one ingress ``port`` and one snooping configuration. ``entry`` is the group
+    membership that the frame refreshes, or None if the frame may have other effects. The frame is forwarded
+    to the ports in ``onward``, which is ``ports`` without the ingress port. Equivalent frames share one
+    instance, including the most recently computed timer restart (``renewal``).
     """
 
     config: SnoopingConfig
@@ -44,7 +46,10 @@ class FrameClassification:
 
 
 class FrameClassifier:
-    """The most recent classification of each frame."""
+    """Determines whether each frame that a snooping switch receives only refreshes a membership.
+
+    The latest result for each frame is cached.
+    """
 
     def __init__(self, learning: MemberLearning) -> None:
         self._learning = learning
@@ -52,7 +57,9 @@ class FrameClassifier:
         self._by_entry: dict[tuple[str, Address | None, RelayTo], FrameClassification] = {}
 
     def classify(self, port: str, frame: bytes, config: SnoopingConfig) -> FrameClassification:
-        """Classify a frame received on ``port`` by a switch with this configuration."""
+        """Determine whether a frame received on ``port`` only refreshes a membership under the given snooping
+        configuration.
+        """
         meaning = self._by_frame.get(frame)
         if meaning is not None and meaning.port == port and meaning.config is config:
             return meaning

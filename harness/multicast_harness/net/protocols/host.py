@@ -2,11 +2,11 @@
 
 The state machine uses no sockets or clock. It takes frames and timestamps and returns ``Send`` and
 ``MessageSeen`` effects, and the caller must call ``tick`` no later than ``next_deadline``. All randomness
-comes from the generator passed in.
+comes from a random number generator that the caller provides.
 
 Versions 1 and 2 follow RFC 1112 appendix I and RFC 2236 sections 3 and 6. Version 3 follows RFC 9776 sections
-5 and 7.2. MLD (RFC 2710, RFC 9777) uses the same state machine with another dialect, in which hosts discard
-messages that did not originate on the link. ``HostConfig`` selects faulty behaviour.
+5 and 7.2. MLD (RFC 2710, RFC 9777) uses the same state machine, except that hosts discard messages that did
+not originate on the link. ``HostConfig`` selects faulty behaviour.
 """
 
 from __future__ import annotations
@@ -34,15 +34,19 @@ from multicast_harness.net.wire.malformed import Malformed
 from multicast_harness.net.wire.membership import Address, GroupRecord, Message, RecordType
 
 NO_SOURCE = SourceFilter(mode=FilterMode.INCLUDE)
-"""The filter for a group that the host has not joined."""
+"""The source filter of a group that the host has not joined: INCLUDE mode with no sources."""
 
 
 _MIN_MLD_ROBUSTNESS = 2
-"""MLD_QRV_DEFAULT of Linux."""
+"""The minimum MLD robustness variable that Linux adopts from a querier (MLD_QRV_DEFAULT)."""
 
 
 class MembershipHost:
-    """The membership state machine of one host interface. ``port`` is the port name used in its effects."""
+    """The IGMP or MLD state machine of one host interface.
+
+    ``port`` is the interface name that appears in the effects, such as frames to send, that the state machine
+    returns.
+    """
 
     __slots__ = (
         *("_answers_s", "_rng", "_changes", "_config", "_general", "_joined", "_timers_stale", "_may_ignore"),
@@ -68,21 +72,37 @@ class MembershipHost:
         self._cached_state_report: list[Effect] = []
         """The cached current-state report for all groups. Cleared when a membership changes."""
         self._repeat: RepeatedQuery | None = None
-        """The last query, if repeating it has the same effect and nothing else has been received since."""
+        """The host's precomputed response to the last general query, for use if the same query is received
+        again.
+
+        The value is None if a repeated query would have a different effect, or if the host has received
+        another message since that query.
+        """
         self._repeat_until_s = math.inf
         self._answers_s = math.inf
-        """The time at which the answer to a query accepted by ``receive_repeated_query`` is due."""
+        """The time at which the host must answer a repeated general query, or ``math.inf`` if no such answer
+        is pending.
+
+        The fast path ``receive_repeated_query`` sets this time.
+        """
         self._timers_stale = False
-        """Whether ``receive_repeated_query`` has accepted a query that the timers do not reflect yet."""
+        """Whether the host's timers have yet to be updated for a repeated general query.
+
+        The fast path ``receive_repeated_query`` defers this update.
+        """
 
     @property
     def config(self) -> HostConfig:
-        """The configuration, which never changes."""
+        """The host's IGMP or MLD configuration, which never changes."""
         return self._config
 
     @property
     def version(self) -> int:
-        """The version in use: the newest supported, or that of the oldest querier seen recently."""
+        """The IGMP or MLD version that the host currently uses.
+
+        The host uses its newest supported version, unless it has recently received a query of an older
+        version. In that case, the host uses the oldest version that it has recently received.
+        """
         return self._version
 
     def memberships(self) -> tuple[tuple[Address, SourceFilter], ...]:
@@ -106,10 +126,10 @@ class MembershipHost:
         return self._leave(group, now)
 
     def rejoin(self, now: float, *, carrier: bool = False) -> list[Effect]:
-        """Report every membership as new after the interface has come up.
+        """Report every group membership as a new join after the interface has come up.
 
-        State learned on the old link is discarded. If only the ``carrier`` was lost, Linux does not report
-        groups that are in INCLUDE mode.
+        State learned on the old link is discarded. ``carrier`` is true if the interface only lost its
+        carrier, in which case Linux does not report groups that are in INCLUDE mode.
         """
         self._sync_timers()
         joined, self._joined = self._joined, {}
@@ -133,16 +153,19 @@ class MembershipHost:
         return effects
 
     def report_again(self) -> list[Effect]:
-        """Report the current state of every membership immediately, after a change of the active link."""
+        """Send a report for every group membership immediately, for use after the host's active link has
+        changed.
+        """
         if self._uses_records:
             return self._report_state()
         reports = (membership.Report(version=self._version, group=group) for group in self._joined)
         return [effect for report in reports for effect in self._send(report)]
 
     def receive(self, frame: bytes, now: float) -> list[Effect]:
-        """Process a received frame.
+        """Process a frame that the host received.
 
-        A query starts timers, and another host's report may cancel one. Malformed frames are dropped.
+        A query starts report timers, and another host's report may cancel a pending report. Malformed frames
+        are dropped.
         """
         try:
             read = self._config.dialect.parse(frame)
@@ -178,11 +201,12 @@ class MembershipHost:
         return True
 
     def receive_repeated_query(self, read: membership.ControlFrame, now: float) -> float | None:
-        """Process an immediate repeat of the last general query and return the time its answer is due.
+        """Process an exact repeat of the last general query, and return the time at which the host must
+        answer.
 
-        This is a fast path for ``receive_parsed`` that covers nearly all frames a host receives. Return None
-        if it does not apply. In that case nothing has changed and the caller must pass the frame to
-        ``receive_parsed``.
+        This is a fast path for ``receive_parsed`` that covers nearly all frames that a host receives. Return
+        None if the fast path does not apply. In that case nothing has changed and the caller must pass the
+        frame to ``receive_parsed``.
         """
         usual = self._repeat
         if (
@@ -199,7 +223,11 @@ class MembershipHost:
         return due_s
 
     def answer_repeated_query(self, now: float) -> bytes | None:
-        """Return the answer to an accepted repeated query, or None if ``tick`` must be called."""
+        """Return the report frame that answers a repeated general query, as a fast path for ``tick``.
+
+        The query must have been accepted by ``receive_repeated_query``. Return None if the caller must call
+        ``tick`` instead.
+        """
         usual = self._repeat
         if usual is None or not self._answers_s <= now < self._repeat_until_s:
             return None
@@ -225,8 +253,8 @@ class MembershipHost:
     def next_answer_s(self) -> float:
         """The earliest time at which the host may send a frame, or ``math.inf`` if nothing is scheduled.
 
-        A caller that needs only the sent frames may delay ``tick`` until then. Expired older-version queriers
-        are removed on the next call.
+        A caller that needs only the sent frames may delay ``tick`` until that time. Older-version queriers
+        that expire in the meantime are removed on the next call to ``tick``.
         """
         return min(self._timers.next_s, self._answers_s)
 
@@ -289,7 +317,9 @@ class MembershipHost:
         return self._report_change(group, now)
 
     def _report_change(self, group: Address, now: float) -> list[Effect]:
-        """Send a state-change report, and schedule a retransmission if any remain."""
+        """Send a state-change report, and schedule the next retransmission if more retransmissions are
+        required.
+        """
         change = self._changes[group]
         records = self._change_of(group, change)
         if change.done:
@@ -355,7 +385,10 @@ class MembershipHost:
             self._schedule_report(joined_group.answer, due_s, now + response_s + config.extra_delay_s)
 
     def _prepare_repeat(self, read: membership.ControlFrame, query: membership.Query) -> RepeatedQuery | None:
-        """Precompute the effect of repeating this query. Return None if it needs full processing."""
+        """Precompute how the host would respond if it received the same query again.
+
+        Return None if a repeated query would need full processing.
+        """
         config = self._config
         older = query.version if query.version < self._newest else None
         if query.group is not None or any(
@@ -380,7 +413,9 @@ class MembershipHost:
         return RepeatedQuery(read, timer, response_s, config.extra_delay_s, older, present_s, frames[0])
 
     def _sync_timers(self) -> None:
-        """Update the timers for the last query accepted by ``receive_repeated_query``."""
+        """Apply the timer updates that were deferred when the fast path processed a repeated
+        general query.
+        """
         usual = self._repeat
         if not self._timers_stale or usual is None:
             return
@@ -409,7 +444,10 @@ class MembershipHost:
             self._robustness = max(advertised, min(_MIN_MLD_ROBUSTNESS, own))
 
     def _adopt_interval(self, advertised_s: float) -> None:
-        """Adopt the querier's interval, which sets the older querier timeout (RFC 9776 section 8.12)."""
+        """Adopt the query interval that the querier advertises.
+
+        The interval determines the older version querier present timeout (RFC 9776 section 8.12).
+        """
         unit_s = self._config.interval_unit_s
         if unit_s:
             advertised_s = math.ceil(round(advertised_s / unit_s, 6)) * unit_s
@@ -425,7 +463,9 @@ class MembershipHost:
         return () if known is None else (known,)
 
     def _update_version(self) -> None:
-        """Switch to the version of the oldest querier present (RFC 9776 section 7.2.1)."""
+        """Set the host's IGMP or MLD version to the lowest version that any current querier uses (RFC 9776
+        section 7.2.1).
+        """
         version = min((self._newest, *self._older_queriers.pending()))
         if version != self._version:
             self._version = version
@@ -500,7 +540,10 @@ class MembershipHost:
         return list(self._cached_state_report)
 
     def _current(self, known: JoinedGroup, queried: tuple[Address, ...]) -> GroupRecord | None:
-        """Return the current-state record for a group or its queried sources, or None if no answer is due."""
+        """Return the current-state record for a group, or for the queried sources of the group.
+
+        Return None if the host has nothing to report.
+        """
         wanted = known.wanted
         includes = wanted.mode is FilterMode.INCLUDE
         if not queried:
@@ -521,7 +564,11 @@ class MembershipHost:
     # --- sending --------------------------------------------------------------------------------------------
 
     def _report(self, known: JoinedGroup, now: float) -> list[Effect]:
-        """Send an old-style report and schedule any remaining repeat of a join (RFC 2236 section 3)."""
+        """Send an IGMPv1, IGMPv2 or MLDv1 report for a group.
+
+        If the unsolicited report for a join must be repeated, schedule the next transmission (RFC 2236
+        section 3).
+        """
         known.spoke_last = True
         if known.repeats_left:
             known.repeats_left -= 1
@@ -534,7 +581,7 @@ class MembershipHost:
         return list(report)
 
     def _send_records(self, records: tuple[GroupRecord, ...]) -> list[Effect]:
-        """Send records, split across as many reports as the MTU requires."""
+        """Send IGMPv3 or MLDv2 group records, split across as many reports as the MTU requires."""
         room = self._config.mtu - self._config.dialect.report_header_bytes
         parts = report_size.reports(records, room)
         return [effect for part in parts for effect in self._send(membership.RecordReport(records=part))]

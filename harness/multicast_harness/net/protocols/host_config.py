@@ -48,23 +48,40 @@ class HostConfig:
     leaves: bool = True
     """If false, the host leaves groups without sending a leave message."""
     reports_to: Address | None = None
-    """The destination of reports. None selects the RFC default, which in versions 1 and 2 is the group."""
+    """The destination address of the host's membership reports, or None for the address that the RFCs
+    specify.
+
+    In protocol versions 1 and 2, the RFCs specify the address of the reported group.
+    """
     router_alert: bool = True
     hops: int = 1
     extra_delay_s: float = 0.0
-    """Added to the random delay of each answer. Above the max response time, every answer is late."""
+    """An extra delay, in seconds, added to the random delay before the host answers a query.
+
+    If the value exceeds the max response time, every answer is late.
+    """
     ignores: tuple[IgnoredQuery, ...] = ()
     robustness: int = 2
     unsolicited_v2_s: float = 10.0
-    """Version 1 and 2 repeat a join within this time (RFC 2236 section 8.10)."""
+    """The unsolicited report interval for protocol versions 1 and 2 (RFC 2236 section 8.10).
+
+    After a join, the host repeats its report within this time.
+    """
     unsolicited_v3_s: float = 1.0
-    """Version 3 repeats a join within this time (RFC 9776 section 8.11)."""
+    """The unsolicited report interval for protocol version 3 (RFC 9776 section 8.11).
+
+    After a join, the host repeats its report within this time.
+    """
     query_interval_s: float = 125.0
-    """The query interval to assume when queries do not specify one."""
+    """The query interval that the host assumes when the querier does not advertise an interval."""
     interval_unit_s: float = 0.0
-    """The interval specified in a query is rounded up to a multiple of this value."""
+    """The granularity, in seconds, with which a host adopts the querier's query interval.
+
+    The interval that a query advertises is rounded up to a multiple of this value. A value of 0 disables
+    rounding.
+    """
     v1_response_s: float = 10.0
-    """The max response time for version 1 queries, which do not specify one."""
+    """The max response time to use for IGMPv1 queries, which have no max response time field."""
     mtu: int = 1500
     """The interface MTU. Records that do not fit are split across several reports."""
     linux: bool = False
@@ -88,7 +105,10 @@ class HostConfig:
             )
 
     def scaled(self, speed: float) -> HostConfig:
-        """Return a copy with every time divided by ``speed``. Counts are unchanged."""
+        """Return a copy of the host configuration with every duration divided by ``speed``.
+
+        Counts are unchanged.
+        """
         return replace(
             self,
             extra_delay_s=self.extra_delay_s / speed,

@@ -10,9 +10,9 @@ from multicast_harness.net.wire.membership import Address, ControlFrame
 
 
 class TimerPurpose(Enum):
-    """The purpose of a timer: answering a query or retransmitting a change.
+    """The purpose of a host's timer: answering a query, or retransmitting a state-change report.
 
-    Versions 1 and 2 use one timer for both.
+    Protocol versions 1 and 2 use the same timer for both purposes.
     """
 
     ANSWER = "answer"
@@ -21,10 +21,10 @@ class TimerPurpose(Enum):
 
 @dataclass(slots=True, eq=False)
 class Timer:
-    """Identifies a pending answer or retransmission for a group.
+    """Identifies a host's timer for answering a query or retransmitting a report for a group.
 
-    ``group`` is None for the answer to a version 3 general query. The object itself is the key in the
-    deadline table, because hashing by identity is faster than hashing an address.
+    ``group`` is None for the answer to a version 3 general query. The object itself is the key in the timer
+    table, because hashing by identity is faster than hashing an address.
     """
 
     due: TimerPurpose
@@ -33,11 +33,11 @@ class Timer:
 
 @dataclass(slots=True, eq=False)
 class JoinedGroup:
-    """A joined group and its source filter.
+    """A group that a host has joined, with its source filter.
 
-    ``queried`` lists the sources that the pending answer covers, or is empty for all sources.
+    ``queried`` lists the sources that the pending answer to a query covers, or is empty for all sources.
     ``repeats_left`` counts the remaining retransmissions of a join, and ``spoke_last`` is true if this host
-    was the last to report the group. Both apply only to versions without group records.
+    was the last to report the group. These last two fields apply only to IGMPv1, IGMPv2 and MLDv1.
     """
 
     group: Address
@@ -47,15 +47,18 @@ class JoinedGroup:
     repeats_left: int = 0
     spoke_last: bool = False
     said: tuple[int, list[Effect]] = (0, [])
-    """The version and effects of the group's last report, cached for reuse."""
+    """The protocol version and the send and log actions of the host's last report for the group, cached for
+    reuse.
+    """
 
 
 @dataclass(frozen=True, slots=True, eq=False)
 class RepeatedQuery:
-    """A general query whose only effect is to start one timer, and the answer sent when it expires.
+    """A host's precomputed response to a general query that only starts one report timer.
 
-    The delay is ``extra_s`` plus a random fraction of ``response_s``. ``older`` is the querier's version if
-    that is older than the host's, otherwise None. An older querier counts as present for ``present_s``.
+    ``answer`` is the frame that is sent when the timer expires. The delay is ``extra_s`` plus a random
+    fraction of ``response_s``. ``older`` is the querier's protocol version if it is older than the host's
+    version, and None otherwise. An older querier counts as present for ``present_s``.
     """
 
     query: ControlFrame
@@ -69,7 +72,7 @@ class RepeatedQuery:
 
 @dataclass(slots=True)
 class PendingChange:
-    """The remaining retransmissions of a state change (RFC 9776 section 5.1)."""
+    """The remaining retransmissions of a state-change report (RFC 9776 section 5.1)."""
 
     timer: Timer
     mode_left: int = 0
@@ -77,5 +80,5 @@ class PendingChange:
 
     @property
     def done(self) -> bool:
-        """Whether all retransmissions have been sent."""
+        """Whether all retransmissions of the state-change report have been sent."""
         return not self.mode_left and not self.sources_left

@@ -1,8 +1,8 @@
 """A version-independent interpretation of IGMP and MLD messages as joins and leaves.
 
-Sources are not tracked, so a host that wants a group from some sources counts as joining the group. This is
-how switches that forward by group treat records (RFC 4541 section 2.1.2), and their tables cannot express
-more.
+Sources are not tracked, so a host that requests a group from specific sources counts as joining the whole
+group. Switches that forward by group alone treat records in the same way (RFC 4541 section 2.1.2), because
+their tables cannot store sources.
 """
 
 from __future__ import annotations
@@ -18,10 +18,10 @@ from multicast_harness.net.wire.membership import Address, RecordType
 
 
 class Intent(Enum):
-    """The sender's intent for a group.
+    """The meaning of a report or leave message for one group: a join, a leave, or a possible leave.
 
-    DOUBT represents a BLOCK record. The host may have left or may only be blocking one source, so it
-    justifies a query but not pruning the group immediately.
+    A possible leave (DOUBT) results from a BLOCK record. The host may have left the group or may only be
+    blocking one source, so a switch may send a query but must not prune the group immediately.
     """
 
     JOIN = "join"
@@ -30,9 +30,10 @@ class Intent(Enum):
 
 
 def intents(message: membership.Message) -> Iterator[tuple[Intent, Address]]:
-    """Yield the intent for each group in a report or leave, in message order.
+    """Classify each group in a report or leave as a join, a leave or a possible leave.
 
-    Groups that are never pruned are skipped. Queries yield nothing.
+    Yield (classification, group) pairs in message order. Groups that are never pruned are skipped. Queries
+    yield nothing.
     """
     match message:
         case membership.Query():
@@ -67,12 +68,12 @@ def sent_entry(message: membership.Message, source: Address) -> MessageSeen:
 
 
 def _label_and_group(message: membership.Message, source: Address) -> tuple[str, Address | None]:
-    """Return a message's label and group.
+    """Return the log label of an IGMP or MLD message, and the group that the message refers to.
 
-    A report with records has a group only if it has exactly one record.
+    For an IGMPv3 or MLDv2 report, the group is None unless the report has exactly one group record.
 
-    Labels use each protocol's own version numbers, so a report with records is "report v3" in IGMP and
-    "report v2" in MLD. An MLD Done message is labelled "leave".
+    Labels use each protocol's own version numbers, so such a report is "report v3" in IGMP and "report v2" in
+    MLD. An MLD Done message is labelled "leave".
     """
     match message:
         case membership.Query(group=group):
@@ -89,7 +90,11 @@ def _label_and_group(message: membership.Message, source: Address) -> tuple[str,
 
 
 def intent_of(record: membership.GroupRecord) -> Intent | None:
-    """Return a record's intent for its group, ignoring which sources it lists (RFC 9776 section 4.2.13)."""
+    """Classify a group record as a join, a leave or a possible leave (RFC 9776 section 4.2.13).
+
+    The result depends on the record type and on whether the source list is empty, but not on the source
+    addresses. Return None if the record has no effect on membership.
+    """
     match record.type:
         case RecordType.IS_EX | RecordType.TO_EX:
             return Intent.JOIN

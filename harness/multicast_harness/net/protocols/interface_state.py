@@ -10,7 +10,7 @@ from multicast_harness.net.wire.membership import Address
 
 
 class InterfaceFilters:
-    """Source filters by group and socket. Sockets are identified by number."""
+    """The multicast source filters of the sockets on one host interface, keyed by group and socket number."""
 
     def __init__(self) -> None:
         self._wanted: dict[Address, dict[int, SourceFilter]] = {}

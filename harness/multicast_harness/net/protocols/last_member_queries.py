@@ -1,9 +1,10 @@
-"""The group-specific queries that a querier sends after a leave.
+"""The last member queries that a querier sends after a leave message.
 
-A round queries one group, or some of its sources, on one port a fixed number of times at a fixed interval. In
-versions without the S flag, a report ends the round (RFC 2236 section 7, Checking Membership). In version 3
-the round continues with the S flag set, so that other routers no longer lower their timers (RFC 9776 section
-6.6.3). Confirmed and unconfirmed sources are then sent in separate queries.
+The querier sends a series of queries on one port, either for a group or for some of the group's sources. The
+number of queries and the interval are fixed. In protocol versions without the S flag, a report ends the
+series (RFC 2236 section 7, Checking Membership). In version 3, the series continues with the S flag set, so
+that other routers no longer lower their timers (RFC 9776 section 6.6.3). Confirmed and unconfirmed sources
+are then listed in separate queries.
 """
 
 from __future__ import annotations
@@ -15,12 +16,14 @@ from multicast_harness.net.protocols.deadlines import Deadlines, earliest
 from multicast_harness.net.wire.membership import Address
 
 Key = tuple[Address, str]
-"""A group and the port on which it is queried."""
+"""A (group, port) pair that identifies a series of last member queries."""
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class SpecificQuery:
-    """A query to send on ``port``: for the whole group, or for ``sources`` of it."""
+    """A group-specific query to send on ``port``, or a group-and-source-specific query if ``sources`` is not
+    empty.
+    """
 
     group: Address
     port: str
@@ -35,7 +38,10 @@ class _Round:
 
 
 class LastMemberQueries:
-    """The query rounds in progress. ``s_flag`` is true if the protocol version has an S flag."""
+    """Schedules the last member queries that a querier sends after a leave.
+
+    ``s_flag`` is true if the protocol version has the S (suppress router-side processing) flag.
+    """
 
     def __init__(self, *, count: int, interval_s: float, s_flag: bool) -> None:
         self._count = count
@@ -48,11 +54,14 @@ class LastMemberQueries:
 
     @property
     def in_progress(self) -> bool:
-        """Whether any round is in progress."""
+        """Whether any series of last member queries is in progress."""
         return bool(self._groups) or bool(self._sources)
 
     def query_group(self, key: Key, now: float) -> list[SpecificQuery]:
-        """Start a round for a group, unless an unanswered round is already in progress."""
+        """Start a series of last member queries for a group on a port.
+
+        Do nothing if a series is already in progress and has not been answered.
+        """
         under_way = self._groups.get(key)
         if not self._count or (under_way is not None and not under_way.answered):
             return []
@@ -60,7 +69,10 @@ class LastMemberQueries:
         return self._next_of_group(key, now)
 
     def query_sources(self, key: Key, sources: Iterable[Address], now: float) -> list[SpecificQuery]:
-        """Start rounds for sources. If a round is in progress, their retransmissions share its schedule."""
+        """Start a series of last member queries for specific sources of a group on a port.
+
+        If a series is already in progress, the retransmissions for the new sources follow its schedule.
+        """
         if not self._count:
             return []
         rounds = self._sources.setdefault(key, {})
@@ -73,7 +85,7 @@ class LastMemberQueries:
         return [SpecificQuery(group=key[0], port=key[1], sources=fresh)] if fresh else []
 
     def group_answered(self, key: Key) -> None:
-        """Record that a member of the group has answered."""
+        """Record that a member has answered the last member queries for a group on a port."""
         if (under_way := self._groups.get(key)) is None:
             return
         if self._s_flag:
@@ -83,7 +95,9 @@ class LastMemberQueries:
             self._groups_due.discard(key)
 
     def sources_answered(self, key: Key, sources: Iterable[Address]) -> None:
-        """Record that a member still wants these sources."""
+        """Record that a member on a port has answered the last member queries for the given sources of a
+        group.
+        """
         rounds = self._sources.get(key)
         if rounds is None:
             return
@@ -109,7 +123,7 @@ class LastMemberQueries:
         return earliest(*moments)
 
     def keep_ports(self, ports: Iterable[str]) -> None:
-        """Cancel the rounds on all ports except ``ports``."""
+        """Cancel the pending last member queries on all ports except ``ports``."""
         kept = frozenset(ports)
         for key in [key for key in self._groups if key[1] not in kept]:
             del self._groups[key]
@@ -119,7 +133,7 @@ class LastMemberQueries:
             self._sources_due.discard(key)
 
     def clear(self) -> None:
-        """End all rounds."""
+        """Cancel all pending last member queries."""
         self.keep_ports(())
 
     def _next_of_group(self, key: Key, now: float) -> list[SpecificQuery]:

@@ -33,11 +33,11 @@ _MODE_INCLUDE = (RecordType.IS_IN, RecordType.TO_IN)
 
 
 class MemberLearning:
-    """The membership table and the rules that populate it.
+    """The membership table of a snooping switch and the rules that populate it.
 
-    The owner must keep three attributes up to date. ``querier`` is the switch's own querier, if any.
-    ``no_querier_known`` is true while the switch knows no querier at all. ``router_ports`` lists the switch's
-    router ports.
+    The switch must keep three attributes of this object up to date. ``querier`` is the switch's own querier,
+    if any. ``no_querier_known`` is true while the switch knows no querier at all. ``router_ports`` lists the
+    switch's router ports.
     """
 
     def __init__(self, config: SnoopingConfig, queue: GroupQueue | None = None) -> None:
@@ -53,7 +53,10 @@ class MemberLearning:
         self._no_sources_until_s: dict[Entry, float] = {}
 
     def configure(self, config: SnoopingConfig, cause: Cause) -> list[TableChange]:
-        """Apply a new configuration. Entries keep their deadlines until they are refreshed."""
+        """Apply a new snooping configuration to the membership table.
+
+        Existing memberships keep their expiry times until a report refreshes them.
+        """
         kept_sources, self._config = self._config.source_filtering, config
         if kept_sources and not config.source_filtering:
             self._no_sources_until_s.clear()
@@ -73,7 +76,10 @@ class MemberLearning:
         return self.table.configure(entries, cause)
 
     def report(self, port: str, message: membership.Report, source: Address, now: float) -> list[Effect]:
-        """Process a report without sources, which is equivalent to IS_EX ({}) (RFC 9776 section 7.3.2)."""
+        """Process an IGMPv1, IGMPv2 or MLDv1 report.
+
+        Such a report is equivalent to an IS_EX record with no sources (RFC 9776 section 7.3.2).
+        """
         entry = (message.group, port)
         if not self._is_learnable(message.group) or self._ignores_any_source(message.group):
             return []
@@ -83,10 +89,10 @@ class MemberLearning:
         return effects
 
     def only_joins(self, group: Address, version: int | None) -> bool:
-        """Return whether an any-source report for this group can have no effect other than joining it.
+        """Return whether an any-source report for a group would only create or refresh a membership.
 
-        Other reports may be rejected or may reveal an older-version host. ``version`` is None for a report
-        with records.
+        The result is False if the report could be rejected or would reveal an older-version host. ``version``
+        is None for an IGMPv3 or MLDv2 report.
         """
         config = self._config
         noted = (
@@ -99,7 +105,10 @@ class MemberLearning:
         )
 
     def refresh(self, known: CachedEntry, now: float) -> bool:
-        """Refresh an any-source entry for a report that only joins. Return False if nothing was done."""
+        """Restart the timer of an existing any-source membership, as a fast path for routine reports.
+
+        Return False if the fast path does not apply and nothing was changed.
+        """
         interval_s = self._config.membership_interval_s
         if not self.table.refresh(known, now + interval_s if interval_s else math.inf):
             return False
@@ -108,7 +117,7 @@ class MemberLearning:
         return True
 
     def leave(self, port: str, message: membership.Leave, source: Address, now: float) -> list[Effect]:
-        """Process a leave, which is equivalent to TO_IN ({})."""
+        """Process a leave message, which is equivalent to a TO_IN record with no sources."""
         entry = (message.group, port)
         if entry not in self.table or self._ignores_any_source(message.group):
             return []
@@ -117,7 +126,10 @@ class MemberLearning:
     def records(
         self, port: str, message: membership.RecordReport, source: Address, now: float
     ) -> list[Effect]:
-        """Process a report's records in order, stopping if the table overflows."""
+        """Process the group records of an IGMPv3 or MLDv2 report in order.
+
+        Processing stops if the membership table overflows.
+        """
         effects: list[Effect] = []
         for record in message.records:
             if self.overflowed:
@@ -152,15 +164,15 @@ class MemberLearning:
                 self.table.shorten((query.group, port), until_s)
 
     def expire(self, now: float) -> list[TableChange]:
-        """Remove expired entries."""
+        """Remove the expired entries from the membership table."""
         return self._forget_older_hosts(self.table.expire(now))
 
     def drop_port(self, port: str, cause: Cause) -> list[TableChange]:
-        """Remove the entries learned on a port."""
+        """Remove the membership entries that were learned on a switch port."""
         return self._forget_older_hosts(self.table.drop_port(port, cause))
 
     def clear(self, cause: Cause) -> list[TableChange]:
-        """Remove all entries and reset the overflow flag."""
+        """Remove all entries from the membership table and reset its overflow flag."""
         self.overflowed = False
         self._no_leaves_until_s.clear()
         self._no_sources_until_s.clear()
@@ -169,7 +181,7 @@ class MemberLearning:
     def _record_without_sources(
         self, entry: Entry, record: GroupRecord, source: Address, now: float
     ) -> list[Effect]:
-        """Process a record on a switch that does not track sources (RFC 4541 section 2.1.2)."""
+        """Process a group record on a switch that does not track sources (RFC 4541 section 2.1.2)."""
         intent = intent_of(record)
         if self._config.every_record_joins:
             leaves = record.type in _MODE_INCLUDE and not record.sources
@@ -185,7 +197,10 @@ class MemberLearning:
                 return []
 
     def _record(self, entry: Entry, record: GroupRecord, source: Address, now: float) -> list[Effect]:
-        """Process a record with its sources, subject to older-host compatibility (RFC 9776 section 7.3.2)."""
+        """Process a group record, including its source list.
+
+        The compatibility rules for older-version hosts apply (RFC 9776 section 7.3.2).
+        """
         kind, sources = record.type, record.sources
         if now < self._no_sources_until_s.get(entry, -math.inf):
             if kind is RecordType.BLOCK:
@@ -226,7 +241,7 @@ class MemberLearning:
         return self._follow_up(entry, queries, source, now)
 
     def _confirm(self, entry: Entry, kind: RecordType, sources: tuple[Address, ...]) -> None:
-        """Notify the querier of an answer, which may end a round of group or source queries."""
+        """Notify the switch's querier of a report that may answer its pending last member queries."""
         if self.querier is None:
             return
         if kind in _MODE_EXCLUDE:
@@ -235,7 +250,11 @@ class MemberLearning:
             self.querier.confirm_sources(*entry, sources)
 
     def _follow_up(self, entry: Entry, queries: Queries, source: Address, now: float) -> list[Effect]:
-        """Remove the entry if fast leave is enabled. Otherwise send queries if the switch has a querier."""
+        """Handle a possible leave: remove the membership if fast leave is enabled, or else send last member
+        queries.
+
+        Queries are sent only if the switch has its own querier.
+        """
         if not queries.sources and not queries.group:
             return []
         if self._config.has_fast_leave(entry[1]):
@@ -272,7 +291,9 @@ class MemberLearning:
         return not self._config.any_source_in_ssm and source_specific(group)
 
     def _admits(self, entry: Entry) -> bool:
-        """Return whether the entry already exists or fits within the group limits."""
+        """Return whether a membership entry already exists or can be added without exceeding the group
+        limits.
+        """
         config, table = self._config, self.table
         if not (config.most_groups or config.most_groups_per_port) or entry in table:
             return True
@@ -289,7 +310,10 @@ class MemberLearning:
         return True
 
     def _note_older_host(self, entry: Entry, version: int, now: float) -> None:
-        """Record an older-version host as present for the membership interval (RFC 9776 section 8.13)."""
+        """Record that a host with an older IGMP or MLD version is a member of a group on a port.
+
+        The host counts as present for one membership interval (RFC 9776 section 8.13).
+        """
         if self._config.ignore_older_hosts:
             return
         until_s = deadline_after(now, self._config.membership_interval_s)
@@ -302,7 +326,9 @@ class MemberLearning:
         return bool(self._no_leaves_until_s) and now < self._no_leaves_until_s.get(entry, -math.inf)
 
     def _forget_older_hosts(self, changes: list[TableChange]) -> list[TableChange]:
-        """Discard the older-host state of removed entries."""
+        """Discard the older version host present timers of the memberships that the given table changes
+        remove.
+        """
         if self._no_leaves_until_s or self._no_sources_until_s:
             for change in changes:
                 if not change.present and change.group is not None:

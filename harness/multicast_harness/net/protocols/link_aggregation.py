@@ -17,7 +17,10 @@ from multicast_harness.net.wire.membership import Address
 FAST_TIMEOUT_S, SLOW_TIMEOUT_S = 3 * 1.0, 3 * 30.0
 """The time without an LACPDU after which a member link stops carrying traffic."""
 WAIT_WHILE_S = 2.0
-"""The aggregate wait time: the delay before a member link carries traffic after its partner returns."""
+"""The LACP aggregate wait time, in seconds.
+
+A member link waits this long after its partner becomes available again before it carries traffic.
+"""
 
 _ETHERNET = 14
 _IPV4, _IPV6 = b"\x08\x00", b"\x86\xdd"
@@ -49,9 +52,10 @@ def hash_of(frame: bytes, policy: HashPolicy) -> int:
 
 
 def _network(frame: bytes) -> tuple[int, int] | None:
-    """Return the addresses and the ports of an IP packet, each folded into one integer.
+    """Return two integers for link aggregation hashing, derived from an IP packet's addresses and from its
+    ports.
 
-    Only unfragmented UDP and TCP packets have ports. Return None for frames that are not IP.
+    Ports are used only for unfragmented UDP and TCP packets. Return None if the frame does not carry IP.
     """
     if frame[12:14] == _IPV4 and len(frame) >= _ETHERNET + 20:
         header = (frame[_ETHERNET] & 0x0F) * 4
@@ -75,7 +79,10 @@ def _number(octets: bytes) -> int:
 def datagram_headers(
     macs: tuple[bytes, bytes], addresses: tuple[Address, Address], ports: tuple[int, int], *, fragmented: bool
 ) -> bytes:
-    """Build the headers of a UDP datagram's first frame for hashing. Each pair is (source, destination)."""
+    """Build the headers of a UDP datagram's first frame, as input for the link aggregation hash.
+
+    ``macs``, ``addresses`` and ``ports`` are each a (source, destination) pair.
+    """
     source_mac, destination_mac = macs
     source, destination = addresses
     if destination.is_multicast:

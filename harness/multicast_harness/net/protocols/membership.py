@@ -1,13 +1,13 @@
 """The membership table of a switch: groups, ports, source filters and their timers.
 
-Each group and port has a group timer and source timers, which group records update as specified in RFC 9776
-sections 6.2 to 6.4 (RFC 9777 section 7 for MLD). An entry in EXCLUDE mode has a group timer. Its sources are
-forwarded if they have a running timer and blocked otherwise. An entry in INCLUDE mode has only source timers.
-A switch that does not track sources (RFC 4541 section 2.1.2) uses the same table, with every entry in EXCLUDE
-mode and no sources.
+Each (group, port) entry has a group timer and source timers, which group records update as specified in RFC
+9776 sections 6.2 to 6.4 (RFC 9777 section 7 for MLD). An entry in EXCLUDE mode has a group timer. Its sources
+are forwarded if they have a running timer and blocked otherwise. An entry in INCLUDE mode has only source
+timers. A switch that does not track sources (RFC 4541 section 2.1.2) uses the same table, with every entry in
+EXCLUDE mode and no sources.
 
-The table does not send queries. It returns the queries that a record requires, and its owner reports which
-ones were sent. Methods return the changes they made.
+The table does not send queries. It returns the queries that a group record requires, and the caller reports
+which queries were sent. Methods return the changes they made.
 """
 
 from __future__ import annotations
@@ -28,13 +28,13 @@ _LEFT = Cause(kind=CauseKind.LEAVE_UNANSWERED)
 _LEFT_SOURCE = Cause(kind=CauseKind.SOURCE_UNANSWERED)
 
 Entry = tuple[Address, str]
-"""A group and a port that receives it."""
+"""A membership table entry: a group and one of its member ports."""
 
 
 class CachedEntry:
-    """An entry with its cached group timer.
+    """A membership table entry with a cached reference to its group timer.
 
-    The timer lookup would otherwise dominate the cost of a refresh.
+    Without the cache, looking up the timer would dominate the cost of refreshing the membership.
     """
 
     __slots__ = ("entry", "timer")
@@ -46,7 +46,11 @@ class CachedEntry:
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class Queries:
-    """The queries that a record requires on its port: one for ``sources`` and one for the whole group."""
+    """The queries that a switch must send on a port in response to a group record.
+
+    ``sources`` lists the sources for a group-and-source-specific query. ``group`` is true if a group-specific
+    query is needed.
+    """
 
     sources: tuple[Address, ...] = ()
     group: bool = False
@@ -57,7 +61,10 @@ NO_QUERIES = Queries()
 
 @dataclass(slots=True)
 class _Sources:
-    """An entry's sources in the order in which they were reported. The dictionaries act as ordered sets."""
+    """The requested and blocked sources of a membership entry, in the order in which they were reported.
+
+    The dictionaries act as ordered sets.
+    """
 
     wanted: dict[Address, None] = field(default_factory=dict)
     refused: dict[Address, None] = field(default_factory=dict)
@@ -89,11 +96,13 @@ class MembershipTable:
         return self._groups_at.get(port, 0)
 
     def entries(self) -> tuple[Entry, ...]:
-        """Return all entries, sorted by group and then by port."""
+        """Return all membership table entries, sorted by group and then by port."""
         return tuple(sorted(self._filters, key=lambda entry: (int(entry[0]), entry[1])))
 
     def filter_of(self, entry: Entry) -> SourceFilter | None:
-        """Return the entry's source filter, or None if the port is not a member."""
+        """Return the source filter of a (group, port) entry, or None if the port is not a member of the
+        group.
+        """
         return self._filters.get(entry)
 
     def ports_of(self, group: Address) -> tuple[str, ...]:
@@ -101,7 +110,7 @@ class MembershipTable:
         return tuple(self._ports.get(group, ()))
 
     def configure(self, static: Iterable[Entry], cause: Cause) -> list[TableChange]:
-        """Set the static entries, which accept every source and never expire."""
+        """Set the static membership entries, which accept every source and never expire."""
         before, self._static = self._static, dict.fromkeys(static)
         gone = [entry for entry in before if entry not in self._static]
         come = [entry for entry in self._static if entry not in before]
@@ -110,9 +119,10 @@ class MembershipTable:
     # --- reports --------------------------------------------------------------------------------------------
 
     def refresh(self, known: CachedEntry, until_s: float) -> bool:
-        """Apply an IS_EX ({}) record to an entry that is already in that state.
+        """Restart the group timer of a membership that is in EXCLUDE mode with no sources.
 
-        This fast path covers nearly all reports that a switch receives. Return False for any other entry.
+        This fast path for IS_EX ({}) records covers nearly all reports that a switch receives. Return False
+        if the entry is in any other state.
         """
         timer = known.timer
         if timer is None or not timer.running:
@@ -129,9 +139,9 @@ class MembershipTable:
     def record(
         self, entry: Entry, kind: RecordType, sources: Iterable[Address], until_s: float, cause: Cause
     ) -> tuple[list[TableChange], Queries]:
-        """Apply a group record (RFC 9776 section 6.4).
+        """Apply a group record to a membership entry (RFC 9776 section 6.4).
 
-        ``until_s`` is now plus the membership interval (GMI).
+        ``until_s`` is the current time plus the group membership interval (GMI).
         """
         named = dict.fromkeys(sources)
         match kind:
@@ -149,17 +159,25 @@ class MembershipTable:
         return self._sync_filter(entry, cause), queries
 
     def _to_include(self, entry: Entry, named: dict[Address, None], until_s: float) -> Queries:
-        """INCLUDE (A), TO_IN (B): A+B, query A-B. EXCLUDE (X,Y), TO_IN (A): X+A, Y-A, query X-A and group."""
+        """Apply a TO_IN record to a membership entry, and return the queries to send.
+
+        In the RFC's set notation, INCLUDE (A) with TO_IN (B) becomes INCLUDE (A+B), and the sources A-B are
+        queried. EXCLUDE (X,Y) with TO_IN (A) becomes EXCLUDE (X+A, Y-A), and both the sources X-A and the
+        group are queried.
+        """
         before = tuple(self._sources[entry].wanted) if entry in self._sources else ()
         self._want(entry, named, until_s)
         queried = tuple(source for source in before if source not in named)
         return Queries(sources=queried, group=entry in self._group_timers)
 
     def _exclude(self, entry: Entry, named: dict[Address, None], until_s: float, *, changed: bool) -> Queries:
-        """INCLUDE (A), IS_EX (B): A*B, block B-A, delete A-B. EXCLUDE (X,Y), IS_EX (A): A-Y and Y*A.
+        """Apply an IS_EX or TO_EX record to a membership entry, and return the queries to send.
 
-        A source that is new to an entry in EXCLUDE mode gets a timer. A current-state record sets it to the
-        membership interval. A filter-mode-change record sets it to the previous group timer, and also
+        In the RFC's set notation, INCLUDE (A) with IS_EX (B) keeps A*B, blocks B-A and deletes A-B. EXCLUDE
+        (X,Y) with IS_EX (A) becomes EXCLUDE (A-Y, Y*A).
+
+        A source that is new to an entry in EXCLUDE mode gets a timer. A current-state record sets that timer
+        to the membership interval. A filter-mode-change record sets it to the previous group timer, and also
         requires a query for the remaining requested sources.
         """
         if not named and entry not in self._sources:  # the common case
@@ -186,7 +204,11 @@ class MembershipTable:
         return Queries(sources=tuple(kept.wanted)) if changed else NO_QUERIES
 
     def _block(self, entry: Entry, named: dict[Address, None]) -> Queries:
-        """INCLUDE (A), BLOCK (B): query A*B. EXCLUDE (X,Y), BLOCK (A): X+(A-Y), query A-Y."""
+        """Apply a BLOCK record to a membership entry, and return the queries to send.
+
+        In the RFC's set notation, INCLUDE (A) with BLOCK (B) is unchanged, and the sources A*B are queried.
+        EXCLUDE (X,Y) with BLOCK (A) becomes EXCLUDE (X+(A-Y), Y), and the sources A-Y are queried.
+        """
         held = self._sources.get(entry) or _Sources()
         group_until_s = self._group_timers.at(entry)
         if group_until_s is None:
@@ -200,7 +222,11 @@ class MembershipTable:
         return Queries(sources=queried)
 
     def _want(self, entry: Entry, named: dict[Address, None], until_s: float) -> None:
-        """(A)=GMI: unblock these sources and forward them for one membership interval."""
+        """Unblock the given sources of a membership entry, and forward their traffic for one membership
+        interval.
+
+        The RFC writes this action as (A)=GMI.
+        """
         if not named:
             return
         held = self._sources.setdefault(entry, _Sources())
@@ -213,7 +239,9 @@ class MembershipTable:
     # --- queries --------------------------------------------------------------------------------------------
 
     def shorten(self, entry: Entry, until_s: float) -> None:
-        """Lower the group timer to ``until_s`` after a group-specific query (RFC 9776 section 6.6.3.1)."""
+        """Lower a membership's group timer to ``until_s`` after a group-specific query (RFC 9776 section
+        6.6.3.1).
+        """
         deadline_s = self._group_timers.at(entry)
         if deadline_s is not None and until_s < deadline_s:
             self._group_timers.set(entry, until_s)
@@ -228,7 +256,11 @@ class MembershipTable:
                 self._queried.add((entry, source))
 
     def end(self, entry: Entry, queries: Queries, cause: Cause) -> list[TableChange]:
-        """Treat these queries as unanswered, which implements fast leave (RFC 4541 section 2.1.1)."""
+        """Perform a fast leave by immediately expiring a port's group membership or some of its sources.
+
+        ``queries`` lists the last member queries that would be sent without fast leave. The result is the
+        same as if those queries had gone unanswered (RFC 4541 section 2.1.1).
+        """
         for source in queries.sources:
             self._expire_source(entry, source)
         if queries.group:
@@ -254,7 +286,7 @@ class MembershipTable:
         return changes
 
     def drop_port(self, port: str, cause: Cause) -> list[TableChange]:
-        """Remove all entries for a port."""
+        """Remove all membership entries for a switch port."""
         return self._remove([entry for entry in self.entries() if entry[1] == port], cause)
 
     def clear(self, cause: Cause) -> list[TableChange]:
@@ -263,7 +295,9 @@ class MembershipTable:
         return self._remove(entries, cause)
 
     def forget_sources(self, cause: Cause) -> list[TableChange]:
-        """Stop tracking sources by converting every entry to an any-source entry with the same lifetime."""
+        """Stop tracking multicast sources by converting every membership to an any-source membership with the
+        same lifetime.
+        """
         changes: list[TableChange] = []
         for entry in self.entries():
             held = self._sources.get(entry)
@@ -276,7 +310,9 @@ class MembershipTable:
         return changes
 
     def next_deadline(self, before_s: float = math.inf) -> float | None:
-        """Return the time at which the next timer expires, or None if none expires before ``before_s``."""
+        """Return the time at which the next timer expires, or None if no timer expires before
+        ``before_s``.
+        """
         return earliest(self._group_timers.next(before_s), self._source_timers.next(before_s))
 
     def _remove(self, entries: Iterable[Entry], cause: Cause) -> list[TableChange]:
@@ -290,7 +326,10 @@ class MembershipTable:
         return changes
 
     def _expire_source(self, entry: Entry, source: Address) -> None:
-        """Expire a source: delete it, or block it if the entry has a group timer (RFC 9776 section 6.3)."""
+        """Handle an expired source timer (RFC 9776 section 6.3).
+
+        The source is blocked if the membership entry has a group timer, and is deleted otherwise.
+        """
         self._drop_timer(entry, source)
         held = self._sources.get(entry)
         if held is None or source not in held.wanted:
@@ -301,7 +340,10 @@ class MembershipTable:
         self._store_sources(entry, held)
 
     def _expire_group(self, entry: Entry) -> None:
-        """Expire the group timer, leaving INCLUDE mode with the requested sources (RFC 9776 section 6.5)."""
+        """Expire an entry's group timer, which switches the entry to INCLUDE mode with its requested sources.
+
+        See RFC 9776 section 6.5.
+        """
         self._group_timers.discard(entry)
         self._queried.discard(entry)
         if (held := self._sources.get(entry)) is not None:
@@ -318,7 +360,10 @@ class MembershipTable:
             self._sources.pop(entry, None)
 
     def _filter(self, entry: Entry) -> SourceFilter | None:
-        """Return the forwarding filter for an entry in either mode (RFC 9776 section 6.3)."""
+        """Return the source filter that a membership entry applies to forwarded traffic.
+
+        The entry may be in INCLUDE or EXCLUDE mode (RFC 9776 section 6.3).
+        """
         if entry in self._static:
             return ANY_SOURCE
         held = self._sources.get(entry)
@@ -331,7 +376,10 @@ class MembershipTable:
         return SourceFilter(mode=FilterMode.INCLUDE, sources=tuple(sorted(held.wanted, key=int)))
 
     def _sync_filter(self, entry: Entry, cause: Cause) -> list[TableChange]:
-        """Return the change that brings the data plane's filter of the entry up to date, if there is one."""
+        """Recompute the source filter of a membership entry, and return the change for the data plane.
+
+        Return an empty list if the filter is unchanged.
+        """
         before, after = self._filters.get(entry), self._filter(entry)
         if before == after:
             return []

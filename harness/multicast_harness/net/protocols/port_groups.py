@@ -1,7 +1,8 @@
-"""Per-port group configuration: static groups and group filters.
+"""Per-port multicast configuration of a switch: static groups and group filters.
 
-A filter rejects reports and leaves for its groups, so the switch neither learns from them nor relays them.
-Filters do not affect static groups (Cisco, ``ip igmp filter`` and ``ip igmp snooping vlan static``).
+A group filter rejects reports and leave messages for the filtered groups, so the switch neither learns from
+those messages nor forwards them. Filters do not affect static groups (Cisco, ``ip igmp filter`` and ``ip igmp
+snooping vlan static``).
 """
 
 from __future__ import annotations
@@ -16,7 +17,10 @@ from multicast_harness.net.wire.membership import Address
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class StaticGroup:
-    """A port that receives a group regardless of reports. The entry is not affected by ageing or leaves."""
+    """A static group membership, by which a switch port receives a group regardless of reports.
+
+    The membership is not affected by ageing or leave messages.
+    """
 
     group: Address
     port: str
@@ -37,7 +41,7 @@ class RefusedGroups:
 
     @property
     def groups(self) -> str:
-        """The range, formatted for display."""
+        """The range of filtered groups, formatted for display."""
         return str(self.first) if self.first == self.last else f"{self.first} to {self.last}"
 
     def includes(self, group: Address, port: str) -> bool:

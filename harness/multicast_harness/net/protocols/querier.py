@@ -1,11 +1,12 @@
-"""The IGMP and MLD querier, which sends queries, yields to a better querier and takes over when it times out.
+"""The IGMP and MLD querier state machine.
 
-The same state machine serves as the querier in a snooping switch and as a standalone router in a lab. It
-never sends or waits. Frames are returned as effects, and the caller must call ``tick`` no later than
+The querier sends queries, yields to a querier with a lower address, and takes over when that querier times
+out. The same state machine serves as the querier in a snooping switch and as a standalone router in a lab. It
+performs no I/O. Frames are returned as effects, and the caller must call ``tick`` no later than
 ``next_deadline``.
 
 It follows RFC 2236 sections 3, 7 and 8 and RFC 9776 sections 6.6 and 8 (RFC 9777 sections 7.6 and 9 for MLD).
-IGMPv1 queriers use the same election rules, because RFC 1112 defines none. The querier always uses its
+IGMPv1 queriers use the same election rules, because RFC 1112 defines no election. The querier always uses its
 configured version, regardless of other queriers (RFC 9776 section 7.3.1). It also keeps its configured
 robustness and intervals instead of adopting them from received queries (sections 4.1.6 and 4.1.7), whose
 resolution of whole seconds is too coarse for an accelerated lab.
@@ -36,9 +37,10 @@ _CONFIGURED = Cause(kind=CauseKind.QUERIER_CONFIGURED)
 
 
 class Querier:
-    """A querier that sends on all of ``ports``.
+    """An IGMP or MLD querier that sends queries on all of ``ports``.
 
-    A switch shares its election with it and updates its ports.
+    When the querier is part of a switch, the two share one ``Election``, and the switch keeps the port list
+    up to date.
     """
 
     def __init__(
@@ -47,7 +49,10 @@ class Querier:
         self._config = config
         self._ports = tuple(ports)
         self.unreachable_ports: frozenset[str] = frozenset()
-        """Ports on which queries count as sent but do not enter this network. Set it before ``start``."""
+        """The ports on which the querier's queries count as sent but never reach the network.
+
+        Set this attribute before calling ``start``.
+        """
         self._is_standalone = election is None
         self._election = election or Election(
             interval_s=config.other_querier_present_interval_s, zero_address_wins=config.zero_address_wins
@@ -60,7 +65,9 @@ class Querier:
         self._startup_left = 0
         self._general_queries = 0
         self._cached_general: tuple[tuple[str, ...], list[Effect]] | None = None
-        """The ports and effects of the last general query, cached for the next one."""
+        """The egress ports and send actions of the last general query, cached for reuse by the next general
+        query.
+        """
         self._follow_ups = LastMemberQueries(
             count=config.last_member_count,
             interval_s=config.last_member_interval_s,
@@ -69,7 +76,7 @@ class Querier:
 
     @property
     def config(self) -> QuerierConfig:
-        """The configuration, which is fixed. Create a new querier to change it."""
+        """The querier's configuration. It cannot be changed, so new settings require a new ``Querier``."""
         return self._config
 
     @property
@@ -89,20 +96,24 @@ class Querier:
 
     @property
     def has_pending_queries(self) -> bool:
-        """Whether a round of specific queries is in progress, which a report could answer."""
+        """Whether the querier is currently sending a series of last member queries after a leave."""
         return self._follow_ups.in_progress
 
     @property
     def querier_address(self) -> Address | None:
-        """The address of the elected querier, which may be this one."""
+        """The address of the elected querier, which may be this querier's own address.
+
+        None if no querier is known.
+        """
         believed = self._election.elected
         return None if believed is None else believed.address
 
     def start(self, now: float, cause: Cause = _STARTED) -> list[Effect]:
-        """Start the querier and send startup queries (RFC 9776 section 8.6), unless a better one is known.
+        """Start the querier, and send startup queries unless another querier wins the election (RFC 9776
+        section 8.6).
 
-        With a start delay, it only listens until the delay has passed, as Cisco SG300 and Dell Force10
-        switches do.
+        If a start delay is configured, the querier only listens until the delay has passed, as Cisco SG300
+        and Dell Force10 switches do.
         """
         if not self._config.dialect.can_query_from(self._config.address):
             return []
@@ -125,7 +136,10 @@ class Querier:
         return self._election.withdraw(cause, self._next_general_s) + self._apply_election(now)
 
     def take_over_from(self, other: Querier) -> list[Effect]:
-        """Take over from a querier whose settings apply until its next query, as on a Linux bridge."""
+        """Replace the querier ``other`` after a configuration change, continuing its query schedule.
+
+        As on a Linux bridge, the old settings apply until the next query is due.
+        """
         self._running = other._running
         self._candidacy_at_s, self._candidacy_cause = other._candidacy_at_s, other._candidacy_cause
         self._next_general_s, self._startup_left = other._next_general_s, other._startup_left
@@ -134,10 +148,10 @@ class Querier:
     def receive(self, port: str, frame: bytes, now: float) -> list[Effect]:
         """Process a frame received by a standalone router. Malformed frames are dropped.
 
-        Queries feed the election. The router has no membership table, so it sends a query whenever a member
-        may have left: for the sources of a BLOCK record, and for the group of a leave or TO_IN record (RFC
-        9776 section 6.4.2). MLD queries are dropped unless their source is link-local (RFC 9777 section
-        5.1.14) or ::.
+        Received queries take part in the querier election. The router has no membership table, so it sends a
+        query whenever a member may have left: for the sources of a BLOCK record, and for the group of a leave
+        or TO_IN record (RFC 9776 section 6.4.2). MLD queries are dropped unless their source is link-local
+        (RFC 9777 section 5.1.14) or ::.
         """
         try:
             read = self._config.dialect.parse(frame)
@@ -152,16 +166,20 @@ class Querier:
         return [received_entry(port, read), *self._follow_up(read.message, port, now)]
 
     def accepts_query(self, query: membership.ControlFrame) -> bool:
-        """Return whether another querier's query counts in the election and is not treated as forged."""
+        """Return whether a query from another querier may take part in the querier election.
+
+        A query is excluded if the local querier is configured to treat such queries as forged.
+        """
         config = self._config
         return not any(
             is_suspicious(query, doubt, config.address, config.prefix_length) for doubt in config.ignores
         )
 
     def receive_confirmation(self, read: membership.ControlFrame, port: str) -> bool:
-        """Process a report that only confirms a membership, as nearly all frames that a router receives do.
+        """Process a report that only confirms an existing membership.
 
-        Return False if nothing was done, in which case the caller must pass the frame to ``receive``.
+        This is a fast path for ``receive`` that covers nearly all frames that a router receives. Return False
+        if the fast path does not apply, in which case the caller must pass the frame to ``receive``.
         """
         match read.message:
             case membership.Report(group=group):
@@ -175,14 +193,18 @@ class Querier:
         return True
 
     def receive_query(self, source: Address, now: float, port: str = "") -> list[Effect]:
-        """Process another querier's query. A lower address silences this querier (RFC 9776 section 6.6.2)."""
+        """Process a query from another querier.
+
+        The local querier stops sending queries if the other querier has a lower address (RFC 9776 section
+        6.6.2).
+        """
         return self._election.receive_query(source, port, now) + self._apply_election(now)
 
     def query_group(self, group: Address, port: str, now: float) -> list[Effect]:
-        """Query a port for remaining members of a group (RFC 2236 section 3).
+        """Start sending group-specific queries on a port to find any remaining members (RFC 2236 section 3).
 
         Do nothing if this is not the elected querier, if the version is IGMPv1 (which has no such query), if
-        an unanswered round is already in progress, or if the group is never pruned.
+        unanswered queries for the group are already in progress, or if the group is never pruned.
         """
         if not self._may_query(group) or self._config.version < self._config.dialect.leaves_version:
             return []
@@ -191,24 +213,32 @@ class Querier:
     def query_sources(
         self, group: Address, port: str, sources: Iterable[Address], now: float
     ) -> list[Effect]:
-        """Query a port for members that still want these sources (RFC 9776 section 6.6.3.2).
+        """Query a port for group members that still want traffic from the given sources (RFC 9776 section
+        6.6.3.2).
 
-        Do nothing if the version does not support sources.
+        Do nothing if the querier's protocol version does not support source lists.
         """
         if not self._may_query(group) or not self._config.supports_sources:
             return []
         return self._send_specific(self._follow_ups.query_sources((group, port), sources, now))
 
     def confirm(self, group: Address, port: str) -> None:
-        """Record that a member answered, so that further queries do not make routers expire the group."""
+        """Record that a member answered a group-specific query.
+
+        Any remaining last member queries for the group will no longer cause routers to expire the group.
+        """
         self._follow_ups.group_answered((group, port))
 
     def confirm_sources(self, group: Address, port: str, sources: Iterable[Address]) -> None:
-        """Like ``confirm``, but for individual sources."""
+        """Record that a member answered a query for specific sources, as ``confirm`` does for a
+        whole group.
+        """
         self._follow_ups.sources_answered((group, port), sources)
 
     def set_ports(self, ports: Sequence[str]) -> None:
-        """Set the ports to query, and cancel rounds in progress on all other ports."""
+        """Set the ports on which queries are sent, and cancel pending last member queries on all
+        other ports.
+        """
         self._ports = tuple(ports)
         self._follow_ups.keep_ports(self._ports)
 
@@ -217,7 +247,11 @@ class Querier:
         return self._send(self._general(), (port,)) if self.is_active else []
 
     def query_now(self, now: float) -> list[Effect]:
-        """Send an unscheduled general query on all ports, as after a Catalyst global leave (0.0.0.0)."""
+        """Send an unscheduled general query on all ports.
+
+        A querier does this, for example, after receiving a Cisco Catalyst global leave (a leave for group
+        0.0.0.0).
+        """
         return self._send_general(now) if self.is_active else []
 
     def tick(self, now: float) -> list[Effect]:
@@ -247,7 +281,7 @@ class Querier:
     def _apply_election(self, now: float) -> list[Effect]:
         """Start or stop sending queries according to the election result (RFC 2236 section 7).
 
-        A Linux bridge that takes over begins with startup queries.
+        A Linux bridge that takes over as the querier begins with startup queries.
         """
         if self.is_active and self._next_general_s is None:
             if self._election.first_come:
@@ -307,7 +341,10 @@ class Querier:
         return renamed + self._cached_general[1]
 
     def _send_specific(self, queries: Iterable[SpecificQuery]) -> list[Effect]:
-        """Send specific queries, splitting any whose sources do not fit in one frame."""
+        """Send group-specific and group-and-source-specific queries.
+
+        A query whose source list does not fit in one frame is split into several queries.
+        """
         most = self._config.dialect.max_query_sources
         effects: list[Effect] = []
         for query in queries:
@@ -330,7 +367,10 @@ class Querier:
         )
 
     def _query(self, query: membership.Query) -> membership.Query:
-        """Convert a query to the configured version. Only the latest version carries the querier's timers."""
+        """Convert a query to the configured protocol version.
+
+        Only IGMPv3 and MLDv2 queries carry the querier's timer settings.
+        """
         if not self._config.supports_sources:
             return replace(query, version=self._config.version)
         return replace(

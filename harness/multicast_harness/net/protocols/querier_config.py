@@ -1,7 +1,8 @@
 """IGMP and MLD querier configuration, with the defaults of RFC 9776 section 8.
 
-All times are in protocol seconds, and ``scaled`` divides them for a lab that runs faster than real time.
-Settings are validated against the protocol version here, so that they cannot make a state machine fail later.
+All times are in seconds at normal speed. The ``scaled`` method shortens the times for a lab that runs faster
+than real time. Settings are validated against the protocol version when the configuration is created, so that
+they cannot cause a state machine to fail later.
 """
 
 from __future__ import annotations
@@ -15,11 +16,11 @@ from multicast_harness.net.wire.membership import Address
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class QuerierConfig:
-    """A querier's configuration, in seconds, with the defaults of RFC 9776 section 8.
+    """The configuration of a querier, with the defaults of RFC 9776 section 8. Times are in seconds.
 
-    Fields set to None are derived from the others using the RFC's formulas, and the properties return the
-    effective values. Raises ValueError if the version cannot encode a value or the address belongs to the
-    other family.
+    Fields set to None are derived from the other fields using the RFC's formulas, and the properties return
+    the effective values. Raises ValueError if the protocol version cannot encode a value or the address
+    belongs to the wrong address family.
     """
 
     dialect: Dialect = Dialect.IGMP
@@ -27,13 +28,16 @@ class QuerierConfig:
     """The source address of queries.
 
     A querier that uses 0.0.0.0 yields to every other querier. An MLD querier without a link-local address
-    sends nothing.
+    sends no queries.
     """
     mac: bytes
     version: int = 2
     query_interval_s: float = 125.0
     max_response_s: float = 10.0
-    """Sent unchanged in queries, encoded in tenths of a second (milliseconds for MLD)."""
+    """The max response time, in seconds, that queries advertise.
+
+    The value is sent unchanged, encoded in tenths of a second for IGMP and in milliseconds for MLD.
+    """
     robustness: int = 2
     startup_interval_s: float | None = None
     startup_count: int | None = None
@@ -41,11 +45,11 @@ class QuerierConfig:
     last_member_interval_s: float = 1.0
     last_member_count: int = 2
     zero_address_wins: bool = False
-    """A query from 0.0.0.0 wins the election, as on a Linux bridge."""
+    """Whether a query from 0.0.0.0 wins the querier election, as it does on a Linux bridge."""
     start_delay_s: float = 0.0
-    """The time spent listening before entering the election.
+    """The time, in seconds, for which the querier only listens before it enters the election.
 
-    A querier seen during this time wins if it has the better address.
+    Another querier that is seen during this time wins if it has a lower address.
     """
     yields: bool = True
     """If false, the querier keeps sending regardless of other queriers, violating RFC 2236 section 3."""
@@ -53,7 +57,7 @@ class QuerierConfig:
     """If false, queries omit the Router Alert option required by RFC 2236 section 2 and RFC 2710 section 3.
     """
     ignores: tuple[IgnoredQuery, ...] = ()
-    """Kinds of query that this querier treats as forged and does not yield to."""
+    """The kinds of query that the querier treats as forged and therefore ignores in the querier election."""
     prefix_length: int = 0
     """The prefix length of the querier's subnet."""
 
@@ -96,10 +100,11 @@ class QuerierConfig:
 
     @property
     def last_member_time_s(self) -> float:
-        """The time from a leave until a group without members expires (RFC 9776 section 8.10).
+        """The last member query time: the time from a leave message until a group without members expires.
 
-        Hosts have the encoded max response time to answer the last query. This exceeds the interval if the
-        interval is not a multiple of the field's unit.
+        See RFC 9776 section 8.10. After the last query, hosts may answer within the max response time encoded
+        in that query. The encoded max response time exceeds the last member query interval if the interval is
+        not a multiple of the field's unit.
         """
         if self.last_member_count == 0:
             return 0.0
@@ -108,11 +113,14 @@ class QuerierConfig:
 
     @property
     def supports_sources(self) -> bool:
-        """Whether queries in this version can list sources and have an S flag."""
+        """Whether queries of the configured protocol version can list sources and have an S flag."""
         return self.version == self.dialect.records_version
 
     def scaled(self, speed: float) -> QuerierConfig:
-        """Return a copy with every time divided by ``speed``. Counts are unchanged."""
+        """Return a copy of the querier configuration with every duration divided by ``speed``.
+
+        Counts are unchanged.
+        """
         startup_s, other_s = self.startup_interval_s, self.other_querier_interval_s
         return replace(
             self,

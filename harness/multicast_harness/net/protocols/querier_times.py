@@ -1,9 +1,9 @@
 """Querier timers and counts derived from the query interval, max response time and robustness variable.
 
-The formulas are those of ``QuerierConfig`` (RFC 2236 section 8, RFC 9776 section 8, RFC 9777 section 9). A
-profile also specifies the derived values. If one of the three base settings changes, they are recomputed,
-unless the file sets them explicitly or the platform treats them as independent. The functions have no side
-effects.
+The formulas are the same as in ``QuerierConfig`` (RFC 2236 section 8, RFC 9776 section 8, RFC 9777 section
+9). A switch profile also specifies the derived values. If one of the three base settings changes, the derived
+values are recomputed, unless the scenario file sets them explicitly or the platform treats them as
+independent. The functions have no side effects.
 """
 
 from __future__ import annotations
@@ -26,10 +26,11 @@ def derived_values(querier: QuerierConfig) -> Mapping[str, float | int]:
 
 
 def update_derived(before: QuerierConfig, after: QuerierConfig, fixed: Collection[str]) -> QuerierConfig:
-    """Return ``after`` with its derived values updated for the settings that changed since ``before``.
+    """Return the querier configuration ``after`` with its derived timers and counts recomputed.
 
-    Fields in ``fixed`` are left unchanged. So are counts of 0, which disable the queries, and None values,
-    which are derived anyway.
+    Only values affected by a change since ``before`` are updated. Fields named in ``fixed`` are left
+    unchanged. Counts of 0, which disable the queries, and None values, which are always derived, are also
+    left unchanged.
     """
     then, now = derived_values(before), derived_values(after)
     moved = {

@@ -10,7 +10,11 @@ from multicast_harness.net.wire.membership import Address, ControlFrame
 
 
 def is_suspicious(frame: ControlFrame, doubt: IgnoredQuery, own: Address, prefix_length: int) -> bool:
-    """Return whether a query is of kind ``doubt`` for a device with this address and prefix length."""
+    """Return whether a query shows a particular sign of forgery, such as a wrong TTL.
+
+    ``doubt`` selects the sign to check for. ``own`` and ``prefix_length`` define the subnet of the receiving
+    device.
+    """
     match doubt:
         case IgnoredQuery.FROM_ZERO:
             return frame.source.is_unspecified

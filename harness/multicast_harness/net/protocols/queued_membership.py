@@ -1,9 +1,10 @@
 """The Open vSwitch membership table, in which groups age out in queue order (lib/mcast-snooping.c).
 
-IPv4 and IPv6 groups share one queue, ordered by their last report, and only members of the first group can
-age out. A port that no longer sends reports therefore keeps its entry while another group has gone longer
-without a report. A group whose last member has left also keeps its place. It counts as registered until it
-reaches the head of the queue, and is forwarded only to router ports.
+IPv4 and IPv6 groups share one queue, ordered by the time of their last report. Only members of the group at
+the head of the queue can age out. A port that no longer sends reports therefore remains a member as long as
+another group has gone longer without a report. A group whose last member has left also stays in the queue.
+Such a group counts as registered until it reaches the head of the queue, and its traffic is forwarded only to
+router ports.
 """
 
 from __future__ import annotations
@@ -22,30 +23,33 @@ _JOINS = (RecordType.IS_EX, RecordType.TO_EX)
 
 
 class GroupQueue:
-    """The groups known to a switch, least recently reported first."""
+    """The ageing queue of an Open vSwitch bridge: all known groups, with the least recently reported group
+    first.
+    """
 
     def __init__(self) -> None:
         self._groups: dict[Address, None] = {}
 
     @property
     def first(self) -> Address | None:
-        """The group whose members may age."""
+        """The least recently reported group, which is the only group whose members can time out."""
         return next(iter(self._groups), None)
 
     def reported(self, group: Address) -> None:
-        """Move a group to the end of the queue."""
+        """Move a newly reported group to the end of the ageing queue."""
         self._groups.pop(group, None)
         self._groups[group] = None
 
     def forget(self, group: Address) -> None:
-        """Remove a group if it is present."""
+        """Remove a group from the ageing queue, if the group is queued."""
         self._groups.pop(group, None)
 
 
 class QueuedMembershipTable(MembershipTable):
-    """The table for one protocol, which may share its queue with the other. It does not track sources.
+    """An Open vSwitch membership table for either IGMP or MLD. Multicast sources are not tracked.
 
-    A change with an empty port means that a group without members starts or stops counting as registered.
+    The IGMP and MLD tables may share one ageing queue. When a group without members starts or stops counting
+    as registered, the table reports a change with an empty port name.
     """
 
     def __init__(self, queue: GroupQueue) -> None:
@@ -56,7 +60,7 @@ class QueuedMembershipTable(MembershipTable):
         self._now_s = 0.0
 
     def refresh(self, known: CachedEntry, until_s: float) -> bool:
-        """Refresh the entry and move its group to the end of the queue."""
+        """Refresh a membership entry and move its group to the end of the ageing queue."""
         if not super().refresh(known, until_s):
             return False
         self._queue.reported(known.entry[0])
@@ -65,7 +69,10 @@ class QueuedMembershipTable(MembershipTable):
     def record(
         self, entry: Entry, kind: RecordType, sources: Iterable[Address], until_s: float, cause: Cause
     ) -> tuple[list[TableChange], Queries]:
-        """Apply a group record. A join moves the group to the end of the queue."""
+        """Apply a group record to the membership table.
+
+        A join moves the group to the end of the ageing queue.
+        """
         changes, queries = super().record(entry, kind, sources, until_s, cause)
         if kind in _JOINS:
             group = entry[0]
@@ -75,7 +82,7 @@ class QueuedMembershipTable(MembershipTable):
         return changes, queries
 
     def end(self, entry: Entry, queries: Queries, cause: Cause) -> list[TableChange]:
-        """Apply a fast leave. The group keeps its place in the queue."""
+        """Apply a fast leave to the membership table. The group keeps its position in the ageing queue."""
         changes, group = super().end(entry, queries, cause), entry[0]
         if group in self._own and group not in self._empty_groups and not self.ports_of(group):
             self._empty_groups[group] = None
@@ -83,7 +90,10 @@ class QueuedMembershipTable(MembershipTable):
         return changes
 
     def expire(self, now: float) -> list[TableChange]:
-        """Remove expired members of the first group, and continue with the next group if none remain."""
+        """Remove the expired members of the group at the head of the ageing queue.
+
+        If that group has no members left, continue with the next group.
+        """
         self._now_s = now
         changes: list[TableChange] = []
         while (group := self._queue.first) in self._own and group is not None:
@@ -96,14 +106,17 @@ class QueuedMembershipTable(MembershipTable):
         return changes
 
     def clear(self, cause: Cause) -> list[TableChange]:
-        """Remove all entries, and remove their groups from the queue."""
+        """Remove all membership entries, and remove their groups from the ageing queue."""
         changes = super().clear(cause)
         for group in tuple(self._own):
             changes += self._forget(group, cause)
         return changes
 
     def next_deadline(self, before_s: float = math.inf) -> float | None:
-        """Return when the first group's next member expires, which is immediately if it has no members."""
+        """Return the time at which the next member of the group at the head of the ageing queue expires.
+
+        If that group has no members, return the current time.
+        """
         del before_s
         group = self._queue.first
         if group is None or group not in self._own:
@@ -111,7 +124,7 @@ class QueuedMembershipTable(MembershipTable):
         return max(self._now_s, min(self._expiry_times(group), default=self._now_s))
 
     def _expiry_times(self, group: Address) -> tuple[float, ...]:
-        """Return the expiry times of a group's members. Static members have none."""
+        """Return the expiry times of a group's member ports. Static members never expire and are omitted."""
         moments = (self._group_timers.at((group, port)) for port in self.ports_of(group))
         return tuple(at_s for at_s in moments if at_s is not None)
 

@@ -1,7 +1,8 @@
 """Split group records across as many reports as the MTU requires.
 
-This follows RFC 3376 section 4.2.16 and RFC 3810 section 5.2.15. Where they leave a choice, it follows Linux
-(net/ipv4/igmp.c): a record starts in the remaining space of a report if at least one of its sources fits.
+The splitting follows RFC 3376 section 4.2.16 and RFC 3810 section 5.2.15. Where the RFCs leave a choice, it
+follows Linux (net/ipv4/igmp.c): a record starts in the remaining space of a report if at least one of its
+sources fits.
 """
 
 from __future__ import annotations
@@ -12,13 +13,22 @@ from dataclasses import replace
 from multicast_harness.net.wire.membership import GroupRecord, RecordType
 
 _HEAD = 4
-"""Size of the fields before a record's group address: type, auxiliary data length and number of sources."""
+"""The size, in octets, of the fields that precede the group address in a group record.
+
+These fields are the record type, the auxiliary data length and the number of sources.
+"""
 _UNSPLITTABLE = (RecordType.IS_EX, RecordType.TO_EX)
-"""Record types that are truncated instead of split, because a second record would replace the first."""
+"""The group record types that are truncated instead of split if they are too large for a report.
+
+Splitting does not work for these types, because the second record would replace the first.
+"""
 
 
 def reports(records: tuple[GroupRecord, ...], room: int) -> list[tuple[GroupRecord, ...]]:
-    """Return the records for each report. ``room`` is the space for records in one report, in octets."""
+    """Distribute group records over as many reports as necessary, and return the records of each report.
+
+    ``room`` is the space available for records in one report, in octets.
+    """
     if sum(map(_length, records)) <= room:
         return [records]
     found: list[list[GroupRecord]] = [[]]
@@ -34,7 +44,11 @@ def reports(records: tuple[GroupRecord, ...], room: int) -> list[tuple[GroupReco
 
 
 def _parts(record: GroupRecord, left: int, room: int) -> Iterator[GroupRecord]:
-    """Split a record to fit the ``left`` octets of this report and the ``room`` octets of each later one."""
+    """Split a group record into parts that fit into consecutive reports.
+
+    ``left`` is the space remaining in the current report, and ``room`` is the space in each later report,
+    both in octets.
+    """
     if record.type in _UNSPLITTABLE:
         yield replace(record, sources=record.sources[: _sources_in(room, record)])
         return

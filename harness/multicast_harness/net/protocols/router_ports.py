@@ -1,9 +1,9 @@
 """The multicast router ports of a switch, either static or learned from queries and PIM hellos.
 
-A port remains a router port as long as any reason applies. PIM neighbours and queriers are separate reasons
-with separate timers (RFC 4541 section 2.1.1 (1), RFC 7761 section 4.3.1). A port that is down is never a
-router port (measured on Linux 6.18 for learned ports). A static router port is restored as soon as its link
-comes up.
+A port remains a router port as long as it is static or has an active querier or PIM neighbour. PIM neighbours
+and queriers have separate timers (RFC 4541 section 2.1.1 (1), RFC 7761 section 4.3.1). A port that is down is
+never a router port (measured on Linux 6.18 for learned ports). A static router port is restored as soon as
+its link comes up.
 """
 
 from __future__ import annotations
@@ -24,7 +24,10 @@ _CROWDED_NO_LONGER = Cause(kind=CauseKind.CROWDED_NO_LONGER)
 _NEIGHBOUR_AGED = Cause(kind=CauseKind.PIM_NEIGHBOUR_AGED)
 
 _Reason = tuple[str, Address | None]
-"""A port and the PIM neighbour seen on it. None represents any querier."""
+"""The reason why a port was learned as a router port, as a (port, PIM neighbour address) pair.
+
+The address is None if the port was learned from a query.
+"""
 
 
 class RouterPortTable:
@@ -53,13 +56,13 @@ class RouterPortTable:
         return self._update_ports(_CROWDED if more else _CROWDED_NO_LONGER)
 
     def learn(self, port: str, until_s: float, cause: Cause) -> list[TableChange]:
-        """Record a query received on this port."""
+        """Make a port a router port until ``until_s``, because a query was received on it."""
         return self._add((port, None), until_s, cause)
 
     def learn_neighbour(
         self, port: str, neighbour: Address, until_s: float, cause: Cause
     ) -> list[TableChange]:
-        """Record a PIM hello received on this port."""
+        """Make a port a router port until ``until_s``, because a PIM hello was received on it."""
         known = (port, neighbour) in self._learnt
         if not known and len(self._learnt) - len(self._querier_ports()) >= MAX_NEIGHBOURS:
             return []
@@ -71,7 +74,7 @@ class RouterPortTable:
         return self._update_ports(cause)
 
     def forget_neighbours(self, cause: Cause) -> list[TableChange]:
-        """Remove all PIM neighbours, after learning from hellos has been disabled."""
+        """Remove all PIM neighbours. Called when the switch stops learning router ports from PIM hellos."""
         for reason in self._learnt.pending():
             if reason[1] is not None:
                 self._remove(reason)
@@ -86,7 +89,7 @@ class RouterPortTable:
         return changes
 
     def port_down(self, port: str, cause: Cause) -> list[TableChange]:
-        """Mark a port as down and discard the state learned on it."""
+        """Mark a switch port as down and discard the queriers and PIM neighbours learned on that port."""
         self._down.add(port)
         for neighbour in tuple(self._reasons_at.get(port, ())):
             self._remove((port, neighbour))

@@ -1,8 +1,8 @@
 """The control plane of an IGMP or MLD snooping switch.
 
-It takes the frames trapped by the data plane, with their port and timestamp, and returns an ordered list of
-effects: frames to send, forwarding changes and log entries. It does not forward data itself, but programs the
-data plane through ``TableChange`` and ``ForwardingMode``. It uses no sockets or clock.
+The control plane takes the frames trapped by the data plane, with their port and timestamp, and returns an
+ordered list of effects: frames to send, forwarding changes and log entries. It does not forward data itself,
+but programs the data plane through ``TableChange`` and ``ForwardingMode``. It uses no sockets or clock.
 
 The behaviour follows RFC 4541 sections 2.1 and 3. ``SnoopingConfig`` selects vendor-specific variations.
 """
@@ -54,11 +54,18 @@ class SnoopingSwitch:
     """
 
     def __init__(self, config: SnoopingConfig, ports: Sequence[str], queue: GroupQueue | None = None) -> None:
-        """Create the switch. Pass ``queue`` if its IGMP and MLD state machines share an ageing queue."""
+        """Create the snooping state machine of a switch.
+
+        Pass ``queue`` if the switch's IGMP and MLD state machines share one group ageing queue.
+        """
         self._ports = tuple(ports)
         self._port_names = frozenset(ports)
         self._up = self._flooded = self._ports
-        """The ports that are up, and the subset to which frames from other devices are flooded."""
+        """The switch ports whose link is up (``_up``), and the subset that receives flooded frames
+        (``_flooded``).
+
+        The subset applies to frames that come from other devices.
+        """
         self._down: set[str] = set()
         self._config = self._checked(config)
         self._on = config.snooping
@@ -75,7 +82,11 @@ class SnoopingSwitch:
         self._rejected = 0
         self._classifier = FrameClassifier(self._learning)
         self._relayed: tuple[object, tuple[Send, ...]] = (None, ())
-        """The arguments and effects of the last relay, cached because the same query arrives repeatedly."""
+        """The arguments and resulting send actions from the last time that the switch forwarded a control
+        frame.
+
+        These values are cached because the same query arrives repeatedly.
+        """
 
     @property
     def config(self) -> SnoopingConfig:
@@ -106,7 +117,7 @@ class SnoopingSwitch:
         return self._learning.table.filter_of((group, port))
 
     def filters(self) -> tuple[tuple[Entry, SourceFilter], ...]:
-        """Return each membership entry with its source filter, in the same order as ``members``."""
+        """Return each (group, port) membership with its source filter, sorted by group and then by port."""
         table = self._learning.table
         return tuple(
             (entry, found) for entry in table.entries() if (found := table.filter_of(entry)) is not None
@@ -117,12 +128,18 @@ class SnoopingSwitch:
         return self._routers.ports
 
     def querier_address(self) -> Address | None:
-        """Return the address of the elected querier, which is the switch's own address if it has won."""
+        """Return the address of the elected querier, or None if no querier is known.
+
+        If the switch has won the election, this is the switch's own address.
+        """
         believed = self._election.elected
         return None if believed is None else believed.address
 
     def start(self, now: float) -> list[Effect]:
-        """Power on. The effects are the forwarding mode, the static router ports and then the first query."""
+        """Power on the switch and return its startup actions.
+
+        The actions set the forwarding mode, add the static router ports and then send the first query.
+        """
         return self._open(now, _STARTED)
 
     def restart(self, now: float) -> list[Effect]:
@@ -179,9 +196,10 @@ class SnoopingSwitch:
     def topology_change(self, now: float) -> list[Effect]:
         """Handle a spanning tree topology change anywhere in the network (RFC 4541 section 2.1.1 (4)).
 
-        Queries are sent from the unspecified address so that they do not trigger an election. A global leave
-        is sent to the router ports, and also triggers a query from the switch's own querier if that is the
-        elected one (Catalyst, ``ip igmp snooping tcn``).
+        Any queries in response to the topology change are sent from the unspecified address, so that they do
+        not trigger a querier election. Any global leave (a leave for group 0.0.0.0) is sent to the router
+        ports. If the switch itself is the elected querier, the global leave also makes the switch send a
+        query (Catalyst, ``ip igmp snooping tcn``).
         """
         if not self._on:
             return []
@@ -200,12 +218,13 @@ class SnoopingSwitch:
                 assert_never(self._config.on_topology_change)
 
     def receive(self, port: str, frame: bytes, now: float) -> list[Effect]:
-        """Process a frame trapped by the data plane. The returned effects include relaying it.
+        """Process a frame trapped by the data plane, and return the resulting actions, such as relaying the
+        frame.
 
         Malformed frames are counted and dropped, and messages of unknown type are flooded (RFC 4541 section
-        2.1.1 (3) and (5)). While snooping is disabled, all messages are flooded without being processed.
-        Frames of other protocols are never relayed here. The switch learns from PIM hellos, but the data
-        plane forwards them.
+        2.1.1 (3) and (5)). While snooping is disabled, all messages are flooded without being processed. This
+        method never relays frames of other protocols. The switch learns from PIM hellos, but the data plane
+        forwards them.
         """
         self._check_port(port)
         if port in self._down:
@@ -222,16 +241,19 @@ class SnoopingSwitch:
         return self._snoop(port, frame, read, now) if self._on else self._relay(frame, self._flooded, port)
 
     def refresh(self, port: str, frame: bytes, now: float) -> Sequence[str] | None:
-        """Process a report that only confirms a membership, and return the ports to relay it to.
+        """Process a report that only confirms a membership, and return the ports to forward the report to.
 
         This is a fast path for ``receive`` that covers nearly all reports and produces no log entry. Return
-        None if it does not apply. In that case nothing has changed and the caller must pass the frame to
-        ``receive``.
+        None if the fast path does not apply. In that case nothing has changed and the caller must pass the
+        frame to ``receive``.
         """
         return self.refresh_classified(self.classify(port, frame), now)
 
     def refresh_classified(self, meaning: FrameClassification, now: float) -> Sequence[str] | None:
-        """Like ``refresh``, but for a report that has already been classified."""
+        """Refresh a membership from a report that has already been classified.
+
+        This is the same as ``refresh``, but skips the classification of the frame.
+        """
         entry = meaning.entry
         if (
             entry is None
@@ -248,11 +270,12 @@ class SnoopingSwitch:
         return meaning.onward
 
     def renewal(self, meaning: FrameClassification) -> Renewal | None:
-        """Return the timer that the next equivalent report restarts, after a successful refresh.
+        """Return the membership timer that a repeated report would restart, and the timer's interval.
 
-        The result is valid until the switch is reconfigured or notified of an event, a table changes, or a
-        frame arrives that is neither such a report nor a general query. Return None if the report does more
-        than restart a timer.
+        Call this method after a successful ``refresh`` for the report. Return None if the report does more
+        than restart a timer. The result becomes invalid when the switch is reconfigured or notified of an
+        event, or when a table changes. It also becomes invalid when a frame arrives that is neither a
+        membership refresh nor a general query.
         """
         timer = None if meaning.entry is None else meaning.entry.timer
         if timer is None or self._config.ages_in_turn:
@@ -262,7 +285,9 @@ class SnoopingSwitch:
         return meaning.renewal
 
     def classify(self, port: str, frame: bytes) -> FrameClassification:
-        """Classify a frame received on a port."""
+        """Classify a frame received on a port as either a plain membership refresh or a frame that needs full
+        processing.
+        """
         return self._classifier.classify(port, frame, self._config)
 
     def tick(self, now: float) -> list[Effect]:
@@ -274,8 +299,8 @@ class SnoopingSwitch:
     def next_deadline(self, before_s: float = math.inf) -> float | None:
         """Return the time at which ``tick`` must next be called, or None if no timer is running.
 
-        A caller that will call ``tick`` at ``before_s`` anyway can pass that time to make this much cheaper.
-        Later deadlines may then be returned as None.
+        A caller that will call ``tick`` at ``before_s`` anyway can pass that time to make the lookup much
+        cheaper. The method may then return None instead of a later deadline.
         """
         querier = self._election if self._querier is None else self._querier
         return earliest(
@@ -298,7 +323,7 @@ class SnoopingSwitch:
         return self._learn(port, frame, read, now)
 
     def _learn(self, port: str, frame: bytes, read: membership.ControlFrame, now: float) -> list[Effect]:
-        """Learn from an accepted message and relay it."""
+        """Update the switch's tables from a valid IGMP or MLD message, and forward the message."""
         effects: list[Effect] = [received_entry(port, read)]
         message = read.message
         match message:
@@ -328,7 +353,10 @@ class SnoopingSwitch:
     def _learn_from_query(
         self, port: str, read: membership.ControlFrame, query: membership.Query, now: float
     ) -> list[Effect]:
-        """Learn router ports from queries, except from 0.0.0.0 or :: (RFC 4541 sections 2.1.1 (2) and 3)."""
+        """Learn a router port from a received query, unless the query's source address is 0.0.0.0 or ::.
+
+        See RFC 4541 sections 2.1.1 (2) and 3.
+        """
         effects: list[Effect] = []
         source, heeded = read.source, self._querier is None or self._querier.accepts_query(read)
         of_querier = query.group is None and heeded and self._election.accepts(source, now)
@@ -350,7 +378,11 @@ class SnoopingSwitch:
         return effects + self._update_mode(now, response_s)
 
     def _receive_other(self, port: str, frame: bytes, now: float) -> list[Effect]:
-        """Learn a router port from a PIM hello or, if the port list is shared, the other family's query."""
+        """Learn a router port from a frame of a protocol other than the one being snooped (IGMP or MLD).
+
+        The frame may be a PIM hello. If IGMP and MLD share their router ports, the frame may also be an MLD
+        query seen by IGMP snooping, or the reverse.
+        """
         found = read_any(frame) if self._config.one_list_of_routers else None
         if found is None or not isinstance(found[1].message, membership.Query):
             return self._receive_pim(port, frame, now)
@@ -362,10 +394,10 @@ class SnoopingSwitch:
         return [*self._routers.learn(port, until_s, cause), *self._update_mode(now)]
 
     def _receive_pim(self, port: str, frame: bytes, now: float) -> list[Effect]:
-        """Learn a router port for a hello's hold time, where 0 removes it (RFC 7761 section 4.3.1).
+        """Learn a router port from a PIM hello, for the duration of the hello's hold time.
 
-        The Linux bridge ignores the hold time. Hellos of the other address family are left to that family's
-        state machine.
+        A hold time of 0 removes the PIM neighbour (RFC 7761 section 4.3.1). The Linux bridge ignores the hold
+        time. Hellos of the other address family are left to that family's state machine.
         """
         if not self._config.learn_router_from_pim:
             return []
@@ -392,11 +424,11 @@ class SnoopingSwitch:
     # --- relaying -------------------------------------------------------------------------------------------
 
     def _relays_report(self, message: membership.Report, now: float) -> tuple[bool, RelayTo]:
-        """Return whether to relay a report, and to which ports.
+        """Return whether the switch forwards a membership report, and to which ports.
 
-        Even if joins are relayed to all ports, answers to queries go only to router ports. Other hosts would
-        otherwise suppress their own reports, and the switch's report suppression relies on all hosts
-        answering (Dell N-Series).
+        Even if joins are forwarded to all ports, answers to queries go only to router ports. Other hosts
+        would otherwise suppress their own reports, whereas the switch's report suppression relies on all
+        hosts answering (Dell N-Series).
         """
         to = self._config.relay_reports_to
         if not self._config.report_suppression or (
@@ -414,7 +446,10 @@ class SnoopingSwitch:
         return self._suppression.relays_leave(message.group, others=others)
 
     def _relays_records(self, message: membership.RecordReport) -> bool:
-        """Return True, as records are always relayed. With report suppression, remember their groups."""
+        """Return whether the switch forwards an IGMPv3 or MLDv2 report, which is always the case.
+
+        If report suppression is enabled, the groups in the report become exempt from suppression.
+        """
         if self._config.report_suppression:
             for record in message.records:
                 if not self._learning.table.ports_of(record.group):
@@ -437,7 +472,9 @@ class SnoopingSwitch:
         return self._routers.ports if to is RelayTo.ROUTER_PORTS else self._flooded
 
     def _data_ports(self, group: Address) -> tuple[str, ...]:
-        """Return the egress ports for a trapped frame that is treated as data, as on a Linux bridge."""
+        """Return the egress ports for a control frame that is forwarded like multicast data, as on a Linux
+        bridge.
+        """
         if self._forwarding.floods_everything or group == ALL_NODES:
             return self._flooded
         return tuple(dict.fromkeys((*self._learning.table.ports_of(group), *self._routers.ports)))
@@ -485,9 +522,10 @@ class SnoopingSwitch:
     # --- overall state --------------------------------------------------------------------------------------
 
     def _open(self, now: float, cause: Cause, *, again: bool = False) -> list[Effect]:
-        """Start with empty tables.
+        """Start snooping with empty tables.
 
-        ``again`` means that hosts have already answered the remembered querier.
+        ``again`` is true when snooping resumes and the switch still knows a querier whose queries the hosts
+        have already answered.
         """
         self._forwarding.reset(keep_grace=cause is _STARTED and self._config.elected_querier_only)
         effects = self._update_mode(now)
@@ -511,7 +549,10 @@ class SnoopingSwitch:
         return effects + (self._election.suspend(cause) if remember else self._election.forget_all(cause))
 
     def _overflow(self) -> list[Effect]:
-        """Stop snooping until a restart or a new configuration, as the Linux bridge does."""
+        """Handle an overflow of the membership table by disabling snooping, as the Linux bridge does.
+
+        Snooping stays disabled until the switch is restarted or reconfigured.
+        """
         self._on = False
         return [
             *self._flush(_OVERFLOWED, remember=self._config.remembers_querier),
@@ -549,10 +590,10 @@ class SnoopingSwitch:
         self._queries_counted = 0
 
     def _update_mode(self, now: float, response_s: float | None = None) -> list[Effect]:
-        """Update the forwarding mode after any change.
+        """Update the forwarding mode after a change to the switch's state.
 
-        ``response_s`` is the max response time of the query just received. It defaults to that of the
-        switch's own querier.
+        ``response_s`` is the max response time of the query just received. It defaults to the max response
+        time of the switch's own querier.
         """
         if not self._on:
             cause = _OVERFLOWED if self._config.snooping else _IS_OFF

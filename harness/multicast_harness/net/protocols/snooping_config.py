@@ -1,8 +1,9 @@
-"""Snooping switch configuration. Vendor differences are expressed as settings instead of subclasses.
+"""The configuration of a snooping switch. Vendor differences are expressed as settings instead of subclasses.
 
-All times are in protocol seconds, and ``scaled`` divides them for a lab that runs faster than real time.
-Vendors differ mainly in three respects: whether entries age without queries, how unregistered groups are
-forwarded, and where reports are relayed (RFC 4541 sections 2.1.1 and 2.1.2).
+All times are in seconds at normal speed. The ``scaled`` method shortens the times for a lab that runs faster
+than real time. Vendors differ mainly in three respects: whether memberships age out without queries, how
+unregistered groups are forwarded, and to which ports reports are forwarded (RFC 4541 sections 2.1.1 and
+2.1.2).
 """
 
 from __future__ import annotations
@@ -19,11 +20,13 @@ from multicast_harness.net.wire.membership import Address, Message
 
 
 class FloodUntil(Enum):
-    """The condition until which the switch floods, regardless of its rule for unregistered groups.
+    """The event that a switch waits for before it stops flooding multicast.
 
-    - NEVER: the rule always applies.
-    - QUERIER: all groups, including registered ones, are flooded until a querier is known (the Linux
-      bridge since 3.11, RouterOS).
+    Until that event, the switch floods regardless of its forwarding policy for unregistered groups.
+
+    - NEVER: the switch does not wait, and always applies its policy for unregistered groups.
+    - QUERIER: all groups, including registered groups, are flooded until a querier is known (the Linux bridge
+      since 3.11, RouterOS).
     - ROUTER_PORT: unregistered groups are flooded until there is a router port (Dell N-series, Catalyst).
     """
 
@@ -43,10 +46,11 @@ class RelayTo(Enum):
 
 
 class Lookup(Enum):
-    """The address by which a switch looks up groups. RFC 4541 section 2.1.2 (5) recommends the IP address.
+    """Whether a switch looks up multicast groups by IP address or by MAC address.
 
-    With MAC lookup, 32 IPv4 groups share each address, so traffic for any of them reaches the members of all.
-    Groups that share a MAC address with 224.0.0.0/24 or ff02::1 are always flooded.
+    RFC 4541 section 2.1.2 (5) recommends the IP address. With MAC lookup, 32 IPv4 groups share each MAC
+    address, so traffic for one of these groups reaches the members of all 32. Groups that share a MAC address
+    with 224.0.0.0/24 or ff02::1 are always flooded.
     """
 
     IP = "ip"
@@ -62,7 +66,9 @@ class HeaderCheck(Enum):
     TRAFFIC_CLASS = "traffic-class"
     """The traffic class must be 0xC0. Applies only to IGMPv3 reports."""
     DESTINATION = "destination"
-    """A report without records must be addressed to its group (RFC 2236 section 9, RFC 2710 section 8)."""
+    """An IGMPv1, IGMPv2 or MLDv1 report must be addressed to the reported group (RFC 2236 section 9, RFC 2710
+    section 8).
+    """
 
 
 class GroupLimit(Enum):
@@ -100,7 +106,10 @@ class TopologyChange(Enum):
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class ForwardingSettings:
-    """The settings that control datagram lookup. See ``SnoopingConfig`` for the meaning of each field."""
+    """The settings that determine the egress ports of multicast data.
+
+    See ``SnoopingConfig`` for the meaning of each field.
+    """
 
     lookup: Lookup = Lookup.IP
     source_filtering: bool = False
@@ -114,9 +123,10 @@ PLAIN_FORWARDING = ForwardingSettings()
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class SnoopingConfig:
-    """The configuration of one switch. The defaults follow the RFCs, and an interval of 0 never expires.
+    """The snooping configuration of one switch. The defaults follow the RFCs.
 
-    Raises ValueError for negative values or if the querier uses the other protocol.
+    An interval of 0 means that the timer never expires. Raises ValueError for negative values, or if the
+    querier and the switch are configured for different protocols.
     """
 
     dialect: Dialect = Dialect.IGMP
@@ -124,71 +134,93 @@ class SnoopingConfig:
     newest_version: int = 3
     """The newest protocol version that the switch understands.
 
-    Later messages, including queries, are flooded like messages of unknown type (RFC 4541 section 2.1.1 (3)),
-    and the switch learns nothing from them.
+    Messages of newer versions, including queries, are flooded like messages of unknown type (RFC 4541 section
+    2.1.1 (3)), and the switch learns nothing from them.
     """
     unregistered: Unregistered = Unregistered.ROUTER_PORTS
     flood_until: FloodUntil = FloodUntil.NEVER
     grace: bool = True
-    """With FloodUntil.QUERIER, keep flooding for the max response time after the first query, so that hosts
-    can answer before pruning starts.
+    """Whether the switch keeps flooding for the max response time after the first query.
+
+    The delay lets hosts answer before pruning starts. It applies only with FloodUntil.QUERIER.
     """
     membership_interval_s: float = 260.0
     """The lifetime of a membership after its last report."""
     router_port_interval_s: float = 255.0
-    """The lifetime of a router port after the last query received on it."""
+    """The time, in seconds, for which a port remains a router port after the last query was received on that
+    port.
+    """
     other_querier_interval_s: float = 255.0
-    """How long a querier is remembered after its last query, if the switch has none of its own."""
+    """The time for which the switch remembers a querier after that querier's last query.
+
+    This setting applies only if the switch has no querier of its own.
+    """
     last_member_interval_s: float = 1.0
-    """The interval between queries after a leave. Overrides the querier's own setting."""
+    """The interval, in seconds, between the queries that follow a leave message.
+
+    This value overrides the corresponding setting in the querier's configuration.
+    """
     last_member_count: int = 2
-    """The number of queries after a leave. If 0, neither leaves nor group queries shorten an entry's life."""
+    """The number of group-specific queries sent after a leave.
+
+    If the value is 0, neither leaves nor group-specific queries shorten the lifetime of a membership.
+    """
     fast_leave: bool = False
     fast_leave_ports: frozenset[str] = frozenset()
     static_router_ports: tuple[str, ...] = ()
     static_groups: tuple[StaticGroup, ...] = ()
     refused_groups: tuple[RefusedGroups, ...] = ()
     storm_control: tuple[PortLimit, ...] = ()
-    """Limits on all multicast, so a limit configured for IGMP also applies to IPv6."""
+    """The per-port multicast rate limits.
+
+    They apply to all multicast, so a limit in the IGMP configuration also applies to IPv6 traffic.
+    """
     no_unregistered_ports: frozenset[str] = frozenset()
     """Ports that are excluded when unregistered groups are flooded."""
     learn_router_from_zero: bool = False
     """Learn router ports from queries sent by 0.0.0.0, which RFC 4541 section 2.1.1 (2) advises against."""
     zero_is_querier: bool = False
-    """Accept 0.0.0.0 as the querier if the switch has no querier itself."""
-    group_queries: bool = True
-    """Flood group-specific queries and shorten the lifetime of the group's entries.
+    """Whether the switch recognises a device that sends queries from 0.0.0.0 as the querier.
 
-    Some switches relay leaves but do neither, so the querier receives no answer.
+    This setting applies if the switch does not run its own querier.
+    """
+    group_queries: bool = True
+    """Whether the switch floods group-specific queries and shortens the lifetime of the queried memberships.
+
+    Some switches forward leaves but ignore these queries, so the querier receives no answer.
     """
     relay_reports_to: RelayTo = RelayTo.ROUTER_PORTS
     querier: QuerierConfig | None = None
     querier_needs_address: bool = False
-    """A querier without an address stays silent instead of sending queries from 0.0.0.0."""
+    """If true, a querier without an address sends no queries, instead of sending them from 0.0.0.0."""
     querier_yields_to_router_port: bool = False
-    """A static router port keeps the switch's own querier silent (Dell Force10)."""
+    """If true, the switch's own querier sends no queries while a static router port exists (Dell Force10)."""
     relay_records_to: RelayTo = RelayTo.ROUTER_PORTS
-    """Where to relay messages addressed to all routers: reports with records (224.0.0.22, ff02::16) and
-    leaves.
+    """The ports to which the switch forwards messages that are addressed to all routers.
 
-    The Linux bridge floods these and relays other reports to router ports.
+    These are leaves, and IGMPv3 and MLDv2 reports (224.0.0.22, ff02::16). The Linux bridge floods these
+    messages, and forwards other reports only to router ports.
     """
     source_filtering: bool = False
-    """Track sources per port and forward accordingly.
+    """Whether the switch tracks each port's source filter and forwards multicast according to its source.
 
-    If false, a host that requests a group from some sources receives it from all sources.
+    If false, a host that joins a group for specific sources receives the group's traffic from all sources.
     """
     report_suppression: bool = False
-    """Relay only the first version 1 or 2 report per group after each general query, and only the last
-    member's leave.
+    """Whether the switch suppresses redundant membership reports and leave messages.
 
-    Suppression stops for a group once group records have been received for it (Catalyst). If
-    ``relay_reports_to`` is ALL, joins are still flooded and only answers to queries are suppressed, with the
-    first answer going to router ports (Dell N-series).
+    If true, the switch forwards only the first version 1 or 2 report per group after each general query, and
+    only the leave message of a group's last member. Suppression stops for a group once IGMPv3 or MLDv2
+    records have been received for the group (Catalyst). If ``relay_reports_to`` is ALL, joins are still
+    flooded and only answers to queries are suppressed, with the first answer going to router ports (Dell
+    N-series).
     """
     lookup: Lookup = Lookup.IP
     checks: tuple[HeaderCheck, ...] = ()
-    """Messages that fail a check are dropped and counted. Malformed messages always are."""
+    """The header checks that the switch applies to IGMP or MLD messages.
+
+    Messages that fail a check are dropped and counted. Malformed messages are always dropped and counted.
+    """
     most_groups: int = 0
     """Maximum number of groups on the switch, or 0 for no limit."""
     most_groups_per_port: int = 0
@@ -197,49 +229,59 @@ class SnoopingConfig:
     A report above the limit is either rejected, as on the Linux bridge, or makes the port receive all groups.
     """
     above_most_groups: GroupLimit = GroupLimit.REFUSE
-    """The action taken when ``most_groups`` is exceeded."""
+    """The action that the switch takes when a report exceeds its limit on the number of groups
+    (``most_groups``).
+    """
     learn_router_from_pim: bool = False
     """Learn a router port from a PIM hello for the hello's hold time (RFC 7761 section 4.9.2)."""
     any_source_in_ssm: bool = True
     """If false, any-source joins are ignored in 232.0.0.0/8 and ff3x::/32 (RFC 4604 section 3)."""
     floods_link_groups: bool = False
-    """Flood link-local IPv6 groups and keep no entries for them, as for IPv4.
+    """Whether the switch floods link-local IPv6 groups without tracking their members, as it does for IPv4.
 
-    RFC 4541 section 3 specifies this only for ff02::1.
+    RFC 4541 section 3 specifies flooding only for ff02::1.
     """
     on_topology_change: TopologyChange = TopologyChange.NOTHING
     topology_change_queries: int = 2
     topology_change_response_s: float = 10.0
-    """The max response time of the query that TopologyChange.QUERY sends."""
+    """The max response time of the general query that the switch sends after a spanning tree topology change.
+
+    This setting applies to TopologyChange.QUERY.
+    """
     v1_response_s: float = 10.0
-    """The max response time for IGMPv1 queries, which do not specify one."""
+    """The max response time to use for IGMPv1 queries, which have no max response time field."""
     mac: bytes = b"\x02\0\0\0\0\0"
     """The source MAC address of frames that the switch originates if no querier is configured."""
 
     # Behaviour that no RFC specifies, found by measurement (Linux 6.18, Open vSwitch 3.1).
     elected_querier_only: bool = False
-    """Learn router ports only from the elected querier's general queries, and do not remember election
-    losers.
+    """Whether the switch learns router ports only from the general queries of the elected querier.
 
-    An unspecified address loses to the next querier. The switch's own querier stays silent while another
-    querier is known, regardless of their addresses.
+    If true, queriers that lose the election are not remembered. A querier with the unspecified address loses
+    to the next querier that sends a query. The switch's own querier stays silent while another querier is
+    known, regardless of their addresses.
     """
     ignores_hold_time: bool = False
-    """Give router ports learned from PIM hellos the same lifetime as for queries, even if the hold time is 0.
+    """Whether the switch ignores the hold time in PIM hellos, even a hold time of 0.
+
+    If true, router ports learned from hellos have the same lifetime as router ports learned from queries.
     """
     every_record_joins: bool = False
-    """Without source filtering, treat every record as a join, except IS_IN and TO_IN without sources, which
-    are leaves.
+    """Whether a switch without source filtering treats every group record as a join.
+
+    The exceptions are IS_IN and TO_IN records without sources, which are treated as leaves.
     """
     ignore_older_hosts: bool = False
-    """Process leaves even if a version 1 host is present."""
+    """Whether the switch processes leave messages even if a version 1 host is a member of the group."""
     leave_without_querier: bool = False
-    """Let a leave shorten an entry's lifetime to the last member query time even while no querier is known.
+    """Whether a leave message shortens a membership even while no querier is known.
+
+    The membership's remaining lifetime is reduced to the last member query time.
     """
     floods_reports: bool = False
-    """Flood reports while all multicast is flooded because no querier is known.
+    """Whether reports are also flooded while the switch floods all multicast for lack of a querier.
 
-    Version 1 and 2 hosts that receive them suppress their own reports.
+    Version 1 and 2 hosts that receive the flooded reports suppress their own reports.
     """
     no_members_on_router_ports: bool = False
     """Ignore joins on router ports, which already receive all groups.
@@ -247,33 +289,38 @@ class SnoopingConfig:
     A group whose only members are on router ports therefore counts as unregistered.
     """
     ages_in_turn: bool = False
-    """Age only the members of the least recently reported group.
+    """Whether memberships time out only for the least recently reported group, as in Open vSwitch.
 
-    A group whose members have left counts as registered until it reaches the head of the queue.
+    A group whose members have left counts as registered until it reaches the head of the ageing queue.
     """
     one_list_of_routers: bool = False
-    """Share router ports between IGMP and MLD.
+    """Whether IGMP snooping and MLD snooping share one list of router ports.
 
-    Each protocol's state machine must also be given the other protocol's queries.
+    If true, the caller must also pass IGMP queries to the MLD state machine, and MLD queries to the IGMP
+    state machine.
     """
     keep_on_link_down: bool = False
-    """Keep the state learned on a port when its link goes down."""
+    """Whether the switch keeps the snooping state learned on a port when the port's link goes down."""
     remembers_querier: bool = False
-    """Remember the querier while snooping is disabled, until it times out.
+    """Whether the switch remembers the querier while snooping is disabled, until the querier times out.
 
-    When snooping is re-enabled, the switch does not wait for hosts to answer.
+    When snooping is re-enabled, the switch then does not wait for hosts to answer a query.
     """
     spared_all_floods: bool = False
-    """Exclude ``no_unregistered_ports`` from all flooding, including 224.0.0.0/24 and other devices' queries.
+    """Whether the ports that receive no unregistered groups (``no_unregistered_ports``) are excluded from all
+    flooding.
 
-    While the switch floods all multicast, these ports receive none.
+    The exclusion then also covers traffic to 224.0.0.0/24 and queries from other devices. While the switch
+    floods all multicast, these ports receive no multicast.
     """
     mld_needs_alert: bool = False
     """Treat MLD messages without a Router Alert as ordinary multicast data, and do not learn from them."""
     vlan_snooping: bool = field(default=True, metadata={"optional": True})
-    """If false, this VLAN shares its querier state and router ports with the other VLANs of a Linux bridge.
+    """Whether the VLAN has its own snooping state on a Linux bridge.
 
-    Only ``BridgeVlan`` implements this. The metadata omits the default value from stored plans.
+    If false, the VLAN shares its querier state and router ports with the bridge's other VLANs. Only
+    ``BridgeVlan`` implements this sharing. The field is marked as optional, so its default value is omitted
+    from stored plan files.
     """
 
     def __post_init__(self) -> None:
@@ -296,7 +343,10 @@ class SnoopingConfig:
             raise ValueError("a switch's querier must use the same protocol (IGMP or MLD) as its snooping")
 
     def scaled(self, speed: float) -> SnoopingConfig:
-        """Return a copy with every time divided by ``speed``. Counts are unchanged."""
+        """Return a copy of the snooping configuration with every duration divided by ``speed``.
+
+        Counts are unchanged.
+        """
         return replace(
             self,
             membership_interval_s=self.membership_interval_s / speed,
@@ -320,7 +370,11 @@ class SnoopingConfig:
         )
 
     def recognises(self, *, router_alert: bool) -> bool:
-        """Return whether the switch recognises a message with or without a Router Alert as IGMP or MLD."""
+        """Return whether the switch treats a message as IGMP or MLD instead of as ordinary multicast data.
+
+        ``router_alert`` is true if the message has a Router Alert option, which some switches require for
+        MLD.
+        """
         return router_alert or not (self.mld_needs_alert and self.dialect is Dialect.MLD)
 
     def understands(self, message: Message) -> bool:
@@ -339,7 +393,7 @@ class SnoopingConfig:
         return named | {refused.port for refused in self.refused_groups}
 
     def never_prunes(self, group: Address) -> bool:
-        """Return whether the group is flooded regardless of the tables."""
+        """Return whether the switch floods a group regardless of its snooping tables."""
         return never_pruned(group) or (self.floods_link_groups and is_link_local_group(group))
 
     def has_fast_leave(self, port: str) -> bool:
@@ -347,12 +401,12 @@ class SnoopingConfig:
         return self.fast_leave or port in self.fast_leave_ports
 
     def effective_querier(self) -> QuerierConfig | None:
-        """Return the effective querier configuration, with the switch's last member settings applied.
+        """Return the configuration of the switch's querier, with the switch's last member settings applied.
 
         Return None if the querier does not run. Disabling snooping also disables the querier, as on the Linux
-        bridge and Catalyst. If so configured, a static router port silences it even while that link is down
-        (Dell Force10). It is also silent if hosts would not accept its address, or if it requires an address
-        and has none (Catalyst).
+        bridge and Catalyst. With ``querier_yields_to_router_port``, a static router port disables the querier
+        even while that link is down (Dell Force10). The querier is also disabled if hosts would not accept
+        its address, or if it requires an address and has no address (Catalyst).
         """
         if self.querier is None or not self.snooping:
             return None

@@ -34,7 +34,10 @@ class TokenBucket:
         self._counted_s = now
 
     def try_consume(self, now: float) -> bool:
-        """Return whether a packet arriving now is accepted, and consume a token if it is."""
+        """Return whether a packet that arrives at time ``now`` is within the rate limit.
+
+        An accepted packet consumes one token.
+        """
         earned = (now - self._counted_s) * self.limit.rate_per_s
         self._left = min(self._left + earned, float(self.limit.burst))
         self._counted_s = now

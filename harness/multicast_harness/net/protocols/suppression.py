@@ -1,8 +1,9 @@
-"""Report suppression: limiting the reports and leaves that a switch relays to routers.
+"""Report suppression, by which a switch limits the reports and leave messages that it forwards to routers.
 
-Only the first report without sources is relayed for each group after each query, and a leave is relayed only
-if it may be from the last member. Suppression stops for a group once group records have been received for it,
-because each record may list different sources (Catalyst, ``ip igmp snooping report-suppression``).
+After each query, the switch forwards only the first report without a source list for each group. A leave
+message is forwarded only if it may come from the group's last member. Suppression stops for a group once
+IGMPv3 or MLDv2 records have been received for the group, because each record may list different sources
+(Catalyst, ``ip igmp snooping report-suppression``).
 """
 
 from __future__ import annotations
@@ -23,11 +24,16 @@ class ReportSuppression:
 
     @property
     def with_records(self) -> frozenset[Address]:
-        """The groups that are exempt from suppression."""
+        """The groups that are exempt from report suppression because an IGMPv3 or MLDv2 record was received
+        for them.
+        """
         return frozenset(self._with_records)
 
     def queried(self, group: Address | None, until_s: float) -> None:
-        """Record a query for one group, or for all if ``group`` is None. Answers are due by ``until_s``."""
+        """Record a query, so that the next report for the queried group is forwarded.
+
+        ``group`` is None for a general query. ``until_s`` is the deadline for answers.
+        """
         self._answers_until_s = max(self._answers_until_s, until_s)
         if group is None:
             self._relayed.clear()
@@ -39,27 +45,37 @@ class ReportSuppression:
         return now <= self._answers_until_s
 
     def note_records(self, group: Address) -> None:
-        """Note that a group record was received for this group."""
+        """Exempt a group from report suppression because an IGMPv3 or MLDv2 record was received for the
+        group.
+        """
         self._with_records.add(group)
 
     def relays_report(self, group: Address) -> bool:
-        """Return whether to relay a report, and if so, record it as relayed."""
+        """Return whether the switch relays a report for a group.
+
+        If so, record that a report has been relayed.
+        """
         if group in self._relayed and group not in self._with_records:
             return False
         self._relayed.add(group)
         return True
 
     def relays_leave(self, group: Address, *, others: bool) -> bool:
-        """Return whether to relay a leave. ``others`` is true if other ports have members."""
+        """Return whether the switch relays a leave message for a group.
+
+        ``others`` is true if the group still has members on other ports.
+        """
         return not others or group in self._with_records
 
     def forget(self, group: Address) -> None:
-        """Reset a group that has no members left, so that its next report is relayed."""
+        """Reset report suppression for a group that has no members left, so that its next report
+        is relayed.
+        """
         self._relayed.discard(group)
         self._with_records.discard(group)
 
     def keep_records_of(self, groups: Iterable[Address]) -> None:
-        """Limit the exemption from suppression to these groups."""
+        """Replace the set of groups that are exempt from report suppression with the given groups."""
         self._with_records = set(groups)
 
     def clear(self) -> None:

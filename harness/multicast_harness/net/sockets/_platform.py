@@ -16,7 +16,7 @@ def is_linux() -> bool:
 
 
 def system_name() -> str:
-    """Return the name of the operating system as users know it."""
+    """Return the familiar name of the operating system, such as ``Linux``, for use in messages."""
     return "Linux" if is_linux() else _NAMES.get(sys.platform, sys.platform)
 
 
@@ -30,7 +30,7 @@ def require_linux(
 
 
 def require_linux_for_tool(tool: str) -> None:
-    """Raise HostError unless a tool that uses the live network can run on this operating system."""
+    """Raise HostError unless this process runs on Linux, which tools that use the live network require."""
     require_linux(
         tool,
         "run it on a Linux host in that network; use mcast tools to create a file that you can copy there",

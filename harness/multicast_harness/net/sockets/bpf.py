@@ -1,8 +1,8 @@
 """Classic BPF programs (linux/filter.h) that filter a socket's traffic in the kernel.
 
-With these filters, a switch's control plane is not burdened by thousands of data frames per second, nor a
-probe by answers meant for other clients. A program returns the number of octets to accept, or 0 to drop the
-frame. Offsets are relative to the first octet that the socket would return.
+The filters keep thousands of data frames per second away from a switch's control plane, and keep answers
+meant for other clients away from a probe tool. A program returns the number of octets to accept, or 0 to drop
+the frame. Offsets are relative to the first octet that the socket would return.
 """
 
 from __future__ import annotations
@@ -18,7 +18,7 @@ from multicast_harness.net.wire.pim import PROTOCOL_PIM
 
 MAX_FRAME = 65600
 _HEADERS = 128
-"""The snap length that covers a datagram's headers and the probe header."""
+"""The snap length, in bytes, that captures a datagram's protocol headers and the probe header."""
 _SO_ATTACH_FILTER = 26
 
 Instruction = tuple[int, int, int, int]
@@ -30,11 +30,14 @@ _LD_H, _LD_B, _LD_W, _LD_B_X = 0x28, 0x30, 0x20, 0x50
 _AND, _LSH, _ADD, _TAX, _JEQ, _JSET, _RET = 0x54, 0x64, 0x04, 0x07, 0x15, 0x45, 0x06
 
 _Line = str | tuple[int, int] | tuple[int, int, str, str]
-"""A label, (code, value) or (code, value, label if true, label if false). An empty label falls through."""
+"""One line of BPF assembly: a label, a (code, value) instruction, or a conditional jump.
+
+A jump is (code, value, label if true, label if false). An empty label continues with the next instruction.
+"""
 
 
 def _assembled(lines: Sequence[_Line]) -> tuple[Instruction, ...]:
-    """Return a program with its labels resolved."""
+    """Assemble a BPF program by resolving its labels to jump offsets."""
     labels: dict[str, int] = {}
     code: list[tuple[int, int, str, str]] = []
     for line in lines:
@@ -90,7 +93,7 @@ _CONTROL: tuple[_Line, ...] = (
 )
 
 CONTROL_FRAMES = _assembled(_CONTROL)
-"""Accepts the Ethernet frames that a switch's control plane processes.
+"""A BPF filter that accepts the Ethernet frames that a switch's control plane processes.
 
 These are IGMP, MLD with or without hop-by-hop options, and PIM addressed to all PIM routers (224.0.0.13,
 ff02::d).
@@ -99,7 +102,11 @@ ff02::d).
 CONTROL_AND_TAGGED = _assembled(
     ((_LD_H, 12), *((_JEQ, kind, "take", "") for kind in VLAN_ETHERTYPES), *_CONTROL)
 )
-"""Like ``CONTROL_FRAMES``, plus all frames with a VLAN tag that the kernel left in, usually an inner tag."""
+"""A BPF filter that accepts the same frames as ``CONTROL_FRAMES``, plus all frames that still have a VLAN
+tag.
+
+A tag that the kernel has not stripped is usually an inner tag.
+"""
 
 DATA_TO_GROUPS = _assembled(
     (
@@ -125,9 +132,10 @@ DATA_TO_GROUPS = _assembled(
         (_RET, _HEADERS),
     )
 )
-"""Accepts the headers of untagged multicast frames other than IGMP, PIM and ICMPv6.
+"""A BPF filter that captures the headers of untagged multicast data frames.
 
-No frame passes both this filter and ``CONTROL_AND_TAGGED``.
+IGMP, PIM and ICMPv6 frames are excluded, so no frame passes both this filter and the control frame filter
+``CONTROL_AND_TAGGED``.
 """
 
 UDP_TO_GROUPS = _assembled(
@@ -146,7 +154,10 @@ UDP_TO_GROUPS = _assembled(
         (_RET, _HEADERS),
     )
 )
-"""Accepts IPv4 multicast UDP packets (no link header) that are unfragmented or a first fragment."""
+"""A BPF filter that accepts IPv4 multicast UDP packets that are unfragmented or a first fragment.
+
+The filter expects packets without a link-layer header.
+"""
 
 UDP6_TO_GROUPS = _assembled(
     (
@@ -165,7 +176,10 @@ UDP6_TO_GROUPS = _assembled(
         (_RET, _HEADERS),
     )
 )
-"""Accepts IPv6 multicast UDP packets (no link header) that are unfragmented or a first fragment."""
+"""A BPF filter that accepts IPv6 multicast UDP packets that are unfragmented or a first fragment.
+
+The filter expects packets without a link-layer header.
+"""
 
 
 _UDP_HEADER = 8
@@ -196,7 +210,7 @@ def without_truncation(program: Iterable[Instruction]) -> tuple[Instruction, ...
 
 
 def install(sock: socket.socket, program: Iterable[Instruction]) -> None:
-    """Attach a filter program to a socket. It applies only to frames that arrive afterwards."""
+    """Attach a BPF filter to a socket. The filter applies only to frames that arrive afterwards."""
     code = b"".join(struct.pack("HBBI", *instruction) for instruction in program)
     buffer = ctypes.create_string_buffer(code)
     fprog = struct.pack("HxxxxxxP", len(code) // 8, ctypes.addressof(buffer))

@@ -1,8 +1,8 @@
 """Run a probe ``Program`` on real sockets, on this host or on a lab node.
 
-The driver opens the program's sockets in the thread's current network namespace, passes it datagrams and
-timer events, and executes its effects in order. It contains no protocol logic. The clock is injected so that
-a program in a lab runs in scenario time.
+The driver opens the program's sockets in the thread's current network namespace, passes datagrams and timer
+events to the program, and executes the actions that the program requests, in order. The driver contains no
+protocol logic. The clock is injected so that a program in a lab runs in scenario time.
 """
 
 from __future__ import annotations
@@ -42,13 +42,16 @@ _FAMILIES = {4: socket.AF_INET, 6: socket.AF_INET6}
 _ANY = {4: "0.0.0.0", 6: "::"}  # noqa: S104  wildcard addresses for a server that has no local address set
 _MAX_DATAGRAM = 65536
 _READ_BATCH = 64
-"""Datagrams read per wakeup. The limit keeps a flood from starving the timers."""
+"""The maximum number of datagrams read per wakeup. The limit prevents a flood from starving the timers."""
 _ADDRESS_CACHE_SIZE = 4096
 _HOPS = struct.Struct("=i")
 _PKTINFO = struct.Struct("=i4s4s")  # interface, local address, destination: ip(7)
 _PKTINFO6 = struct.Struct("=16si")  # destination, interface: RFC 3542 section 6.1
 _ANCILLARY_BYTES = 64
-"""CMSG_SPACE of a hop limit (24) and an in6_pktinfo (40) on 64-bit Linux; 32-bit Linux needs less."""
+"""The size of the buffer for a datagram's ancillary data, in bytes.
+
+It is the CMSG_SPACE of a hop limit (24) plus an in6_pktinfo (40) on 64-bit Linux. 32-bit Linux needs less.
+"""
 _IP_TTL, _IP_PKTINFO, _IP_RECVTTL = 2, 8, 12  # linux/in.h
 _IPV6_RECVPKTINFO, _IPV6_PKTINFO, _IPV6_RECVHOPLIMIT, _IPV6_HOPLIMIT = 49, 50, 51, 52  # linux/in6.h
 _HOPS_LEFT = ((socket.IPPROTO_IP, _IP_TTL), (socket.IPPROTO_IPV6, _IPV6_HOPLIMIT))
@@ -56,7 +59,7 @@ _SO_MEMINFO = 55
 
 
 class Clock(Protocol):
-    """Converts between the program's time and the event loop's time."""
+    """Converts between the clock of a probe program and the clock of the event loop."""
 
     def now(self) -> float:
         """Return the current time on the program's clock."""
@@ -71,7 +74,10 @@ class Listener(Protocol):
     """A callback that receives a program's events as they occur."""
 
     def __call__(self, event: Event, at_s: float, /) -> None:
-        """Handle an event at program time ``at_s``. Joins and leaves have already been applied."""
+        """Handle an event that a probe program emitted at time ``at_s`` on its own clock.
+
+        Joins and leaves have already been applied to the socket.
+        """
 
 
 class RealTime:
@@ -84,15 +90,18 @@ class RealTime:
 
     @staticmethod
     def real(at_s: float) -> float:
-        """Return the time unchanged."""
+        """Convert a time on the probe program's clock to the event loop's clock.
+
+        The time is returned unchanged, because the two clocks are identical.
+        """
         return at_s
 
 
 class ProbeSockets:
-    """The sockets that a program requested. Kernel errors are raised as OSError.
+    """The open sockets of a probe program. Kernel errors are raised as OSError.
 
-    ``sender`` is the socket used for all sends. It is the main socket, ``own``, unless the program requested
-    a separate one.
+    ``sender`` is the socket used for all sends. It is the same as the main socket, ``own``, unless the
+    program requested a separate sending socket.
     """
 
     def __init__(self, wanted: SocketSpec, via: InterfaceSelector) -> None:
@@ -100,7 +109,9 @@ class ProbeSockets:
         self._zone = via.index
         self._dropped = 0
         self.is_filtered = bool(wanted.group_beginning)
-        """Whether a kernel filter on the group socket drops datagrams without the requested prefix."""
+        """Whether a kernel filter on the multicast socket drops datagrams that lack the expected payload
+        prefix.
+        """
         self.group: socket.socket | None = None
         self.own = self.sender = self._open(wanted, buffer=wanted.buffer)
         try:
@@ -159,7 +170,7 @@ class ProbeSockets:
         sock.bind(sockaddr(group, port, self._zone))
 
     def change_membership(self, change: Join | Leave) -> None:
-        """Apply a join or leave to the group socket. Raises OSError if the kernel rejects it."""
+        """Join or leave a group on the multicast socket. Raises OSError if the kernel rejects the request."""
         if self.group is not None:
             joined = isinstance(change, Join)
             change_membership(self.group, change.group, self._via, joined=joined, source=change.source)
@@ -167,7 +178,8 @@ class ProbeSockets:
     def dropped(self) -> int:
         """Return the total number of datagrams dropped because a receive buffer was full.
 
-        A filtered group socket is excluded, because the kernel also counts filtered datagrams as drops.
+        The multicast socket is excluded if it has a BPF filter, because the kernel also counts filtered
+        datagrams as drops.
         """
         group = None if self.is_filtered else self.group
         opened = (sock for sock in (self.own, group) if sock is not None and sock.fileno() >= 0)
@@ -181,7 +193,7 @@ class ProbeSockets:
         return sockaddr(to.address, to.port, self._zone)
 
     def close(self) -> None:
-        """Close the sockets. This may be called more than once."""
+        """Close the probe program's sockets. This method may be called more than once."""
         self._dropped = self.dropped()
         self.own.close()
         self.sender.close()
@@ -190,7 +202,7 @@ class ProbeSockets:
 
 
 class Driver:
-    """Runs one program from ``start`` until it ends or ``close`` is called.
+    """Runs one probe program on real sockets, from ``start`` until the program ends or ``close`` is called.
 
     ``ended`` is the exit status once the program has ended. Opening sockets and joining groups may raise
     OSError.
@@ -214,9 +226,13 @@ class Driver:
         self._clock: Clock = RealTime() if clock is None else clock
         self._alarm = Alarm(loop, self._on_alarm)
         self._due_s: float | None = None
-        """The time for which the alarm was last set."""
+        """The time for which the program's wake-up timer was last set."""
         self._targets: dict[int, tuple[Endpoint, Target]] = {}
-        """Keyed by ``id()``, because programs reuse endpoints and hashing one costs as much as a send."""
+        """A cache of the socket address for each destination endpoint.
+
+        The key is the endpoint's ``id()``, because programs reuse endpoint objects and hashing an endpoint
+        costs as much as sending a datagram.
+        """
         self._senders: dict[tuple[str, int], Endpoint] = {}
         self._is_open = True
         loop.watch(self.sockets.own.fileno(), lambda: self._read(self.sockets.own, by_group=False))
@@ -241,7 +257,10 @@ class Driver:
         self._apply_effects(self._program.report(now), now)
 
     def close(self) -> None:
-        """Close the sockets without notifying a running program. This may be called more than once."""
+        """Close the sockets without notifying the probe program, even if it is still running.
+
+        This method may be called more than once.
+        """
         if self._is_open:
             self._is_open = False
             for sock in (self.sockets.own, self.sockets.group):
@@ -290,7 +309,9 @@ class Driver:
     # --- effects --------------------------------------------------------------------------------------------
 
     def _apply_effects(self, effects: Iterable[Effect], now: float) -> None:
-        """Execute the effects returned by a call at time ``now``, then update the alarm."""
+        """Perform the actions that the program requested at time ``now``, then reschedule its
+        wake-up timer.
+        """
         for effect in effects:
             match effect:
                 case Transmit():
@@ -346,7 +367,10 @@ def _read_ancillary(ancillary: list[tuple[int, int, bytes]]) -> tuple[int | None
 
 
 def _source_address_cmsg(source: Address) -> tuple[int, int, bytes]:
-    """Return the control message that sets the source address, and thus the multicast interface."""
+    """Return the ancillary data that sets a datagram's source address.
+
+    The source address also determines the outgoing interface for multicast.
+    """
     if isinstance(source, IPv4Address):
         return socket.IPPROTO_IP, _IP_PKTINFO, _PKTINFO.pack(0, source.packed, bytes(4))
     return socket.IPPROTO_IPV6, _IPV6_PKTINFO, _PKTINFO6.pack(source.packed, 0)

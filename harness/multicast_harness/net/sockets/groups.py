@@ -29,14 +29,18 @@ Target = tuple[str, int] | tuple[str, int, int, int]
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class InterfaceSelector:
-    """Selects an interface by ``index``, by ``address`` if the index is 0, or by route if neither is set."""
+    """Identifies the network interface to use for multicast.
+
+    The interface is selected by ``index``, or by ``address`` if the index is 0. If neither is set, the
+    routing table decides.
+    """
 
     index: int = 0
     address: Address | None = None
 
     @property
     def packed4(self) -> bytes:
-        """The packed IPv4 address, or zeros if there is none."""
+        """The interface's IPv4 address as four bytes, or zeros if no IPv4 address is set."""
         return self.address.packed if isinstance(self.address, IPv4Address) else _ANY
 
 
@@ -62,7 +66,9 @@ def send_groups_via(
 
 
 def receive_only_joined(sock: socket.socket, version: int) -> None:
-    """Restrict a socket to the groups that it joined, excluding those joined by other sockets."""
+    """Make a socket receive only the groups that it has joined itself, and not groups joined by other
+    sockets.
+    """
     if version == 4:
         sock.setsockopt(socket.IPPROTO_IP, _IP_MULTICAST_ALL, 0)
     else:
@@ -77,7 +83,7 @@ def change_membership(
     joined: bool,
     source: Address | None = None,
 ) -> None:
-    """Join or leave a group, for all sources or for one."""
+    """Join or leave a group on a socket, either for all sources or for a single ``source``."""
     if source is not None:
         _change_source(sock, group, via, joined, source)
     elif isinstance(group, IPv4Address):

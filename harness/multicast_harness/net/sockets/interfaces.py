@@ -1,7 +1,7 @@
 """List the network interfaces of the thread's current namespace and how they are stacked.
 
-This uses rtnetlink(7), because /sys shows the interfaces of the namespace that mounted it, which may be a
-different one. Nothing is modified and no network traffic is sent.
+This module uses rtnetlink(7), because /sys shows the interfaces of the namespace that mounted it, which may
+differ from the thread's namespace. Nothing is modified and no network traffic is sent.
 """
 
 from __future__ import annotations
@@ -20,7 +20,10 @@ _REQUEST_DUMP = 0x301
 _ERROR, _DONE = 2, 3
 _IFNAME, _LOWER, _MASTER, _LINKINFO, _LOWER_NAMESPACE, _KIND = 3, 5, 10, 18, 37, 1
 _STACKED = ("vlan", "macvlan", "macvtap", "ipvlan")
-"""Interface kinds for which IFLA_LINK is the parent interface. For a veth it is the peer."""
+"""The interface kinds for which IFLA_LINK identifies the parent interface.
+
+For a veth, IFLA_LINK is the peer instead.
+"""
 _NESTED = 0x3FFF
 _UP, _RUNNING = 0x1, 0x40
 _LARGEST = 1 << 18
@@ -30,9 +33,9 @@ _LARGEST = 1 << 18
 class Interface:
     """A network interface. ``kind`` is ``bridge``, ``vlan``, ``veth`` and so on, or empty for hardware.
 
-    ``lower`` is the index of the parent of a VLAN or similar interface, and ``master`` is the index of the
-    bridge or bond that this is a port of. Each is 0 if there is none. ``lower`` is also 0 if the parent is in
-    another namespace.
+    ``lower`` is the index of the parent of a VLAN or similar interface. ``master`` is the index of the bridge
+    or bond that the interface belongs to. Each index is 0 if there is no such interface. ``lower`` is also 0
+    if the parent is in another namespace.
     """
 
     index: int
@@ -45,7 +48,10 @@ class Interface:
 
 
 def interfaces() -> tuple[Interface, ...]:
-    """Return all interfaces in the kernel's order. Raises OSError if the request fails."""
+    """Return all network interfaces in the order in which the kernel lists them.
+
+    Raises OSError if the netlink request fails.
+    """
     with socket.socket(socket.AF_NETLINK, socket.SOCK_RAW | socket.SOCK_CLOEXEC, 0) as netlink:
         body = _LINK.pack(socket.AF_UNSPEC, 0, 0, 0, 0)
         netlink.send(_HEADER.pack(_HEADER.size + len(body), _RTM_GETLINK, _REQUEST_DUMP, 1, 0) + body)
@@ -62,7 +68,10 @@ def interfaces() -> tuple[Interface, ...]:
 
 
 def upper_interfaces(of: Interface, among: Iterable[Interface]) -> tuple[Interface, ...]:
-    """Return the interfaces stacked on this one, recursively: its bridge or bond and its VLANs."""
+    """Return the interfaces that are stacked on the interface ``of``, directly or indirectly.
+
+    These are the bridge or bond that it belongs to, and its VLAN interfaces.
+    """
     every = tuple(among)
     found = {of.index: of}
     grown = True

@@ -23,12 +23,15 @@ _ATTRIBUTE = struct.Struct("=HH")
 _TYPE_MASK = 0x3FFF
 _READ_BYTES = 65536
 _LONGEST_WITH_BROADCAST = 30
-"""The longest prefix with a broadcast address. Two-address links have none (RFC 3021)."""
+"""The longest IPv4 prefix length for which a network has a broadcast address.
+
+Point-to-point /31 networks have no broadcast address (RFC 3021).
+"""
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class OwnAddress:
-    """An interface address, with the broadcast address of its network if there is one.
+    """An address of a local interface, with the broadcast address of its network where applicable.
 
     If no broadcast address is configured, ``broadcast`` is the last address of the network, which the kernel
     treats as broadcast anyway.
@@ -41,7 +44,7 @@ class OwnAddress:
 
 
 def own_addresses() -> tuple[OwnAddress, ...]:
-    """Return the addresses of all interfaces. Raises OSError if the request fails."""
+    """Return the addresses of all network interfaces. Raises OSError if the netlink request fails."""
     with socket.socket(socket.AF_NETLINK, socket.SOCK_RAW | socket.SOCK_CLOEXEC, 0) as sock:
         sock.bind((0, 0))
         body = _MESSAGE.pack(socket.AF_UNSPEC, 0, 0, 0, 0)

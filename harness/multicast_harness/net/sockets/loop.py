@@ -1,11 +1,11 @@
-"""The single-threaded event loop that serves all sockets and timers of a lab or of this host.
+"""The single-threaded event loop that serves all sockets and timers, both in a lab and on the local host.
 
 Timers fire strictly in deadline order, even if the host stalls. For example, a membership that expires at
 2.600 s is removed before a datagram due at 2.610 s is sent. Verdicts depend on this ordering. The largest
 delay is recorded in ``worst_late_s``, so that a run can report that the host was too slow.
 
-Times are in seconds of ``time.monotonic``. The loop uses epoll directly, because asyncio's transports are ten
-times as expensive.
+Times are in seconds on the ``time.monotonic`` clock. The loop uses epoll directly, because asyncio's
+transports are ten times as expensive.
 """
 
 from __future__ import annotations
@@ -24,15 +24,22 @@ Callback = Callable[[], None]
 
 _MAX_EVENTS = 512
 _DESCRIPTORS_WAIT_S = 0.001
-"""The longest time spent firing overdue timers before descriptors are polled again."""
+"""The maximum time, in seconds, that the event loop spends firing overdue timers before polling file
+descriptors.
+"""
 _MAX_POLL_S = 0.05
-"""The longest interval between checks of a condition that is being waited for."""
+"""The maximum interval, in seconds, at which the event loop rechecks a condition that a caller is waiting
+for.
+"""
 _MAX_WAIT_S = 1e6
-"""The longest single wait. epoll_wait(2) takes milliseconds as an int, so longer waits are repeated."""
+"""The maximum timeout of a single epoll call, in seconds.
+
+epoll_wait(2) takes milliseconds as an int, so longer waits are split into several calls.
+"""
 
 
 class Loop:
-    """An event loop for readable descriptors and timers that runs in real time."""
+    """A real-time event loop that dispatches callbacks for readable file descriptors and for timers."""
 
     def __init__(self) -> None:
         self._epoll = select.epoll()
@@ -62,9 +69,9 @@ class Loop:
         heapq.heappush(self._timers, (due_s, next(self._order), callback))
 
     def call_after_next(self, delay_s: float, callback: Callback) -> None:
-        """Call ``callback`` ``delay_s`` after the next event, so that it never wakes an idle lab.
+        """Schedule ``callback`` to run ``delay_s`` seconds after the event loop handles its next event.
 
-        Only one such callback can be pending.
+        The callback therefore never wakes an idle lab. Only one such callback can be pending.
         """
         self._after_next = delay_s, callback
 
@@ -74,7 +81,10 @@ class Loop:
             self.call_at(self.now() + delay_s, callback)
 
     def poll(self, timeout_s: float = 0.0) -> bool:
-        """Serve the descriptors that become readable within the timeout. Return whether there were any."""
+        """Wait up to ``timeout_s`` for file descriptors to become readable, and run their callbacks.
+
+        Return whether any descriptor was readable.
+        """
         events = self._epoll.poll(min(timeout_s, _MAX_WAIT_S), _MAX_EVENTS)
         if events:
             self._arm_after_next()
@@ -98,10 +108,11 @@ class Loop:
             now = self.now()
 
     def run_until(self, end_s: float) -> None:
-        """Run until ``end_s`` and fire every timer due before it, even if the host falls behind.
+        """Run the event loop until ``end_s``, firing every timer that is due before that time.
 
-        Under SCHED_RR, a busy process would block other real-time processes for a time slice of 0.1 s, so the
-        loop yields the CPU between iterations while it is behind.
+        The timers fire even if the host falls behind schedule. Under SCHED_RR, a busy process would block
+        other real-time processes for a time slice of 0.1 s, so the loop yields the CPU between iterations
+        while it is behind schedule.
         """
         lets_others_go = os.sched_getscheduler(0) == os.SCHED_RR
         while (now := self.now()) < end_s or (self._timers and self._timers[0][0] < end_s):
@@ -111,17 +122,20 @@ class Loop:
                 os.sched_yield()
 
     def wait_for(self, condition: Callable[[], bool], limit_s: float, what: Callable[[], str]) -> None:
-        """Run until the condition holds.
+        """Run the event loop until ``condition`` returns true.
 
-        Raises LabError after ``limit_s``. The message includes ``what()``, which describes the expected and
-        the last observed state.
+        Raises LabError after ``limit_s``. The error message includes ``what()``, which describes the expected
+        and the last observed state.
         """
         if not self.wait_until(condition, self.now() + limit_s):
             msg = f"timed out after {limit_s:g} s waiting for {what()}"
             raise LabError(msg)
 
     def wait_until(self, condition: Callable[[], bool], end_s: float) -> bool:
-        """Run until the condition holds and return True, or return False when ``end_s`` is reached."""
+        """Run the event loop until ``condition`` returns true or the time reaches ``end_s``.
+
+        Return whether the condition was met.
+        """
         while not condition():
             now = self.now()
             if now >= end_s:
@@ -131,22 +145,30 @@ class Loop:
         return True
 
     def _run_once(self, now: float, next_s: float, end_s: float) -> None:
-        """Poll until ``next_s``, then fire expired timers up to ``end_s``. Record any overrun as lateness."""
+        """Run one iteration of the event loop: poll until ``next_s``, then fire the expired timers up to
+        ``end_s``.
+
+        If the iteration ends later than planned, the delay is recorded in ``worst_late_s``.
+        """
         self.poll(max(0.0, next_s - now))
         self._fire_due(end_s)
         self.worst_late_s = max(self.worst_late_s, self.now() - max(now, next_s))
 
     def close(self) -> None:
-        """Drop all watches and timers. The watched descriptors belong to their owners and stay open."""
+        """Close the event loop, discarding all callbacks and timers.
+
+        The watched file descriptors are not closed.
+        """
         self._readers.clear()
         self._timers.clear()
         self._epoll.close()
 
 
 class Alarm:
-    """A single timer that can only be moved earlier, for objects driven by their next deadline.
+    """A one-shot timer that wakes a state machine at its next deadline.
 
-    Setting a later time than the current one has no effect. The callback must set the next deadline.
+    The timer can only be moved to an earlier time, and setting a later time has no effect. The callback must
+    set the timer again for the following deadline.
     """
 
     def __init__(self, loop: Loop, callback: Callable[[float], None]) -> None:
@@ -160,7 +182,10 @@ class Alarm:
         return math.inf if self._due_s is None else self._due_s
 
     def set(self, due_s: float | None) -> None:
-        """Call the callback at ``due_s`` with that time, unless it is due earlier. None has no effect."""
+        """Schedule the callback for ``due_s``, unless the alarm is already set to an earlier time.
+
+        The callback receives ``due_s`` as its argument. If ``due_s`` is None, nothing changes.
+        """
         if due_s is not None and (self._due_s is None or due_s < self._due_s):
             self._due_s = due_s
             self._loop.call_at(due_s, lambda: self._fire(due_s))

@@ -23,7 +23,10 @@ _LINE_V6 = re.compile(r"(\d+)\s+(\S+)\s+([0-9A-Fa-f]{32})\s")
 
 
 def memberships(root: Path = _THREAD_PROC_NET) -> dict[str, tuple[Address, ...]]:
-    """Return each interface's groups in the kernel's order. Files that cannot be read are skipped."""
+    """Return the groups that each interface has joined, in the order in which the kernel lists them.
+
+    Files in /proc/net that cannot be read are skipped.
+    """
     found: dict[str, list[Address]] = {}
     for name, parse in (("igmp", parse_igmp), ("igmp6", parse_igmp6)):
         try:
@@ -36,7 +39,10 @@ def memberships(root: Path = _THREAD_PROC_NET) -> dict[str, tuple[Address, ...]]
 
 
 def parse_igmp(text: str, byte_order: str = sys.byteorder) -> Iterator[tuple[str, Address]]:
-    """Yield (interface, group) pairs from /proc/net/igmp as written by a host with this byte order."""
+    """Yield (interface, group) pairs from the text of /proc/net/igmp.
+
+    ``byte_order`` is the byte order of the host that produced the text.
+    """
     interface = ""
     for line in text.splitlines():
         if device := _DEVICE_V4.match(line):

@@ -17,21 +17,27 @@ from multicast_harness.net.sockets.bpf import MAX_FRAME, Instruction, attach
 ETH_P_ALL = 0x0003
 SOL_PACKET = 263
 PACKET_IGNORE_OUTGOING = 23
-"""Defined in linux/if_packet.h since Linux 4.20."""
+"""The socket option that stops a packet socket from capturing outgoing frames.
+
+It is defined in linux/if_packet.h since Linux 4.20.
+"""
 ANCILLARY_BYTES = 64
 """The ancillary buffer size needed for a frame's timestamp."""
 
 _PACKET_STATISTICS = 6
 _PACKET_AUXDATA = 8
 _AUXDATA_TAG = struct.Struct("=16xH")
-"""tp_vlan_tci in struct tpacket_auxdata."""
+"""The struct layout for reading a frame's VLAN tag (tp_vlan_tci) from the kernel's struct tpacket_auxdata."""
 _SO_TIMESTAMPNS = 35
 _TIMESPEC = struct.Struct("qq")
 _BUFFER_BYTES = 4 << 20
 
 
 def grow_buffer(sock: socket.socket, size: int = _BUFFER_BYTES) -> None:
-    """Request a large receive buffer. It is capped at the host's limit unless the process is privileged."""
+    """Request a large receive buffer for a socket.
+
+    The size is capped at the host's limit unless the process is privileged.
+    """
     try:
         sock.setsockopt(socket.SOL_SOCKET, 33, size)  # SO_RCVBUFFORCE
     except PermissionError:
@@ -55,7 +61,10 @@ class ReceiveTimestamps:
         sock.setsockopt(socket.SOL_SOCKET, _SO_TIMESTAMPNS, 1)
 
     def at_s(self, ancillary: Iterable[tuple[int, int, bytes]]) -> float:
-        """Return the receive time in recvmsg's ancillary data, or the current time if there is none."""
+        """Return the receive timestamp from recvmsg's ancillary data.
+
+        Return the current time if the data contains no timestamp.
+        """
         for _level, kind, value in ancillary:
             if kind == _SO_TIMESTAMPNS:
                 seconds, nanoseconds = _TIMESPEC.unpack(value[: _TIMESPEC.size])
@@ -71,7 +80,10 @@ class Frame:
     at_s: float
     data: bytes
     vlan: int = 0
-    """The VLAN in the tag that the kernel has removed from ``data``, if the tap reports tags."""
+    """The VLAN ID from the tag that the kernel stripped from the captured frame.
+
+    The value is 0 unless VLAN tag reporting has been enabled with ``Tap.report_tags``.
+    """
 
 
 def _vlan(ancillary: Iterable[tuple[int, int, bytes]]) -> int:
@@ -103,15 +115,17 @@ class Tap:
         self._stamps = ReceiveTimestamps()
 
     def report_tags(self) -> None:
-        """Set ``Frame.vlan`` in the frames that are read from now on."""
+        """Enable VLAN tag reporting, so that frames read from now on carry their VLAN ID in
+        ``Frame.vlan``.
+        """
         self.socket.setsockopt(SOL_PACKET, _PACKET_AUXDATA, 1)
 
     def fileno(self) -> int:
-        """Return the descriptor to watch."""
+        """Return the file descriptor of the packet socket, for use with a selector."""
         return self.socket.fileno()
 
     def frames(self) -> Iterator[Frame]:
-        """Yield all queued frames."""
+        """Yield all frames that are waiting in the packet socket's receive queue."""
         while True:
             try:
                 data, ancillary, _, address = self.socket.recvmsg(MAX_FRAME, 2 * ANCILLARY_BYTES)

@@ -38,7 +38,10 @@ _AUX = struct.Struct("=IIIHHHH")
 _TAG_IS_VALID, _TAG_TYPE_IS_VALID = 1 << 4, 1 << 6  # linux/if_packet.h: TP_STATUS_VLAN_VALID, _TPID_VALID
 _ANCILLARY_BYTES = 256
 _READ_BATCH = 256
-"""Frames read per wakeup, before timers and the other socket are served."""
+"""The maximum number of frames read from a socket per wakeup.
+
+The limit ensures that timers and the other capture socket are also served.
+"""
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -54,11 +57,11 @@ class CapturedFrame:
 
 
 class Sniffer:
-    """Captures on one interface of the current network namespace until it is closed.
+    """Captures frames on one interface of the current network namespace until the sniffer is closed.
 
-    If ``all_groups`` is false, the interface's multicast filter is left unchanged. Use this for a bridge,
-    which has no such filter and in all-multicast mode would deliver traffic to this host that it otherwise
-    only forwards.
+    If ``all_groups`` is false, the interface is not put into all-multicast mode. Use that setting for a
+    bridge. A bridge has no multicast address filter, and all-multicast mode would make the bridge deliver
+    traffic to the local host that it otherwise only forwards.
     """
 
     def __init__(self, interface: str, *, all_groups: bool = True) -> None:
@@ -73,9 +76,9 @@ class Sniffer:
         self.lost_data = 0
 
     def read_frames(self, sock: socket.socket) -> Iterator[CapturedFrame]:
-        """Yield the frames queued on one of the two sockets, up to the batch limit.
+        """Yield the frames queued on the control or data capture socket, up to one batch.
 
-        Raises OSError if the interface is gone. An interface that only went down may come up again.
+        Raises OSError if the interface has been removed. An interface that only went down may come up again.
         """
         for _ in range(_READ_BATCH):
             try:
@@ -89,7 +92,9 @@ class Sniffer:
             )
 
     def count_lost(self) -> None:
-        """Add the frames that the kernel dropped because of full buffers to the loss counters."""
+        """Update the loss counters with the number of frames that the kernel dropped because a buffer was
+        full.
+        """
         self.lost_messages += newly_dropped(self.messages)
         self.lost_data += newly_dropped(self.data)
 
@@ -100,7 +105,11 @@ class Sniffer:
 
 
 def _open(interface: str, program: Iterable[Instruction], all_groups: bool) -> socket.socket:
-    """Open a socket with protocol 0, so that it receives nothing until it is filtered and bound."""
+    """Open a packet socket on an interface and attach a BPF filter.
+
+    The socket is created with protocol 0, so that it receives nothing until the filter is attached and the
+    socket is bound.
+    """
     sock = socket.socket(socket.AF_PACKET, socket.SOCK_RAW | socket.SOCK_NONBLOCK | socket.SOCK_CLOEXEC, 0)
     try:
         ReceiveTimestamps.enable(sock)

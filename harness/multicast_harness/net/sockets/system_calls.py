@@ -1,8 +1,9 @@
-"""Linux system calls that Python may not provide. Each raises OSError and acts on the calling thread.
+"""Wrappers for Linux system calls that Python may not provide.
 
-Some have no function in Python 3.11. Others are missing from interpreters that were compiled against old
-kernel headers, such as those of conda-forge, even when the running kernel supports them. This module can be
-imported on any operating system.
+Each wrapper acts on the calling thread and raises OSError on failure. Some of the system calls have no
+function in Python 3.11. Others are missing from interpreters that were compiled against old kernel headers,
+such as the conda-forge builds, even when the running kernel supports the calls. This module can be imported
+on any operating system.
 """
 
 from __future__ import annotations
@@ -23,11 +24,14 @@ MS_BIND = 0x1000
 MS_SLAVE = 0x80000
 
 P_PIDFD = 3
-"""The ``idtype`` with which ``os.waitid`` takes a process descriptor (linux/wait.h)."""
+"""The ``idtype`` value that makes ``os.waitid`` accept a process file descriptor (linux/wait.h)."""
 
 _SYS_PIDFD_SEND_SIGNAL, _SYS_PIDFD_OPEN = 424, 434
 _SYS_FSOPEN, _SYS_FSCONFIG, _SYS_FSMOUNT = 430, 431, 432
-"""The same on every architecture except Alpha and MIPS (asm-generic/unistd.h)."""
+"""The system call numbers of fsopen, fsconfig and fsmount (asm-generic/unistd.h).
+
+The numbers are the same on every architecture except Alpha and MIPS.
+"""
 _FSCONFIG_CMD_CREATE = 6
 _CLOEXEC = 1
 _PR_SET_PDEATHSIG = 1
@@ -41,7 +45,10 @@ def _libc() -> ctypes.CDLL:
 
 
 def pidfd_open(pid: int) -> int:
-    """Return a descriptor that refers to a process and becomes readable when it exits (pidfd_open(2))."""
+    """Return a file descriptor for a process (pidfd_open(2)).
+
+    The descriptor becomes readable when the process exits.
+    """
     if hasattr(os, "pidfd_open"):
         return os.pidfd_open(pid)
     return _number(_libc().syscall(*map(ctypes.c_long, (_SYS_PIDFD_OPEN, pid, 0))))
@@ -99,7 +106,10 @@ def anonymous_tmpfs() -> int:
 
 
 def sleep_until(monotonic_ns: int) -> None:
-    """Sleep until a monotonic time (clock_nanosleep(2)). Raises OSError if a signal interrupts it."""
+    """Sleep until the monotonic clock reaches the given time (clock_nanosleep(2)).
+
+    Raises OSError if a signal interrupts the sleep.
+    """
     at = (ctypes.c_long * 2)(*divmod(monotonic_ns, 1_000_000_000))  # struct timespec
     number = _libc().clock_nanosleep(ctypes.c_int(_CLOCK_MONOTONIC), ctypes.c_int(_TIMER_ABSTIME), at, None)
     if number:
@@ -107,7 +117,10 @@ def sleep_until(monotonic_ns: int) -> None:
 
 
 def set_parent_death_signal(number: int) -> None:
-    """Have the kernel signal this process when its parent exits for any reason. 0 disables this."""
+    """Request a signal for this process when its parent exits for any reason.
+
+    Signal number 0 cancels the request.
+    """
     _check(_libc().prctl(ctypes.c_int(_PR_SET_PDEATHSIG), ctypes.c_ulong(number)))
 
 

@@ -1,4 +1,4 @@
-"""Block the signals that terminate a command during operations that must not be interrupted."""
+"""Block SIGINT and SIGTERM during operations that must not be interrupted."""
 
 from __future__ import annotations
 
@@ -11,10 +11,11 @@ TERMINATION_SIGNALS = frozenset({signal.SIGINT, signal.SIGTERM})
 
 @contextmanager
 def signals_blocked() -> Iterator[set[signal.Signals]]:
-    """Block SIGINT and SIGTERM in the ``with`` block, so that no child process is left unrecorded.
+    """Block SIGINT and SIGTERM for the duration of a ``with`` block, and yield the previous signal mask as a
+    set.
 
-    Yield the previous signal mask as a set. On Windows, which has no signal masks and runs no labs, nothing
-    is blocked.
+    This prevents an interrupt between starting a child process and recording that process. On Windows, which
+    has no signal masks and runs no labs, nothing is blocked.
     """
     if not hasattr(signal, "pthread_sigmask"):
         yield set()

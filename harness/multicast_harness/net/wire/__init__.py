@@ -1,1 +1,4 @@
-"""Stateless codecs between bytes and messages. They use only the standard library, and no I/O or clock."""
+"""Stateless codecs that convert between bytes and protocol messages.
+
+The codecs use only the standard library. They perform no I/O and do not read the clock.
+"""

@@ -17,7 +17,10 @@ def checksum(data: bytes) -> int:
 
 
 def with_checksum(data: bytes, *, before: bytes = b"") -> bytes:
-    """Return the message with its checksum in bytes 2 and 3. ``before`` is an optional pseudo-header."""
+    """Return a copy of a message with its Internet checksum stored in bytes 2 and 3.
+
+    ``before`` is an optional pseudo-header to include in the checksum.
+    """
     zeroed = data[:2] + b"\0\0" + data[4:]
     return data[:2] + struct.pack("!H", checksum(before + zeroed)) + data[4:]
 

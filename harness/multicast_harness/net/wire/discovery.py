@@ -1,7 +1,8 @@
 """Peer discovery messages: a multicast request and a unicast reply to its sender.
 
-Each has a 12-byte header and is padded with zeros to the configured size. They stand in for the messages of
-Hazelcast, Ignite and similar software, and use the same groups, ports, rates and TTLs.
+Each message has a 12-byte header and is padded with zeros to the configured size. These messages stand in for
+the discovery messages of Hazelcast, Ignite and similar software, and use the same groups, ports, rates and
+TTLs.
 """
 
 from __future__ import annotations
@@ -18,14 +19,17 @@ MINIMUM_SIZE = _HEADER.size
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class DiscoveryMessage:
-    """A discovery request, or the reply to the request with this number."""
+    """A discovery request or reply. A reply carries the number of the request that it answers."""
 
     is_answer: bool
     number: int
 
 
 def pack(message: DiscoveryMessage, size: int) -> bytes:
-    """Encode a message, padded to ``size`` bytes. It is never shorter than ``MINIMUM_SIZE``."""
+    """Encode a discovery message, padded to ``size`` bytes.
+
+    The result is never shorter than ``MINIMUM_SIZE``.
+    """
     return _HEADER.pack(_MAGIC, message.is_answer, message.number).ljust(size, b"\0")
 
 

@@ -39,11 +39,11 @@ class EthernetFrame:
 
 
 def multicast_mac(group: Address) -> bytes:
-    """Return the multicast MAC address of a group. Several groups map to each address.
+    """Return the multicast MAC address of a group. Several groups map to each MAC address.
 
-    For IPv4 it is 01:00:5e plus the low 23 bits, so 32 groups share an address (RFC 1112 section 6.4). For
-    IPv6 it is 33:33 plus the low 32 bits (RFC 2464 section 7). Raises ValueError if ``group`` is not a
-    multicast address.
+    For IPv4, the MAC address is 01:00:5e plus the low 23 bits of the group, so 32 groups share an address
+    (RFC 1112 section 6.4). For IPv6, it is 33:33 plus the low 32 bits (RFC 2464 section 7). Raises ValueError
+    if ``group`` is not a multicast address.
     """
     if not group.is_multicast:
         msg = f"{group} is not a multicast group"

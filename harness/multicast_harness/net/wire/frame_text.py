@@ -1,6 +1,7 @@
 """Format a frame as one line in the style of tcpdump 4.99, which users and ``mcast read`` understand.
 
-Only multicast-related protocols are decoded beyond addresses, protocol and length.
+Multicast-related protocols are decoded in detail. For other protocols, the line shows only the addresses,
+protocol and length.
 """
 
 from __future__ import annotations
@@ -38,9 +39,9 @@ _TYPES = {
 
 
 def text(frame: bytes) -> str:
-    """Format a frame as one line, as in this example.
+    """Format an Ethernet frame as one line of text in the style of tcpdump.
 
-    IP 10.77.0.2 > 224.0.0.22: igmp v3 report, 1 group record(s) [gaddr 239.1.1.1 to_ex { }]
+    For example: IP 10.77.0.2 > 224.0.0.22: igmp v3 report, 1 group record(s) [gaddr 239.1.1.1 to_ex { }]
     """
     vlans, plain = ethernet.untagged(frame)
     before = "".join(f"vlan {vlan}, " for vlan in vlans)

@@ -50,7 +50,7 @@ _TTL, _TOS_INTERNETWORK_CONTROL = 1, 0xC0
 
 
 def representable_response_s(seconds: float, version: int) -> float:
-    """Return ``seconds`` as hosts decode it from the max response time field of this query version."""
+    """Round a max response time to the value that hosts decode from an IGMP query of this version."""
     if version == 1:
         return _V1_RESPONSE_S
     code = _response_code(seconds, version)
@@ -120,14 +120,15 @@ def igmp_frame(
     hops: int = _TTL,
     router_alert: bool = True,
 ) -> bytes:
-    """Build an Ethernet frame, by default with TTL 1, ToS 0xC0 and Router Alert (RFC 9776 section 4).
+    """Build the Ethernet frame for an IGMP message.
 
-    The defaults can be overridden to build a non-conforming frame. ``destination`` defaults to the group for
-    version 1 and 2 reports and group-specific queries, 224.0.0.1 for general queries, 224.0.0.2 for leaves
-    and 224.0.0.22 for version 3 reports.
+    By default the packet has TTL 1, ToS 0xC0 and Router Alert (RFC 9776 section 4). The defaults can be
+    overridden to build a non-conforming frame. ``destination`` defaults to the group for version 1 and 2
+    reports and group-specific queries, 224.0.0.1 for general queries, 224.0.0.2 for leaves and 224.0.0.22 for
+    version 3 reports.
 
-    Raises ValueError if the destination is not multicast and ``destination_mac`` is not given, or if
-    ``encode`` does.
+    Raises ValueError if the destination is not multicast and ``destination_mac`` is not given, or if the
+    message cannot be encoded.
     """
     payload = encode(message)
     target = _destination(message) if destination is None else destination
@@ -151,7 +152,10 @@ def igmp_frame(
 
 
 def parse_igmp_frame(frame: bytes) -> ControlFrame | None:
-    """Parse a frame, or return None if it does not carry IGMP. Raises Malformed if it is malformed."""
+    """Parse an Ethernet frame that carries IGMP.
+
+    Return None if the frame carries another protocol. Raises Malformed if the frame is malformed.
+    """
     outer = ethernet.decode(frame)
     if outer.ethertype != ethernet.ETHERTYPE_IPV4 or not ipv4.carries(outer.payload, ipv4.PROTOCOL_IGMP):
         return None
@@ -189,7 +193,10 @@ def _destination(message: Message) -> IPv4Address:
 
 
 def _check_query(query: Query) -> None:
-    """Raise ValueError if the version cannot express a query (RFC 1112 appendix I, RFC 2236 section 2)."""
+    """Raise ValueError if a query cannot be expressed in its IGMP version.
+
+    See RFC 1112 appendix I and RFC 2236 section 2.
+    """
     if query.version not in (1, 2, 3):
         msg = f"unsupported IGMP query version {query.version}"
         raise ValueError(msg)
@@ -242,7 +249,10 @@ def _decode_query(data: bytes, code: int, group: IPv4Address) -> Query:
 
 
 def _response_code(seconds: float, version: int) -> int:
-    """Encode a time in tenths of a second, rounded up. A positive time never becomes the special value 0."""
+    """Encode a query's max response time in tenths of a second, rounded up.
+
+    A positive time never becomes the special value 0.
+    """
     if version == 1:
         return 0
     tenths = whole_units(seconds, 10)

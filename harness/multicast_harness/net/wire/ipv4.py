@@ -41,12 +41,19 @@ class Ipv4Packet:
 
 @lru_cache(maxsize=1 << 16)
 def address_of(packed: bytes) -> IPv4Address:
-    """Return the address for four octets. Results are cached, because identical objects compare faster."""
+    """Convert four octets to an IPv4 address.
+
+    Results are cached, because comparing an address object with itself is faster than comparing two equal
+    objects.
+    """
     return IPv4Address(packed)
 
 
 def carries(data: bytes, protocol: int) -> bool:
-    """Return whether a packet carries this protocol. A packet that is too short to tell matches any."""
+    """Return whether an IPv4 packet carries the given protocol.
+
+    Return True if the packet is too short to contain the protocol field.
+    """
     return len(data) <= _PROTOCOL_OFFSET or data[_PROTOCOL_OFFSET] == protocol
 
 
@@ -78,7 +85,10 @@ def encode(packet: Ipv4Packet) -> bytes:
 
 
 def decode(data: bytes) -> Ipv4Packet:
-    """Parse a packet, ignoring padding after its total length. Raises Malformed if it is malformed."""
+    """Parse an IPv4 packet, ignoring any padding beyond its total length.
+
+    Raises Malformed if the packet is malformed.
+    """
     if len(data) < HEADER.size:
         msg = f"truncated IPv4 header: expected {HEADER.size} bytes, got {len(data)}"
         raise Malformed(msg)

@@ -58,7 +58,10 @@ def encode(packet: Ipv6Packet) -> bytes:
 
 
 def decode(data: bytes) -> Ipv6Packet:
-    """Parse a packet, ignoring padding after its payload. Raises Malformed if it is malformed."""
+    """Parse an IPv6 packet, ignoring any padding after the payload.
+
+    Raises Malformed if the packet is malformed.
+    """
     if len(data) < HEADER.size:
         msg = f"truncated IPv6 header: expected {HEADER.size} bytes, got {len(data)}"
         raise Malformed(msg)
@@ -84,14 +87,21 @@ def decode(data: bytes) -> Ipv6Packet:
 
 
 def _extension(data: bytes) -> tuple[int, bytes, bytes]:
-    """Split an extension header into next header, contents and remaining data (RFC 8200 section 4.3)."""
+    """Split an IPv6 extension header into its Next Header value, its contents and the data that follows the
+    header.
+
+    See RFC 8200 section 4.3.
+    """
     if len(data) < 8 or len(data) < (length := 8 * (data[1] + 1)):
         raise Malformed("an IPv6 extension header extends past the end of the packet")
     return data[0], data[2:length], data[length:]
 
 
 def _has_router_alert(options: bytes) -> bool:
-    """Search the options for Router Alert. All except Pad1 have a length field (RFC 8200 section 4.2)."""
+    """Return whether the hop-by-hop options include Router Alert.
+
+    Every option except Pad1 has a length field (RFC 8200 section 4.2).
+    """
     at, found = 0, False
     while at < len(options):
         if options[at] == _PAD_1:

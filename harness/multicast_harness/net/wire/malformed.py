@@ -8,12 +8,12 @@ from __future__ import annotations
 
 
 class Malformed(ValueError):  # noqa: N818  named after the kind of input, as in DNS and HTTP libraries
-    """The data is invalid, for example truncated, or with a wrong checksum or an out-of-range length."""
+    """Raised for invalid data, such as a truncated message, a wrong checksum or an out-of-range length."""
 
 
 class UnknownType(Malformed):
-    """The message is intact but of an unsupported type, such as PIMv1, DVMRP or router discovery.
+    """Raised for an intact message of an unsupported type, such as PIMv1, DVMRP or router discovery.
 
-    This is a separate class because a snooping switch floods such messages but drops malformed ones (RFC 4541
-    section 2.1.1).
+    The exception has its own class because a snooping switch floods such messages but drops malformed
+    messages (RFC 4541 section 2.1.1).
     """

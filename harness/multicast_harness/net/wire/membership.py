@@ -19,7 +19,7 @@ Address = IPv4Address | IPv6Address
 
 
 class RecordType(IntEnum):
-    """The kinds of a group record (RFC 9776 section 4.2.13, RFC 9777 section 5.2.12)."""
+    """The types of group record in IGMPv3 and MLDv2 (RFC 9776 section 4.2.13, RFC 9777 section 5.2.12)."""
 
     IS_IN = 1
     IS_EX = 2
@@ -48,7 +48,7 @@ class Query:
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class Report:
-    """A report of one group without sources: IGMP version 1 or 2, MLD version 1."""
+    """An IGMPv1, IGMPv2 or MLDv1 membership report, which names one group and no sources."""
 
     version: int
     group: Address
@@ -99,7 +99,7 @@ def addresses(message: Message) -> Iterator[Address]:
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class ControlFrame:
-    """A message with the header fields that a switch may inspect.
+    """An IGMP or MLD message together with the header fields that a switch may inspect.
 
     ``hops`` is the TTL or hop limit, and ``traffic_class`` corresponds to the IPv4 type of service octet.
     """

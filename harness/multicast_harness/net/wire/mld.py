@@ -53,7 +53,7 @@ _HOP_LIMIT = 1
 
 
 def representable_response_s(seconds: float, version: int) -> float:
-    """Return ``seconds`` as hosts decode it from the max response delay field of this query version."""
+    """Round a max response delay to the value that hosts decode from an MLD query of this version."""
     code = _response_code(seconds, version)
     return (LONG.decode(code) if version == 2 else code) / 1000
 
@@ -85,11 +85,11 @@ def encode(message: Message, *, source: IPv6Address, destination: IPv6Address) -
 
 
 def decode(data: bytes, *, source: IPv6Address, destination: IPv6Address) -> Message:
-    """Parse an ICMPv6 message from a packet with these addresses.
+    """Parse an MLD message. The packet's source and destination addresses are needed for the checksum.
 
     Trailing bytes are included in the checksum but otherwise ignored (RFC 9777 sections 5.1.12 and 5.2.11).
-    Records of unknown type are ignored too (section 5.2.12). Raises Malformed, or UnknownType for an intact
-    message of an unsupported type.
+    Records of unknown type are ignored too (section 5.2.12). Raises Malformed for invalid data, or
+    UnknownType for an intact message of an unsupported type.
     """
     if len(data) < _REPORT_V2.size:
         msg = f"truncated MLD message: expected at least {_REPORT_V2.size} bytes, got {len(data)}"
@@ -123,14 +123,15 @@ def mld_frame(
     hops: int = _HOP_LIMIT,
     router_alert: bool = True,
 ) -> bytes:
-    """Build an Ethernet frame, by default with hop limit 1 and Router Alert (RFC 9777 section 5).
+    """Build the Ethernet frame for an MLD message.
 
-    The defaults can be overridden to build a non-conforming frame. ``destination`` defaults to the group for
-    version 1 reports and group-specific queries, ff02::1 for general queries, ff02::2 for Done messages and
-    ff02::16 for version 2 reports.
+    By default the packet has hop limit 1 and Router Alert (RFC 9777 section 5). The defaults can be
+    overridden to build a non-conforming frame. ``destination`` defaults to the group for version 1 reports
+    and group-specific queries, ff02::1 for general queries, ff02::2 for Done messages and ff02::16 for
+    version 2 reports.
 
-    Raises ValueError if the destination is not multicast and ``destination_mac`` is not given, or if
-    ``encode`` does.
+    Raises ValueError if the destination is not multicast and ``destination_mac`` is not given, or if the
+    message cannot be encoded.
     """
     target = _destination(message) if destination is None else destination
     packet = ipv6.Ipv6Packet(
@@ -152,9 +153,9 @@ def mld_frame(
 
 
 def parse_mld_frame(frame: bytes) -> ControlFrame | None:
-    """Parse a frame that carries MLD. Raises Malformed if it is malformed.
+    """Parse an Ethernet frame that carries MLD. Raises Malformed if the frame is malformed.
 
-    Return None for any other frame, including other ICMPv6 such as neighbour discovery.
+    Return None for any other frame, including other ICMPv6 messages such as neighbour discovery.
     """
     outer = ethernet.decode(frame)
     if outer.ethertype != ethernet.ETHERTYPE_IPV6:
@@ -236,7 +237,7 @@ def _decode_query(data: bytes, code: int, group: IPv6Address) -> Query:
 
 
 def _response_code(seconds: float, version: int) -> int:
-    """Encode a time in milliseconds, rounded up. A positive time never becomes 0."""
+    """Encode a query's max response delay in milliseconds, rounded up. A positive delay never becomes 0."""
     if version not in (1, 2):
         msg = f"unsupported MLD query version {version}"
         raise ValueError(msg)

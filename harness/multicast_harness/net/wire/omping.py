@@ -2,7 +2,7 @@
 
 A message is a type byte followed by TLV options. The protocol differs both from ssmping's older protocol and
 from RFC 6450, which the draft later became. As in omping, a known option with an invalid length is treated as
-absent. If an option is repeated, the last one wins, except for prefixes, which form a list.
+absent. If an option is repeated, its last occurrence applies, except for prefix options, which form a list.
 
 Queries and answers are handled a thousand times per second, so they have fast paths with fixed layouts. An
 answer is built by copying the query's bytes.
@@ -28,7 +28,7 @@ MAX_SEQUENCE = (1 << 32) - 1
 
 
 class MessageType(IntEnum):
-    """The type of a message, its first byte."""
+    """The type of an omping message, which is stored in the first byte."""
 
     INIT = ord("I")
     RESPONSE = ord("S")
@@ -37,7 +37,7 @@ class MessageType(IntEnum):
 
 
 class Option(IntEnum):
-    """The types of options (section 3 of the draft)."""
+    """The option types of omping messages (draft-ietf-mboned-ssmping-08 section 3)."""
 
     VERSION = 0
     CLIENT_ID = 1
@@ -54,7 +54,7 @@ class Option(IntEnum):
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class Stamp:
-    """A timestamp on the sender's clock. Both fields are 32 bits on the wire."""
+    """A timestamp from the sender's clock. The seconds and microseconds are 32 bits each on the wire."""
 
     seconds: int
     microseconds: int
@@ -62,7 +62,10 @@ class Stamp:
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class Prefix:
-    """A range of groups that a client accepts or a server offers. Length 0 covers the whole family."""
+    """A range of multicast groups that a client accepts or a server offers.
+
+    A prefix length of 0 covers the whole address family.
+    """
 
     address: Address
     length: int
@@ -210,7 +213,10 @@ def _requested(value: bytes) -> tuple[int, ...]:
 
 
 def _prefix(value: bytes) -> Prefix | None:
-    """Parse a prefix. Its address may be truncated to the bytes that the prefix length covers."""
+    """Parse the value of an omping prefix option.
+
+    The address in the option may be truncated to the bytes that the prefix length covers.
+    """
     if len(value) < _PREFIX.size:
         return None
     number, length = _PREFIX.unpack_from(value)
@@ -224,15 +230,18 @@ def _prefix(value: bytes) -> Prefix | None:
 # --- fast paths for queries and answers ---------------------------------------------------------------------
 
 _HEAD = bytes((0, Option.VERSION, 0, 1, VERSION, 0, Option.CLIENT_ID, 0, CLIENT_ID_BYTES))
-"""The bytes after the type in every omping message: the version option and the client ID's header."""
+"""The fixed bytes that follow the message type in every omping message.
+
+They consist of the version option and the header of the client ID option.
+"""
 _QUERY_HEAD = bytes((MessageType.QUERY,)) + _HEAD
 _ANSWER_HEAD = bytes((MessageType.ANSWER,)) + _HEAD
 _SEQUENCE_HEAD = bytes((0, Option.SEQUENCE, 0, 4))
 _TIME_HEAD = bytes((0, Option.CLIENT_TIME, 0, 8))
 _BODY = struct.Struct(f"!10s{CLIENT_ID_BYTES}s4sI4sII")
-"""The common start of queries and answers: header, client ID, sequence number and client time.
+"""The layout of the leading fields that omping queries and answers share.
 
-The group option follows.
+The fields are the header, client ID, sequence number and client time. The group option follows them.
 """
 _GROUP_HEADS = {10: bytes((0, Option.GROUP, 0, 6, 0, 1)), 22: bytes((0, Option.GROUP, 0, 18, 0, 2))}
 """The header of the group option, keyed by the option's total size."""
@@ -247,7 +256,10 @@ _NOT_IN_ANSWERS = frozenset(
 
 
 class QueryFields(NamedTuple):
-    """The query fields that a server needs. ``plain`` is true if the query has omping's standard layout."""
+    """The fields of an omping query that the server needs.
+
+    ``plain`` is true if the query's options are in omping's standard layout.
+    """
 
     sequence: int | None
     session: bytes | None
@@ -257,7 +269,10 @@ class QueryFields(NamedTuple):
 
 
 class Answer(NamedTuple):
-    """The answer fields that a client needs. ``sent_us`` is its echoed timestamp in microseconds."""
+    """The fields of an omping answer that a client needs.
+
+    ``sent_us`` is the client's timestamp, in microseconds, as echoed by the server.
+    """
 
     client_id: bytes | None
     sequence: int | None
@@ -266,15 +281,15 @@ class Answer(NamedTuple):
 
 
 def answer_prefix(id_prefix: bytes) -> bytes:
-    """Return the first bytes of all answers to clients whose IDs start with ``id_prefix``.
+    """Return the leading bytes shared by all omping answers to clients whose IDs start with ``id_prefix``.
 
-    This relies on servers preserving the order of options.
+    The result is valid only if servers preserve the order of the options.
     """
     return _ANSWER_HEAD + id_prefix
 
 
 def query(client_id: bytes, sequence: int, stamp_us: int, group: Address, session: bytes) -> bytes:
-    """Encode a query exactly as ``pack`` would.
+    """Encode an omping query on the fast path, producing the same bytes as the general encoder ``pack``.
 
     ``client_id`` must be 24 bytes long. The timestamp's seconds are truncated to 32 bits.
     """
@@ -288,7 +303,10 @@ def query(client_id: bytes, sequence: int, stamp_us: int, group: Address, sessio
 
 
 def read_query(data: bytes) -> QueryFields:
-    """Parse a version 2 query in any layout. Raises Malformed for any other data."""
+    """Parse a version 2 omping query, whatever the order of its options.
+
+    Raises Malformed if the data is not such a query.
+    """
     body = _plain_body(data, _SESSION_OPTION_BYTES, _SESSION_HEAD) if data.startswith(_QUERY_HEAD) else None
     if body is not None:
         return QueryFields(body[3], data[-SESSION_BYTES:], has_group=True, wants_time=False, plain=True)
@@ -302,7 +320,11 @@ def read_query(data: bytes) -> QueryFields:
 
 
 def _plain_body(data: bytes, tail_bytes: int, tail_head: bytes) -> tuple[Any, ...] | None:
-    """Unpack ``_BODY`` if only a group and one more option of standard size follow, else return None."""
+    """Unpack the leading fields (``_BODY``) of a query or answer that has omping's standard layout.
+
+    In that layout, only the group option and one more option of standard size follow those fields. Return
+    None for any other layout.
+    """
     group_bytes = len(data) - _BODY.size - tail_bytes
     head = _GROUP_HEADS.get(group_bytes)
     if head is None or not data.startswith(head, _BODY.size):
@@ -314,10 +336,11 @@ def _plain_body(data: bytes, tail_bytes: int, tail_head: bytes) -> tuple[Any, ..
 
 
 def answer(data: bytes, ttl: int, *, plain: bool = False, server_time: Stamp | None = None) -> bytes:
-    """Build the answer to a query by copying its options in order, except those reserved for servers.
+    """Build the answer to a query by copying the query's options in order.
 
-    The TTL is appended, followed by the server time if given. ``plain`` is the value returned by
-    ``read_query``. Raises Malformed if the query's options are truncated.
+    Options reserved for servers are not copied. The TTL is appended, followed by the server time if given.
+    ``plain`` states whether the query has omping's standard layout, as reported by ``read_query``. Raises
+    Malformed if the query's options are truncated.
     """
     tail = _TTL_HEAD + bytes((ttl,))
     if (stamp := _packed_stamp(server_time)) is not None:
@@ -330,9 +353,10 @@ def answer(data: bytes, ttl: int, *, plain: bool = False, server_time: Stamp | N
 
 @lru_cache(maxsize=16)
 def read_answer(data: bytes) -> Answer:
-    """Parse a version 2 answer in any layout. Raises Malformed for any other data.
+    """Parse a version 2 omping answer, whatever the order of its options.
 
-    The result is cached, because the same bytes arrive by both unicast and multicast.
+    Raises Malformed if the data is not such an answer. The result is cached, because the same bytes arrive by
+    both unicast and multicast.
     """
     body = _plain_body(data, _TTL_OPTION_BYTES, _TTL_HEAD) if data.startswith(_ANSWER_HEAD) else None
     if body is not None:

@@ -20,7 +20,7 @@ ALL_PIM_ROUTERS_V4 = IPv4Address("224.0.0.13")
 ALL_PIM_ROUTERS_V6 = IPv6Address("ff02::d")
 PROTOCOL_PIM = 103
 DEFAULT_HOLD_TIME_S = 105.0
-"""RFC 7761 section 4.11: Default_Hello_Holdtime."""
+"""The default hold time of a PIM hello, in seconds (Default_Hello_Holdtime, RFC 7761 section 4.11)."""
 
 _HEADER = struct.Struct("!BBH")
 _OPTION = struct.Struct("!HH")
@@ -29,15 +29,15 @@ _INFINITE_HOLD_TIME = 0xFFFF
 _TTL, _TOS_INTERNETWORK_CONTROL = 1, 0xC0
 _TYPE_IPV4 = ethernet.ETHERTYPE_IPV4.to_bytes(2, "big")
 _PROTOCOL_AT_V4, _PROTOCOL_AT_V6 = 23, 20
-"""The offset of the IP protocol field in an Ethernet frame."""
+"""The offsets, in an Ethernet frame, of the IPv4 Protocol field and the IPv6 Next Header field."""
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class Hello:
-    """A router's announcement of its presence, valid for ``hold_time_s``.
+    """A PIM hello, with which a router announces its presence for ``hold_time_s`` seconds.
 
-    Infinity means that it never expires, and 0 means that the router is shutting down. The default for a
-    hello without the option is 105 s.
+    An infinite hold time never expires, and a hold time of 0 means that the router is shutting down. If the
+    hello has no hold time option, the hold time is 105 s.
     """
 
     source: Address
@@ -45,9 +45,9 @@ class Hello:
 
 
 def hello_frame(hello: Hello, *, source_mac: bytes) -> bytes:
-    """Build an Ethernet frame addressed to all PIM routers, with TTL 1.
+    """Build an Ethernet frame that carries a PIM hello to all PIM routers, with TTL 1.
 
-    The hold time is rounded up to whole seconds. Raises ValueError if it is out of range.
+    The hold time is rounded up to whole seconds. Raises ValueError if the hold time is out of range.
     """
     hold_time = _INFINITE_HOLD_TIME if hello.hold_time_s == math.inf else math.ceil(hello.hold_time_s)
     if not 0 <= hold_time < _INFINITE_HOLD_TIME and hello.hold_time_s != math.inf:
@@ -84,7 +84,10 @@ def carries_pim(frame: bytes) -> bool:
 
 
 def parse_hello(frame: bytes) -> Hello | None:
-    """Parse a frame, or return None if it is not a PIM hello. Raises Malformed if it is malformed."""
+    """Parse an Ethernet frame that carries a PIM hello.
+
+    Return None for any other frame. Raises Malformed if the frame is malformed.
+    """
     outer = ethernet.decode(frame)
     if outer.ethertype == ethernet.ETHERTYPE_IPV4 and ipv4.carries(outer.payload, PROTOCOL_PIM):
         four = ipv4.decode(outer.payload)

@@ -1,8 +1,8 @@
 """The payload of the harness's own probe datagrams.
 
-A 16-byte big-endian header holds the magic, stream, sender, sequence number and four reserved bytes. It is
-padded with zeros to the configured size. To avoid allocations, senders update one buffer in place for each
-datagram, and receivers use ``HEADER.unpack_from``.
+A 16-byte big-endian header holds the magic number, stream, sender, sequence number and four reserved bytes.
+The payload is padded with zeros to the configured size. To avoid allocations, senders update one buffer in
+place for each datagram, and receivers use ``HEADER.unpack_from``.
 """
 
 from __future__ import annotations
@@ -14,7 +14,7 @@ from multicast_harness.net.wire.malformed import Malformed
 
 MAGIC = b"mcHP"
 HEADER = struct.Struct("!4sHHI4x")
-"""Magic, stream, sender, sequence."""
+"""The layout of a probe header: magic number, stream number, sender number and sequence number."""
 MINIMUM_SIZE = HEADER.size
 SEQUENCE_MODULUS = 1 << 32
 

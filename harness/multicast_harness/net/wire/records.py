@@ -18,7 +18,10 @@ _HEAD = struct.Struct("!BBH")
 
 
 def count_field(items: tuple[object, ...]) -> int:
-    """Return the number of items. Raises ValueError if it does not fit in a 16-bit field."""
+    """Return the length of a source list or record list, for use in a 16-bit count field.
+
+    Raises ValueError if the length does not fit in the field.
+    """
     if len(items) > 0xFFFF:
         msg = f"cannot encode a count of {len(items)} in a 16-bit field"
         raise ValueError(msg)

@@ -16,7 +16,10 @@ _TTL_AT, _CHECKSUM_AT, _DESTINATION_AT = HEADER.size + 8, HEADER.size + 10, HEAD
 _HOPS_AT, _DESTINATION6_AT = HEADER.size + 7, HEADER.size + 24
 _SHORTEST = {ETHERTYPE_IPV4: HEADER.size + 20, ETHERTYPE_IPV6: HEADER.size + 40}
 _TTL_CHECKSUM_STEP = 0x0100
-"""The checksum adjustment for one TTL step. The TTL is the high octet of its 16-bit header word."""
+"""The amount by which the IPv4 header checksum changes when the TTL is decremented by 1.
+
+The TTL is the high octet of a 16-bit header word.
+"""
 
 
 def destination_and_hops(frame: bytes) -> tuple[Address, int]:
@@ -28,10 +31,10 @@ def destination_and_hops(frame: bytes) -> tuple[Address, int]:
 
 
 def forwarded(frame: bytes, mac: bytes) -> bytes:
-    """Return the frame as a router forwards it from an interface with this MAC address.
+    """Rewrite a frame as a router does when forwarding it from an interface with the given MAC address.
 
     The destination MAC address is unchanged, because a group maps to the same address on every network.
-    Raises Malformed if the frame is not IP, and ValueError if its TTL is too low for it to be forwarded.
+    Raises Malformed if the frame is not IP, and ValueError if the TTL is too low for forwarding.
     """
     kind = _kind(frame)
     hops_at = _TTL_AT if kind == ETHERTYPE_IPV4 else _HOPS_AT

@@ -4,8 +4,8 @@ A message is a type byte followed by TLV options. A reply is a copy of the reque
 followed by any requested options. The later omping protocol (RFC 6450) uses the same port and option format,
 but different messages.
 
-Both ends parse options up to the first malformed one and use those before it. This lets a client parse
-replies that it has truncated to 1024 bytes.
+Both the client and the server stop parsing at the first malformed option and use the options before it. A
+client can therefore parse replies that it has truncated to 1024 bytes.
 """
 
 from __future__ import annotations
@@ -31,7 +31,10 @@ DEFAULT_GROUPS: dict[int, Address] = {
 }
 """The default ssmping group for each IP version."""
 _GROUP_SUFFIX = {4: (0xFF, 234), 6: (0xFFFFFFFF, 0x43211234)}
-"""The mask and value of the fixed bits of a group. Servers send only to groups that match."""
+"""The mask and value of the suffix that an ssmping group address must have, per IP version.
+
+Servers send replies only to groups with this suffix.
+"""
 _U16 = struct.Struct("!H")
 _U32 = struct.Struct("!I")
 _STAMP = struct.Struct("!II")
@@ -41,7 +44,7 @@ _PRINTABLE = range(ord(" "), 0x7F)
 
 
 class Option(IntEnum):
-    """The types of options."""
+    """The option types of ssmping messages."""
 
     CLIENT_PID = 1
     SEQUENCE = 2
@@ -70,14 +73,14 @@ class SsmpingRequest:
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class RequestOptions:
-    """The request options that a server acts on, as opposed to those that it only echoes."""
+    """The options of an ssmping request that the server acts on. The server only echoes all other options."""
 
     group: Address | None = None
     wants_version: bool = False
     size: int | None = None
 
     def reply_bytes(self, request_bytes: int) -> int:
-        """Return the length of a reply that honours these options."""
+        """Return the length, in bytes, of a reply that honours the options in the request."""
         length = request_bytes
         if self.wants_version and length + _OPTION_HEAD + len(SERVER_VERSION) < MAX_SIZE:
             length += _OPTION_HEAD + len(SERVER_VERSION)
@@ -88,7 +91,10 @@ class RequestOptions:
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class Echo:
-    """The reply fields that a client uses: its echoed values, and the server's version if present."""
+    """The fields of an ssmping reply that a client uses.
+
+    These are the values echoed from the request and, if present, the server's version.
+    """
 
     pid: int
     sequence: int
@@ -103,10 +109,10 @@ def group_of(group: Address) -> Address:
 
 
 def is_served(group: Address) -> bool:
-    """Return whether a server sends replies to this group.
+    """Return whether an ssmping server sends replies to the given group.
 
-    The original ssmpingd checks only the suffix, so it can be made to send to unicast addresses. No client
-    requests that, and this function rejects them.
+    The original ssmpingd checks only the address suffix, so it can be made to send to unicast addresses. No
+    client requests a unicast address, and this function rejects such addresses.
     """
     return group.is_multicast and group_of(group) == group
 
@@ -129,7 +135,10 @@ def encode(request: SsmpingRequest) -> bytes:
 
 
 def parse_request(request: bytes) -> RequestOptions | None:
-    """Parse a request up to its group option, as a server does. Return None if it is not a request."""
+    """Parse an ssmping request, stopping at the group option as a server does.
+
+    Return None if the data is not a request.
+    """
     if not request or request[0] != REQUEST:
         return None
     wants_version, size, group = False, None, None
@@ -147,7 +156,10 @@ def parse_request(request: bytes) -> RequestOptions | None:
 
 
 def reply(request: bytes, granted: RequestOptions) -> bytes:
-    """Build a reply: a copy of the request, followed by the version and padding if ``granted``."""
+    """Build an ssmping reply from a copy of the request.
+
+    The server version and padding are appended if the options in ``granted`` call for them.
+    """
     room = granted.reply_bytes(len(request))
     data = bytes((REPLY,)) + request[1:]
     if granted.wants_version and len(data) + _OPTION_HEAD + len(SERVER_VERSION) <= room:
@@ -180,7 +192,7 @@ def parse_reply(data: bytes) -> Echo:
 
 
 def _intact(data: bytes) -> Iterator[tlv.Option]:
-    """Yield the options that precede the first malformed one."""
+    """Yield the TLV options of an ssmping message, stopping at the first malformed option."""
     try:
         yield from tlv.parse(data)
     except Malformed:

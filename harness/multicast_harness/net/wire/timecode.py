@@ -22,7 +22,11 @@ class TimeCode:
 
     @property
     def floating_from(self) -> int:
-        """The smallest value that is encoded as floating-point. This is also the mask of the leading bit."""
+        """The smallest time value that is encoded in floating-point form.
+
+        The same number is also the bit mask for the leading bit of an encoded value, which marks the
+        floating-point form.
+        """
         return 1 << self.mantissa_bits + _SMALLEST_SHIFT
 
     @property
@@ -31,7 +35,10 @@ class TimeCode:
         return (2 << self.mantissa_bits) - 1 << _LONGEST_EXPONENT + _SMALLEST_SHIFT
 
     def encode(self, units: int) -> int:
-        """Encode ``units``, rounding up to a representable value. Raises ValueError if out of range."""
+        """Encode a time, given in the field's units, as an IGMPv3 or MLDv2 time code.
+
+        The time is rounded up to a representable value. Raises ValueError if the time is out of range.
+        """
         if not 0 <= units <= self.max_value:
             msg = (
                 f"a time code of {self.mantissa_bits + 4} bits can "
@@ -47,7 +54,7 @@ class TimeCode:
         return self.floating_from | exponent << self.mantissa_bits | mantissa & self._mantissa_mask
 
     def decode(self, code: int) -> int:
-        """Return the number of units that a code represents."""
+        """Return the time that an IGMPv3 or MLDv2 time code represents, in the field's units."""
         if code < self.floating_from:
             return code
         mantissa = code & self._mantissa_mask | 1 << self.mantissa_bits
@@ -64,5 +71,8 @@ LONG = TimeCode(12)
 
 
 def whole_units(seconds: float, per_second: int) -> int:
-    """Convert seconds to whole units, rounding up after removing floating-point error."""
+    """Convert seconds to a whole number of units, with ``per_second`` units in one second.
+
+    The result is rounded up after floating-point error has been removed.
+    """
     return math.ceil(round(seconds * per_second, 6))

@@ -13,7 +13,7 @@ from multicast_harness.net.wire.malformed import Malformed
 
 _HEAD = struct.Struct("!HH")
 Option = tuple[int, bytes]
-"""Type and value."""
+"""A TLV option, as a (type, value) pair."""
 
 
 def pack(options: Iterable[Option]) -> bytes:

@@ -21,16 +21,23 @@ MAX_NODES = 384
 MAX_RETRANSMITS = 30
 """The maximum length of a token's retransmit list (RETRANSMIT_ENTRIES_MAX)."""
 NO_NODE = 0
-"""The null node ID, used in a leave message's header and in a token when no node is missing messages."""
+"""The Totem node ID that stands for no node.
+
+This ID appears in the header of a leave message, and in the token when all nodes have received every message.
+"""
 MULTICAST_HEADER = 45
-"""The header size of a regular message, in bytes."""
+"""The header size of a regular Totem multicast message, in bytes."""
 
 _HEADER = "HBBBII"
 _RING = "IQ"
 _MULTICAST = struct.Struct(f"<{_HEADER}III{_RING}II")
 _TOKEN = struct.Struct(f"<{_HEADER}IIII{_RING}IIII")
 _WANTED = struct.Struct(f"<{_RING}I")
-"""Precompiled layouts for the most frequent data. The first two include the common message header."""
+"""Precompiled struct layouts for Totem multicast messages, tokens and retransmission requests.
+
+These are the most frequently used parts of Totem messages. The layouts for multicast messages and tokens
+include the common message header.
+"""
 _ENCAPSULATED, _PLAIN = 1, 2
 
 
@@ -57,7 +64,10 @@ class RingId(NamedTuple):
 
 @dataclass(slots=True, kw_only=True, unsafe_hash=True)
 class Multicast:
-    """A regular message, numbered ``sequence`` in its ring. It may encapsulate an old ring's message."""
+    """A regular Totem multicast message. ``sequence`` is its sequence number within the ring.
+
+    The message may encapsulate a message from a previous ring.
+    """
 
     sender: int
     ring: RingId
@@ -70,11 +80,12 @@ class Multicast:
 
 @dataclass(slots=True, kw_only=True)
 class Token:
-    """The regular token, which each node updates while holding it.
+    """The regular Totem token, which each node updates while holding it.
 
     ``all_received_up_to`` is the highest sequence number up to which all nodes have every message, and
-    ``held_back_by`` is the node that limits it. ``sent`` and ``backlog`` are the flow control counters for
-    the last rotation. ``recovering`` is true while any node still has messages from an old ring to send.
+    ``held_back_by`` is the node whose missing messages keep that number from advancing. ``sent`` and
+    ``backlog`` are the flow control counters for the last rotation. ``recovering`` is true while any node
+    still has messages from an old ring to send.
     """
 
     sender: int
@@ -106,7 +117,11 @@ class Token:
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class Join:
-    """A node's proposed and failed members for the next ring. ``leaving`` marks a departing sender."""
+    """A Totem join message, which lists the nodes that the sender proposes for the next ring.
+
+    The message also lists the nodes that the sender considers failed. ``leaving`` is true if the sender is
+    leaving the cluster.
+    """
 
     sender: int
     nodes: frozenset[int]
@@ -125,7 +140,9 @@ class MergeDetect:
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class HoldCancel:
-    """A request to release the held token, because the sender has a message to send."""
+    """A Totem message that asks the token holder to release the token, because the sender has
+    data to send.
+    """
 
     sender: int
     ring: RingId
@@ -136,7 +153,7 @@ _NO_RING = RingId(0, 0)
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class OldState:
-    """A node's state in its old ring, carried into the new ring."""
+    """A node's state in its previous ring, which the commit token carries into the new ring."""
 
     ring: RingId = _NO_RING
     all_received_up_to: int = 0
@@ -146,9 +163,9 @@ class OldState:
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class CommitToken:
-    """The token that circles a new ring twice before the first regular token.
+    """The Totem token that circles a new ring twice before the first regular token.
 
-    ``visited`` is the number of nodes that have recorded their state in it.
+    ``visited`` is the number of nodes that have recorded their state in the token.
     """
 
     sender: int
@@ -228,7 +245,11 @@ def _pack_state(state: OldState) -> bytes:
 
 
 def parse(data: bytes) -> Message:
-    """Parse a message. Raises Malformed, or UnknownType for another version or an encrypted message."""
+    """Parse a Totem message.
+
+    Raises Malformed for invalid data, or UnknownType for an encrypted message or an unsupported protocol
+    version.
+    """
     reader = _Reader(data)
     kind, encapsulated, sender = reader.head()
     match kind:
@@ -329,7 +350,10 @@ class _Reader:
             raise UnknownType(f"unknown Totem message type {kind}") from None
 
     def take(self, layout: str) -> tuple[int, ...]:
-        """Read the next fields. Raises Malformed if the message is too short."""
+        """Unpack the next fields of the message with the ``struct`` format ``layout``.
+
+        Raises Malformed if the message is too short.
+        """
         size = struct.calcsize(f"={layout}")
         if self._at + size > len(self._data):
             raise Malformed(f"truncated Totem message of {len(self._data)} bytes")

@@ -15,7 +15,7 @@ class ClusterReader(Reader):
     """Resolves cluster expectations and collects validation errors."""
 
     def read(self, written: ClusterState, loc: Loc, where: Origin) -> ExpectCluster | None:
-        """Resolve the expectation. Return None if it is invalid."""
+        """Resolve a cluster expectation. Return None if the expectation is invalid."""
         before = len(self.mistakes)
         tool = self.streams.tool(written.cluster, (*loc, "cluster"), self.mistakes)
         at_s = self.moments.at_s(written.at, (*loc, "at"))
@@ -60,7 +60,10 @@ class ClusterReader(Reader):
     def _members(
         self, tool: PlanCorosync, written: dict[str, tuple[str, ...]], loc: Loc
     ) -> list[tuple[str, tuple[str, ...]]]:
-        """Return the expected ring members for each node. A node is always included in its own ring."""
+        """Return the ring members that each cluster node is expected to see.
+
+        A node is always a member of its own ring.
+        """
         found = []
         for name, sees in written.items():
             for node in self._nodes(tool, (name,), (*loc, name)):

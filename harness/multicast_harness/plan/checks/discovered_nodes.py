@@ -10,7 +10,7 @@ from multicast_harness.scenario.expectations import Found
 
 
 def discovery_deadline_s(tool: PlanDiscovery, hosts: tuple[str, ...], within_s: float) -> float:
-    """Return the time by which discovery can be evaluated for all of ``hosts``."""
+    """Return the time at which peer discovery is due to have completed on all of ``hosts``."""
     pairs = ((host, peer) for host in hosts for peer in tool.peers_of(host))
     starts_s = [max(tool.start_of(host), tool.start_of(peer)) for host, peer in pairs]
     return max(starts_s, default=tool.start_s) + within_s
@@ -20,7 +20,7 @@ class DiscoveryReader(Reader):
     """Resolves discovery expectations and collects validation errors."""
 
     def read(self, written: Found, loc: Loc, where: Origin) -> ExpectFound | None:
-        """Resolve the expectation. Return None if it is invalid."""
+        """Resolve a peer discovery expectation. Return None if the expectation is invalid."""
         before = len(self.mistakes)
         tool = self.streams.tool(written.found, (*loc, "found"), self.mistakes)
         if tool is None:

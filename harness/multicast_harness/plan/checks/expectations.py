@@ -83,7 +83,10 @@ class Expectations:
     # --- duration -------------------------------------------------------------------------------------------
 
     def horizon_s(self, streams: Streams) -> tuple[float, float]:
-        """Return the latest time that any expectation refers to, and the longest period of their streams."""
+        """Return the latest time that any expectation refers to, and the longest send interval.
+
+        Only the send intervals of the streams that the expectations cover are considered.
+        """
         latest_s, period_s = 0.0, 0.0
         for index, written in enumerate(self._variant.scenario.expect):
             loc: Loc = ("expect", index)
@@ -115,7 +118,10 @@ class Expectations:
         return latest_s, period_s
 
     def _end_s(self, written: Window, loc: Loc, start_s: float, evidence_s: float) -> float:
-        """Return the end of a window. An open-ended window is given ``evidence_s`` seconds."""
+        """Return the end time of an expectation's time window.
+
+        A window without an explicit end lasts ``evidence_s`` seconds.
+        """
         if written.until is not None:
             return self._moments.at_s(written.until, (*loc, "until")) or 0.0
         begins_s = start_s
@@ -149,7 +155,7 @@ class Expectations:
     def read(
         self, streams: Streams, joiners: frozenset[tuple[str, int]], duration_s: float
     ) -> tuple[Expectation, ...]:
-        """Resolve all expectations in file order.
+        """Resolve all expectations, in the order in which they appear in the scenario file.
 
         ``joiners`` holds a (node, stream number) pair for every join on the timeline.
         """
@@ -280,7 +286,10 @@ class Expectations:
         stream: PlanStream,
         joiners: frozenset[tuple[str, int]],
     ) -> ExpectMatrix:
-        """Resolve a matrix with one row per sender. "all" in a row means the audience minus the sender."""
+        """Resolve an expected reception matrix, which lists the receivers of each sender.
+
+        The receiver name "all" stands for all intended receivers of the stream except the sender.
+        """
         everyone = self._audience_names(subject, stream, joiners)
         rows: dict[str, tuple[str, ...]] = {}
         for sender, receivers in matrix.items():
@@ -463,7 +472,10 @@ class Expectations:
         return (from_s, until_s) if all(in_time) else None
 
     def _check_evidence(self, judged: Iterable[PlanStream], from_s: float, until_s: float, loc: Loc) -> None:
-        """Check that each stream sends a datagram in the window. Otherwise the expectation cannot fail."""
+        """Check that each stream sends at least one datagram in the expectation's time window.
+
+        Without a datagram to evaluate, the expectation could never fail.
+        """
         due: dict[str, bool] = {}
         for stream in judged:
             sends = stream.sequence_at(until_s) > stream.sequence_at(from_s)
@@ -474,7 +486,7 @@ class Expectations:
 
 
 def _stream_of(written: _StreamWindow) -> tuple[str, str]:
-    """Return the key that names an expectation's stream, and the stream's name."""
+    """Return the scenario key that names an expectation's stream, such as "deliver", and the stream name."""
     match written:
         case Deliver():
             return "deliver", written.deliver

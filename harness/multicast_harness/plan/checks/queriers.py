@@ -24,7 +24,7 @@ class QuerierReader(Reader):
     def read(
         self, written: RouterState | Queries, loc: Loc, where: Origin
     ) -> ExpectTables | ExpectQueries | None:
-        """Resolve the expectation. Return None if it is invalid."""
+        """Resolve a querier or query expectation. Return None if the expectation is invalid."""
         if isinstance(written, Queries):
             return self._queries(written, loc, where)
         return self._router(written, loc, where)

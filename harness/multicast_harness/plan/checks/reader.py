@@ -1,4 +1,4 @@
-"""The context shared by all expectation readers: the partially built plan."""
+"""The base class for the classes that resolve a scenario's expectations against the partially built plan."""
 
 from __future__ import annotations
 
@@ -12,7 +12,10 @@ from multicast_harness.plan.workloads.traffic import Streams
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class Reader:
-    """Base class for expectation readers, which collect errors in ``mistakes``."""
+    """Base class for resolving one type of scenario expectation against the partially built plan.
+
+    Validation errors are collected in ``mistakes``.
+    """
 
     names: Names
     network: PlannedNetwork

@@ -1,4 +1,7 @@
-"""Expectations on probe tool statistics: the reporting hosts, their peers and the bounds."""
+"""Resolve expectations on the statistics that a probe tool reports.
+
+Each expectation specifies the reporting hosts, their peers and the bounds on the statistics.
+"""
 
 from __future__ import annotations
 
@@ -13,14 +16,14 @@ from multicast_harness.scenario.expectations import Bounds, Loss, Reports
 from multicast_harness.scenario.source.duration import text as seconds
 
 _NEED_REQUESTS = ("loss", "duplicates", "first")
-"""Statistics that are unavailable from a tool that sends no requests."""
+"""The statistics that are available only from probe tools that send requests."""
 
 
 class ReportReader(Reader):
-    """Resolves report expectations and collects validation errors."""
+    """Resolves expectations about the statistics that probe tools report, and collects validation errors."""
 
     def read(self, written: Reports, loc: Loc, where: Origin) -> ExpectReport | None:
-        """Resolve the expectation. Return None if it is invalid."""
+        """Resolve an expectation on a probe tool's report. Return None if the expectation is invalid."""
         before = len(self.mistakes)
         tool = self.streams.tool(written.reports, (*loc, "reports"), self.mistakes)
         if tool is None:
@@ -59,7 +62,10 @@ class ReportReader(Reader):
             self.mistakes.add((*loc, "by"), message)
 
     def _check_time(self, tool: PlanTool, loc: Loc) -> None:
-        """Reject a test that is cut short, because its report would not describe the specified test."""
+        """Record an error if the probe tool is stopped before it has sent all of its requests.
+
+        The tool's report would then not describe the test that the scenario specifies.
+        """
         if tool.stop_s < tool.asks_until_s < math.inf:
             until, end = seconds(tool.asks_until_s), seconds(tool.stop_s)
             self.mistakes.add(
@@ -74,9 +80,9 @@ class ReportReader(Reader):
         return hosts
 
     def _peers(self, tool: PlanTool, written: Reports, hosts: tuple[str, ...], loc: Loc) -> tuple[str, ...]:
-        """Return the peers that the expectation covers.
+        """Return the peers whose statistics a ``reports`` expectation checks.
 
-        For a tool that sends no requests, the default is an empty tuple, which means any sender.
+        For a probe tool that sends no requests, the default is an empty tuple, which means any sender.
         """
         place = (*loc, "senders")
         if not tool.asks:

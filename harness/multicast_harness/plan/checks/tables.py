@@ -19,7 +19,7 @@ class TableReader(Reader):
     """Resolves switch table expectations and collects validation errors."""
 
     def read(self, written: SwitchState, loc: Loc, where: Origin) -> ExpectTables | None:
-        """Resolve the expectation. Return None if its switch or time is invalid."""
+        """Resolve a switch state expectation. Return None if the switch or the time is invalid."""
         at_s = self.moments.at_s(written.at, (*loc, "at"))
         if at_s is not None and not self.moments.check_within_duration(at_s, (*loc, "at"), self.duration_s):
             at_s = None

@@ -4,7 +4,7 @@ Node 12 is 02:00:00:00:00:12 and 10.77.0.12. In a /22 or larger subnet, the last
 reserved for routers. Switches use the preceding blocks in descending order, 254 addresses per block. In a
 smaller subnet, router and switch addresses count down from the end of the subnet.
 
-All MAC addresses are locally administered (IEEE 802, the second bit of the first byte).
+All MAC addresses are locally administered, which IEEE 802 indicates by the second bit of the first byte.
 """
 
 from __future__ import annotations
@@ -14,10 +14,13 @@ from ipaddress import IPv4Address, IPv4Network
 
 _BLOCK_SIZE = 256
 _HOSTS_PER_BLOCK = 254
-"""The number of addresses per block, excluding those that end in 0 or 255."""
+"""The number of usable addresses in a block of 256, excluding the addresses that end in 0 or 255."""
 _TYPICAL_PREFIX = 24
 _WIDE = 22
-"""The longest prefix that leaves more addresses for nodes than for routers and switches."""
+"""The longest subnet prefix length at which routers and switches get their own blocks of 256 addresses.
+
+In a smaller subnet, such blocks would take up too much of the address space that nodes need.
+"""
 
 
 def node_mac(number: int) -> str:
@@ -85,7 +88,7 @@ class AddressPlan:
         return _address(int(self.subnet.broadcast_address) - self._router_offset(number))
 
     def switch(self, number: int) -> IPv4Address:
-        """Return a switch's address, counting from 10.77.254.1 and then from 10.77.253.1."""
+        """Return a switch's IPv4 address. Addresses start at 10.77.254.1 and continue at 10.77.253.1."""
         return _address(int(self.subnet.broadcast_address) - self._switch_offset(number))
 
     def _node_offset(self, number: int) -> int:
@@ -133,5 +136,8 @@ def _is_host_address(address: IPv4Address) -> bool:
 
 
 def _address(number: int) -> IPv4Address:
-    """Convert an integer to an address, clamping it. A subnet that is too small is reported elsewhere."""
+    """Convert an integer to an IPv4 address, clamping the integer to the valid range.
+
+    A subnet that is too small is reported by a separate check.
+    """
     return IPv4Address(min(max(number, 0), 2**32 - 1))

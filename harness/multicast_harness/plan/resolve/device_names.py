@@ -19,14 +19,15 @@ _BOND = ".bond"
 
 
 def bond_name(host: str) -> str:
-    """Return the name of the bond device between a host and its links, e.g. ``n1.bond`` for n1."""
+    """Return the name of the device that represents a host's bond, e.g. ``n1.bond`` for n1."""
     return f"{host}{_BOND}"
 
 
 def owner_of(device: str) -> str:
-    """Return the owner of a bond, e.g. n1 for ``n1.bond`` and br for ``br.bond.20``.
+    """Return the name of the node or bridge that owns a bond device.
 
-    Other names are returned unchanged.
+    For example, the owner of ``n1.bond`` is n1, and the owner of ``br.bond.20`` is br. The name of any other
+    device is returned unchanged.
     """
     chassis = chassis_of(device)
     return chassis.removesuffix(_BOND) if chassis.endswith(_BOND) else device

@@ -1,6 +1,7 @@
-"""Device name resolution and the collection of validation errors.
+"""Resolve the device names in a scenario, and collect validation errors.
 
-An entry ``n`` with count 3 defines n1, n2 and n3. In a list of node names, ``n`` then means all three.
+A node definition named ``n`` with a count of 3 creates n1, n2 and n3. In a list of node names, ``n`` then
+refers to all three nodes.
 """
 
 from __future__ import annotations
@@ -36,21 +37,26 @@ class ErrorCollector:
         self.assumptions: list[Assumption] = []
 
     def __len__(self) -> int:
-        """Return the number of errors, including suppressed ones."""
+        """Return the number of validation errors, including errors that were counted but not listed."""
         return self._count
 
     def add(self, loc: Loc, message: str, *, key: bool = False, certain: bool = False) -> None:
-        """Add an error for the value at ``loc``, or for its key if ``key`` is true.
+        """Add a validation error for the value at ``loc`` in the scenario file, or for its key if ``key`` is
+        true.
 
-        If earlier errors caused parts of the variant to be removed, this error is reported only if it cannot
-        be a consequence of that: either the caller passes ``certain``, or its section is unaffected.
+        Invalid parts of the scenario may already have been removed because of earlier errors. In that case,
+        the new error is reported only if it cannot be a side effect of the removal. This requires that
+        ``certain`` is true or that the section containing ``loc`` is unaffected.
         """
         self._count += 1
         if certain or not self._may_be_secondary(loc):
             self._found.append(self._variant.where(loc, key=key).problem(message))
 
     def assume(self, loc: Loc, kind: AssumptionKind, reason: str, *, line: str = "") -> None:
-        """Add an assumption about the value at ``loc``. ``line`` is its configuration line, if known."""
+        """Record an assumption about the value at ``loc`` in the scenario file.
+
+        ``line`` identifies the device configuration line that the value came from, if that line is known.
+        """
         file, _, number = line.rpartition(":")
         if not (file and number.isdecimal()):
             place = self._variant.where(loc)
@@ -58,17 +64,25 @@ class ErrorCollector:
         self.assumptions.append(Assumption(kind=kind, file=file, line=int(number), reason=reason))
 
     def scenario_line(self, loc: Loc) -> str:
-        """Return ``file:line`` for a location. The file has no folder, so it is the same on every host."""
+        """Format a location in the scenario file as ``file:line``.
+
+        The directory is omitted, so the result is the same on every host.
+        """
         place = self._variant.where(loc)
         return f"{place.file.name}:{place.line}"
 
     def add_all(self, loc: Loc, found: Iterable[tuple[str, str]]) -> None:
-        """Add an error for each (key, message) pair, located at that key's value under ``loc``."""
+        """Add a validation error for each (key, message) pair.
+
+        The keys are relative to the location ``loc``.
+        """
         for key, message in found:
             self.add((*loc, key), message)
 
     def add_reported(self) -> None:
-        """Count an error that was already reported when the file was read."""
+        """Count a validation error without listing it, because it was reported when the scenario file was
+        loaded.
+        """
         self._count += 1
 
     def add_unknown(self, loc: Loc, kind: str, name: str, known: Iterable[str]) -> None:
@@ -80,7 +94,7 @@ class ErrorCollector:
             self._found.append(self._variant.where(loc).problem(_unknown(kind, name, known)))
 
     def _may_be_secondary(self, loc: Loc) -> bool:
-        """Return whether an error at ``loc`` may just be a consequence of removed parts."""
+        """Return whether an error at ``loc`` may be a side effect of removing invalid scenario entries."""
         doubts = self._variant.doubts
         if doubts is None:
             return False
@@ -96,10 +110,11 @@ class ErrorCollector:
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class Names:
-    """The names of all devices by kind, in file order.
+    """The names of all devices in a scenario, grouped by device type and listed in file order.
 
-    ``several`` maps the name of an entry with a count to its devices. ``levels`` groups the switches by file
-    entry. ``vlans`` holds the VLAN IDs of each switch that has VLANs.
+    ``several`` maps the name of each device definition that has a ``count`` to the names of the devices that
+    it creates. ``levels`` groups the switches by their definition in the scenario file. ``vlans`` holds the
+    VLAN IDs of each switch that has VLANs.
     """
 
     switches: tuple[str, ...]
@@ -109,30 +124,38 @@ class Names:
     levels: tuple[tuple[str, ...], ...] = ()
     vlans: dict[str, tuple[int, ...]] = field(default_factory=dict)
     starts: dict[str, float] = field(default_factory=dict)
-    """The start times of the nodes and routers that start late."""
+    """Maps each node or router that starts after the beginning of the scenario to its start time."""
     interfaces: tuple[str, ...] = ()
     """The additional interfaces of multihomed nodes, such as n1.eth1."""
     router_interfaces: tuple[str, ...] = ()
     """The additional interfaces of routers. These are also included in ``routers``."""
     ports: dict[str, frozenset[str]] = field(default_factory=dict)
-    """For each switch with named ports, its ports and neighbours, including those that are not planned."""
+    """Maps each switch that has named ports to the names of its ports and neighbouring devices.
+
+    The names include ports and devices that are left out of the plan.
+    """
 
     @property
     def hosts(self) -> tuple[str, ...]:
-        """The nodes, followed by the routers and then the additional node interfaces."""
+        """The names of all hosts: first the nodes, then the routers, then the additional
+        interfaces of nodes.
+        """
         return self.nodes + self.routers + self.interfaces
 
     def interfaces_of(self, host: str) -> tuple[str, ...]:
-        """Return a host's interfaces, starting with the one that shares its name.
+        """Return the names of a host's interfaces, starting with the interface named after the host.
 
-        If ``host`` is an additional interface, return only that interface.
+        If ``host`` is itself an additional interface, such as n1.eth1, return only that interface.
         """
         others = (*self.interfaces, *self.router_interfaces)
         return (host, *(name for name in others if name.rpartition(".")[0] == host))
 
     @property
     def domains(self) -> tuple[str, ...]:
-        """All broadcast domains: switches without VLANs (sw1) and the VLANs of the others (sw1.20)."""
+        """The names of all broadcast domains.
+
+        A broadcast domain is a switch without VLANs (sw1) or one VLAN of a switch (sw1.20).
+        """
         return tuple(domain for switch in self.switches for domain in self.domains_of(switch))
 
     def domains_of(self, switch: str) -> tuple[str, ...]:
@@ -140,7 +163,10 @@ class Names:
         return tuple(domain_name(switch, vlan) for vlan in self.vlans.get(switch, (None,)))
 
     def expanded(self, name: str, among: tuple[str, ...]) -> tuple[str, ...]:
-        """Expand a name to its devices. Return an empty tuple unless all of them are in ``among``."""
+        """Expand a name to the devices that it refers to, e.g. ``n`` to n1, n2 and n3.
+
+        Return an empty tuple unless all of the devices are in ``among``.
+        """
         if name in among:
             return (name,)
         group = self.several.get(name, ())
@@ -259,7 +285,10 @@ def _starts(
 
 
 def _interfaces(network: Network, several: dict[str, tuple[str, ...]]) -> tuple[str, ...]:
-    """Return the additional interfaces of nodes, and add all interface names to ``several``."""
+    """Return the names of the additional interfaces of multihomed nodes.
+
+    All interface names are also added to the name lookup table ``several``.
+    """
     found: list[str] = []
     for name, nodes in network.nodes.items():
         made = several.get(name, (name,))
@@ -276,7 +305,11 @@ def _interfaces(network: Network, several: dict[str, tuple[str, ...]]) -> tuple[
 
 
 def _interfaces_of_routers(network: Network, several: dict[str, tuple[str, ...]]) -> tuple[str, ...]:
-    """Like ``_interfaces``, but for routers. A router's first interface shares the router's name."""
+    """Return the names of the additional interfaces of multihomed routers.
+
+    A router's first interface has the same name as the router. The interface names are also added to the name
+    lookup table ``several``.
+    """
     found: list[str] = []
     for name, router in network.routers.items():
         first, *others = router.nics or ("eth0",)
@@ -287,7 +320,7 @@ def _interfaces_of_routers(network: Network, several: dict[str, tuple[str, ...]]
 
 
 def _name_error(name: str, count: int | None) -> str:
-    """Return an error message if the dots in a device name make it invalid, or "" otherwise."""
+    """Return an error message if a device name uses dots in an invalid way, or "" if the name is valid."""
     switch, vlan = split_vlan(name)
     if vlan:
         return (
@@ -303,7 +336,10 @@ def _name_error(name: str, count: int | None) -> str:
 
 
 def _check_device_counts(network: Network, mistakes: ErrorCollector) -> None:
-    """Raise immediately if there are too many devices to plan, because reading them would take too long."""
+    """Raise an error if the scenario has too many devices to plan.
+
+    The error is raised immediately, because processing that many devices would take too long.
+    """
     nodes = sum(entry.count or 1 for entry in network.nodes.values())
     devices = (*network.switches.values(), *network.bridges.values())
     # With named ports, only the VLANs in use count. They are checked once they are known.

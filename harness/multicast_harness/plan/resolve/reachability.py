@@ -1,6 +1,7 @@
-"""Breadth-first search for connected switches, the only graph search that planning implements itself.
+"""Breadth-first search over connected switches.
 
-It runs in every prediction, and importing networkx takes longer than predicting a small network
+This is the only graph search that the planner implements itself. The search runs in every prediction, and
+importing networkx takes longer than predicting a small network
 (docs/internals/decisions/0005-dependencies.md). This module is pure.
 """
 

@@ -1,4 +1,7 @@
-"""Resolve the times in a file, which may refer to timeline steps, to seconds from the start."""
+"""Convert the times in a scenario file to seconds since the start of the scenario.
+
+A time may be specified relative to a named timeline step.
+"""
 
 from __future__ import annotations
 
@@ -8,11 +11,11 @@ from multicast_harness.scenario.source.duration import text as seconds
 from multicast_harness.scenario.timeline import Step
 
 _DIGITS = 9
-"""Sums of times are rounded to this many digits, so that 0.1 s + 0.2 s equals 0.3 s."""
+"""The number of decimal places to which sums of times are rounded, so that 0.1 s + 0.2 s equals 0.3 s."""
 
 
 class TimeResolver:
-    """The resolved time of each named timeline step."""
+    """Converts scenario times to seconds, and caches the time of each named timeline step."""
 
     def __init__(self, timeline: tuple[Step, ...], mistakes: ErrorCollector) -> None:
         self._mistakes = mistakes
@@ -28,7 +31,10 @@ class TimeResolver:
             self._resolve(name)
 
     def at_s(self, moment: Moment, loc: Loc) -> float | None:
-        """Resolve a time to seconds. On error, report it at ``loc`` and return None."""
+        """Convert a scenario time to seconds.
+
+        If the time is invalid, report an error at ``loc`` and return None.
+        """
         start_s = 0.0
         if moment.step is not None:
             if moment.step not in self._steps:
@@ -53,7 +59,10 @@ class TimeResolver:
         return at_s <= duration_s
 
     def _resolve(self, name: str) -> None:
-        """Resolve the time of the step ``name``, after resolving the steps that it refers to."""
+        """Resolve the time of the timeline step ``name``.
+
+        If the time is given relative to other steps, those steps are resolved first.
+        """
         waiting = [name]
         while waiting and waiting[-1] not in self._at_s:
             index, moment = self._steps[waiting[-1]]

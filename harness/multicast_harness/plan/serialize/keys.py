@@ -17,7 +17,7 @@ from multicast_harness.plan.types.model import Action, ExpectTables, HostQuerier
 
 
 def to_keys(part: Any) -> dict[str, Any]:
-    """Return the fields of a plan dataclass under their serialised keys."""
+    """Return the fields of a plan dataclass as a dictionary with the keys used in ``plan.json``."""
     found = {name: getattr(part, name) for name in _names(part.__class__)}
     for name, default in optional_defaults(part.__class__):
         if found[name] == default:
@@ -52,7 +52,10 @@ def _names(kind: type) -> tuple[str, ...]:
 
 
 def from_keys(kind: type, found: dict[str, Any]) -> dict[str, Any]:
-    """Convert the result of :func:`to_keys` back to the fields of ``kind``. Modifies ``found`` in place."""
+    """Convert a dictionary produced by :func:`to_keys` back to the fields of the dataclass ``kind``.
+
+    The dictionary ``found`` is modified in place.
+    """
     if kind is PlanSwitch:
         found["behaviour"] = _one_field(found, "behaviour", "mld")
         found["querier_ready"] = _one_field(found, "querier_ready", "mld_querier_ready")
@@ -81,6 +84,8 @@ def _two_keys(field: ByProtocol[Any], igmp: str, mld: str, missing: object = Non
 
 
 def _one_field(found: dict[str, Any], igmp: str, mld: str) -> ByProtocol[Any]:
-    """Remove the IGMP and MLD keys from ``found`` and return their values."""
+    """Remove a field's IGMP and MLD keys from the serialised data ``found``, and return the values by
+    protocol.
+    """
     values = {Dialect.IGMP: found.pop(igmp, None), Dialect.MLD: found.pop(mld, None)}
     return ByProtocol({dialect: value for dialect, value in values.items() if value is not None})

@@ -1,6 +1,6 @@
 """Render a plan as text, as JSON, or as a digest that identifies runs of the same plan.
 
-Files appear without their directories, so all three forms are the same on every host.
+File names appear without their directories, so all three forms are the same on every host.
 """
 
 from __future__ import annotations
@@ -49,7 +49,10 @@ _LIMIT_ACTIONS = {
     GroupLimit.ALL_TO_PORT: "then forwards all groups to a port that is over its limit",
 }
 MAX_NAMES_SHOWN = 8
-"""The longest list of names that is printed in full. Longer lists show only the first and last name."""
+"""The maximum number of names that a list prints in full.
+
+For a longer list, only the first and last names are shown.
+"""
 
 
 def as_json(plan: Plan) -> dict[str, Any]:
@@ -73,7 +76,10 @@ _JSON_SCALARS = frozenset({str, int, float, bool, type(None)})
 
 @cache
 def _kind(name: str) -> dict[str, str]:
-    """Return the extra ``kind`` key if ``name`` is the name of an expectation class."""
+    """Return the ``kind`` entry that identifies an expectation class in a serialised plan.
+
+    Return an empty dictionary if ``name`` is not the name of an expectation class.
+    """
     return {"kind": name.removeprefix("Expect").lower()} if name.startswith("Expect") else {}
 
 
@@ -195,13 +201,15 @@ _STATES = {
     (False, True): "blocked by the spanning tree",
     (True, True): "standby",
 }
-"""The description of an inactive link, keyed by (up, blocked)."""
+"""The display text for each state in which a link carries no traffic, keyed by the link's (up, blocked)
+flags.
+"""
 
 
 def _links(plan: Plan) -> Iterator[str]:
-    """Yield one line per link.
+    """Yield one line of text per link.
 
-    A trunk gets a single line that lists its VLANs, unless the spanning tree blocks only some of them.
+    A trunk gets a single line that lists its VLANs, unless the spanning tree blocks only some of the VLANs.
     """
     switches = {switch.name: switch for switch in plan.switches}
     cables: dict[tuple[str, str, str], list[PlanLink]] = {}
@@ -231,7 +239,9 @@ def _protocol(behaviour: SnoopingConfig, speed: float) -> Iterator[str]:
 
 
 def _protocol_prefix(dialect: Dialect) -> str:
-    """Return the label prefix for a protocol. IGMP has no prefix."""
+    """Return the prefix that marks a protocol's lines in the plan description: ``MLD`` for MLD, empty for
+    IGMP.
+    """
     return "MLD " if dialect is Dialect.MLD else ""
 
 
@@ -255,7 +265,9 @@ def _behaviour(behaviour: SnoopingConfig, speed: float) -> Iterator[str]:
 
 
 def _rules(behaviour: SnoopingConfig) -> Iterator[str]:
-    """Yield descriptions of the switch's special rules, if any."""
+    """Yield a description of each special snooping behaviour of a switch, such as forwarding by
+    MAC address.
+    """
     if behaviour.lookup is Lookup.MAC:
         yield "forwards by MAC address"
     if behaviour.newest_version < behaviour.dialect.records_version:
@@ -326,14 +338,17 @@ def _ignored_queries(ignored: tuple[IgnoredQuery, ...]) -> str:
 
 
 def _timer(interval_s: float, speed: float) -> str:
-    """Format a timer as ``260 s``, or with the lab time as ``260 s (2.6 s)`` if ``speed`` is not 1."""
+    """Format a timer interval, for example as ``260 s``.
+
+    If ``speed`` is not 1, the real duration in the lab is appended, as in ``260 s (2.6 s)``.
+    """
     if interval_s == 0:
         return "never expires"
     return seconds(interval_s) if speed == 1 else f"{seconds(interval_s)} ({seconds(interval_s / speed)})"
 
 
 def _host(host: PlanHost, plan: Plan) -> Iterator[str]:
-    """Yield a line for the host, and one for each of its queriers and emulated state machines."""
+    """Yield the lines of text that describe a host, its queriers and its emulated IGMP and MLD stacks."""
     port = plan.port_label(host.switch, host.port)
     words = [f"{host.name:<8} {host.address!s:<15} {host.mac}  {host.switch}:{port}, MTU {host.mtu}"]
     if host.bond:

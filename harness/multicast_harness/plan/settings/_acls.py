@@ -1,7 +1,8 @@
-"""Convert the IPv4 ACLs of ports and VLAN interfaces (SVIs) to filters.
+"""Convert the IPv4 ACLs of switch ports and VLAN interfaces (SVIs) to the packet filters of a plan.
 
-A port ACL filters every IPv4 packet, except that an outbound ACL does not apply to the switch's own packets.
-An SVI ACL filters only the switch's own traffic, which here is the IGMP traffic of its querier.
+A port ACL filters every IPv4 packet, except that an outbound ACL does not apply to packets that the switch
+originates. An SVI ACL filters only traffic to and from the switch itself. In the simulation, this means the
+IGMP traffic of the switch's querier.
 """
 
 from __future__ import annotations
@@ -26,16 +27,23 @@ _PROTOCOL_NAMES = {number: name for name, number in PROTOCOL_NUMBERS.items()}
 _SAMPLE_GROUP = IPv4Address("239.192.0.1")
 _FIRST_EPHEMERAL, _LAST_EPHEMERAL = 32768, 60999
 _FILTERS_BEFORE_SNOOPING = ("dell-n",)
-"""Profiles whose manual gives port ACLs priority over control traffic (N-Series User's Guide, "ACLs")."""
+"""The vendor profiles on which port ACLs are applied before IGMP snooping.
+
+According to the vendor's manual, port ACLs take priority over the handling of control traffic (N-Series
+User's Guide, "ACLs").
+"""
 _EXEMPTS_OWN_PACKETS = ("cisco-catalyst", "dell-n")
-"""Profiles whose manual exempts the switch's own packets from outbound ACLs.
+"""The vendor profiles on which outbound ACLs do not apply to packets that the switch originates.
 
 See the Catalyst 2960 Consolidated Platform Configuration Guide 15.2(4)E and the N-Series User's Guide.
 """
 
 
 class AclPlanner:
-    """Plans the ACLs of all switches. Each ACL is converted once, and each assumption is added once."""
+    """Converts the ACLs of all switches in a scenario to packet filters.
+
+    Each ACL is converted only once, and each resulting assumption is recorded only once.
+    """
 
     def __init__(self, errors: ErrorCollector) -> None:
         self._errors = errors
@@ -159,7 +167,7 @@ def _format_prefix(prefix: IPv4Network) -> str:
 
 
 def _for_igmp(rules: tuple[FilterRule, ...]) -> tuple[FilterRule, ...]:
-    """Restrict an ACL to IGMP, so that all other packets pass."""
+    """Return a copy of an ACL's rules that applies only to IGMP and permits all other packets."""
     other = FilterRule(
         conditions=(_IPV4, RangeCondition(field=Field.PROTOCOL, ranges=((0, IGMP - 1), (IGMP + 1, 0xFF)))),
         drops=False,
@@ -168,7 +176,11 @@ def _for_igmp(rules: tuple[FilterRule, ...]) -> tuple[FilterRule, ...]:
 
 
 def _igmp_denial(rules: tuple[FilterRule, ...], neighbour: IPv4Address) -> FilterRule | None:
-    """Return an entry that denies IGMP explicitly, or that denies typical messages from the local subnet."""
+    """Return an ACL rule that blocks IGMP, or None if there is no such rule.
+
+    The rule either denies IGMP explicitly, or denies a typical query or report from a host in the local
+    subnet.
+    """
     samples = (
         query_packet(neighbour),
         report_packet(neighbour, _SAMPLE_GROUP, records=False),

@@ -1,7 +1,9 @@
-"""Convert the firewall of a Linux bridge's host to filters for the packets that the bridge forwards.
+"""Convert the firewall rules of a host with a Linux bridge to filters for the packets that the bridge
+forwards.
 
-The kernel passes a bridged frame to the IP firewall only if it is untagged at both ports, unless
-``bridge-nf-filter-vlan-tagged`` is set. Packets to and from the host itself are not forwarded.
+The kernel passes a bridged frame to the IP firewall only if the frame is untagged at both the ingress and the
+egress port, unless ``bridge-nf-filter-vlan-tagged`` is set. Packets to and from the host itself do not count
+as forwarded.
 """
 
 from __future__ import annotations
@@ -34,13 +36,15 @@ from multicast_harness.scenario._firewall import ForwardFirewall
 from multicast_harness.scenario.profiles import DataPlane
 
 _Chains = tuple[tuple[str, tuple[FilterRule, ...]], ...]
-"""The hook and the rules of each base chain that drops packets."""
+"""The netfilter base chains that drop bridged packets, as pairs of hook name and filter rules."""
 
 
 def plan_bridge_firewalls(
     switches: Sequence[PlanSwitch], entries: Mapping[str, SwitchEntry], errors: ErrorCollector
 ) -> dict[str, list[SwitchFilter]]:
-    """Return the filters of each broadcast domain of a bridge that has a ``forward_firewall``."""
+    """Return the packet filters for the bridges that have a ``forward_firewall`` setting, keyed by broadcast
+    domain.
+    """
     nodes = {_node_of(port) for switch in switches for port in switch.ports}
     firewalls: dict[str, _Firewall | None] = {}
     found = {}
@@ -56,14 +60,20 @@ def plan_bridge_firewalls(
 
 
 def _node_of(port: Port) -> str:
-    """Return the node on a port, without the name of its interface. Empty if the peer is a switch."""
+    """Return the name of the node that is connected to a switch port, without any interface suffix.
+
+    Return an empty string if the port is connected to another switch.
+    """
     return "" if port.peer_kind is PeerKind.SWITCH else port.peer.partition(".")[0]
 
 
 def _load(
     switch: PlanSwitch, entry: SwitchEntry, written: ForwardFirewall, nodes: set[str], errors: ErrorCollector
 ) -> _Firewall | None:
-    """Read a bridge's firewall. Return None if it is invalid."""
+    """Load the firewall rules that apply to the packets that a Linux bridge forwards.
+
+    Return None if the firewall configuration is invalid.
+    """
     loc, known_errors = (*entry.loc, "forward_firewall"), len(errors)
     if switch.platform is not DataPlane.LINUX_BRIDGE:
         errors.add(
@@ -78,7 +88,7 @@ def _load(
 
 
 class _Firewall:
-    """The loaded firewall of one bridge, which is shared by all of its VLANs."""
+    """The parsed firewall rules of one Linux bridge. The rules apply to all VLANs of the bridge."""
 
     def __init__(
         self,
@@ -100,7 +110,7 @@ class _Firewall:
         self._assumed: set[str] = set()
 
     def filters(self, switch: PlanSwitch) -> Iterator[SwitchFilter]:
-        """Yield the filters for one broadcast domain."""
+        """Yield the packet filters that implement a Linux bridge's firewall in one broadcast domain."""
         groups: dict[tuple[bool, ...], list[Port]] = {}
         for port in switch.ports:
             if not self._is_host(port) and (self._written.filter_tagged or not port.tagged):
@@ -126,7 +136,9 @@ class _Firewall:
         yield from found
 
     def _is_host(self, port: Port) -> bool:
-        """Return whether a port stands for the bridge device, through which the host itself is attached."""
+        """Return whether a simulated bridge port represents the bridge's own interface, which connects the
+        bridge to its host.
+        """
         node, host = _node_of(port), self._written.host
         if not node or port.label:
             return False
@@ -169,14 +181,19 @@ class _Firewall:
 
 
 def _quote(rule: str) -> str:
-    """Remove secrets from a rule. Its exclamation marks are negations, not the start of a comment."""
+    """Redact secrets from a firewall rule so that the rule can be quoted in output.
+
+    Exclamation marks in the rule are treated as negations and not as the start of a comment.
+    """
     return " ! ".join(map(redact, rule.replace("'!'", "!").split(" ! ")))
 
 
 def _interface_name(bridge: str, ruleset: Ruleset) -> str:
-    """Return the device name of a bridge that is called ``vmbr0`` or ``HOST-vmbr0``.
+    """Return the Linux interface name of a bridge whose scenario name has the form ``vmbr0`` or
+    ``HOST-vmbr0``.
 
-    Both parts may contain hyphens, so the longest ending that a rule mentions is preferred.
+    Both the host name and the interface name may contain hyphens, so the function prefers the longest suffix
+    that a firewall rule uses as an interface name.
     """
     mentioned = {
         name

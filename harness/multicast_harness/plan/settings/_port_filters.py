@@ -1,4 +1,6 @@
-"""The filters of a switch: ACLs, protected ports, private VLANs and the FORWARD chain of a bridge."""
+"""Plan the packet filters of switches from ACLs, protected ports, private VLANs and the FORWARD chains of
+Linux bridges.
+"""
 
 from __future__ import annotations
 
@@ -16,7 +18,10 @@ from multicast_harness.scenario.switches import Switch
 def apply_port_filters(
     switches: tuple[PlanSwitch, ...], entries: Mapping[str, SwitchEntry], errors: ErrorCollector
 ) -> tuple[PlanSwitch, ...]:
-    """Return the broadcast domains with their filters. ``entries`` is keyed by chassis."""
+    """Return copies of the planned broadcast domains with their packet filters added.
+
+    ``entries`` maps the name of each physical switch to its definition in the scenario file.
+    """
     if not any(_has_filters(entry.written) for entry in entries.values()):
         return switches
     # Most networks have no filters, and these modules load the firewall parsers.

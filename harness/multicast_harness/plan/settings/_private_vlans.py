@@ -1,7 +1,7 @@
-"""Convert private VLANs (RFC 5517) to filters in the broadcast domain of the primary VLAN.
+"""Convert private VLANs (RFC 5517) to packet filters in the broadcast domain of the primary VLAN.
 
-A frame keeps the secondary VLAN of its ingress port for as long as it travels over trunks. Plans have no
-tags, so the filters identify such frames by their sender instead.
+On real switches, a frame stays in the secondary VLAN of its ingress port while it crosses trunks. Frames in a
+plan carry no VLAN tags, so the filters identify the frames of a secondary VLAN by their sender instead.
 """
 
 from __future__ import annotations
@@ -19,7 +19,10 @@ from multicast_harness.scenario.switches import Vlan
 def plan_private_vlans(
     switches: Sequence[PlanSwitch], entries: Mapping[str, SwitchEntry], errors: ErrorCollector
 ) -> dict[str, list[SwitchFilter]]:
-    """Return the filters of each broadcast domain that carries frames of a secondary VLAN."""
+    """Return the packet filters that enforce private VLAN isolation, keyed by broadcast domain.
+
+    Only broadcast domains that carry frames of a secondary VLAN have such filters.
+    """
     network = _Network(switches, entries)
     found: dict[str, list[SwitchFilter]] = {}
     done: set[tuple[str, int]] = set()
@@ -47,7 +50,9 @@ def plan_private_vlans(
 
 
 class _Network:
-    """The broadcast domains of a plan together with their settings."""
+    """The broadcast domains of a plan and their switch settings, used to trace private VLANs through the
+    network.
+    """
 
     def __init__(self, switches: Sequence[PlanSwitch], entries: Mapping[str, SwitchEntry]) -> None:
         self._switches = {switch.name: switch for switch in switches}
@@ -58,7 +63,9 @@ class _Network:
         }
 
     def secondaries(self, switch: PlanSwitch) -> dict[int, Vlan]:
-        """Return the secondary VLANs whose primary VLAN is this broadcast domain."""
+        """Return the secondary private VLANs that are associated with the VLAN of the given
+        broadcast domain.
+        """
         entry = self._entries.get(switch.name)
         vlans = {} if entry is None else entry.written.vlans or {}
         return {
@@ -68,7 +75,9 @@ class _Network:
         }
 
     def region(self, start: PlanSwitch, number: int) -> dict[str, PlanSwitch]:
-        """Return the broadcast domains that trunks connect to ``start`` in a secondary VLAN."""
+        """Return the broadcast domains that are reachable from ``start`` over trunks that carry a given
+        secondary VLAN.
+        """
         found, waiting = {start.name: start}, [start]
         for switch in waiting:
             for port in switch.ports:
@@ -78,7 +87,9 @@ class _Network:
         return found
 
     def senders(self, region: Mapping[str, PlanSwitch], number: int) -> tuple[str, ...]:
-        """Return all devices behind the ports of a secondary VLAN."""
+        """Return the names of all devices that connect, directly or indirectly, to the access ports of a
+        secondary VLAN.
+        """
         waiting = [
             port.peer
             for switch in region.values()
@@ -96,7 +107,7 @@ class _Network:
         return tuple(found)
 
     def closed_ports(self, switch: PlanSwitch, number: int) -> Iterator[str]:
-        """Yield the ports through which the frames of a secondary VLAN must not leave."""
+        """Yield the egress ports on which a switch must block the frames of a secondary private VLAN."""
         entry, secondaries = self._entries[switch.name], self.secondaries(switch)
         private = secondaries[number].private if number in secondaries else None
         for port in switch.ports:

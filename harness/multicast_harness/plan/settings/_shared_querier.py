@@ -1,7 +1,8 @@
-"""Linux bridges whose VLANs share one querier state, which is the kernel's default.
+"""Plan Linux bridges whose VLANs share one querier state, which is the kernel's default.
 
-Such a bridge has one set of snooping settings. With ``mcast_vlan_snooping 1`` the kernel uses a separate set
-for each VLAN instead, which starts with the default values whatever the bridge-wide values are.
+Such a bridge has one set of snooping settings for all VLANs. With ``mcast_vlan_snooping 1``, the kernel
+instead uses separate settings for each VLAN. The per-VLAN settings start at their default values, regardless
+of the bridge-wide values.
 """
 
 from __future__ import annotations
@@ -19,20 +20,26 @@ from multicast_harness.scenario.profiles import DataPlane
 from multicast_harness.scenario.switches import SwitchSettings
 
 _PER_VLAN_KEYS = frozenset({"static_groups"})
-"""The settings that can differ between the VLANs of a bridge with shared state."""
+"""The switch settings that may differ per VLAN even on a Linux bridge whose VLANs share their
+snooping state.
+"""
 _CONTEXT_FIELDS = (
     *("querier", "membership_interval_s", "router_port_interval_s", "other_querier_interval_s"),
     *("last_member_interval_s", "last_member_count", "static_router_ports", "source_filtering"),
 )
-"""The settings that the kernel stores once for the whole bridge and once for each VLAN."""
+"""The snooping settings for which a Linux bridge stores both a bridge-wide value and a separate value for
+each VLAN.
+"""
 
 
 def apply_shared_queriers(
     switches: tuple[PlanSwitch, ...], entries: Mapping[str, SwitchEntry], errors: ErrorCollector
 ) -> tuple[PlanSwitch, ...]:
-    """Validate the bridges that have a ``querier_group``, and make their VLANs start with shared state.
+    """Validate the Linux bridges whose VLANs share a querier, and enable that sharing in their initial
+    configuration.
 
-    ``entries`` is keyed by chassis.
+    These bridges have a ``querier_group``. ``entries`` maps the name of each physical switch to its
+    definition in the scenario file.
     """
     groups = {switch.querier_group: switch for switch in switches if switch.querier_group}
     # An entry with a count has several chassis but one location.
@@ -47,7 +54,11 @@ def apply_shared_queriers(
 def with_shared_state(
     configured: Mapping[str, ByProtocol[SwitchConfiguration]], switches: tuple[PlanSwitch, ...]
 ) -> dict[str, ByProtocol[SwitchConfiguration]]:
-    """Return the configurations, from which MLD settings and steps are derived, with shared state marked."""
+    """Return the switch configurations with per-VLAN snooping disabled on bridges whose VLANs share a
+    querier.
+
+    The MLD settings and the effects of timeline steps are later derived from these configurations.
+    """
     return dict(configured) | {
         switch.name: configured[switch.name].each(lambda own: replace(own, behaviour=_shared(own.behaviour)))
         for switch in switches
@@ -76,7 +87,11 @@ def _validate(switch: PlanSwitch, entry: SwitchEntry, errors: ErrorCollector) ->
 def reject_per_vlan_settings(
     switch: PlanSwitch, settings: SwitchSettings, loc: Loc, errors: ErrorCollector
 ) -> bool:
-    """Report the settings that one VLAN of a bridge with shared state cannot have. Return True if any."""
+    """Report an error for settings that cannot be set per VLAN because the bridge's VLANs share their
+    snooping state.
+
+    Return True if any such setting was found.
+    """
     given = settings.model_fields_set - _PER_VLAN_KEYS
     if settings.mld is not None and settings.mld.model_fields_set <= _PER_VLAN_KEYS:
         given -= {"mld"}
@@ -87,7 +102,9 @@ def reject_per_vlan_settings(
 
 
 def describe_shared(switch: PlanSwitch, problem: str) -> str:
-    """Return the error message for a setting or step that addresses one VLAN of such a bridge."""
+    """Return the error message for a per-VLAN setting or timeline step on a bridge whose VLANs share their
+    snooping state.
+    """
     remedy = 'set "vlan_snooping: on" first' if switch.vlan_aware else "use a VLAN-aware bridge"
     return (
         f"{problem}, because all VLANs of {switch.chassis} share one snooping state; apply it to the whole "
@@ -98,7 +115,10 @@ def describe_shared(switch: PlanSwitch, problem: str) -> str:
 def with_context(
     configured: SwitchConfiguration, context: SwitchConfiguration, *, vlan_snooping: bool
 ) -> SwitchConfiguration:
-    """Return ``configured`` with the querier, timers, version and static router ports of ``context``."""
+    """Return a copy of a switch configuration with the multicast context settings taken from ``context``.
+
+    These settings are the querier, the timers, the protocol version and the static router ports.
+    """
     values = {name: getattr(context.behaviour, name) for name in _CONTEXT_FIELDS}
     behaviour = replace(configured.behaviour, vlan_snooping=vlan_snooping, **values)
     return replace(context, behaviour=behaviour)

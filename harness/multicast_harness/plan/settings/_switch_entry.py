@@ -1,4 +1,6 @@
-"""The scenario entry of a switch, as the stages that refine its planned broadcast domains need it."""
+"""The definition of a switch in the scenario file, for use by the planning stages that refine its broadcast
+domains.
+"""
 
 from __future__ import annotations
 
@@ -12,10 +14,11 @@ from multicast_harness.scenario.switches import Switch
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class SwitchEntry:
-    """The settings of one switch and their location in the file.
+    """The settings of one switch and their location in the scenario file.
 
-    ``access_vlans`` maps the planned name (p3) of each connected access port to the VLAN that the file
-    specifies. That VLAN differs from the port's broadcast domain if it is a secondary private VLAN.
+    ``access_vlans`` maps the generated name of each connected access port, such as p3, to the VLAN that the
+    scenario file specifies. For a port in a secondary private VLAN, that VLAN differs from the VLAN of the
+    port's broadcast domain.
     """
 
     written: Switch
@@ -23,5 +26,8 @@ class SwitchEntry:
     access_vlans: Mapping[str, int] = field(default_factory=dict)
 
     def port(self, label: str) -> SwitchPort | None:
-        """Return the settings of the planned port with this ``Port.label``, or None if it is unnamed."""
+        """Return the scenario file's settings for the switch port with the given name (``Port.label``).
+
+        Return None for an unnamed port.
+        """
         return self.written.ports.get(label)

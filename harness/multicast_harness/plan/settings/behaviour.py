@@ -72,7 +72,7 @@ _SWITCH_FIELDS = {
     "most_groups_per_port": "most_groups_per_port",
     "topology_change_queries": "topology_change_queries",
 }
-"""Maps scenario keys to fields of the state machine's configuration."""
+"""Maps switch setting keys in the scenario file to the fields of the snooping configuration."""
 _CHOICES: dict[str, type[Enum]] = {
     "lookup": Lookup,
     "above_most_groups": GroupLimit,
@@ -80,7 +80,10 @@ _CHOICES: dict[str, type[Enum]] = {
     "relay_records_to": RelayTo,
     "on_topology_change": TopologyChange,
 }
-"""Maps scenario keys to the enum of their values. Each key is also the name of the configuration field."""
+"""Maps each switch setting that has a fixed set of choices to the enum of those choices.
+
+The scenario key is also the name of the configuration field.
+"""
 _PROFILE_FIELDS = (
     *("unregistered", "flood_until", "membership_interval_s", "router_port_interval_s"),
     *("last_member_interval_s", "last_member_count", "fast_leave", "learn_router_from_zero"),
@@ -97,7 +100,7 @@ _PROFILE_FIELDS = (
     ),
     *("on_topology_change", "topology_change_queries"),
 )
-"""Fields shared by a profile and the state machine's configuration."""
+"""The fields that are copied from a vendor profile to the snooping configuration under the same name."""
 _MEASURED_QUIRKS: dict[PlatformQuirks, dict[str, bool]] = {
     PlatformQuirks.LINUX_BRIDGE: {
         "elected_querier_only": True,
@@ -120,7 +123,11 @@ _MEASURED_QUIRKS: dict[PlatformQuirks, dict[str, bool]] = {
     },
     PlatformQuirks.NONE: {},
 }
-"""Measured behaviour of native switches beyond their profiles (docs/internals/kernel-quirks.md)."""
+"""The behaviours measured on real switch implementations, such as the Linux bridge, that their profiles do
+not describe.
+
+See docs/internals/kernel-quirks.md.
+"""
 _SHARED_WITH_QUERIER = ("last_member_interval_s", "last_member_count")
 """Switch settings that also apply to the switch's querier."""
 _GROUP_LIMIT_KEYS = {"most_groups", "most_groups_per_port"}
@@ -128,7 +135,10 @@ _GROUP_LIMIT_KEYS = {"most_groups", "most_groups_per_port"}
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class NamedPorts:
-    """Per-port settings with resolved port names. A field is None if its key is not set."""
+    """The per-port settings of a switch, with port references resolved to port names.
+
+    A field is None if the scenario does not specify that setting.
+    """
 
     router_ports: tuple[str, ...] | None = None
     fast_leave_ports: tuple[str, ...] | None = None
@@ -138,7 +148,11 @@ class NamedPorts:
     storm_control: tuple[PortLimit, ...] | None = None
 
     def among(self, ports: Collection[str]) -> NamedPorts:
-        """Return a copy restricted to ``ports``, such as the ports of one VLAN. Unset fields stay None."""
+        """Return a copy of the per-port settings that is restricted to ``ports``, such as the ports of one
+        VLAN.
+
+        Unset fields stay None.
+        """
         static, refused, storm = self.static_groups, self.refused_groups, self.storm_control
         return NamedPorts(
             router_ports=_restrict_to(self.router_ports, ports),
@@ -152,7 +166,7 @@ class NamedPorts:
         )
 
     def fields(self) -> dict[str, Any]:
-        """Return the values that are set, keyed by configuration field name."""
+        """Return the per-port settings that are specified, keyed by configuration field name."""
         found = {
             "static_router_ports": self.router_ports,
             "fast_leave_ports": _as_set(self.fast_leave_ports),
@@ -164,7 +178,7 @@ class NamedPorts:
         return {field: value for field, value in found.items() if value is not None}
 
     def words(self) -> Iterator[str]:
-        """Yield a description of each value that is set, for the text of a step."""
+        """Yield a description of each specified per-port setting, for use in the text of a timeline step."""
         if self.router_ports is not None:
             yield f"static router ports {', '.join(self.router_ports) or 'none'}"
         if self.fast_leave_ports is not None:
@@ -192,12 +206,12 @@ def _restrict_to(names: tuple[str, ...] | None, ports: Collection[str]) -> tuple
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class SwitchConfiguration:
-    """A switch's configuration, plus the querier that a "start querier" step would start.
+    """A switch's snooping configuration, and the querier settings that a "start querier" step would use.
 
-    A ``linux_bridge`` couples settings that are independent on other switches. It filters by source if and
-    only if it runs the protocol version that supports sources, and its router port timeout equals the other
-    querier present interval. ``fixed`` names the querier fields that the file or the platform sets
-    explicitly, which are therefore not derived from other fields.
+    ``linux_bridge`` is true for a Linux bridge, which couples settings that are independent on other
+    switches. The bridge filters by source if and only if it runs IGMPv3 or MLDv2, and its router port timeout
+    equals the Other Querier Present Interval. ``fixed`` names the querier fields that the scenario file or
+    the platform sets explicitly, and that are therefore not derived from other fields.
     """
 
     behaviour: SnoopingConfig
@@ -206,16 +220,23 @@ class SwitchConfiguration:
     fixed: frozenset[str] = frozenset()
 
     def with_querier(self, on: bool) -> SwitchConfiguration:
-        """Return a copy with the querier started or stopped."""
+        """Return a copy of the switch configuration with the querier started or stopped."""
         return replace(self, behaviour=replace(self.behaviour, querier=self.ready if on else None))
 
     def in_subnet(self, prefix_length: int) -> SwitchConfiguration:
-        """Return a copy whose querier uses ``prefix_length`` to recognise addresses in its own subnet."""
+        """Return a copy of the switch configuration with the querier's prefix length set to
+        ``prefix_length``.
+
+        The querier uses the prefix length to recognise addresses in its own subnet.
+        """
         ready = replace(self.ready, prefix_length=prefix_length)
         return replace(self, ready=ready).with_querier(self.behaviour.querier is not None)
 
     def with_sources(self, on: bool) -> SwitchConfiguration:
-        """Return a copy with source filtering on or off, and a querier version to match."""
+        """Return a copy of the configuration with source filtering enabled or disabled.
+
+        The querier's protocol version is adjusted to match.
+        """
         records = self.ready.dialect.records_version
         ready = replace(self.ready, version=records if on else min(self.ready.version, records - 1))
         behaviour = replace(self.behaviour, source_filtering=on)
@@ -253,9 +274,10 @@ def factory_defaults(
 def apply_settings(
     configured: SwitchConfiguration, settings: Settings, ports: NamedPorts
 ) -> SwitchConfiguration:
-    """Return the configuration with ``settings`` applied. ``ports`` holds their resolved port names.
+    """Return the switch configuration with ``settings`` applied.
 
-    Raises ValueError with a user-facing message if the timers cannot be encoded in a query of that version.
+    ``ports`` holds the per-port settings with resolved port names. Raises ValueError with a user-facing
+    message if the timers cannot be encoded in a query of the configured protocol version.
     """
     fields: dict[str, Any] = _given(settings, _SWITCH_FIELDS)
     if settings.unregistered is not None:
@@ -291,9 +313,9 @@ def apply_settings(
 
 
 def _supported_version(of_querier: Mapping[str, Any], newest: int, dialect: Dialect) -> int:
-    """Return the query version for a switch that supports versions up to ``newest``.
+    """Return the query version for a switch that supports protocol versions up to ``newest``.
 
-    Raises ValueError if the file sets a later version.
+    Raises ValueError if the scenario file specifies a later querier version.
     """
     if "version" in of_querier:
         message = (
@@ -305,9 +327,10 @@ def _supported_version(of_querier: Mapping[str, Any], newest: int, dialect: Dial
 
 
 def _new_source_filtering(configured: SwitchConfiguration, settings: Settings) -> bool | None:
-    """Return whether a Linux bridge filters by source after these settings, or None if that is unchanged.
+    """Return whether a Linux bridge filters by source once ``settings`` are applied.
 
-    ``source_filtering`` also sets the version, unless the same settings specify a version.
+    Return None if source filtering is unchanged. The ``source_filtering`` setting also selects the protocol
+    version, unless ``settings`` specifies a version too.
     """
     if not configured.linux_bridge:
         return None
@@ -324,14 +347,17 @@ def router_querier(
     prefix_length: int,
     dialect: Dialect = Dialect.IGMP,
 ) -> QuerierConfig:
-    """Return a router's querier configuration. Raises ValueError like :func:`changed`."""
+    """Return a router's querier configuration.
+
+    Raises ValueError with a user-facing message if the querier settings are invalid.
+    """
     given = {} if isinstance(setting, bool) else _querier_fields(setting)
     plain = QuerierConfig(dialect=dialect, address=address, mac=mac_bytes(mac), prefix_length=prefix_length)
     return update_derived(plain, replace(plain, **given), given.keys())
 
 
 def _querier_fields(settings: QuerierTimes) -> dict[str, Any]:
-    """Return the querier settings given in the file, keyed by configuration field name."""
+    """Return the querier settings that the scenario file specifies, keyed by ``QuerierConfig`` field name."""
     given = _given(settings, _QUERIER_FIELDS)
     if "ignores" in given:
         given["ignores"] = tuple(IgnoredQuery(word) for word in given["ignores"])
@@ -339,7 +365,10 @@ def _querier_fields(settings: QuerierTimes) -> dict[str, Any]:
 
 
 def _given(settings: Settings | QuerierTimes, names: dict[str, str]) -> dict[str, Any]:
-    """Return the settings given in the file, keyed by configuration field name."""
+    """Return the settings that the scenario file specifies, keyed by configuration field name.
+
+    ``names`` maps the keys in the scenario file to those field names.
+    """
     pairs = ((field, getattr(settings, key)) for key, field in names.items())
     return {field: value for field, value in pairs if value is not None}
 
@@ -364,7 +393,10 @@ def describe_settings(settings: Settings, ports: NamedPorts) -> str:
 
 
 def describe_port_groups(groups: tuple[StaticGroup, ...] | tuple[RefusedGroups, ...]) -> str:
-    """Describe per-port groups, e.g. ``239.1.1.1 on p1 p2, 239.2.0.0 to 239.2.255.255 on p3``."""
+    """Describe the static or filtered groups of switch ports.
+
+    An example is ``239.1.1.1 on p1 p2, 239.2.0.0 to 239.2.255.255 on p3``.
+    """
     found: dict[str, list[str]] = {}
     for entry in groups:
         found.setdefault(entry.groups, []).append(entry.port)

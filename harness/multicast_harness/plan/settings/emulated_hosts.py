@@ -1,4 +1,7 @@
-"""Configuration of the state machines that send membership reports instead of a node's kernel."""
+"""Build the configuration of emulated IGMP and MLD hosts.
+
+An emulated host is a state machine that sends membership reports in place of a node's kernel.
+"""
 
 from __future__ import annotations
 
@@ -25,8 +28,9 @@ def emulated(written: EmulatedHost, host: PlanHost, prefix_length: int) -> HostC
 def emulated_mld(written: EmulatedHost, host: PlanHost) -> HostConfig:
     """Return the configuration of the MLD state machine for ``host``.
 
-    MLD uses the link-local address (RFC 9777 section 5.2.14). Unless the file sets an MLD version, the host
-    uses the one that corresponds to its IGMP version. Raises ValueError for a host without IPv6.
+    MLD uses the link-local address (RFC 9777 section 5.2.14). Unless the scenario file sets an MLD version,
+    the host uses the MLD version that corresponds to its IGMP version. Raises ValueError for a host without
+    IPv6.
     """
     base = _emulated(written, host.address_for(ALL_NODES), host)
     version: int | None = written.mld_version
@@ -36,9 +40,9 @@ def emulated_mld(written: EmulatedHost, host: PlanHost) -> HostConfig:
 
 
 def _emulated(written: EmulatedHost, address: Address, host: PlanHost) -> HostConfig:
-    """Return the settings common to both protocols.
+    """Return the emulated host settings that IGMP and MLD have in common.
 
-    A ``reports_to`` override applies only to the protocol of its address family.
+    A ``reports_to`` address applies only to the protocol with the same address family.
     """
     to = written.reports_to
     return HostConfig(

@@ -89,7 +89,11 @@ def replace_typographic_characters(text: str) -> tuple[str, tuple[str, ...]]:
 
 
 def _option_dashes(dashes: str, rest: str) -> str:
-    """Return "--" for a long option and "-" before a single letter or a number. ASCII dashes are kept."""
+    """Return the ASCII replacement for typographic dashes at the start of a command-line option.
+
+    The result is "--" for a long option, and "-" before a single letter or a number. ASCII dashes are
+    returned unchanged.
+    """
     if dashes.isascii():
         return dashes
     name = re.match(r"\w+", rest)
@@ -128,7 +132,9 @@ def read_rules(tool: str, text: str) -> tuple[FirewallCommand, ...]:
 
 
 def _nft_ruleset(text: str) -> str:
-    """Return the ruleset, with the command name and shell quoting removed from lines that invoke nft."""
+    """Return an nft ruleset, removing the command name and shell quoting from any ``nft ...``
+    command lines.
+    """
     lines = text.splitlines()
     if not any(_NFT_COMMAND.match(line.strip()) for line in lines):
         return text + "\n"
@@ -170,7 +176,11 @@ def _is_short(argument: str) -> bool:
 
 
 def _check_saved(tool: str, lines: list[str]) -> None:
-    """Raise ValueError for lines that iptables-save does not write, and for tables without COMMIT."""
+    """Validate pasted ``iptables-save`` output.
+
+    Raises ValueError for a line that iptables-save would not write, or for a table that does not end with
+    COMMIT.
+    """
     for line in lines:
         if not _SAVE_LINE.match(line):
             raise ValueError(f'"{line}" is not valid {tool}-save output')

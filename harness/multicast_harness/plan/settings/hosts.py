@@ -1,7 +1,9 @@
-"""IGMP and MLD behaviour of hosts, and the memberships that a switch can learn from them.
+"""Determine the IGMP and MLD behaviour of hosts, and the memberships that a switch can learn from their
+reports.
 
-Before a scenario starts, a lab waits until the switches have learned their members. This module decides
-whether a switch must learn, may learn or can never learn each membership. It is pure.
+Before a scenario starts, a lab waits until the switches have learned the initial group memberships. This
+module decides whether a switch must learn, may learn or can never learn each membership. The functions have
+no side effects.
 """
 
 from __future__ import annotations
@@ -22,7 +24,10 @@ from multicast_harness.scenario.profiles import DataPlane
 _PREFIX_OF_A_LINK = 64
 UNSOLICITED_V2_S = 10.0
 UNSOLICITED_V3_S = 1.0
-"""The unsolicited report interval (RFC 2236 section 8.10, RFC 9776 section 8.11)."""
+"""The Unsolicited Report Intervals of IGMPv2 and IGMPv3, in seconds.
+
+See RFC 2236 section 8.10 and RFC 9776 section 8.11.
+"""
 MAX_BRIDGE_SOURCES = 32
 """The maximum number of sources per group and port on a Linux bridge (net/bridge/br_private.h)."""
 
@@ -44,7 +49,11 @@ def queriers_at_start(plan: Plan) -> Iterator[QuerierConfig]:
 
 
 def mld_version(plan: Plan, host: PlanHost) -> int:
-    """Return a host's MLD version: the forced version, or else the lowest among the initial queriers."""
+    """Return the MLD version that a host uses.
+
+    This is the version forced by the scenario, if any, and otherwise the lowest version among the queriers
+    that run initially.
+    """
     versions = (querier.version for querier in queriers_at_start(plan) if querier.dialect is Dialect.MLD)
     return host.forced_version.get(Dialect.MLD, min(versions, default=Dialect.MLD.records_version))
 
@@ -56,10 +65,11 @@ def igmp_querier(switch: PlanSwitch) -> QuerierConfig | None:
 
 
 def sort_by_querier_address(switches: Iterable[PlanSwitch]) -> list[PlanSwitch]:
-    """Sort switches into the order in which they are started, lowest querier address first.
+    """Sort switches into startup order, with the lowest querier address first.
 
-    A Linux bridge does not send queries while it receives them from another querier, so the first one started
-    would suppress the others. If all start together, the lowest address must win (RFC 2236 section 3).
+    A Linux bridge does not send queries while it receives queries from another querier, so the first querier
+    to start would suppress the others. When all queriers start together, the lowest address must win the
+    election (RFC 2236 section 3).
     """
 
     def rank(switch: PlanSwitch) -> tuple[bool, int]:
@@ -87,14 +97,16 @@ def count_initial_groups(plan: Plan) -> int:
 def learning_certainty(
     switch: PlanSwitch, host: PlanHost, stream: PlanStream, groups: int
 ) -> LearningCertainty:
-    """Return whether a switch learns a host's membership from the reports that reach it.
+    """Return whether a switch will certainly, possibly or never learn a host's membership from the host's
+    reports.
 
     The result is uncertain in these cases:
 
     - The host has a firewall, or the switch has a filter, which may drop the reports.
     - The switch has no room for all ``groups``, or for all sources of one group.
-    - The group must be joined with sources, but an older querier makes the host report without them.
-    - The switch supports only versions older than the one that the host uses until it sees an older querier.
+    - The group requires a source-specific join, but an older querier makes the host omit the sources.
+    - The host starts with a newer protocol version than the switch supports, and falls back only after
+      receiving an older query.
     """
     is_filtered = _filters_reports(switch, host, stream.group)
     certainty = (
@@ -151,7 +163,10 @@ def _unfiltered_certainty(
 
 
 def _port_of(switch: PlanSwitch, host: PlanHost) -> str:
-    """Return the switch port that a host or its bond is connected to, or "" if there is none."""
+    """Return the name of the switch port to which a host or the host's bond is connected.
+
+    Return an empty string if the host is not connected to the switch.
+    """
     return next((port.name for port in switch.ports if owner_of(port.peer) == host.name), "")
 
 
@@ -165,7 +180,7 @@ def may_use_unsupported_version(switch: PlanSwitch, host: PlanHost, group: Addre
 
 
 def _exceeds_source_limit(switch: PlanSwitch, stream: PlanStream) -> bool:
-    """Return whether the stream has more sources than the switch can store for one member."""
+    """Return whether a stream has more sources than a switch can store for one group on one port."""
     genuine = switch.data_plane is DataPlane.LINUX_BRIDGE
     return genuine and stream.source_specific and len(stream.senders) > MAX_BRIDGE_SOURCES
 

@@ -1,8 +1,9 @@
-"""MLD configuration of a switch: the rules of its profile, applied to IPv6 (RFC 4541 section 3).
+"""Build a switch's MLD configuration by applying the rules of its vendor profile to IPv6 (RFC 4541 section
+3).
 
-Vendor switches have separate settings, so IGMP settings do not apply to MLD. A Linux bridge shares its
-settings between the protocols, except for the version and address of the MLD querier. It sends no MLD queries
-without a link-local address.
+Vendor switches have separate IGMP and MLD settings, so IGMP settings do not apply to MLD. A Linux bridge
+shares its settings between the protocols, except for the version and address of the MLD querier. The bridge
+sends no MLD queries unless it has a link-local address.
 """
 
 from __future__ import annotations
@@ -40,8 +41,8 @@ def mld_factory_defaults(
     """Return a switch's factory default MLD configuration.
 
     The querier is off and uses the link-local address derived from ``mac``. ``igmp`` is the IGMP
-    configuration, which a Linux bridge also uses for MLD. ``source_filtering`` is the value set in the file,
-    if any. For ``root``, see :func:`factory_defaults`.
+    configuration, which a Linux bridge also uses for MLD. ``source_filtering`` is the value set in the
+    scenario file, if any. ``root`` is true for the spanning tree root.
     """
     shipped = factory_defaults(profile, mac=mac, address=NO_ADDRESS, root=root)
     ready = replace(
@@ -72,10 +73,10 @@ def mld_factory_defaults(
 def derive_mld_from_igmp(
     igmp: SwitchConfiguration, mld: SwitchConfiguration, source_filtering: bool | None = None
 ) -> SwitchConfiguration:
-    """Derive the MLD configuration from a changed ``igmp`` on a switch that shares their settings.
+    """Update the MLD configuration after an IGMP change, on a switch where both protocols share settings.
 
-    The querier keeps the address and version from ``mld``, except that setting ``source_filtering`` changes
-    the version.
+    The MLD querier keeps the address and version that it has in ``mld``. The exception is that setting
+    ``source_filtering`` changes the version.
     """
     ready = replace(
         igmp.ready,
@@ -109,7 +110,11 @@ def apply_mld_settings(
     *,
     platform: DataPlane,
 ) -> SwitchConfiguration:
-    """Return the configuration with ``settings`` applied. Raises ValueError with a user-facing message."""
+    """Return the switch's MLD configuration with ``settings`` applied.
+
+    Raises ValueError with a user-facing message if the settings are invalid or the platform does not support
+    them.
+    """
     if platform is DataPlane.OPENVSWITCH:
         raise ValueError(
             'Open vSwitch uses the same settings for IGMP and MLD; move these settings out of "mld"'

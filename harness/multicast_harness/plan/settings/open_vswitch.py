@@ -1,6 +1,7 @@
-"""Validation of settings that Open vSwitch does not support, whether native or emulated.
+"""Detect switch settings that Open vSwitch does not support.
 
-Based on ovs-vswitchd.conf.db(5) and lib/mcast-snooping.h.
+The checks apply to both native and emulated Open vSwitch, and are based on ovs-vswitchd.conf.db(5) and
+lib/mcast-snooping.h.
 """
 
 from __future__ import annotations
@@ -14,7 +15,11 @@ NO_QUERIER = (
     "Open vSwitch has no querier; run the querier on a router, another switch or a node's bridge instead"
 )
 _AGEING_S = (15.0, 3600.0)
-"""The range from MCAST_ENTRY_MIN_IDLE_TIME to its MAX counterpart. Other values are silently clamped."""
+"""The minimum and maximum ageing time of an Open vSwitch snooping entry, in seconds.
+
+The limits are MCAST_ENTRY_MIN_IDLE_TIME and the corresponding maximum. Open vSwitch silently clamps values
+outside this range.
+"""
 
 _UNSUPPORTED_KEYS = (
     *("no_unregistered_ports", "static_groups", "refused_groups"),

@@ -17,7 +17,10 @@ _Configured = ByProtocol[SwitchConfiguration]
 
 
 class VlanSnoopingSteps:
-    """Tracks which bridges share their state. It updates ``configured``, which is keyed by domain."""
+    """Tracks which Linux bridges share their snooping state between VLANs as the timeline progresses.
+
+    The class updates ``configured``, which maps each broadcast domain to its current snooping configuration.
+    """
 
     def __init__(
         self,
@@ -29,24 +32,39 @@ class VlanSnoopingSteps:
         self._configured = configured
         self._errors = errors
         self._inactive: dict[str, _Configured] = {}
-        """The settings that the kernel keeps but does not use, for each domain that has been switched."""
+        """The currently unused snooping settings of each broadcast domain in which ``vlan_snooping`` has been
+        toggled.
+
+        The kernel keeps the bridge-wide settings while the per-VLAN settings are in use, and the reverse.
+        """
 
     def shared(self, name: str) -> PlanSwitch | None:
-        """Return the broadcast domain with this name if it currently shares its state, otherwise None."""
+        """Return the named broadcast domain if it currently shares its snooping state with the other VLANs of
+        its bridge.
+
+        Otherwise, return None.
+        """
         switch = self._switches.get(name)
         if switch is None or self._configured[name][Dialect.IGMP].behaviour.vlan_snooping:
             return None
         return switch
 
     def reject_single_vlan(self, name: str, loc: Loc) -> bool:
-        """Report an error and return True if ``name`` is one VLAN of a bridge with shared state."""
+        """Reject a timeline step that targets a single VLAN of a bridge whose VLANs share their snooping
+        state.
+
+        If ``name`` refers to such a VLAN, report an error and return True.
+        """
         switch = self.shared(name)
         if switch is not None:
             self._errors.add(loc, describe_shared(switch, "this step cannot be applied to one VLAN"))
         return switch is not None
 
     def can_switch(self, name: str, switch: PlanSwitch, loc: Loc, *, on: bool) -> bool:
-        """Return whether a step for ``name`` can set ``vlan_snooping``, and report the error if it cannot."""
+        """Return whether a timeline step may change ``vlan_snooping`` on the named switch.
+
+        If not, report a validation error.
+        """
         if name != switch.chassis:
             problem = f'"vlan_snooping" applies to the whole bridge; use "switch: {switch.chassis}"'
         elif not switch.querier_group:
@@ -64,7 +82,10 @@ class VlanSnoopingSteps:
         return False
 
     def switch(self, switch: PlanSwitch, *, on: bool) -> str:
-        """Make a domain use its per-VLAN or its bridge-wide settings, and describe the change."""
+        """Change a broadcast domain to its per-VLAN or its bridge-wide snooping settings.
+
+        Return a description of the change.
+        """
         before = self._configured[switch.name]
         text = f"VLAN snooping {'on' if on else 'off'}"
         if before[Dialect.IGMP].behaviour.vlan_snooping == on:
@@ -82,7 +103,7 @@ class VlanSnoopingSteps:
 
 
 def _defaults(switch: PlanSwitch, configured: _Configured) -> _Configured:
-    """Return the settings with which the kernel creates a VLAN."""
+    """Return the default snooping settings that the kernel gives to a new VLAN of a Linux bridge."""
     igmp = factory_defaults(load("linux-bridge"), mac=switch.mac, address=switch.address)
     igmp = igmp.in_subnet(configured[Dialect.IGMP].ready.prefix_length)
     found = {Dialect.IGMP: igmp}

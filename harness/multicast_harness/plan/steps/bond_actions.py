@@ -1,8 +1,9 @@
-"""Plan actions for bond failover when member links go down and come up.
+"""Generates the timeline actions for bond failover when member links go down and come up.
 
-This follows Documentation/networking/bonding.rst in Linux. The active link stays active until it goes down,
-unless the bond has a primary, which is active whenever it is up. After a failover the node reports its
-memberships ``resend_igmp`` times, immediately and then every 200 ms. This module uses no I/O or clock.
+The behaviour follows Documentation/networking/bonding.rst in Linux. The active link stays active until it
+goes down, unless the bond has a primary link, which is active whenever it is up. After a failover the node
+reports its memberships ``resend_igmp`` times, immediately and then every 200 ms. This module uses no I/O or
+clock.
 """
 
 from __future__ import annotations
@@ -25,10 +26,10 @@ def bond_actions(
     actions: Sequence[Action],
     labels: Mapping[End, str] | None = None,
 ) -> Iterator[Action]:
-    """Yield the actions that bonds take in response to ``actions``.
+    """Yield the failover actions that bonds take in response to the link changes in a timeline.
 
-    If a bond belongs to a bridge, the nodes on that bridge resend their reports. ``labels`` holds the
-    configured names of switch ports.
+    If a bond belongs to a bridge, the nodes on that bridge resend their membership reports. ``labels`` holds
+    the configured names of switch ports.
     """
     links = sorted((action for action in actions if action.kind in _LINKS), key=lambda action: action.at_s)
     if links:
@@ -40,9 +41,10 @@ def bond_actions(
 def _actions_for(
     bond: PlannedBond, nodes: Sequence[str], actions: Iterable[Action], labels: Mapping[End, str]
 ) -> Iterator[Action]:
-    """Yield the actions of one bond, or of one VLAN of a bond. All VLANs use the same active link.
+    """Yield the failover actions of one bond, or of one VLAN of a bond. All VLANs use the same active link.
 
-    Each link change is detected ``miimon`` later, by which time other links may have changed too.
+    The bond detects each link change after the ``miimon`` interval, by which time other links may have
+    changed too.
     """
     written = bond.written
     changes = [
@@ -66,7 +68,7 @@ def _actions_for(
 
 
 def _next_active_link(bond: PlannedBond, up: dict[str, bool], carries: str | None) -> str | None:
-    """Return the next active link, or None if all links are down."""
+    """Return the member link that a bond makes active next, or None if all member links are down."""
     preferred = (bond.written.first if bond.written.primary is not None else None, carries)
     order = (*preferred, *bond.written.interfaces)
     return next((interface for interface in order if interface is not None and up[interface]), None)

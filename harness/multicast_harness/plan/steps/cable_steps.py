@@ -28,9 +28,9 @@ from multicast_harness.scenario.timeline import Step
 
 
 class LinkSteps:
-    """Resolves link steps in chronological order.
+    """Resolves the timeline steps that change the state or impairments of links, in chronological order.
 
-    Collects validation errors, including loops in a network without a spanning tree.
+    The class also collects validation errors, including loops in a network without a spanning tree.
     """
 
     def __init__(
@@ -49,14 +49,20 @@ class LinkSteps:
         self._up = {(link.a, link.b): link.up for link in network.links}
 
     def until(self, at_s: float) -> Iterator[tuple[float, Loc, Change]]:
-        """Yield the bond transitions that are due by ``at_s``, and advance to that time for the next step."""
+        """Yield the changes in bonds' active member links that are due by ``at_s``.
+
+        ``at_s`` also becomes the current time for the next timeline step.
+        """
         for turn in self._aggregates.until(at_s):
             impaired = self._impairments.again(turn.aggregate.ends)
             yield turn.at_s, turn.loc, Change(kind=ActionKind.IMPAIR, text=turn.text, impaired=impaired)
         self._now_s = at_s
 
     def _member(self, names: Sequence[str]) -> Member | None:
-        """Return the first aggregate member link in ``names``, or None if there is none."""
+        """Return the first member link of a link aggregate that appears in ``names``.
+
+        Return None if no name refers to a member link.
+        """
         found = (self._aggregates.member(name) for name in names)
         return next((member for member in found if member is not None), None)
 
@@ -67,7 +73,9 @@ class LinkSteps:
             self._aggregates.changed(member, self._now_s, loc, mute=mute)
 
     def impair(self, step: Step, written: Silence | Impair, loc: Loc) -> Change | None:
-        """Resolve a "silence", "restore" or "impair" step."""
+        """Resolve a timeline step that changes the impairments of a link: ``silence``, ``restore`` or
+        ``impair``.
+        """
         found = self._ends_in(written, loc)
         if found is None:
             return None
@@ -98,7 +106,9 @@ class LinkSteps:
         return Change(kind=ActionKind.IMPAIR, text=f"impair {words}: {impairment}", impaired=impaired)
 
     def _ends_in(self, written: CableDirection, loc: Loc) -> tuple[tuple[End, ...], str] | None:
-        """Return the link ends whose outgoing frames are affected, and a description of the link."""
+        """Return the link ends whose outgoing frames a timeline step affects, and a description
+        of the link.
+        """
         if written.between is not None:
             lanes = self.cable(written.between, (*loc, "between"))
             words = f"{written.between[0]} <-> {written.between[1]}"
@@ -126,7 +136,11 @@ class LinkSteps:
 
     @property
     def relayed(self) -> tuple[Cable, ...]:
-        """The links that at some point delay frames instead of only dropping them."""
+        """The links that must be emulated by a frame relay.
+
+        A relay is needed if a link's impairments delay frames at any time in the scenario, instead of only
+        dropping frames.
+        """
         return self._impairments.relayed(self._cables)
 
     def link(self, names: tuple[str, ...], loc: Loc, *, up: bool) -> Change | None:
@@ -147,7 +161,7 @@ class LinkSteps:
         )
 
     def _link_of_bond(self, member: Member, loc: Loc, *, up: bool) -> Change | None:
-        """Bring one member link of an aggregate up or down. The switch port stays up."""
+        """Bring one member link of an aggregated bond up or down. The bond's logical switch port stays up."""
         if not up and self._aggregates.is_last(member):
             first = member.aggregate.ends[0]
             host = member.aggregate.host
@@ -166,10 +180,10 @@ class LinkSteps:
         return Change(kind=ActionKind.IMPAIR, text=text, impaired=impaired)
 
     def cable(self, names: tuple[str, ...], loc: Loc) -> tuple[Cable, ...]:
-        """Find the link with the named ends, oriented so that the first name comes first.
+        """Find a link by the names of its ends. The first end of the result matches the first name.
 
-        One name is enough if it is a host or a port. For a trunk, the result has one link per VLAN, or only
-        the link in the named VLAN (sw1.20).
+        A single name is enough if it identifies a host or a port. For a trunk, the result has one link per
+        VLAN, unless a name selects a single VLAN (sw1.20).
         """
         written = tuple(dict.fromkeys(names))
         if shared := next(filter(self._aggregates.is_shared, written), None):
@@ -213,7 +227,9 @@ class LinkSteps:
         return tuple(found) if len(cables) == 1 else ()
 
     def _planned_name(self, name: str) -> str:
-        """Translate the name of a named port or of a member link to the name of its planned port."""
+        """Translate a port name or member link name from the scenario file to the corresponding port name in
+        the plan.
+        """
         device, _, port = name.partition(":")
         chassis = chassis_of(device)
         planned = self._network.wiring.port_names.get(f"{chassis}:{port}")
@@ -231,7 +247,10 @@ class LinkSteps:
         """Report loops in the initial topology."""
         joined: list[tuple[str, str]] = []
         parts: dict[str, str] = {}
-        """Union-find: maps each switch to its parent in its connected component. A root maps to itself."""
+        """The union-find forest of connected switches, which maps each switch to its parent.
+
+        The root of each connected component maps to itself.
+        """
         for link, loc in zip(self._network.links, self._network.link_locs, strict=True):
             if not link.up:
                 continue
@@ -267,7 +286,7 @@ def _find_root(parts: dict[str, str], switch: str) -> str:
 
 
 def _end_of(member: Member) -> str:
-    """Return the name of the port that all member links of the aggregate share."""
+    """Return the name of the logical port that represents the link aggregate of a member link."""
     end = member.aggregate.ends[0]
     return f"{end.device}:{end.port}"
 

@@ -1,4 +1,4 @@
-"""The effect of a timeline step, before its time is resolved."""
+"""The change that a timeline step makes to the network, before the time of that step has been resolved."""
 
 from __future__ import annotations
 
@@ -12,7 +12,10 @@ from multicast_harness.plan.types.model import ActionKind, End, Forgery, Impaire
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class Change:
-    """The fields of an Action, except for its time and line number."""
+    """The effect of a timeline step on the network.
+
+    The class has the same fields as ``Action``, except for the time and the line number.
+    """
 
     kind: ActionKind
     text: str
@@ -24,4 +27,8 @@ class Change:
     stream: int | None = None
     forgery: Forgery | None = None
     after_s: tuple[float, ...] = (0.0,)
-    """Offsets in seconds from the time of the step. A repeated change has several."""
+    """The times at which a timeline step's change to the network is applied, as offsets in seconds from the
+    step's time.
+
+    A step that repeats has several offsets.
+    """

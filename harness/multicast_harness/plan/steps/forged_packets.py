@@ -1,4 +1,4 @@
-"""Resolve "forge" steps to fully addressed packets and their transmission times."""
+"""Resolve ``forge`` timeline steps, which inject crafted packets, to complete packets and send times."""
 
 from __future__ import annotations
 
@@ -34,7 +34,10 @@ from multicast_harness.scenario.hosts import (
 from multicast_harness.scenario.source.duration import text as seconds
 
 MAX_REPETITIONS = 10_000
-"""The maximum number of repetitions of a step. Each repetition costs one action and one record."""
+"""The maximum number of times that a "forge" step can repeat.
+
+Each repetition adds one action to the plan and one record to the run.
+"""
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -49,7 +52,7 @@ class ForgedStep:
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class Devices:
-    """The hosts by name, and the MAC address for every IP address in the network."""
+    """Lookup tables for forging packets: hosts by name, and MAC addresses by IP address."""
 
     hosts: dict[str, PlanHost]
     macs: dict[Address, str]
@@ -71,7 +74,10 @@ def macs(hosts: Iterable[PlanHost], switches: Iterable[PlanSwitch]) -> dict[Addr
 def read_forge(
     written: Forge, at_s: float, devices: Devices, moments: TimeResolver, loc: Loc, mistakes: ErrorCollector
 ) -> ForgedStep | None:
-    """Resolve a "forge" step. Return None if it is invalid."""
+    """Resolve a ``forge`` timeline step, which injects a crafted packet.
+
+    Return None if the step is invalid.
+    """
     host = devices.hosts.get(written.node)
     if host is None:
         return None
@@ -103,7 +109,10 @@ def read_forge(
 
 
 def _default_source(host: PlanHost, dialect: Dialect) -> Address:
-    """Return the host's normal source address. If any packet is IPv6, every host has an IPv6 address."""
+    """Return the source address that a host normally uses for IGMP or MLD messages.
+
+    If a scenario forges any IPv6 packet, every host has an IPv6 address.
+    """
     return host.address if dialect is Dialect.IGMP else host.address_for(ALL_NODES)
 
 
@@ -119,7 +128,10 @@ def _check(forgery: Forgery) -> None:
 def _after_s(
     written: Forge, at_s: float, moments: TimeResolver, loc: Loc, mistakes: ErrorCollector
 ) -> tuple[float, ...]:
-    """Return the send times in seconds after the time of the step, starting with 0."""
+    """Return the times at which a forged packet is sent, as offsets in seconds from its timeline step.
+
+    The first offset is 0.
+    """
     if written.every is None:
         return (0.0,)
     times = written.times or 0

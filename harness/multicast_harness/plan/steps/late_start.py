@@ -1,9 +1,9 @@
-"""Nodes and routers that start after the beginning of the scenario.
+"""Plan nodes and routers that start after the beginning of the scenario.
 
-Until it starts, such a host is disconnected and runs nothing. Its startup is expressed as ordinary timeline
-steps that bring its link up, join its groups and start its queriers. Its traffic is planned as a separate
-stream that begins at its start time. Like the hosts that are present from time 0, it is ready when it starts:
-the switches have already learned its groups.
+Until its start time, a late host is disconnected and runs nothing. The startup is expressed as ordinary
+timeline steps that bring the host's link up, join its groups and start its queriers. The host's traffic is
+planned as a separate stream that begins at the start time. Like the hosts that are present from time 0, a
+late host is ready when it starts: the switches have already learned its groups.
 """
 
 from __future__ import annotations
@@ -26,20 +26,25 @@ from multicast_harness.scenario.source.duration import text as seconds
 from multicast_harness.scenario.timeline import Membership, Step
 
 LINK_FIRST_S, JOINS_FIRST_S = 5.0, 3.0
-"""How long before its start time a host brings its link up, and how long before it joins its groups.
+"""The number of seconds before its start time at which a late-starting host brings its link up and joins its
+groups.
 
-A report sent while the link is coming up is lost. Linux also delays the first report by up to three clock
-ticks, which is more than a second at speed 100.
+The host needs this head start because a report sent while the link is coming up is lost. Linux also delays
+the first report by up to three clock ticks, which is more than a second of scenario time at a speed-up factor
+of 100.
 """
 
 StartupStep = tuple[float, Loc, Step]
-"""A generated step with its time, and the location in the file that it derives from."""
+"""A generated timeline step that starts a late device.
+
+The tuple holds the time, the location in the scenario file that gave rise to the step, and the step itself.
+"""
 
 
 def starting_steps(
     written: Network, names: Names, network: PlannedNetwork, streams: tuple[PlanStream, ...]
 ) -> Iterator[StartupStep]:
-    """Yield the steps that start late devices.
+    """Yield the timeline steps that bring up devices that start after the beginning of the scenario.
 
     ``network`` and ``streams`` must be planned as if all devices were present from the beginning.
     """
@@ -92,7 +97,10 @@ def _start_locations(written: Network, names: Names) -> dict[str, Loc]:
 
 
 def disconnect_late_devices(network: PlannedNetwork, names: Names) -> PlannedNetwork:
-    """Return the initial network, in which late devices are disconnected and their queriers are off."""
+    """Return the network as it is at the beginning of the scenario.
+
+    Devices that start later are disconnected, and their queriers are off.
+    """
     if not names.starts:
         return network
     bonds = tuple(_without_links(bond, names.starts.get(bond.host)) for bond in network.bonds)
@@ -123,7 +131,10 @@ def _without_links(bond: PlannedBond, starts_s: float | None) -> PlannedBond:
 
 
 def _before_start(host: PlanHost, starts_s: float | None, *, bonded: bool) -> PlanHost:
-    """Return the host's state before it starts. If it has a bond, the bond is disconnected instead."""
+    """Return a late-starting host in its initial state, with its link down and its queriers off.
+
+    If the host has a bond, the host's link stays up and the bond is disconnected instead.
+    """
     if starts_s is None:
         return host
     querier = host.querier.each(lambda initial: replace(initial, on=False))
@@ -133,7 +144,7 @@ def _before_start(host: PlanHost, starts_s: float | None, *, bonded: bool) -> Pl
 
 
 def without_late_members(streams: tuple[PlanStream, ...], names: Names) -> tuple[PlanStream, ...]:
-    """Return the streams with only the receivers that join before the scenario begins."""
+    """Return the streams with late-starting hosts removed from their initial receivers."""
     if not names.starts:
         return streams
     return tuple(
@@ -147,10 +158,10 @@ def without_late_members(streams: tuple[PlanStream, ...], names: Names) -> tuple
 def check_late(
     scenario: Scenario, tools: tuple[PlanTool, ...], names: Names, mistakes: ErrorCollector
 ) -> None:
-    """Validate late devices.
+    """Validate the devices that start after the beginning of the scenario.
 
-    A device must start before the scenario ends, cannot also have ``port: down``, and cannot run a tool
-    before it starts.
+    Such a device must start before the scenario ends, must not also have ``port: down``, and must not run a
+    probe tool before its start time.
     """
     network, end_s = scenario.network, scenario.duration
     for section, devices in (("nodes", network.nodes), ("routers", network.routers)):

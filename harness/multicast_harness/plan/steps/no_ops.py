@@ -1,4 +1,4 @@
-"""Detect timeline steps that have no effect because a querier or link is already in that state."""
+"""Detect timeline steps that have no effect because a querier or link is already in the requested state."""
 
 from __future__ import annotations
 
@@ -14,17 +14,20 @@ from multicast_harness.plan.types.model import End
 
 
 class NoOpDetector:
-    """Tracks querier and link steps in chronological order and records those that have no effect."""
+    """Detects timeline steps that have no effect on a querier or link. Steps must be given in time order."""
 
     def __init__(self, network: PlannedNetwork) -> None:
         self._found: list[PlanWarning] = []
         self._effective: set[Loc] = set()
-        """The steps that had an effect in at least one VLAN of a switch."""
+        """The file locations of the timeline steps that had an effect in at least one VLAN of a switch."""
         self._network = network
 
     @cached_property
     def _runs(self) -> dict[tuple[str, Dialect], bool]:
-        """Whether each host querier is running. Built lazily, because a network may have 100,000 hosts."""
+        """Whether each host's querier is running, keyed by host name and protocol.
+
+        The mapping is built lazily, because a network may have 100,000 hosts.
+        """
         return {
             (host.name, dialect): querier.on
             for host in self._network.hosts
@@ -44,9 +47,10 @@ class NoOpDetector:
         return tuple((loc, text) for loc, text in self._found if loc not in self._effective)
 
     def querier(self, name: str, dialect: Dialect, loc: Loc, *, on: bool, switch: bool | None) -> None:
-        """Record that a querier starts or stops.
+        """Record that a timeline step starts or stops a querier.
 
-        For a switch, ``switch`` specifies whether its querier was already running. For a host it is None.
+        If the device is a switch, the ``switch`` argument specifies whether the querier was already running.
+        If the device is a host, the argument is None.
         """
         key = (name, dialect)
         ran = self._runs.get(key) if switch is None else switch

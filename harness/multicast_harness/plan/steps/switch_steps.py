@@ -32,7 +32,7 @@ from multicast_harness.scenario.switches import MldSettings
 from multicast_harness.scenario.timeline import SetSwitch
 
 _QUERIERS = {Dialect.IGMP: ("querier", "querier"), Dialect.MLD: ("MLD querier", "mld_querier")}
-"""The display name and the host's scenario key for each protocol's querier."""
+"""Maps each protocol to the display name of its querier and the scenario key for a host's querier."""
 
 
 class SwitchSteps:
@@ -49,9 +49,10 @@ class SwitchSteps:
         self.vlan_snooping = VlanSnoopingSteps(network.switches, self._configured, mistakes)
 
     def queriers(self, name: str, dialect: Dialect, loc: Loc, *, on: bool) -> tuple[Change, ...]:
-        """Start or stop the querier of a host or switch. For a switch with VLANs, this applies to each VLAN.
+        """Start or stop the querier of a host or switch.
 
-        A router has one querier per interface: r1 selects all of them, and r1.eth0 selects one.
+        For a switch with VLANs, the step applies to each VLAN. A router has one querier per interface: r1
+        selects all of the router's queriers, and r1.eth0 selects a single querier.
         """
         names, kind = self._names, "switch, router or node"
         if self.vlan_snooping.reject_single_vlan(name, loc):
@@ -143,7 +144,11 @@ class SwitchSteps:
         named: NamedPorts,
         loc: Loc,
     ) -> Change | None:
-        """Change the settings of one broadcast domain in ``among``. ``named`` holds the resolved ports."""
+        """Apply a "set" step to one broadcast domain (a switch or one of its VLANs).
+
+        ``among`` holds all broadcast domains that the step targets, and ``named`` holds the per-port settings
+        with resolved port names.
+        """
         name = switch.name
         own = named.among({port.name for port in switch.ports})
         if switch.platform is DataPlane.OPENVSWITCH:

@@ -42,7 +42,11 @@ class Timeline:
         mistakes: ErrorCollector,
         starting: tuple[StartupStep, ...] = (),
     ) -> None:
-        """Initialise the timeline. ``starting`` holds the generated steps that start late nodes."""
+        """Initialise the timeline.
+
+        ``starting`` holds the generated steps that bring up nodes that start after the beginning of the
+        scenario.
+        """
         self._starting = starting
         self._names = names
         self._network = network
@@ -59,9 +63,9 @@ class Timeline:
         self._switches = SwitchSteps(names, network, self._idle, mistakes)
         self._cables = LinkSteps(names, network, self._idle, mistakes)
         self.leavers: set[tuple[str, int]] = set()
-        """A (node, stream number) pair for every leave."""
+        """A (node, stream number) pair for every step in the timeline that leaves a group."""
         self.joiners: set[tuple[str, int]] = set()
-        """A (node, stream number) pair for every join."""
+        """A (node, stream number) pair for every step in the timeline that joins a group."""
 
     def read(self, variant: LoadedVariant) -> tuple[Action, ...]:
         """Return all actions sorted by time. Simultaneous steps stay in file order."""
@@ -112,7 +116,9 @@ class Timeline:
         return tuple(sorted(in_time, key=lambda action: action.at_s))
 
     def _aggregate_actions(self, at_s: float, variant: LoadedVariant) -> Iterator[Action]:
-        """Yield the actions with which aggregates react to failed or recovered member links by ``at_s``."""
+        """Yield the actions, due by ``at_s``, that link aggregates take after member links fail
+        or recover.
+        """
         for moment_s, loc, done in self._cables.until(at_s):
             line = variant.where(loc).line
             yield Action(at_s=moment_s, kind=done.kind, text=done.text, line=line, impaired=done.impaired)
@@ -120,7 +126,9 @@ class Timeline:
     def _timed(
         self, step: Step, at_s: float, end_s: float | None, loc: Loc
     ) -> Iterator[tuple[Change, float]]:
-        """Yield the changes that a step makes, each with its offset in seconds from the step."""
+        """Yield the changes that a timeline step makes, each with its delay in seconds after the time of the
+        step.
+        """
         for done in self._changes(step, at_s, loc):
             for after_s in self._checked_offsets(done, at_s, end_s, (*loc, step.action)):
                 yield done, after_s
@@ -134,7 +142,11 @@ class Timeline:
         return (replace(action, ends=switched.ends, text=action.text + switched.words), *switched.follows)
 
     def _changes(self, step: Step, at_s: float, loc: Loc) -> tuple[Change, ...]:
-        """Return the changes that a step makes: one, or one per VLAN of a switch. Return none on error."""
+        """Return the changes that a timeline step makes to the network.
+
+        A step normally makes one change, but makes one change per VLAN if it targets a switch with VLANs.
+        Return an empty tuple if the step is invalid.
+        """
         here = (*loc, step.action)
         match getattr(step, step.action):
             case Forge() as forge:
@@ -174,7 +186,11 @@ class Timeline:
     def _checked_offsets(
         self, change: Change, at_s: float, end_s: float | None, loc: Loc
     ) -> tuple[float, ...]:
-        """Return a change's offsets from its step, and check that the last is within the scenario."""
+        """Return the times at which a timeline step repeats its change, as offsets in seconds from the step's
+        time.
+
+        Report an error if the last repetition is after the end of the scenario.
+        """
         last_s = round(at_s + change.after_s[-1], 9)
         if end_s is not None and at_s <= end_s < last_s:
             end = f"the end of the scenario ({seconds(end_s)})"
@@ -224,7 +240,11 @@ class Timeline:
 
     @property
     def relayed(self) -> tuple[Cable, ...]:
-        """The links that at some point delay frames instead of only dropping them."""
+        """The links that must be emulated by a frame relay.
+
+        A relay is needed if a link's impairments delay frames at any time in the scenario, instead of only
+        dropping frames.
+        """
         return self._cables.relayed
 
     @property

@@ -1,4 +1,4 @@
-"""Plan actions for the spanning tree's response to links going down and coming up."""
+"""Generates the timeline actions by which the spanning tree responds to links going down and coming up."""
 
 from __future__ import annotations
 
@@ -12,15 +12,15 @@ from multicast_harness.plan.types.model import Action, ActionKind, End, PlanLink
 from multicast_harness.scenario.source.duration import text as seconds
 
 SPANNING_TREE_PREFIX = "spanning tree: "
-"""The prefix of the text of actions that the spanning tree initiates."""
+"""The prefix that marks the description of an action initiated by the spanning tree."""
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class LinkChangeResult:
-    """The result of a "link down" or "link up" step.
+    """The result of a "link down" or "link up" step in a network with a spanning tree.
 
-    It consists of the ends that change, a suffix for the step's text, and the actions that follow
-    immediately.
+    It holds the link ends that change state, a suffix for the step's description, and the spanning tree
+    actions that follow immediately.
     """
 
     ends: tuple[End, ...]
@@ -46,7 +46,10 @@ class TreeActions:
         self._convergence_time = seconds(settings.change_over_s)
 
     def switch(self, ends: tuple[End, ...], *, up: bool, at_s: float, line: int) -> LinkChangeResult:
-        """Bring the links with these ends up or down. Host links do not affect the tree."""
+        """Bring the links with the given ends up or down, and update the spanning tree.
+
+        Links to hosts do not affect the spanning tree.
+        """
         links = [number for number, cable in enumerate(self._cables) if set(cable) <= set(ends)]
         if not links:
             return LinkChangeResult(ends=ends, words="", follows=())

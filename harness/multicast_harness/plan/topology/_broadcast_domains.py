@@ -1,4 +1,5 @@
-"""Derive the broadcast domains of a network from its logical links, and select those that need planning.
+"""Derive the broadcast domains of a network from its links and port-channels, and select the domains to
+simulate.
 
 The search starts at the hosts and follows each VLAN from port to port. A VLAN that no host reaches is never
 visited, so the cost does not depend on the number of VLANs that a trunk allows.
@@ -16,19 +17,25 @@ from multicast_harness.scenario._switch_ports import DEFAULT_VLAN
 from multicast_harness.scenario.switches import SwitchSettings
 
 Domain = tuple[Chassis, int | None]
-"""A switch and one of its VLANs, or None if it has no VLANs."""
+"""A broadcast domain, as a pair of switch and VLAN ID. The VLAN ID is None for a switch without VLANs."""
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class Crossing:
-    """The broadcast domain that frames reach over a link, and their tag on that link."""
+    """The result of sending frames over a link: the broadcast domain that they enter, and their VLAN tag on
+    the link.
+    """
 
     domain: Domain
     tag: int
 
 
 def _egress(legs: Sequence[SwitchEnd], vlan: int | None) -> int | Fault:
-    """Return the tag of a VLAN on a logical port. Both peers of an MLAG pair must agree."""
+    """Return the tag with which a port or port-channel sends the frames of a VLAN.
+
+    Return a ``Fault`` if the port drops the frames, or if the two switches of an MLAG pair tag them
+    differently.
+    """
     tag = legs[0].egress(vlan)
     for leg in legs[1:]:
         other = leg.egress(vlan)
@@ -41,7 +48,10 @@ def _egress(legs: Sequence[SwitchEnd], vlan: int | None) -> int | Fault:
 
 
 def _enter(legs: Sequence[SwitchEnd], tag: int, sender: str) -> Crossing | Fault:
-    """Return the domain that receives frames with a tag, provided that its replies have the same tag."""
+    """Return the broadcast domain into which an ingress port places frames with the given VLAN tag.
+
+    Return a ``Fault`` if the port drops the frames, or would send replies with a different tag.
+    """
     end = legs[0]
     vlan = end.ingress(tag)
     if isinstance(vlan, Fault):
@@ -58,7 +68,10 @@ def _enter(legs: Sequence[SwitchEnd], tag: int, sender: str) -> Crossing | Fault
 
 
 def attach_host(link: LogicalLink, host: HostEnd) -> tuple[Domain, Fault | None]:
-    """Return the domain of a host's link. After a fault, it is the domain that the host was meant to join."""
+    """Return the broadcast domain that a host's link connects to, and any configuration fault on that link.
+
+    If a fault disconnects the host, the result is the domain that the host was meant to join.
+    """
     crossing = link.fault or _enter(link.legs(1), host.tag, host.name)
     if isinstance(crossing, Crossing):
         return crossing.domain, None
@@ -68,7 +81,7 @@ def attach_host(link: LogicalLink, host: HostEnd) -> tuple[Domain, Fault | None]
 
 
 class DomainGraph:
-    """The links between switches, as connections between broadcast domains."""
+    """A graph whose vertices are broadcast domains and whose edges are the links between switches."""
 
     def __init__(self, links: Iterable[LogicalLink]) -> None:
         self._links = [link for link in links if isinstance(link.a, SwitchEnd)]
@@ -80,7 +93,11 @@ class DomainGraph:
         self._crossings: dict[Domain, list[tuple[LogicalLink, int, Crossing | Fault]]] = {}
 
     def crossings(self, domain: Domain) -> Sequence[tuple[LogicalLink, int, Crossing | Fault]]:
-        """Return each link of a domain's switch, the switch's side of it, and where the frames go."""
+        """Return the result of sending a broadcast domain's frames over each link to another switch.
+
+        Each item is a tuple of the link, the local side of the link (0 or 1), and either the broadcast domain
+        that the frames reach or the ``Fault`` that drops them.
+        """
         if domain not in self._crossings:
             ends = self._ends.get(domain[0], ())
             self._crossings[domain] = [
@@ -97,7 +114,10 @@ class DomainGraph:
         return (found.domain for _, _, found in self.crossings(domain) if isinstance(found, Crossing))
 
     def reach(self, starts: Iterable[Domain]) -> dict[Domain, None]:
-        """Return the domains that are connected to any of ``starts``, by links that are up or down."""
+        """Return the broadcast domains that are reachable from any domain in ``starts``.
+
+        Links that are down are followed too.
+        """
         found = dict.fromkeys(starts)
         waiting = list(found)
         for domain in waiting:
@@ -110,9 +130,11 @@ class DomainGraph:
     def select(
         self, switches: Mapping[str, Chassis], used: Collection[Domain], reconfigured: Collection[str]
     ) -> set[Domain]:
-        """Return the domains to plan: ``used``, and those that can influence it or that show the cabling.
+        """Select the broadcast domains to include in the plan.
 
-        ``reconfigured`` names the switches on which the timeline may start a querier.
+        The result contains the domains that hosts reach (``used``), the domains whose queriers can affect
+        those hosts, and enough further domains to represent every switch and link. ``reconfigured`` names the
+        switches on which the timeline may start a querier.
         """
         planned = set(used)
         bridges = {chassis for chassis, _ in used if chassis.shares_querier}
@@ -135,7 +157,7 @@ class DomainGraph:
         return planned | {(each, each.listed_vlans[0]) for each in switches.values() if each not in present}
 
     def _queriers(self, chassis: Chassis, reconfigured: bool) -> Iterator[Domain]:
-        """Yield the domains in which a switch may send queries."""
+        """Yield the broadcast domains in which a switch may send IGMP or MLD queries."""
         everywhere = reconfigured or chassis.queries_by_default or _has_querier(chassis.written)
         for vlan, entry in (chassis.written.vlans or {}).items():
             if _has_querier(entry) or (everywhere and not chassis.shares_querier):
@@ -148,7 +170,10 @@ class DomainGraph:
             yield chassis, DEFAULT_VLAN if chassis.has_vlans else None
 
     def _without_dead_ends(self, component: Iterable[Domain], needed: Collection[Domain]) -> set[Domain]:
-        """Return the domains of a component that are needed or lie between needed domains."""
+        """Prune the dead ends from a connected set of broadcast domains.
+
+        Return the domains that are in ``needed`` or that lie on a path between such domains.
+        """
         neighbours = {domain: set(self._neighbours(domain)) for domain in component}
         waiting = list(neighbours)
         for domain in waiting:
@@ -159,7 +184,10 @@ class DomainGraph:
         return set(neighbours)
 
     def _add_unused_links(self, planned: set[Domain]) -> None:
-        """Add one VLAN of each link that has none yet, so that it can be drawn and named in the timeline."""
+        """Add the broadcast domains of one VLAN to the plan for each link that is not yet part of the plan.
+
+        This allows the link to be drawn in diagrams and to be named in timeline steps.
+        """
         present = {
             link
             for domain in planned

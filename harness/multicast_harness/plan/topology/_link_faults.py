@@ -1,4 +1,4 @@
-"""List the port and VLAN settings that disconnect hosts and links, for the explanations of a result."""
+"""List the port and VLAN settings that disconnect hosts or links, so that a test result can be explained."""
 
 from __future__ import annotations
 
@@ -22,7 +22,10 @@ _NO_NATIVE = "the bridge's own queries are not simulated on a trunk without a na
 
 
 def list_disconnections(model: PortModel, errors: ErrorCollector) -> tuple[Disconnection, ...]:
-    """Return the faults on the links of hosts, followed by those in the VLANs that the hosts reach."""
+    """Return the port and VLAN configuration faults that disconnect parts of the network.
+
+    Faults on host links come first, followed by faults in the VLANs that the hosts can reach.
+    """
     found: list[tuple[Fault, Domain, str, LogicalLink | None]] = []
     for link in model.links:
         if isinstance(link.a, HostEnd):
@@ -75,7 +78,10 @@ def _svi_faults(domain: Domain) -> Iterator[Fault]:
 
 
 def _native_faults(near: SwitchEnd, far: SwitchEnd, domain: Domain, crossing: Crossing) -> Iterator[Fault]:
-    """Yield the fault if two named ports join different VLANs. For the PVID of a bridge, that is usual."""
+    """Yield a native VLAN mismatch fault if a link between two named ports connects different VLANs.
+
+    Ports of Linux bridges are exempt, because a differing PVID is common on a bridge.
+    """
     here, there = domain[1], crossing.domain[1]
     if here and there and here != there and all(end.name and not end.chassis.is_linux for end in (near, far)):
         text = (

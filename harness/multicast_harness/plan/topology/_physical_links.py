@@ -1,4 +1,7 @@
-"""Resolve the hosts, bonds and links of a scenario to physical links between named or implied ports."""
+"""Resolve the hosts, bonds and links of a scenario to physical links between ports.
+
+Each port is either named in the scenario file or created implicitly.
+"""
 
 from __future__ import annotations
 
@@ -23,9 +26,12 @@ _ACCESS_PORT = SwitchPort.model_construct()
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class PhysicalLink:
-    """A link as the file describes it. A link that names a port-channel stands for all of its members.
+    """A physical link as described in the scenario file.
 
-    ``standby_member`` is the interface name if the link belongs to an active-backup bond at ``a``.
+    A link to a port-channel represents all of its member links.
+
+    If the link is a member of an active-backup bond at end ``a``, ``standby_member`` is the member's
+    interface name.
     """
 
     a: SwitchEnd | HostEnd
@@ -47,7 +53,10 @@ class _Place:
 
 
 class LinkReader:
-    """Reads all links of a network and collects validation errors. ``names`` has the listed VLANs."""
+    """Resolves all links of a scenario's network to physical links, and collects validation errors.
+
+    ``names`` must contain the VLANs that the scenario file lists for each switch.
+    """
 
     def __init__(
         self, network: Network, names: Names, switches: Mapping[str, Chassis], errors: ErrorCollector
@@ -58,14 +67,20 @@ class LinkReader:
         self._errors = errors
 
     def read(self) -> tuple[PhysicalLink, ...]:
-        """Return the links of nodes, then those of routers, and then the links between switches."""
+        """Return all physical links in the network: first node links, then router links, and then links
+        between switches.
+        """
         links = [*self._hosts(), *self._links(), *self._bridge_bonds()]
         return (*links, *self._missing_peer_links(links))
 
     # --- references ---------------------------------------------------------------------------------------
 
     def _places(self, text: str, loc: Loc) -> tuple[_Place, ...]:
-        """Resolve a reference to one switch or to a counted set of switches. Return none on error."""
+        """Resolve a switch reference from the scenario file to the switches that it names.
+
+        The reference names either one switch or a set of switches defined with ``count``. Return an empty
+        tuple if the reference is invalid.
+        """
         name, colon, port = text.partition(":")
         switch, vlan = split_vlan(name)
         found = [self._switches.get(device) for device in self._names.several.get(switch, (switch,))]
@@ -120,7 +135,10 @@ class LinkReader:
         )
 
     def _access_vlan(self, place: _Place, vlan: int | None, vlan_loc: Loc) -> int | None:
-        """Return the VLAN of an unnamed access port: 0 on a switch without VLANs, or None on error."""
+        """Return the VLAN ID of an unnamed access port.
+
+        Return 0 if the switch has no VLANs, or None if the VLAN is invalid.
+        """
         chassis = place.chassis
         chosen = vlan or place.vlan or (None if chassis.written.vlan_aware else DEFAULT_VLAN)
         if chassis.has_vlans and chosen and chassis.has_vlan(chosen) and place.vlan in {None, chosen}:
@@ -152,7 +170,10 @@ class LinkReader:
                 yield from self._host_link(router.name, router.entry, place, router.loc)
 
     def _host_link(self, name: str, entry: Nodes | Router, place: _Place, loc: Loc) -> Iterator[PhysicalLink]:
-        """Yield the link of a host to one port, unless the file is invalid."""
+        """Yield the physical link between a host and a switch port.
+
+        Yield nothing if the link's definition is invalid.
+        """
         if place.port:
             end, tag = self._named_end(place), entry.vlan or UNTAGGED
             if entry.vlan is not None and not entry.tagged:
@@ -192,7 +213,10 @@ class LinkReader:
                 yield replace(link, standby_member=interface)
 
     def _bond_places(self, owner: str, bond: Bond, loc: Loc) -> tuple[_Place, ...]:
-        """Return the far end of each member link of a bond, or none on error."""
+        """Return the switch or switch port to which each member link of a bond connects.
+
+        Return an empty tuple if the bond's definition is invalid.
+        """
         if (name := bond_name(owner)) in self._switches or name in self._names.nodes + self._names.routers:
             message = f"the bond of {owner} needs the name {name}, which another device already uses"
             self._errors.add((*loc, "bond"), message)
@@ -242,7 +266,10 @@ class LinkReader:
                 yield PhysicalLink(a=near, b=far, loc=loc, written=link)
 
     def _link_end(self, place: _Place, link: Link | None, loc: Loc) -> SwitchEnd | None:
-        """Return one end of a link between switches. An unnamed port with VLANs is a trunk by default."""
+        """Return the switch port at one end of a link between switches.
+
+        On a switch with VLANs, an unnamed port is a trunk by default.
+        """
         if place.port:
             end = self._named_end(place)
             if link is not None and link.mtu is not None and end.port.mtu is not None:
@@ -287,7 +314,9 @@ class LinkReader:
                     )
 
     def _missing_peer_links(self, links: list[PhysicalLink]) -> Iterator[PhysicalLink]:
-        """Validate the MLAG pairs, and yield a peer link for each pair that has none."""
+        """Validate the MLAG pairs, and yield a peer link for each pair whose switches are not
+        already linked.
+        """
         joined = {
             frozenset((link.a.chassis, link.b.chassis)) for link in links if isinstance(link.a, SwitchEnd)
         }
@@ -323,7 +352,10 @@ def _access_port(vlan: int) -> SwitchPort:
 
 
 def _trunk(vlans: tuple[int, ...] | None, *, native: bool = True) -> SwitchPort:
-    """Return the settings of an unnamed trunk. Its native VLAN is the default VLAN, if it carries that."""
+    """Return the settings of an unnamed trunk port.
+
+    If the trunk carries the default VLAN, that VLAN is the trunk's native VLAN.
+    """
     native = native and (vlans is None or DEFAULT_VLAN in vlans)
     ranges = ALL_VLANS if vlans is None else tuple((vlan, vlan) for vlan in vlans)
     return _ACCESS_PORT.model_copy(
@@ -338,5 +370,8 @@ def _implied_end(place: _Place, port: SwitchPort) -> SwitchEnd:
 
 
 def _facing_bundle(end: SwitchEnd, owner: str) -> SwitchEnd:
-    """Return the far end of a bond's member link. The unnamed ends of one bond form one logical port."""
+    """Return the switch port to which a bond's member link connects.
+
+    All unnamed switch ports that connect to the same bond are grouped into one logical port.
+    """
     return end if end.name else replace(end, key=(end.chassis.name, "", owner))

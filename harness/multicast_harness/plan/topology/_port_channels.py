@@ -1,7 +1,8 @@
-"""Merge physical links into logical links, and decide whether each port-channel forms (IEEE 802.1AX).
+"""Merge physical links into logical links, and decide whether each port-channel comes up (IEEE 802.1AX).
 
-LACP bundles links if one end is active and the other is active or passive. A static port-channel sends no
-LACPDUs. Without a partner, a switch keeps the members out of service, but a Linux bond uses one of them.
+LACP bundles links if one end is active and the other end is active or passive. A static port-channel sends no
+LACPDUs. Without an LACP partner, a switch keeps all member links out of service, whereas a Linux bond uses
+one member link.
 """
 
 from __future__ import annotations
@@ -25,10 +26,12 @@ _NO_FALLBACK = (
 
 @dataclass(frozen=True, slots=True, kw_only=True, eq=False)
 class LogicalLink:
-    """A single link or a port-channel. ``link`` is the first physical link that the file lists for it.
+    """A logical link, which is either a single physical link or a port-channel.
 
-    ``members`` holds both ends of each member link that is up, or of all of them if none is. ``shutdown``
-    keeps the link down until a link_up step, and ``fault`` keeps it from carrying frames at any time.
+    ``link`` is the first of its physical links in the scenario file. ``members`` holds the two ends of each
+    member link that is up, or of every member link if all are down. ``shutdown`` is a setting that keeps the
+    link down until a link_up step. ``fault`` is a misconfiguration that prevents the link from ever carrying
+    frames.
     """
 
     link: PhysicalLink
@@ -39,16 +42,20 @@ class LogicalLink:
 
     @property
     def a(self) -> AnyEnd:
-        """The end that is planned on the first side."""
+        """The first end (side 0) of the logical link, which is a host interface or a switch port."""
         return self.members[0][0]
 
     @property
     def b(self) -> SwitchEnd:
-        """The end that is planned on the second side."""
+        """The second end (side 1) of the logical link, which is always a switch port."""
         return self.members[0][1]
 
     def legs(self, side: int) -> tuple[SwitchEnd, ...]:
-        """Return the switch port on side 0 or 1, followed by the port of its MLAG peer if that is up."""
+        """Return the switch ports at one end (side 0 or 1) of a logical link.
+
+        The result is normally a single port. For an MLAG, the port on the peer switch follows if that port is
+        up.
+        """
         legs: dict[str, SwitchEnd] = {}
         for pair in self.members:
             if isinstance(end := pair[side], SwitchEnd):
@@ -82,7 +89,10 @@ def bundle_links(
 
 
 def channel_mode(end: AnyEnd) -> str:
-    """Return active, passive or off for a port-channel or bond, or an empty string for a single port."""
+    """Return the LACP mode of a port-channel or bond: "active", "passive" or "off".
+
+    Return an empty string for a port that is not aggregated.
+    """
     if isinstance(end, HostEnd):
         return end.lacp
     return end.port.lacp if end.port.members else ""
@@ -93,7 +103,10 @@ def _is_linux(end: AnyEnd) -> bool:
 
 
 def _are_distinct_vlans(ends: Iterable[AnyEnd]) -> bool:
-    """Return whether the ends use different tags, so that they can be VLAN interfaces on one switch port."""
+    """Return whether the given link ends all use different VLAN tags.
+
+    If so, they can be VLAN interfaces that share one switch port.
+    """
     used: set[int] = set()
     for end in ends:
         if isinstance(end, HostEnd) or end.port.mode != "trunk":
@@ -131,7 +144,9 @@ def _check_ports_used_once(links: Iterable[PhysicalLink], errors: ErrorCollector
 def _merge(
     group: Sequence[PhysicalLink], switches: Mapping[str, Chassis], errors: ErrorCollector
 ) -> LogicalLink:
-    """Pair the members at both ends of the physical links between two logical ports."""
+    """Merge the physical links between two logical ports into one logical link, pairing the member ports at
+    both ends.
+    """
     for link in group if len(group) > 1 else ():
         for key in sorted(link.written.model_fields_set - {"between", "state"}) if link.written else ():
             message = f'"{key}" cannot be set on one member of a port-channel; link the port-channels instead'
@@ -159,7 +174,11 @@ def _shutdown(end: AnyEnd) -> Fault | None:
 
 
 def _members(ends: list[AnyEnd], switches: Mapping[str, Chassis]) -> list[AnyEnd]:
-    """Return one end per member link. Naming a port-channel selects all members, on both MLAG peers."""
+    """Expand the link ends on one side of a logical link to one end per member link.
+
+    A reference to a port-channel expands to all of its member ports, including the member ports on the MLAG
+    peer.
+    """
     first = ends[0]
     if isinstance(first, HostEnd) or not first.port.members or all(end.member for end in ends):
         return ends
@@ -178,7 +197,10 @@ def _members(ends: list[AnyEnd], switches: Mapping[str, Chassis]) -> list[AnyEnd
 
 
 def _negotiate(bundle: LogicalLink, errors: ErrorCollector) -> LogicalLink:
-    """Remove the member links whose modes do not match. An unnamed port matches every mode."""
+    """Remove the member links of a port-channel whose two ends have incompatible LACP modes.
+
+    An unnamed port is compatible with every mode.
+    """
     faults = [_mode_fault(a, b, len(bundle.members)) for a, b in bundle.members]
     matching = tuple(pair for pair, fault in zip(bundle.members, faults, strict=True) if fault is None)
     if not matching:
@@ -219,10 +241,11 @@ def _mode_fault(a: AnyEnd, b: SwitchEnd, count: int) -> Fault | None:
 def _resolve_split(
     bundles: list[LogicalLink], sharing: Sequence[tuple[int, AnyEnd]], errors: ErrorCollector
 ) -> None:
-    """Disconnect the links of a port-channel whose members lead to different logical ports.
+    """Handle a miswired port-channel whose members lead to different logical ports, by disconnecting the
+    affected links.
 
-    LACP selects one partner, and prefers one that answers. A static port-channel sends each frame to only one
-    of its peers, so each of them misses the other frames.
+    LACP selects one partner, and prefers a partner that answers LACPDUs. A static port-channel sends each
+    frame to only one of its peers, so every peer misses some of the frames.
     """
     end = sharing[0][1]
     usable = [index for index, _ in sharing if bundles[index].fault is None]

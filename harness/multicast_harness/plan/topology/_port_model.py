@@ -1,7 +1,7 @@
-"""The port-level model of a network: its switches, its logical links and the VLANs that need planning.
+"""The port-level model of a network: its switches, its logical links and the VLANs to include in the plan.
 
-It applies to networks that use named ports, VLAN tags or VLAN states. In all other networks, every listed
-VLAN is a broadcast domain, and ``ports.assign_ports`` connects them directly.
+The model is used for networks that have named ports, VLAN tags or VLAN states. In all other networks, every
+VLAN in the scenario file is a broadcast domain, and ``ports.assign_ports`` connects those domains directly.
 """
 
 from __future__ import annotations
@@ -26,7 +26,11 @@ from multicast_harness.scenario.values import split_vlan
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class PortModel:
-    """``names`` has the planned VLANs of each switch. ``used`` holds the domains that the hosts reach."""
+    """The port-level model of a network: its switches, logical links and broadcast domains.
+
+    ``names`` includes the VLANs that the plan contains for each switch. ``used`` holds the broadcast domains
+    that the hosts can reach.
+    """
 
     names: Names
     switches: Mapping[str, Chassis]
@@ -38,7 +42,10 @@ class PortModel:
 def build_port_model(
     variant: LoadedVariant, names: Names, errors: ErrorCollector, origin: LoadedVariant
 ) -> PortModel:
-    """Derive the broadcast domains. The timeline and expectations of ``origin`` select additional VLANs."""
+    """Build the port-level model of a scenario's network and derive its broadcast domains.
+
+    VLANs that the timeline or the expectations of the variant ``origin`` refer to are also included.
+    """
     network = variant.scenario.network
     switches = dict(_read_switches(network, names, variant.profiles, errors))
     listed = _with_vlans(
@@ -89,7 +96,10 @@ def _read_switches(
 
 
 def _profile(name: str, own: Mapping[str, Profile]) -> Profile | None:
-    """Return a profile, or None if it is invalid. The error is reported when the switch is configured."""
+    """Return the vendor profile with the given name, or None if the profile is invalid.
+
+    An invalid profile is reported later, when the switch is configured.
+    """
     try:
         return own.get(name) if is_file(name) else load(name)
     except ValueError:
@@ -97,7 +107,10 @@ def _profile(name: str, own: Mapping[str, Profile]) -> Profile | None:
 
 
 def _with_vlans(names: Names, domains: set[Domain], switches: Mapping[str, Chassis]) -> Names:
-    """Return the names with the given VLANs: first the listed ones in file order, then the others by ID."""
+    """Return a copy of the device names in which each switch has the VLANs of the given broadcast domains.
+
+    VLANs that the scenario file lists come first, in file order. The remaining VLANs follow, sorted by ID.
+    """
     found: dict[str, set[int]] = {name: set() for name, chassis in switches.items() if chassis.has_vlans}
     for chassis, vlan in domains:
         if vlan is not None:
@@ -132,7 +145,7 @@ def _texts(node: Node | None) -> Iterator[str]:
 
 
 def _reconfigured_switches(variant: LoadedVariant) -> set[str]:
-    """Return the switches on which a step may start a querier in every VLAN."""
+    """Return the names of the switches on which a timeline step may start a querier in every VLAN."""
     found: set[str | None] = set()
     for step in variant.scenario.timeline:
         found.update((step.start_querier, step.start_mld_querier))
@@ -144,7 +157,9 @@ def _reconfigured_switches(variant: LoadedVariant) -> set[str]:
 def _port_references(
     switches: Mapping[str, Chassis], links: tuple[LogicalLink, ...]
 ) -> dict[str, frozenset[str]]:
-    """Return the ports, member ports and neighbours of each switch with named ports."""
+    """Map each switch that has named ports to the names of its ports, port-channel members and neighbouring
+    devices.
+    """
     found = {name: {*each.numbers, *each.channels} for name, each in switches.items() if each.written.ports}
     for link in links:
         for pair in link.members:

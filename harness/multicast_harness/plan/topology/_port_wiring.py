@@ -1,7 +1,7 @@
-"""Assign planned ports, links and bonds to the logical links of a port-level model.
+"""Convert the logical links of a network's port-level model to the ports, links and bonds of a plan.
 
-A named port keeps its position under ``ports`` as its number, so that it is the same in every variant.
-Unnamed ports get the following numbers.
+A named port is numbered by its position in the switch's ``ports`` section, so its number is the same in every
+variant. Unnamed ports are numbered after the named ports.
 """
 
 from __future__ import annotations
@@ -28,7 +28,10 @@ from multicast_harness.scenario.bonds import Bond, BondMode
 
 
 def wire_ports(model: PortModel, devices: NumberedDevices, mtu: int, errors: ErrorCollector) -> Wiring:
-    """Return the ports and links of a model. ``mtu`` is the default MTU of the network."""
+    """Return the ports and links of a plan, built from the network's port-level model.
+
+    ``mtu`` is the default MTU of the network.
+    """
     return _Wirer(model, devices, mtu, errors).wire()
 
 
@@ -41,7 +44,7 @@ def _owner(end: AnyEnd) -> str:
 
 
 class _Wirer:
-    """Collects the parts of a ``Wiring``, one logical link at a time."""
+    """Builds the ports, links and bonds of a plan (a ``Wiring``) by processing one logical link at a time."""
 
     def __init__(self, model: PortModel, devices: NumberedDevices, mtu: int, errors: ErrorCollector) -> None:
         self._model = model
@@ -72,7 +75,11 @@ class _Wirer:
     # --- ports --------------------------------------------------------------------------------------------
 
     def _find_lanes(self) -> dict[LogicalLink, list[tuple[str, str, int]]]:
-        """Return the planned domains that each link between switches joins, with their tag on the link."""
+        """Map each link between switches to the pairs of broadcast domains that the link connects in the
+        plan.
+
+        Each pair is accompanied by the VLAN tag that its frames carry on the link.
+        """
         lanes: dict[LogicalLink, list[tuple[str, str, int]]] = {}
         for name, chassis in self._model.switches.items():
             for vlan in self._model.names.vlans.get(name, (None,)):
@@ -84,7 +91,10 @@ class _Wirer:
         return lanes
 
     def _number_ports(self) -> dict[tuple[LogicalLink, int], str]:
-        """Return the planned name of the port on each side of each link."""
+        """Assign a numbered port name, such as p3, to the switch port at each end of each link.
+
+        Return the names keyed by link and side.
+        """
         requests: dict[tuple[LogicalLink, int], PortRequest] = {}
         numbers: dict[tuple[LogicalLink, int], int] = {}
         taken: set[tuple[str, int]] = set()
@@ -114,7 +124,9 @@ class _Wirer:
         return {key: f"p{number}" for key, number in numbers.items()}
 
     def _port_mtu(self, link: LogicalLink, side: int) -> int:
-        """Return the smallest MTU among the member links at one side."""
+        """Return the MTU of the port at one end of a logical link, which is the smallest MTU of the port's
+        member links.
+        """
         written = link.link.written
         given = link.a.port_mtu if isinstance(link.a, HostEnd) else None
         given = given if written is None or written.mtu is None else written.mtu[side]
@@ -129,7 +141,10 @@ class _Wirer:
         return min(mtus)
 
     def _add_port(self, link: LogicalLink, side: int, domain: str, tag: int, port: str = "") -> Place:
-        """Record the settings of a link's port in one domain, and return its place."""
+        """Record the settings of the switch port at one end of a link, for one broadcast domain.
+
+        Return the name of the broadcast domain and the name of the port.
+        """
         end, peer = (link.a, link.b) if side == 0 else (link.b, link.a)
         assert isinstance(end, SwitchEnd)
         place = (domain, port or self._ports[link, side])
@@ -190,7 +205,9 @@ class _Wirer:
             self._add_aggregate(link, name, link.a.chassis.written.bond, ends)
 
     def _add_aggregate(self, link: LogicalLink, name: str, bond: Bond | None, ends: Sequence[End]) -> None:
-        """Let the timeline address the members of a link that has several."""
+        """Register a logical link with several member links as a link aggregate, so that timeline steps can
+        refer to each member.
+        """
         if len(link.members) < 2:
             return
         is_static = "off" in map(channel_mode, link.members[0])
@@ -233,7 +250,9 @@ class _Wirer:
         self._wiring.places[host.name] = (planned.device.name, HOST_PORT)
 
     def _wire_bridge_bond(self, links: Sequence[LogicalLink]) -> None:
-        """Plan one bond device for each VLAN of the bridge that a member link carries."""
+        """Plan the bond of a bridge, creating one bond device for each VLAN that the bond's member links
+        carry.
+        """
         bridge = links[0].a
         assert isinstance(bridge, SwitchEnd)
         assert bridge.chassis.written.bond is not None

@@ -1,4 +1,4 @@
-"""Select the disconnections of a plan that keep two hosts from exchanging frames."""
+"""Find the port and VLAN configuration faults in a plan that prevent two hosts from exchanging frames."""
 
 from __future__ import annotations
 
@@ -12,9 +12,10 @@ from multicast_harness.plan.types.model import Plan
 
 
 def find_separating_faults(plan: Plan, sender: str, receiver: str) -> tuple[Disconnection, ...]:
-    """Return the faults that initially separate two hosts, starting with those nearest to the sender.
+    """Return the port and VLAN configuration faults that disconnect two hosts at the start of a scenario.
 
-    The result is empty if the hosts are connected, or if they are simply in different VLANs.
+    The faults nearest to the sender come first. The result is empty if the hosts are connected, or if they
+    are simply in different VLANs.
     """
     hosts = plan.host(sender), plan.host(receiver)
     faults = [fault for fault in plan.disconnections if fault.kind is not DisconnectionKind.SVI_DOWN]
@@ -48,7 +49,11 @@ def find_separating_faults(plan: Plan, sender: str, receiver: str) -> tuple[Disc
 
 
 def _leads_on(fault: Disconnection, position: dict[str, int], here: set[str], there: set[str]) -> bool:
-    """Return whether a fault's link leads from the devices ``here`` to, or towards, the devices ``there``."""
+    """Return whether a faulty link lies on the path between two disconnected parts of the network.
+
+    ``here`` and ``there`` are the devices in the two parts. The link must lead from ``here`` either to or
+    towards ``there``.
+    """
     if fault.peer in here:
         return fault.kind is DisconnectionKind.NATIVE_MISMATCH and fault.peer in position
     return fault.peer in there or fault.peer in position
@@ -59,7 +64,10 @@ def _device(domain: str) -> str:
 
 
 def _distinct(faults: Iterable[Disconnection]) -> tuple[Disconnection, ...]:
-    """Remove the second record of a fault that both ends of a link encounter."""
+    """Remove duplicates from a list of link faults.
+
+    A fault appears twice if it was detected from both ends of a link.
+    """
     first: dict[str, Disconnection] = {}
     for fault in faults:
         first.setdefault(fault.text, fault)

@@ -1,7 +1,8 @@
-"""The VLAN rules of one switch and of each of its connected ports (IEEE 802.1Q).
+"""The VLAN rules of a switch and its connected ports (IEEE 802.1Q).
 
-A frame leaves a port with a tag or without one, and the far port assigns it to a VLAN or drops it. A rule
-that drops the frame is returned as a ``Fault``, with the configuration line that is responsible.
+An egress port sends a frame tagged or untagged, and the ingress port at the other end of the link assigns the
+frame to a VLAN or drops it. If a setting drops the frame, the result is a ``Fault`` that identifies the
+responsible configuration line.
 """
 
 from __future__ import annotations
@@ -16,12 +17,15 @@ from multicast_harness.scenario._switch_ports import DEFAULT_VLAN, SwitchPort
 from multicast_harness.scenario.switches import Switch
 
 UNTAGGED = 0
-"""The tag of a frame without a VLAN tag. 0 is not a valid VLAN ID."""
+"""The VLAN tag value that represents an untagged frame. The value is 0, which is not a valid VLAN ID."""
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class Fault:
-    """A setting that drops frames. Most fields have the same meaning as in ``Disconnection``."""
+    """A switch port or VLAN setting that causes frames to be dropped.
+
+    Most fields have the same meaning as in ``Disconnection``.
+    """
 
     kind: DisconnectionKind
     chassis: str
@@ -29,7 +33,7 @@ class Fault:
     text: str
     line: str
     one_way: bool = False
-    """Whether a real switch may still accept the frames of one direction."""
+    """Whether frames may still cross the misconfigured link in one direction on a real switch."""
 
 
 @dataclass(frozen=True, kw_only=True, eq=False)
@@ -53,7 +57,10 @@ class Chassis:
 
     @property
     def has_every_vlan(self) -> bool:
-        """Whether VLANs exist without being listed. A Linux bridge has no VLAN database."""
+        """Whether every VLAN exists on the switch even if the scenario file does not list that VLAN.
+
+        This applies, for example, to a Linux bridge with named ports, because a bridge has no VLAN database.
+        """
         return not self.written.vlan_aware or (self.is_linux and bool(self.written.ports))
 
     @property
@@ -63,14 +70,20 @@ class Chassis:
 
     @cached_property
     def listed_vlans(self) -> tuple[int | None, ...]:
-        """The VLANs in the file that are broadcast domains, or only None if the switch has no VLANs."""
+        """The IDs of the switch's VLANs in the scenario file that form broadcast domains.
+
+        For a switch without VLANs, the tuple contains only None.
+        """
         if not self.has_vlans:
             return (None,)
         return tuple(dict.fromkeys(map(self.primary, self.written.vlans or (DEFAULT_VLAN,))))
 
     @cached_property
     def ports(self) -> Mapping[str, SwitchPort]:
-        """The named ports. On a switch that is not VLAN-aware, each is in effect a trunk with all VLANs."""
+        """The settings of the switch's named ports.
+
+        On a switch that is not VLAN-aware, every port is treated as a trunk that carries all VLANs.
+        """
         ports = self.written.ports
         if self.written.vlan_aware:
             return ports
@@ -78,12 +91,12 @@ class Chassis:
 
     @cached_property
     def numbers(self) -> Mapping[str, int]:
-        """The port number of each entry under ``ports``."""
+        """Maps the name of each port in the switch's ``ports`` section to its port number."""
         return {name: number for number, name in enumerate(self.written.ports, 1)}
 
     @cached_property
     def channels(self) -> Mapping[str, str]:
-        """The port-channel of each member port."""
+        """Maps the name of each port-channel member to the name of its port-channel."""
         return {member: name for name, port in self.written.ports.items() for member in port.members}
 
     def primary(self, vlan: int) -> int:
@@ -92,16 +105,22 @@ class Chassis:
         return vlan if entry is None or entry.private is None else entry.private.primary
 
     def has_vlan(self, vlan: int) -> bool:
-        """Return whether a VLAN exists. The default VLAN cannot be deleted."""
+        """Return whether a VLAN exists on the switch.
+
+        The default VLAN always exists, because it cannot be deleted.
+        """
         return vlan == DEFAULT_VLAN or self.has_every_vlan or vlan in (self.written.vlans or ())
 
     def vlan_line(self, vlan: int, key: str) -> str:
-        """Return the source line of a key of a listed VLAN."""
+        """Return the file and line number at which the setting ``key`` of a VLAN is configured."""
         lines = (self.written.vlans or {})[vlan].lines
         return lines.get(key) or self.scenario_line((*self.loc, "vlans", str(vlan), key))
 
     def port_line(self, name: str, key: str) -> str:
-        """Return the source line of a key of a port, or else the line that declares the port."""
+        """Return the file and line number at which the setting ``key`` of a switch port is configured.
+
+        If the setting's line is unknown, return the line that declares the port.
+        """
         port = self.written.ports.get(name)
         lines = {} if port is None else port.lines
         return lines.get(key) or lines.get("port") or self.scenario_line((*self.loc, "ports", name, key))
@@ -109,10 +128,11 @@ class Chassis:
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class SwitchEnd:
-    """The port at one end of a link. ``name`` is empty for an unnamed port, whose settings are implied.
+    """The switch port at one end of a link.
 
-    ``member`` is set if the link names one member of the port-channel ``name``. Ends with the same ``key``
-    belong to one logical port. ``wanted`` is the number of an unnamed port, if the file specifies it.
+    ``name`` is empty for an unnamed port, whose settings are derived from the link. ``member`` is set if the
+    link refers to one member of the port-channel ``name``. Link ends with the same ``key`` belong to one
+    logical port. ``wanted`` is the port number that the scenario file specifies for an unnamed port, if any.
     """
 
     chassis: Chassis
@@ -125,25 +145,27 @@ class SwitchEnd:
 
     @property
     def title(self) -> str:
-        """The port as messages name it, e.g. ``Gi1/0/1 of alder``."""
+        """The display name of the switch port for use in messages, such as ``Gi1/0/1 of alder``."""
         return f"{self.name or 'the port'} of {self.chassis.name}"
 
     @property
     def untagged_vlan(self) -> int | None:
-        """The VLAN that the port is configured to send without a tag, or None if there is none."""
+        """The VLAN whose frames the switch port sends untagged, or None if the port has no untagged VLAN."""
         if not self.chassis.has_vlans:
             return None
         vlan = self.port.native if self.port.mode == "trunk" else self.port.vlan
         return vlan if isinstance(vlan, int) else None
 
     def fault(self, kind: DisconnectionKind, key: str, text: str) -> Fault:
-        """Return a fault that the setting ``key`` of this port causes."""
+        """Create a ``Fault`` that attributes dropped frames to the switch port's setting ``key``."""
         chassis = self.chassis
         line = chassis.port_line(self.name, key) if self.name else chassis.scenario_line(self.loc)
         return Fault(kind=kind, chassis=chassis.name, port=self.name, text=text, line=line)
 
     def shutdown(self, member: str) -> Fault | None:
-        """Return the fault if the port, or its member ``member``, is shut down."""
+        """Return a ``Fault`` if the switch port or its port-channel member ``member`` is shut down, and None
+        otherwise.
+        """
         chassis = self.chassis
         for name, port in ((self.name, self.port), (member, chassis.written.ports.get(member))):
             if port is not None and port.state == "down":
@@ -153,7 +175,10 @@ class SwitchEnd:
         return None
 
     def egress(self, vlan: int | None) -> int | Fault:
-        """Return the tag with which the frames of a broadcast domain leave the port."""
+        """Return the VLAN tag with which the switch port sends the frames of a VLAN.
+
+        Return a ``Fault`` if the port does not carry that VLAN.
+        """
         if (fault := self._mode_fault()) is not None or vlan is None:
             return fault or UNTAGGED
         if self.port.mode == "trunk":
@@ -164,7 +189,10 @@ class SwitchEnd:
         return self._vlan_fault(self.port.vlan, "vlan") or UNTAGGED
 
     def ingress(self, tag: int) -> int | Fault | None:
-        """Return the VLAN of the broadcast domain that receives the frames with a tag."""
+        """Return the VLAN to which the switch port assigns incoming frames with the given tag.
+
+        Return None if the switch has no VLANs, or a ``Fault`` if the port drops the frames.
+        """
         if (fault := self._mode_fault()) is not None:
             return fault
         if self.port.mode != "trunk":
@@ -198,7 +226,11 @@ class SwitchEnd:
         return self._vlan_fault(vlan, "native" if is_native else "vlans")
 
     def _vlan_fault(self, vlan: int, key: str) -> Fault | None:
-        """Return the fault if a VLAN that the setting ``key`` selects is missing or suspended."""
+        """Check that a VLAN used by the switch port exists and is not suspended.
+
+        Return None if the VLAN is usable, and a ``Fault`` otherwise. ``key`` is the port setting that refers
+        to the VLAN.
+        """
         chassis = self.chassis
         if not chassis.has_vlan(vlan):
             text = f"VLAN {vlan} does not exist on {chassis.name}, so {self.name or 'the port'} cannot use it"
@@ -218,9 +250,11 @@ class SwitchEnd:
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class HostEnd:
-    """The interface of a node or router, which sends and accepts only frames with ``tag``.
+    """The interface of a node or router at one end of a link.
 
-    For a bond that is one logical port, ``lacp`` is its mode and ``member`` is one of its ``members``.
+    The interface sends and accepts only frames with the VLAN tag ``tag``. For a bond that acts as one logical
+    port, ``lacp`` is the LACP mode, ``members`` lists the member interfaces, and ``member`` is the interface
+    that this link uses.
     """
 
     name: str
@@ -233,5 +267,5 @@ class HostEnd:
 
     @property
     def title(self) -> str:
-        """The interface as messages name it."""
+        """The display name of the host interface for use in messages."""
         return self.name

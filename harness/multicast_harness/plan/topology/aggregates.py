@@ -1,8 +1,9 @@
-"""Link aggregates (bonds that appear as one switch port) and their active member links over time.
+"""Track the active member links of link aggregates over time.
 
-Both ends hash each frame to one of the active links. A link that delivers nothing is removed by both ends
-after three missed LACPDUs. A link that is down is removed as soon as the bond detects it. A static bond
-(balance-xor) monitors only link state. This module uses no I/O or clock.
+A link aggregate is a bond that appears as one switch port. Both ends hash each frame to one of the active
+links. Both ends remove a link that delivers no frames after three missed LACPDUs. A link that is down is
+removed as soon as the bond detects the failure. A static bond (balance-xor) monitors only link state. This
+module uses no I/O or clock.
 """
 
 from __future__ import annotations
@@ -23,10 +24,11 @@ LACP_TIMEOUTS_S = {LacpRate.FAST: FAST_TIMEOUT_S, LacpRate.SLOW: SLOW_TIMEOUT_S}
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class Aggregate:
-    """The bond of ``host``, modelled as a single link between ``ends`` (the host's end first).
+    """A link aggregate of ``host``, modelled as a single link between ``ends``, with the host's end first.
 
-    A trunk has two ends per VLAN. ``member_names`` holds the references that select each member link, if they
-    are not just ``host:eno1`` and so on.
+    For a trunk, ``ends`` contains one pair of ends per VLAN. ``member_names`` lists the names by which a
+    scenario can refer to each member link. If ``member_names`` is empty, the names have the default form
+    ``host:eno1``.
     """
 
     host: str
@@ -44,7 +46,7 @@ def describe_bond(bond: Bond) -> str:
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class Member:
-    """A member link of an aggregate."""
+    """A member link of an aggregated bond, which the switch treats as a single port."""
 
     aggregate: Aggregate
     cable: str
@@ -56,7 +58,7 @@ class Member:
 
     @property
     def names(self) -> tuple[str, ...]:
-        """All references that select the member link."""
+        """All names by which a scenario can refer to the member link."""
         aggregate = self.aggregate
         if not aggregate.member_names:
             return (f"{aggregate.host}:{self.cable}",)
@@ -65,7 +67,10 @@ class Member:
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class MemberTransition:
-    """A member link becoming active or inactive. ``loc`` is the location of the step that caused it."""
+    """A timed event in which a bond's member link becomes active or inactive.
+
+    ``loc`` is the file location of the timeline step that caused the event.
+    """
 
     at_s: float
     aggregate: Aggregate
@@ -82,7 +87,7 @@ class _State:
 
 
 class Aggregates:
-    """Tracks the state of aggregates along a timeline. Calls must be made in chronological order."""
+    """Tracks the state of aggregated bonds during a scenario. Calls must be made in chronological order."""
 
     def __init__(self, found: Iterable[Aggregate]) -> None:
         self._found: Mapping[str, Aggregate] = {aggregate.host: aggregate for aggregate in found}
@@ -91,14 +96,25 @@ class Aggregates:
             aggregate.host: _State(list(aggregate.written.interfaces)) for aggregate in self._found.values()
         }
         self._due: dict[tuple[str, str], tuple[float, bool, str, Loc]] = {}
-        """Pending transitions by (host, member link): time, new state, reason and location."""
+        """The pending state changes of member links, keyed by (host, member link).
+
+        Each value holds the due time, the new state, the reason and the location of the step that caused the
+        change.
+        """
 
     def member(self, name: str) -> Member | None:
-        """Look up a member link by a name such as ``n1:eno2``. Return None if no aggregate has it."""
+        """Look up a member link by a name such as ``n1:eno2``.
+
+        Return None if the name does not refer to a member link of a link aggregate.
+        """
         return next(iter(self._members.get(name, ())), None)
 
     def is_shared(self, name: str) -> bool:
-        """Return whether a member link belongs to several aggregates, one for each VLAN interface on it."""
+        """Return whether a member link belongs to several link aggregates.
+
+        This happens if the link carries several VLAN interfaces, because each VLAN interface has its own
+        aggregate.
+        """
         return len(self._members.get(name, ())) > 1
 
     @cached_property
@@ -112,9 +128,9 @@ class Aggregates:
         return found
 
     def share(self, end: End, cable: str) -> OneCable | None:
-        """Return the share of the frames leaving ``end`` that a member link carries.
+        """Return a selector for the frames that a bond sends from ``end`` over one member link.
 
-        Return None if the link is inactive.
+        Return None if the member link is inactive.
         """
         aggregate = self._by_end[end]
         carrying = self._states[aggregate.host].carrying
@@ -130,15 +146,15 @@ class Aggregates:
     # --- state changes ------------------------------------------------------------------------------------
 
     def is_last(self, member: Member) -> bool:
-        """Return whether all other member links of the bond are down."""
+        """Return whether all member links of a bond other than ``member`` are down."""
         down = self._states[member.aggregate.host].down
         return {*down, member.cable} == set(member.aggregate.written.interfaces)
 
     def changed(self, member: Member, at_s: float, loc: Loc, *, mute: bool) -> None:
         """Schedule the bond's reaction to a change in a member link.
 
-        ``mute`` means that at least one end receives nothing over the link. It does not matter which end:
-        that end either notifies its partner through LACP, or its LACPDUs are lost as well.
+        ``mute`` is true if at least one end receives no frames over the link. The direction does not matter:
+        the affected end either notifies its partner through LACP, or its LACPDUs are lost as well.
         """
         written = member.aggregate.written
         down = member.cable in self._states[member.aggregate.host].down
@@ -170,7 +186,7 @@ class Aggregates:
         self._due[key] = (round(due_s, 9), carries, why, loc)
 
     def until(self, at_s: float) -> Iterator[MemberTransition]:
-        """Apply and yield the transitions that are due by ``at_s``, in chronological order."""
+        """Apply and yield the member link state changes that are due by ``at_s``, in chronological order."""
         while due := [(pending[0], key) for key, pending in self._due.items() if pending[0] <= at_s]:
             _, (host, cable) = min(due)
             yield from self._apply_transition(self._found[host], cable)

@@ -1,8 +1,9 @@
-"""Bonds in a plan, each modelled as a device between a node or bridge and the switches it connects to.
+"""Model each bond as a separate device between a node or bridge and the switches that it connects to.
 
-Like the kernel's bonding driver, n1.bond floods frames between n1 and the active links, and has no tables.
-The standby links of an active-backup bond are up at both ends: their switches flood traffic to them, and the
-node discards it. This module is pure.
+Like the kernel's bonding driver, a bond device such as n1.bond floods frames between n1 and the active links,
+and has no forwarding tables. The standby links of an active-backup bond are up at both ends: the switches
+flood traffic to those links, and the node discards that traffic. The functions in this module have no side
+effects.
 """
 
 from __future__ import annotations
@@ -23,18 +24,22 @@ from multicast_harness.scenario.profiles import DataPlane
 from multicast_harness.scenario.source.duration import text as seconds
 
 HOST_PORT = "bond0"
-"""The bond port that faces the node. This is the interface that the node's programs see."""
+"""The name of the node-facing interface of a bond device. Programs on the node use this interface."""
 _BRIDGE_NUMBER_OFFSET = 5_000_000
-"""The offset added to bridge numbers in bond MAC addresses. It is greater than any node number."""
+"""The offset that is added to a bridge's number to generate the MAC addresses of the bridge's bond.
+
+The offset is greater than any node number, so these addresses cannot clash with the MAC addresses of node
+bonds.
+"""
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class PlannedBond:
-    """The bond of ``host`` as a device, with its member links in file order.
+    """The bond of ``host``, modelled as a separate device, with its member links in file order.
 
     If ``host`` is a bridge, ``stem`` is the link between the bridge and its bond. A bridge with VLANs has one
-    device per VLAN (br.bond.20), with only the member links that carry that VLAN. ``down`` names the member
-    links whose switch port is shut down.
+    bond device per VLAN (br.bond.20), and each device has only the member links that carry its VLAN. ``down``
+    names the member links whose switch port is shut down.
     """
 
     host: str
@@ -46,7 +51,7 @@ class PlannedBond:
 
     @property
     def all_links(self) -> tuple[PlanLink, ...]:
-        """The member links, plus the link to the bridge if there is one."""
+        """The bond's member links, plus the link from the bond to its bridge if a bridge owns the bond."""
         return self.links if self.stem is None else (self.stem, *self.links)
 
     @property
@@ -63,10 +68,11 @@ def bond_requests(
     taken: frozenset[str],
     mistakes: ErrorCollector,
 ) -> tuple[PortRequest, ...]:
-    """Return the switch port requests for a bond's member links, or an empty tuple on error.
+    """Return a request for a switch port for each member link of a bond, or an empty tuple if the bond is
+    invalid.
 
-    ``taken`` holds the existing device names. If the switch treats all member links as one port, that port is
-    the first link's, and its peer is the node.
+    ``taken`` holds the existing device names. If the switch aggregates all member links into one logical
+    port, that port is the port of the first member link and connects directly to the node.
     """
     name = bond_name(device.name)
     if name in taken:
@@ -108,10 +114,11 @@ def planned_bond(
     mtus: Mapping[str, int],
     port_mtu: int | None = None,
 ) -> PlannedBond | None:
-    """Plan the bond of a node or bridge, given the switch ports in ``places``.
+    """Plan the bond of a node or bridge as a separate device.
 
-    For a bridge, ``places`` also maps the bond's name to the bridge port that leads to the bond. Return None
-    if there is no bond, if the bond is a single switch port, or after an error.
+    ``places`` maps each member link to its switch port. For a bridge, ``places`` also maps the bond's name to
+    the bridge port that leads to the bond. Return None if there is no bond, if the bond is aggregated into a
+    single switch port, or if an error has occurred.
     """
     if bond is None or bond.is_aggregate:
         return None

@@ -15,18 +15,23 @@ from multicast_harness.plan.topology.vlans import VlanLink, report_unknown_switc
 from multicast_harness.scenario import network as written
 
 Place = tuple[str, int | None]
-"""A switch (sw1) or one of its VLANs (sw1.20), and the port number if the file specifies one."""
+"""The point at which a link attaches to a switch, as a (name, port number) pair.
+
+The name is a switch (sw1) or one of its VLANs (sw1.20). The port number is None unless the scenario file
+specifies it.
+"""
 
 _PORT = re.compile(r"p([1-9][0-9]{0,3})")
 _MAX_PORTS = 9999
-"""A port's MAC address has room for a four-digit port number."""
+"""The highest port number on a switch. A port's MAC address can hold at most four digits of the number."""
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class PortRequest:
-    """A request for a port on ``switch``: port number ``wanted``, or any free port if that is None.
+    """A request to allocate a port on ``switch``.
 
-    For a host port, ``domain`` is its broadcast domain: the switch or one of its VLANs.
+    ``wanted`` is the requested port number, or None for any free port. For a host port, ``domain`` is the
+    port's broadcast domain: the switch or one of its VLANs.
     """
 
     switch: str
@@ -38,7 +43,10 @@ class PortRequest:
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class Link:
-    """A link between two switches, before port numbers are assigned. ``lanes`` are the VLANs it carries."""
+    """A link between two switches, before port numbers are assigned.
+
+    ``lanes`` lists the VLANs that the link carries, each as a pair of broadcast domains.
+    """
 
     a: Place
     b: Place
@@ -49,9 +57,10 @@ class Link:
 
 
 def read_end(text: str, names: Names, loc: Loc, mistakes: ErrorCollector) -> tuple[Place, ...]:
-    """Resolve ``sw1``, ``sw1.20``, ``sw1:p7`` or ``sw`` (a counted set of switches) to places.
+    """Resolve the name of a link end to (switch, port number) pairs.
 
-    Return an empty tuple on error.
+    The name may be a switch (``sw1``), a VLAN (``sw1.20``), a port (``sw1:p7``) or an entry that defines
+    several switches (``sw``). Return an empty tuple on error.
     """
     name, colon, port = text.partition(":")
     switches = names.expanded(name, names.switches) or names.expanded(name, names.domains)
@@ -75,7 +84,9 @@ def read_end(text: str, names: Names, loc: Loc, mistakes: ErrorCollector) -> tup
 
 
 def check_single_attachment(name: str, entry: written.Nodes, loc: Loc, mistakes: ErrorCollector) -> None:
-    """Report a single node whose only interface lists several switches."""
+    """Report an error if a node definition without a ``count`` lists several switches for its
+    only interface.
+    """
     if entry.count is None and len(set(entry.on)) > 1:
         message = (
             f'{name} has only one interface but lists several switches; set "count: {len(entry.on)}" for one '
@@ -86,7 +97,10 @@ def check_single_attachment(name: str, entry: written.Nodes, loc: Loc, mistakes:
 
 
 def number_ports(requests: tuple[PortRequest, ...], mistakes: ErrorCollector) -> tuple[int, ...]:
-    """Assign each request the port number it specifies, or else the lowest free number on its switch."""
+    """Assign a port number to each port request.
+
+    A request that specifies no number gets the lowest free number on its switch.
+    """
     holders: dict[tuple[str, int], PortRequest] = {}
     for request in requests:
         if request.wanted is not None:
@@ -135,7 +149,10 @@ def read_links(links: written.Links, names: Names, mistakes: ErrorCollector) -> 
 
 
 def laid_out(layout: written.Layout, names: Names) -> Iterator[tuple[str, str]]:
-    """Yield the pairs of switches that a layout connects, with the upstream switch first."""
+    """Yield the pairs of switches that a predefined topology, such as a chain, connects.
+
+    The upstream switch comes first in each pair.
+    """
     first, others = names.switches[:1], names.switches[1:]
     match layout:
         case written.Layout.CHAIN:

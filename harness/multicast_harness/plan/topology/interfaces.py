@@ -1,9 +1,11 @@
-"""Node interfaces. Each is a separate host in the plan, and a node's interfaces share its network stack.
+"""Plan the interfaces of nodes.
 
-``n1`` is the interface with the default route, which programs use unless they specify another, such as
+Each interface is a separate host in the plan, and the interfaces of a node share one network stack. ``n1`` is
+the interface with the default route, which programs use unless they specify another interface, such as
 ``n1.eth1``. Each interface reaches the addresses in its own network directly, as if every network had a
 separate subnet. All other addresses are reached through the default route. If two interfaces are in the same
-network, the first replies for both, as happens with two routes to one subnet. This module is pure.
+network, the first interface sends the replies for both, as happens with two routes to one subnet. This module
+is pure.
 """
 
 from __future__ import annotations
@@ -19,10 +21,12 @@ _ETH0 = "eth0"
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class NodeInterface:
-    """A node interface as specified in the file.
+    """A node interface as specified in the scenario file.
 
-    ``entry`` is the node's entry, rewritten as if this were its only interface. ``index`` is the node's
-    position in an entry with a count. ``node`` is empty for the interface that shares the node's name.
+    ``entry`` is the node's definition, rewritten as if the node had only this interface. If the definition
+    creates several nodes with ``count``, ``index`` is this node's position among those nodes. ``node`` names
+    the node that owns the interface, and is empty for the default-route interface, which has the node's own
+    name.
     """
 
     name: str
@@ -34,7 +38,10 @@ class NodeInterface:
 
 
 def list_node_interfaces(network: Network, names: Names) -> tuple[NodeInterface, ...]:
-    """Return all node interfaces, starting with those that share their node's name."""
+    """Return the interfaces of all nodes.
+
+    The default-route interfaces, which have the same names as their nodes, come first.
+    """
     first: list[NodeInterface] = []
     others: list[NodeInterface] = []
     for written, nodes in network.nodes.items():

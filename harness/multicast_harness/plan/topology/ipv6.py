@@ -85,7 +85,10 @@ def with_ipv6(
     mistakes: ErrorCollector,
     own: Mapping[str, Profile],
 ) -> PlannedNetwork:
-    """Add IPv6 to a planned network. Errors are collected, and the affected parts are left without IPv6."""
+    """Add IPv6 addresses and MLD configuration to a planned network.
+
+    Validation errors are collected, and the devices that have errors are left without IPv6.
+    """
     _check_mtus(planned.hosts, network, names, mistakes)
     hosts = tuple(_hosts(planned.hosts, network, names, mistakes))
     _check_addresses(hosts, network, names, mistakes)
@@ -109,7 +112,11 @@ def with_ipv6(
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class _HostEntry:
-    """A host's entry in the file, its location, and the host's position if the entry has a count."""
+    """A host's definition in the scenario file, with the location of the definition.
+
+    If the definition creates several hosts with ``count``, ``index`` is this host's position among those
+    hosts.
+    """
 
     entry: Nodes | Router
     loc: Loc
@@ -169,7 +176,7 @@ def _hosts(
 def _with_querier(
     host: PlanHost, setting: MldQuerier | bool | None, loc: Loc, mistakes: ErrorCollector
 ) -> PlanHost:
-    """Return the host with its MLD querier added, if it has one."""
+    """Return the host with an MLD querier added if the scenario configures a querier for it."""
     if setting is None:
         return host
     try:
@@ -190,7 +197,7 @@ def _offset_address(address: IPv6Address, steps: int) -> IPv6Address:
 def _check_addresses(
     hosts: tuple[PlanHost, ...], network: Network, names: Names, mistakes: ErrorCollector
 ) -> None:
-    """Check that the addresses are unique and inside the subnet."""
+    """Check that the hosts' IPv6 addresses are unique and inside the subnet."""
     written = _host_entries(network, names)
     holders: dict[IPv6Address, str] = {}
     for host in hosts:
@@ -280,10 +287,11 @@ def resolve_mld_settings(
     complete: bool,
     among: tuple[PlanSwitch, ...],
 ) -> SwitchConfiguration | None:
-    """Apply the MLD settings at ``loc`` and return the new configuration, or None on error.
+    """Apply MLD settings to a switch and return the new configuration, or None on error.
 
-    ``among`` holds all VLANs that the settings apply to, and the settings may name ports in any of them.
-    Unknown port names are reported only if the network is ``complete``.
+    ``loc`` is the location of the settings in the scenario file. ``among`` holds all VLANs that the settings
+    apply to, and the settings may name ports in any of those VLANs. Unknown port names are reported only if
+    ``complete`` is true, which means that no device was omitted because of errors.
     """
     before = len(mistakes)
     named = ports_named_in(

@@ -1,7 +1,7 @@
-"""Link impairments, read from the network and the timeline and accumulated in chronological order.
+"""Accumulate the link impairments from a scenario's network section and timeline in chronological order.
 
-The state of a link end is the list of impairments applied to frames that leave it. Each action carries the
-complete state of the ends it changes, so backends do not need to keep any history.
+The state of a link end is the list of impairments applied to its outgoing frames. Each action carries the
+complete state of the link ends that it changes, so backends do not need to keep any history.
 """
 
 from __future__ import annotations
@@ -20,11 +20,14 @@ from multicast_harness.scenario.network import Link, Network
 from multicast_harness.scenario.timeline import Step
 
 Cable = tuple[End, End]
-"""A link, or one VLAN of a link."""
+"""The two ends of a link. A link that carries several VLANs has a separate pair of ends for each VLAN."""
 
 
 def resolve(impairment: written.Frames) -> Impairment:
-    """Convert a scenario impairment to plan data. A silence becomes total loss of the frames it selects."""
+    """Convert an impairment in the scenario file to its representation in the plan.
+
+    A "silence" step becomes 100% loss of the selected frames.
+    """
     kind = FrameKind.ALL if impairment.only is None else FrameKind(impairment.only.value)
     if not isinstance(impairment, written.Impairment):
         return Impairment(kind=kind, larger_than=impairment.larger_than, loss=1.0)
@@ -46,7 +49,10 @@ def host_cable(host: PlanHost) -> Cable:
 
 
 def host_cables(hosts: Iterable[PlanHost], bonds: Sequence[PlannedBond]) -> tuple[Cable, ...]:
-    """Return the links of all hosts, host end first. A host with a bond contributes its member links."""
+    """Return the links of all hosts, each with the host's end first.
+
+    For a host with a bond, the result contains the bond's member links.
+    """
     bonded = {bond.host for bond in bonds}
     own = (host_cable(host) for host in hosts if host.name not in bonded)
     return (*own, *(link_cable(link) for bond in bonds for link in bond.links))
@@ -58,7 +64,7 @@ def link_cable(link: PlanLink) -> Cable:
 
 
 def physical(lane: Cable) -> Cable:
-    """Return the physical link between two chassis, given one of its VLANs."""
+    """Return the physical link between two switches, given the logical link for one of its VLANs."""
     here, there = (End(device=chassis_of(end.device), port=end.port) for end in lane)
     return here, there
 
@@ -85,7 +91,10 @@ def impaired_at_start(
     bonds: Sequence[PlannedBond],
     mistakes: ErrorCollector,
 ) -> tuple[ImpairedEnd, ...]:
-    """Return the initial impairments for each sending end. Errors are added to ``mistakes``."""
+    """Return the initial impairments of the outgoing frames at each link end.
+
+    Validation errors are added to ``mistakes``.
+    """
     found = _ImpairmentCollector(names, mistakes)
     for loc, name, impair in _host_impairments(network):
         if impair:
@@ -102,7 +111,10 @@ def impaired_at_start(
 
 
 def _host_impairments(network: Network) -> Iterator[tuple[Loc, str, written.CableImpairments]]:
-    """Yield the impairments specified for each host entry, and for each interface of multihomed hosts."""
+    """Yield the link impairments that the scenario file specifies for hosts.
+
+    Each interface of a multihomed host may have separate impairments.
+    """
     for name, nodes in network.nodes.items():
         loc: Loc = ("network", "nodes", name)
         yield loc, name, nodes.impair
@@ -136,7 +148,11 @@ class _ImpairmentCollector:
                 self._ends.setdefault(end, []).append(resolve(impairment))
 
     def _senders(self, cables: Sequence[Cable], sender: str | None, loc: Loc) -> tuple[End, ...]:
-        """Return the ends whose outgoing frames are affected: those of ``sender``, or both if it is None."""
+        """Return the link ends whose outgoing frames are impaired.
+
+        These are the ends that belong to the device ``sender``, or both ends of each link if ``sender`` is
+        None.
+        """
         ends = [end for cable in cables for end in cable]
         if sender is None or not ends:
             return tuple(ends)
@@ -158,23 +174,33 @@ class _ImpairmentCollector:
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class _ActiveImpairment:
-    """An active impairment. ``silence`` is true if a "restore" step ends it."""
+    """An impairment that currently applies to a link end.
+
+    ``silence`` is true if a "silence" step added the impairment, in which case a "restore" step removes it.
+    """
 
     impairment: Impairment
     silence: bool
     cable: str = ""
-    """The member link of a bond that the impairment is limited to, if any."""
+    """The name of the bond member link that the impairment applies to.
+
+    An empty string means that the impairment applies to the whole link.
+    """
     unplugged: bool = False
-    """Whether the impairment represents that member link being down."""
+    """Whether the impairment simulates a bond's member link being down."""
 
     @property
     def is_mute(self) -> bool:
-        """Whether all frames are dropped, including LACPDUs."""
+        """Whether the impairment drops all frames, including LACPDUs."""
         impairment = self.impairment
         return impairment.loss == 1 and impairment.kind is FrameKind.ALL and impairment.larger_than is None
 
     def is_ended_by(self, restored: Impairment, cable: str) -> bool:
-        """Return whether restoring these frames ends this silence. Restoring all frames ends any silence."""
+        """Return whether a "restore" step for the given frames removes this impairment.
+
+        Only impairments added by a "silence" step are removed. A "restore" step that selects all frames
+        removes every such impairment.
+        """
         every = restored.kind is FrameKind.ALL and restored.larger_than is None
         return self.silence and cable in {"", self.cable} and (every or self.impairment == restored)
 
@@ -182,7 +208,8 @@ class _ActiveImpairment:
 class Impairments:
     """Tracks the impairments of every link end along the timeline.
 
-    In all methods, ``cable`` names one member link of a bond, or is empty to select the whole link.
+    In all methods, the ``cable`` argument names one member link of a bond. An empty string selects the whole
+    link.
     """
 
     def __init__(self, start: Iterable[ImpairedEnd], aggregates: Aggregates) -> None:
@@ -194,17 +221,23 @@ class Impairments:
         self._holding = {initial.end for initial in start if any(i.holds_frames for i in initial.impairments)}
 
     def impair(self, ends: Iterable[End], impairment: Impairment, cable: str = "") -> tuple[ImpairedEnd, ...]:
-        """Add an impairment to the given ends."""
+        """Add an impairment to the given link ends."""
         return self._added(tuple(ends), _ActiveImpairment(impairment=impairment, silence=False, cable=cable))
 
     def silence(self, ends: Iterable[End], silence: Impairment, cable: str = "") -> tuple[ImpairedEnd, ...]:
-        """Drop the selected frames until ``restore`` is called. Silencing them again has no effect."""
+        """Drop the selected frames at the given link ends until ``restore`` is called.
+
+        Repeating the call for the same frames has no effect.
+        """
         ends = tuple(ends)
         self.restore(ends, silence, cable)
         return self._added(ends, _ActiveImpairment(impairment=silence, silence=True, cable=cable))
 
     def restore(self, ends: Iterable[End], silence: Impairment, cable: str = "") -> tuple[ImpairedEnd, ...]:
-        """End the silence of the selected frames. Selecting all frames ends every silence."""
+        """Stop dropping the selected frames at the given link ends, undoing a "silence" step.
+
+        Selecting all frames undoes every "silence" step at those ends.
+        """
         return tuple(
             self._set_state(
                 end,
@@ -214,11 +247,11 @@ class Impairments:
         )
 
     def silent(self, ends: Iterable[End], silence: Impairment, cable: str = "") -> bool:
-        """Return whether any of the ends has a silence that ``restore`` would end."""
+        """Return whether ``restore`` would undo a "silence" step at any of the given link ends."""
         return any(active.is_ended_by(silence, cable) for end in ends for active in self._held.get(end, ()))
 
     def mute(self, ends: Iterable[End], cable: str) -> bool:
-        """Return whether a member link drops all frames at any of the ends."""
+        """Return whether a bond's member link drops all frames at any of the given link ends."""
         return any(
             active.is_mute and active.cable == cable for end in ends for active in self._held.get(end, ())
         )
@@ -232,12 +265,12 @@ class Impairments:
         return self.again(ends) if up else self._added(ends, gone)
 
     def impaired(self, ends: Iterable[End], cable: str = "") -> bool:
-        """Return whether any of the ends has an impairment."""
+        """Return whether any of the given link ends has an impairment."""
         held = (active for end in ends for active in self._held.get(end, ()))
         return any(cable in {"", active.cable} and not active.unplugged for active in held)
 
     def repair(self, ends: Iterable[End], cable: str = "") -> tuple[ImpairedEnd, ...]:
-        """Remove all impairments."""
+        """Remove all impairments from the given link ends. A member link that is down stays down."""
         return tuple(
             self._set_state(
                 end,
@@ -251,11 +284,16 @@ class Impairments:
         )
 
     def again(self, ends: Iterable[End]) -> tuple[ImpairedEnd, ...]:
-        """Recompute the state of the ends after a bond's active links have changed."""
+        """Recompute the impairments of the given link ends after a bond's active member links
+        have changed.
+        """
         return tuple(self._set_state(end, self._held.get(end, ())) for end in ends)
 
     def relayed(self, cables: Iterable[Cable]) -> tuple[Cable, ...]:
-        """Return the links that at some point delay frames instead of only dropping them."""
+        """Return the links that need a frame relay because at some point they delay frames.
+
+        Links that only ever drop frames are not included.
+        """
         return tuple(cable for cable in cables if self._holding.intersection(cable))
 
     def _added(self, ends: tuple[End, ...], new: _ActiveImpairment) -> tuple[ImpairedEnd, ...]:
@@ -268,9 +306,10 @@ class Impairments:
         return ImpairedEnd(end=end, impairments=tuple(self._effective(end, held)))
 
     def _effective(self, end: End, held: Iterable[_ActiveImpairment]) -> Iterator[Impairment]:
-        """Yield the effective impairments.
+        """Yield the impairments that currently take effect at a link end.
 
-        Those of a member link apply to the frames it currently carries.
+        An impairment of a bond's member link applies only to the frames that the bond currently sends over
+        that link.
         """
         for active in held:
             if not active.cable:
@@ -280,7 +319,10 @@ class Impairments:
 
 
 def expand_flap(step: Step, at_s: float) -> tuple[tuple[float, Step], ...]:
-    """Expand a flap into timed link-down and link-up steps. Any other step is returned unchanged."""
+    """Expand a link flap step into timed link-down and link-up steps.
+
+    Any other step is returned unchanged.
+    """
     flap = step.flap
     if flap is None:
         return ((at_s, step),)

@@ -63,10 +63,11 @@ _STRICT = 1
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class PlannedNetwork:
-    """The planned devices and links. ``configured`` holds the initial configuration of each switch.
+    """The planned devices and links of a network.
 
-    ``complete`` is false if devices were omitted because of errors. Unknown names may then be just a
-    consequence of those errors.
+    ``configured`` holds the initial configuration of each switch. ``complete`` is false if devices were
+    omitted because of validation errors. In that case, an unknown name in the scenario file may simply refer
+    to an omitted device.
     """
 
     switches: tuple[PlanSwitch, ...]
@@ -75,7 +76,10 @@ class PlannedNetwork:
     routes: tuple[PlanRoute, ...]
     link_locs: tuple[Loc, ...]
     bonds: tuple[PlannedBond, ...]
-    """Bonds with their own devices and links, which are not included in ``switches`` and ``links``."""
+    """The bonds that are modelled as separate devices.
+
+    Their devices and links are not included in ``switches`` and ``links``.
+    """
     aggregates: tuple[Aggregate, ...]
     """Bonds that appear as a single switch port."""
     impaired: tuple[ImpairedEnd, ...]
@@ -84,7 +88,7 @@ class PlannedNetwork:
     warnings: tuple[PlanWarning, ...]
     complete: bool
     wiring: Wiring = field(default_factory=Wiring)
-    """The port names and faults of a network with a port-level model."""
+    """The port names and configuration faults of a network that is modelled port by port."""
 
     def labels(self) -> dict[End, str]:
         """Return the configured name of each named port."""
@@ -153,7 +157,10 @@ def plan_network(
 
 
 def uses_port_model(network: Network) -> bool:
-    """Return whether a network has named ports, tags or VLAN states, from which its domains are derived."""
+    """Return whether a network's broadcast domains must be derived from its port settings.
+
+    This is the case if the network has named ports, VLAN tags or VLAN states.
+    """
     for switch in (*network.switches.values(), *network.bridges.values()):
         vlans = (switch.vlans or {}).values()
         if switch.ports or switch.mlag_peer or not switch.vlan_aware:
@@ -223,7 +230,10 @@ def _aggregates(
 def _unplugged(
     switches: tuple[Device, ...], ports_of: Mapping[str, tuple[Port, ...]], wiring: Wiring
 ) -> Iterator[PlanWarning]:
-    """Warn about switches without links, which a variant creates if it misspells a switch name."""
+    """Warn about switches that have no links.
+
+    A variant creates such a switch by accident if it misspells a switch name.
+    """
     used = {chassis_of(name) for name, ports in ports_of.items() if ports}
     used.update(name for fault in wiring.disconnections for name in (fault.chassis, fault.peer))
     for device in switches:
@@ -268,7 +278,10 @@ def _hosts(
 def _with_querier(
     host: PlanHost, setting: Querier | bool | None, device: Device, network: Network, mistakes: ErrorCollector
 ) -> tuple[PlanHost, ...]:
-    """Return the host with its querier added, if it has one. Return an empty tuple on error."""
+    """Return the host with an IGMP querier added if the scenario configures a querier for it.
+
+    The result is a tuple of one host, or an empty tuple on error.
+    """
     if setting is None:
         return (host,)
     try:
@@ -284,7 +297,10 @@ def _with_querier(
 def _firewalls(
     network: Network, mistakes: ErrorCollector
 ) -> tuple[dict[Loc, tuple[FirewallCommand, ...]], tuple[PlanWarning, ...]]:
-    """Return the firewall of each node entry, keyed by location, and warnings about corrected text."""
+    """Return the firewall commands of each node definition, keyed by its location in the scenario file.
+
+    Also return warnings about typographic characters that were corrected in the rules.
+    """
     firewalls: dict[Loc, tuple[FirewallCommand, ...]] = {}
     warnings: list[PlanWarning] = []
     for name, nodes in network.nodes.items():
@@ -331,7 +347,7 @@ def _tree(network: Network, names: Names, mistakes: ErrorCollector) -> TreeSetti
 def _blocked(
     switches: tuple[str, ...], links: tuple[tuple[PlanLink, Loc], ...], settings: TreeSettings | None
 ) -> tuple[tuple[PlanLink, Loc], ...]:
-    """Return the links, marking those that are up but not in the spanning tree as blocked."""
+    """Return the links, with every link that is up but outside the spanning tree marked as blocked."""
     if settings is None:
         return links
     joined = [(link.a[0], link.b[0]) for link, _ in links]
@@ -349,7 +365,10 @@ def _blocked(
 def _profile(
     device: Device, name: str, own: Mapping[str, Profile], mistakes: ErrorCollector
 ) -> Profile | None:
-    """Return a built-in or custom profile. Errors in a custom profile were reported when it was read."""
+    """Look up a built-in or custom vendor profile. Return None if the profile is unknown or invalid.
+
+    Errors in a custom profile are not repeated, because they were reported when the profile was read.
+    """
     if is_file(name) and name not in own:
         mistakes.add_reported()
         return None
@@ -366,7 +385,10 @@ def _profile(
 
 
 class _PortResolver:
-    """Resolves the ports that settings name. Switch-wide settings are resolved once for all VLANs."""
+    """Resolves the port references in a switch's settings to planned ports.
+
+    Switch-wide settings are resolved only once for all VLANs.
+    """
 
     def __init__(
         self, ports_of: Mapping[str, tuple[Port, ...]], names: Names, mistakes: ErrorCollector
@@ -377,7 +399,7 @@ class _PortResolver:
         self._resolved: dict[tuple[str, Loc], NamedPorts] = {}
 
     def resolve(self, device: Device, settings: SwitchSettings, loc: Loc) -> NamedPorts:
-        """Return the ports of a broadcast domain that the settings at ``loc`` name."""
+        """Resolve the port references in the settings at ``loc`` to the ports of one broadcast domain."""
         chassis = chassis_of(device.name)
         name = chassis if loc == device.loc else device.name
         if (name, loc) not in self._resolved:

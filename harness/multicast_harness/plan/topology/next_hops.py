@@ -1,8 +1,8 @@
 """Unicast routing between networks: the outgoing interfaces and next-hop routers.
 
-A network is a set of switches connected by links, whether up or down. All networks share one subnet, so a
-host treats every other host as a neighbour. Hosts behind a router resolve to that router's MAC address, as
-with proxy ARP (RFC 1027). This module is pure.
+A network is a set of switches connected by links, whether those links are up or down. All networks share one
+subnet, so a host treats every other host as a neighbour. The address of a host behind a router resolves to
+that router's MAC address, as with proxy ARP (RFC 1027). This module has no side effects.
 """
 
 from __future__ import annotations
@@ -15,7 +15,10 @@ from multicast_harness.plan.types.devices import PlanHost, PlanLink, PlanSwitch
 
 
 class NextHops:
-    """Shortest paths across routers. Ties are broken by file order."""
+    """Finds the next-hop router on the shortest path between two networks.
+
+    Ties are broken by the order of the routers in the scenario file.
+    """
 
     def __init__(self, hosts: Iterable[PlanHost], links: Iterable[PlanLink]) -> None:
         self._routers: dict[str, list[PlanHost]] = {}
@@ -32,10 +35,10 @@ class NextHops:
         return bool(self._routers)
 
     def over(self, switch: str, target: str) -> tuple[PlanHost, PlanHost] | None:
-        """Return the ingress and egress interfaces of the next-hop router.
+        """Return the ingress and egress interfaces of the next-hop router between two networks.
 
-        ``switch`` is in the sender's network and ``target`` is in the receiver's. Return None if they are in
-        the same network or there is no path.
+        ``switch`` is a switch in the sender's network, and ``target`` is a switch in the receiver's network.
+        Return None if both switches are in the same network or there is no path.
         """
         here, there = self._networks.get(switch), self._networks.get(target)
         if here is None or there is None or here == there:
@@ -66,7 +69,7 @@ class NextHops:
 
 
 def _networks(switches: Iterable[str], links: Iterable[PlanLink]) -> dict[str, str]:
-    """Map each switch to a representative switch of its network."""
+    """Map each switch to a representative switch of its connected component."""
     joined: dict[str, list[str]] = {}
     for link in links:
         joined.setdefault(link.a[0], []).append(link.b[0])
@@ -97,16 +100,19 @@ class Routes:
         self._next_hops = NextHops(self._hosts, links)
 
     def of(self, node: str) -> Mapping[Address, str]:
-        """Map addresses to the interface through which a node reaches them, omitting the default route.
+        """Return a node's routes as a mapping from destination address to outgoing interface.
 
-        Interfaces are identified by their names in the plan.
+        The default route is omitted. Interfaces are identified by their names in the plan.
         """
         if node not in self._found:
             self._found[node] = dict(self._routes(node))
         return self._found[node]
 
     def interface(self, host: PlanHost, address: Address) -> str:
-        """Return the name of the interface through which a host's node reaches an address."""
+        """Return the name of the interface through which a node sends packets to ``address``.
+
+        ``host`` is any interface of that node.
+        """
         node = host.node or host.name
         return self.of(node).get(address, node)
 

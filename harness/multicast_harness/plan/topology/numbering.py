@@ -18,12 +18,18 @@ from multicast_harness.scenario.network import Network, Nodes, Router
 from multicast_harness.scenario.switches import Switch
 
 _SPARE_ADDRESSES = IPv4Network("198.18.0.0/15")
-"""The range that RFC 2544 reserves for test networks."""
+"""The address range for switches that do not fit in the scenario's subnet.
+
+RFC 2544 reserves this range for test networks.
+"""
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class Device:
-    """A device before its links are resolved. ``loc`` is its location in the file."""
+    """A device with its number and addresses assigned, before its links are resolved.
+
+    ``loc`` is the device's location in the scenario file.
+    """
 
     name: str
     number: int
@@ -32,20 +38,23 @@ class Device:
     address: IPv4Address
     mtu: int
     vlan: int | None = None
-    """The VLAN that this device represents, if it is part of a switch with VLANs."""
+    """The VLAN ID, if this planned device represents one VLAN of a switch. Otherwise the value is None."""
     root: bool = False
     """Whether a switch is the root of the spanning tree."""
     interface: str = "eth0"
     node: str = ""
-    """The owning node, if this is an additional interface of a multihomed node. See ``NodeInterface``."""
+    """The name of the multihomed node that owns this interface.
+
+    The name is set only for a node's additional interfaces. See ``NodeInterface``.
+    """
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class NumberedDevices:
-    """All devices of a network, each paired with its entry in the file."""
+    """All devices of a network, each paired with its entry in the scenario file."""
 
     switches: tuple[tuple[Device, Switch], ...]
-    """A switch with VLANs has one item per VLAN."""
+    """The switches, each paired with its definition. A switch with VLANs appears once per VLAN."""
     nodes: tuple[tuple[Device, Nodes], ...]
     routers: tuple[tuple[Device, Router], ...]
 
@@ -53,10 +62,10 @@ class NumberedDevices:
 def number_devices(
     network: Network, names: Names, mistakes: ErrorCollector, used: Collection[str] | None = None
 ) -> NumberedDevices:
-    """Number the devices in file order and validate their addresses.
+    """Number the devices in scenario file order and validate their addresses.
 
-    ``used`` names the broadcast domains that hosts reach, if they were derived from a port-level model.
-    The user does not control how many there are, so they get whichever addresses are free.
+    ``used`` names the broadcast domains that hosts reach, if the domains were derived from port settings. The
+    user does not control the number of derived domains, so these domains are assigned any free addresses.
     """
     room = AddressPlan(
         subnet=network.subnet,
@@ -89,7 +98,10 @@ def number_devices(
 
 
 def _with_free_addresses(found: NumberedDevices, room: AddressPlan, used: Collection[str]) -> NumberedDevices:
-    """Give each switch without an address in the file a free one, outside the subnet if that is full."""
+    """Assign a free IP address to each switch that has no address in the scenario file.
+
+    If the subnet is full, the address is taken from outside the subnet.
+    """
     automatic = [each.name for each, switch in found.switches if not _has_address(switch, each.vlan)]
     movable = set(automatic)
     taken = {
@@ -124,7 +136,7 @@ def _expanded(name: str, count: int | None) -> tuple[str, ...]:
 
 
 def _offset_address(address: IPv4Address, steps: int) -> IPv4Address:
-    """Return ``address + steps``, clamped to the highest address."""
+    """Return the IPv4 address that is ``steps`` above ``address``, but at most 255.255.255.255."""
     return IPv4Address(min(int(address) + steps, 2**32 - 1))
 
 
@@ -191,7 +203,10 @@ def _routers(network: Network, room: AddressPlan) -> tuple[tuple[Device, Router]
 def _check_addresses(
     devices: Iterable[Device], room: AddressPlan, anywhere: set[str], mistakes: ErrorCollector
 ) -> None:
-    """Check that the addresses are unique, and inside the subnet unless a device is in ``anywhere``."""
+    """Check that the devices' IP addresses are unique and inside the subnet.
+
+    The devices named in ``anywhere`` may have addresses outside the subnet.
+    """
     holders: dict[IPv4Address, str] = {}
     for device in devices:
         vlan = () if device.vlan is None else ("vlans", str(device.vlan))

@@ -28,7 +28,10 @@ def with_labels(text: str, ports: Iterable[Port]) -> str:
 
 
 def _index_ports(switch: str, ports: Iterable[Port], declared: Collection[str]) -> dict[str, dict[int, str]]:
-    """Map each reference (Gi1/0/3, p3, sw1:p3 or a neighbour) to the numbers and names of its ports."""
+    """Build an index from port references to the numbers and names of the matching switch ports.
+
+    A reference is a port name (Gi1/0/3, p3 or sw1:p3) or the name of a neighbouring device.
+    """
     owners = {switch, chassis_of(switch)}
     found: dict[str, dict[int, str]] = {}
     for port in ports:
@@ -51,9 +54,10 @@ def ports_named_in(
     complete: bool,
     declared: Collection[str] = (),
 ) -> NamedPorts:
-    """Resolve the ports named in the settings at ``loc``. See :func:`named_ports` for the other arguments.
+    """Resolve the port references in the switch settings at ``loc``.
 
-    ``declared`` holds the switch's ports and neighbours. Those that are not among ``ports`` select nothing.
+    ``declared`` holds the names of all ports and neighbours of the switch. A declared name that matches no
+    port in ``ports`` selects nothing. See :func:`named_ports` for the other arguments.
     """
     index = cache(lambda: _index_ports(switch, ports, declared))
 
@@ -101,7 +105,9 @@ def ports_named_in(
 
 
 def _check_groups(groups: Iterable[str], settings: Settings, loc: Loc, mistakes: ErrorCollector) -> None:
-    """Check that each group matches the protocol of the settings and can have members."""
+    """Check that each group address in a switch's settings suits the protocol (IGMP or MLD) and can be
+    joined.
+    """
     dialect = Dialect.MLD if isinstance(settings, MldSettings) else Dialect.IGMP
     for text in groups:
         first, last = bounds(text)
@@ -126,11 +132,11 @@ def named_ports(
     several: Mapping[str, tuple[str, ...]],
     complete: bool,
 ) -> tuple[str, ...] | None:
-    """Resolve a list of port names (p3, Gi1/0/3) and neighbour names (n1, sw2) to ports.
+    """Resolve a list of port names (p3, Gi1/0/3) and neighbour names (n1, sw2) to switch ports.
 
-    ``several`` maps the name of an entry with a count to its devices. Such a name selects the ports of all
-    those neighbours. Unknown names are reported only if the network is ``complete``, because they may
-    otherwise be a consequence of other errors.
+    ``several`` maps the name of each definition with a ``count`` to the devices that the definition creates.
+    Such a name selects the ports connected to all of those devices. Unknown names are reported only if the
+    network is ``complete``, because an unknown name may otherwise be a consequence of other errors.
     """
     if written is None:
         return None

@@ -29,14 +29,15 @@ from multicast_harness.plan.types.devices import End, PeerKind, PlanHost, PlanLi
 from multicast_harness.scenario.network import Network
 
 Place = tuple[str, str]
-"""A switch or one of its VLANs, and a port name."""
+"""A switch port, as a pair of the switch or VLAN name and the port name."""
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class Wiring:
-    """The switch port of each host by name, the links between switches, and the bonds.
+    """The physical connections of a network: host ports, links between switches, and bonds.
 
-    The other fields are used only by networks with a port-level model.
+    ``places`` maps each host name to the host's switch port. The fields other than ``places``, ``links`` and
+    ``bonds`` are used only for networks that are modelled port by port.
     """
 
     places: dict[str, Place] = field(default_factory=dict)
@@ -44,21 +45,24 @@ class Wiring:
     bonds: list[PlannedBond] = field(default_factory=list)
     aggregates: list[Aggregate] = field(default_factory=list)
     port_fields: dict[Place, dict[str, Any]] = field(default_factory=dict)
-    """The fields of ``Port`` that the settings of a port determine."""
+    """The ``Port`` field values derived from each switch port's settings, keyed by port."""
     port_names: dict[str, str] = field(default_factory=dict)
     """Maps references to named ports (``alder:Gi1/0/3``) to references to planned ports (``alder:p3``)."""
     access_vlans: dict[str, dict[str, int]] = field(default_factory=dict)
-    """``SwitchEntry.access_vlans`` for each chassis."""
+    """The VLAN ID of each access port, keyed by physical switch. See ``SwitchEntry.access_vlans``."""
     down_hosts: set[str] = field(default_factory=set)
     inactive_ends: set[End] = field(default_factory=set)
-    """The ends of the host links that a fault keeps down, even after a link_up step."""
+    """The ends of host links that stay down because of a configuration fault, even after a link_up step."""
     disconnections: tuple[Disconnection, ...] = ()
 
 
 def assign_ports(
     network: Network, names: Names, devices: NumberedDevices, mistakes: ErrorCollector
 ) -> tuple[dict[str, Place], tuple[tuple[PlanLink, Loc], ...], tuple[PlannedBond, ...]]:
-    """Return the switch port of each host by name, the links between switches, and the bonds."""
+    """Assign switch ports to all hosts and links.
+
+    Return a mapping from host name to switch port, the links between switches, and the bonds.
+    """
     requests, links = _requests(network, names, devices, mistakes)
     numbers = number_ports(requests, mistakes)
     places = {
@@ -97,7 +101,10 @@ def ports_of_switches(
 def _requests(
     network: Network, names: Names, devices: NumberedDevices, mistakes: ErrorCollector
 ) -> tuple[tuple[PortRequest, ...], tuple[Link, ...]]:
-    """Return the port requests (one per host, then two per link) and the links."""
+    """Return the switch port requests and the links between switches.
+
+    There is one request per host, followed by two requests per link.
+    """
     requests: list[PortRequest] = []
     turns: dict[Loc, int] = {}
     taken: frozenset[str] = frozenset()
@@ -136,7 +143,10 @@ def _requests(
 def _bridge_bond_requests(
     devices: NumberedDevices, names: Names, links: tuple[Link, ...], mistakes: ErrorCollector
 ) -> tuple[tuple[PortRequest, ...], tuple[Link, ...]]:
-    """Return the port requests for bridges' bonds, and the bonds that both ends treat as a single link."""
+    """Return the switch port requests for the bonds of bridges, and the links for aggregated bonds.
+
+    An aggregated bond is a bond that both ends treat as a single link.
+    """
     bonds = [(device, switch.bond) for device, switch in devices.switches if switch.bond is not None]
     if not bonds:
         return (), ()
@@ -160,13 +170,13 @@ def _bridge_bond_requests(
 
 
 def _to_bond(bridge: Device) -> PortRequest:
-    """Return the request for the bridge port that leads to the bridge's bond."""
+    """Return the port allocation request for the port that connects a host bridge to its uplink bond."""
     name, loc = bridge.name, (*bridge.loc, "bond")
     return PortRequest(switch=name, domain=name, wanted=None, peer=bond_name(name), loc=loc)
 
 
 def _as_link(bridge: Device, end: PortRequest) -> Link:
-    """Represent a bond that is a single port at both ends as one link."""
+    """Convert a bridge's aggregated bond, which is one logical port at each end, to a single link."""
     return Link(
         a=(bridge.name, None),
         b=(end.switch, end.wanted),
@@ -184,7 +194,10 @@ def _request(
     names: Names,
     mistakes: ErrorCollector,
 ) -> tuple[PortRequest, ...]:
-    """Return the request for a host's port at ``place``, or an empty tuple on error."""
+    """Return the port request that connects a host to the switch given in ``place``.
+
+    The result is a tuple of one request, or an empty tuple on error.
+    """
     name, wanted, loc = place
     domain = access(name, vlan, names, (loc, (*device.loc, "vlan")), mistakes)
     if domain is None:
@@ -196,7 +209,10 @@ def _request(
 def _links(
     links: tuple[Link, ...], requests: tuple[PortRequest, ...], numbers: tuple[int, ...], mtus: dict[str, int]
 ) -> tuple[tuple[PlanLink, Loc], ...]:
-    """Plan one link per VLAN of each physical link. ``requests`` ends with two requests per link."""
+    """Plan one logical link for each VLAN of each physical link.
+
+    The last items of ``requests`` must be the port requests for these links, two per link.
+    """
     first = len(requests) - 2 * len(links)
     planned: list[tuple[PlanLink, Loc]] = []
     for index, link in enumerate(links):
@@ -237,8 +253,8 @@ def _plugs(hosts: tuple[PlanHost, ...], links: tuple[tuple[PlanLink, Loc], ...])
 def _ports(switch: Device, plugs: Iterable[_Plug], mtus: Mapping[str, int | None]) -> tuple[Port, ...]:
     """Build a switch's ports, sorted by number.
 
-    A host port uses its own MTU if one is set, or else the switch's. A port to another switch uses the MTU of
-    its link end.
+    A port connected to a host uses the MTU set for that port, and defaults to the switch's MTU. A port
+    connected to another switch uses the MTU set for that end of the link.
     """
     ports = [_port(switch, plug, plug.mtu or mtus.get(plug.peer[0]) or switch.mtu) for plug in plugs]
     return tuple(sorted(ports, key=lambda port: port.number))

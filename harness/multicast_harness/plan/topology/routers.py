@@ -1,9 +1,9 @@
-"""Routers with several interfaces, and the traffic they forward between them.
+"""Routers with several interfaces, and the traffic that they forward between those interfaces.
 
 As with nodes, each interface is a host in the plan: r1 is the first interface and r1.eth1 is another. A
 router forwards unicast between all of its networks. It forwards multicast according to its static routes and
 decrements the TTL (RFC 1812 section 5.3.1). Link-local groups are never forwarded, regardless of TTL (RFC
-5771 section 4, and RFC 4291 section 2.7 for IPv6). This module is pure.
+5771 section 4, and RFC 4291 section 2.7 for IPv6). This module has no side effects.
 """
 
 from __future__ import annotations
@@ -24,9 +24,9 @@ from multicast_harness.scenario.routes import MulticastRoute
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class RouterInterface:
-    """A router interface as specified in the file.
+    """A router interface as specified in the scenario file.
 
-    ``entry`` is the router's entry, rewritten as if this were its only interface.
+    ``entry`` is the router's definition, rewritten as if the router had only this interface.
     """
 
     name: str
@@ -37,7 +37,10 @@ class RouterInterface:
 
 
 def list_router_interfaces(network: Network) -> tuple[RouterInterface, ...]:
-    """Return all router interfaces, starting with those that share their router's name."""
+    """Return the interfaces of all routers.
+
+    The first interface of each router has the router's own name, and these interfaces are listed first.
+    """
     first: list[RouterInterface] = []
     others: list[RouterInterface] = []
     for name, router in network.routers.items():
@@ -66,7 +69,7 @@ def list_router_interfaces(network: Network) -> tuple[RouterInterface, ...]:
 def plan_routes(
     network: Network, hosts: Iterable[PlanHost], links: Iterable[PlanLink], mistakes: ErrorCollector
 ) -> tuple[PlanRoute, ...]:
-    """Return the multicast routes of all routers. Report an error if they form a loop."""
+    """Return the multicast routes of all routers. Report an error if the routes form a loop."""
     if not any(router.routes for router in network.routers.values()):
         return ()
     switches = {host.name: host.switch for host in hosts}
@@ -96,7 +99,7 @@ def plan_routes(
 
 
 def _domains(switches: Iterable[str], links: Iterable[PlanLink]) -> dict[str, frozenset[str]]:
-    """Map each switch to the set of switches connected to it by links, whether up or down."""
+    """Map each switch to the set of switches that it can reach over links, including links that are down."""
     joined: dict[str, list[str]] = {}
     for link in links:
         joined.setdefault(link.a[0], []).append(link.b[0])
@@ -149,7 +152,10 @@ def _forms_loop(
 
 
 def _covers(route: PlanRoute, other: PlanRoute) -> bool:
-    """Return whether ``route`` covers every group of ``other``. Ranges are either disjoint or nested."""
+    """Return whether the multicast route ``route`` covers every group of the route ``other``.
+
+    The group ranges of two routes are either disjoint or nested.
+    """
     if other.first is None or other.last is None:
         return route.first is None
     return route.includes(other.first) and route.includes(other.last)

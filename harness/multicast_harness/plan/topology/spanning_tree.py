@@ -23,7 +23,10 @@ SwitchPair = tuple[str, str]
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class TreeSettings:
-    """The spanning tree's root, and the delay in scenario time before a link starts forwarding."""
+    """The spanning tree settings: the root switch and the delay before a link starts forwarding.
+
+    The delay is in scenario time.
+    """
 
     root: str
     change_over_s: float
@@ -35,10 +38,11 @@ class TreeSettings:
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class Change:
-    """A spanning tree event at ``at_s``.
+    """A spanning tree event at the time ``at_s``.
 
-    The link numbered ``link`` starts or stops forwarding. If ``link`` is None, ``switches`` are notified of a
-    topology change instead. ``line`` is the line of the step that caused the event.
+    If ``link`` is set, the link with that number starts or stops forwarding. If ``link`` is None, the
+    switches in ``switches`` are notified of a topology change. ``line`` is the scenario file line of the step
+    that caused the event.
     """
 
     at_s: float
@@ -51,7 +55,10 @@ class Change:
 def tree(
     switches: Sequence[str], links: Sequence[SwitchPair], up: Iterable[int], root: str
 ) -> frozenset[int]:
-    """Return the numbers of the forwarding links, chosen from those that are ``up``."""
+    """Compute the spanning tree and return the numbers of the forwarding links.
+
+    ``up`` holds the numbers of the links that are up.
+    """
     order = {name: place for place, name in enumerate(switches)}
     neighbours = _neighbours(switches, links, up)
     far: dict[str, int] = {}
@@ -70,7 +77,11 @@ def tree(
 def _neighbours(
     switches: Sequence[str], links: Sequence[SwitchPair], up: Iterable[int]
 ) -> Mapping[str, Mapping[str, int]]:
-    """Map each switch to its neighbours, and each neighbour to the number of the first link to it."""
+    """Return the adjacency map of the switches.
+
+    For each switch, the result maps each neighbour to the lowest-numbered link that connects the two
+    switches.
+    """
     found: dict[str, dict[str, int]] = {name: {} for name in switches}
     for number in sorted(up):
         a, b = links[number]
@@ -82,7 +93,8 @@ def _neighbours(
 class SpanningTree:
     """Tracks the spanning tree as links go down and come up.
 
-    Call ``switch`` in chronological order, and call ``until`` between those calls.
+    Call ``switch`` for each link change in chronological order. Between link changes, call ``until`` to
+    collect the delayed events.
     """
 
     def __init__(
@@ -100,7 +112,7 @@ class SpanningTree:
         self._waiting: dict[int, tuple[float, int]] = {}
 
     def switch(self, link: int, *, up: bool, at_s: float, line: int) -> tuple[Change, ...]:
-        """Bring a link up or down, and return the immediate changes to other links."""
+        """Bring a link up or down, and return the spanning tree's immediate changes to other links."""
         if up:
             self._up.add(link)
         else:
@@ -116,13 +128,13 @@ class SpanningTree:
         )
 
     def waits(self, link: int) -> bool:
-        """Return whether a link is up and will start forwarding once the tree has converged."""
+        """Return whether a link is up but is waiting for the spanning tree to converge before it forwards."""
         return link in self._waiting
 
     def until(self, at_s: float) -> Iterator[Change]:
-        """Yield the changes that are due by ``at_s``, in chronological order.
+        """Yield the spanning tree events that are due by ``at_s``, in chronological order.
 
-        At any one time, links start forwarding before switches are notified.
+        If events coincide, links start forwarding before switches are notified of the topology change.
         """
         while due := sorted((due_s, number) for number, (due_s, _) in self._waiting.items() if due_s <= at_s):
             first_s = due[0][0]

@@ -1,9 +1,9 @@
 """Plan each VLAN of a switch as a separate broadcast domain, and each trunk as one link per VLAN.
 
 A snooping switch has separate tables, timers and a querier for each VLAN, and VLANs are isolated from each
-other (IEEE 802.1Q). A plan therefore needs no tags. sw1 with VLANs 10 and 20 is planned as two switches,
-sw1.10 and sw1.20, whose ports keep the numbers they have on the chassis. This module resolves the names in a
-file (sw1, sw1.20) to broadcast domains and collects errors.
+other (IEEE 802.1Q). A plan therefore needs no VLAN tags. sw1 with VLANs 10 and 20 is planned as two switches,
+sw1.10 and sw1.20, whose ports keep the numbers they have on the physical switch. This module resolves the
+names in a scenario file (sw1, sw1.20) to broadcast domains and collects errors.
 """
 
 from __future__ import annotations
@@ -29,7 +29,10 @@ def describe_vlans(switch: str, names: Names) -> str:
 
 
 def settings_of(switch: Switch, vlan: int | None, loc: Loc) -> tuple[tuple[SwitchSettings, Loc], ...]:
-    """Return the settings for a broadcast domain with their locations: switch-wide first, then per-VLAN."""
+    """Return the settings for a switch or one of its VLANs, each with its location in the scenario file.
+
+    The switch-wide settings come first, followed by the per-VLAN settings.
+    """
     whole: tuple[SwitchSettings, Loc] = (switch, loc)
     if vlan is None or switch.vlans is None or vlan not in switch.vlans:
         return (whole,)
@@ -39,11 +42,12 @@ def settings_of(switch: Switch, vlan: int | None, loc: Loc) -> tuple[tuple[Switc
 def written_address(
     switch: Switch, vlan: int | None, index: int, planned: tuple[int, ...] = ()
 ) -> tuple[IPv4Address | None, int]:
-    """Return the base address that the file sets for a VLAN of a switch, and the offset to add to it.
+    """Return the base IP address that the scenario file sets for a switch's VLAN, and the offset to add.
 
-    ``index`` is the switch's zero-based position in an entry with a count. An address set for the whole
-    switch goes to its first VLAN, and the other VLANs get the following addresses. ``planned`` holds the
-    VLANs of the plan, and defaults to those in the file.
+    If a definition creates several switches with ``count``, ``index`` is this switch's zero-based position
+    among those switches. An address set for the whole switch is assigned to the first VLAN, and the other
+    VLANs get the following addresses. ``planned`` holds the switch's VLANs in the plan, and defaults to the
+    VLANs in the scenario file.
     """
     vlans: tuple[int | None, ...] = planned or tuple(switch.vlans or (vlan,))
     entry = (switch.vlans or {}).get(vlan or 0)
@@ -52,7 +56,10 @@ def written_address(
 
 
 def is_svi_down(switch: Switch, vlan: int | None) -> bool:
-    """Return whether the interface of a VLAN is down, so that the switch has no address in it."""
+    """Return whether the switch virtual interface (SVI) of a VLAN is down.
+
+    If the SVI is down, the switch has no IP address in that VLAN.
+    """
     entry = (switch.vlans or {}).get(vlan or 0)
     return entry is not None and entry.svi == "down"
 
@@ -122,9 +129,10 @@ def _join_with_or(found: tuple[str, ...]) -> str:
 def access(
     place: str, vlan: int | None, names: Names, locs: tuple[Loc, Loc], mistakes: ErrorCollector
 ) -> str | None:
-    """Return the broadcast domain of an access port, given its ``place`` (sw1 or sw1.20) and ``vlan``.
+    """Return the broadcast domain of an access port, or None on error.
 
-    ``locs`` holds the locations of ``place`` and ``vlan`` in the file. Return None on error.
+    ``place`` names the switch (sw1) or one of its VLANs (sw1.20), and ``vlan`` is the VLAN ID if specified
+    separately. ``locs`` holds the locations of both values in the scenario file.
     """
     loc, vlan_loc = locs
     switch = chassis_of(place)

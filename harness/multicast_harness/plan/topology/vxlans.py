@@ -1,10 +1,10 @@
-"""VXLAN (RFC 7348) overlay networks between hypervisors.
+"""Plan VXLAN (RFC 7348) overlay networks between hypervisors.
 
-A plan represents an overlay as a virtual switch whose links lead to the hypervisors' bridges. A frame that it
-forwards from one bridge to another must cross the underlay between their hypervisors. Broadcast, multicast
-and unknown unicast frames are sent to an underlay group (section 4.2), and all other frames are sent by
-unicast. The hypervisors' membership of that group is represented by a stream without senders, so it is
-joined, learned and explained like any other. This module is pure.
+A plan represents an overlay as a virtual switch whose links lead to the hypervisors' bridges. A frame that
+the virtual switch forwards from one bridge to another must cross the underlay between the two hypervisors.
+Broadcast, multicast and unknown unicast frames are sent to an underlay group (section 4.2), and all other
+frames are sent by unicast. The hypervisors' membership of that group is represented by a stream without
+senders, so the group is joined, learned and explained like any other group. This module is pure.
 """
 
 from __future__ import annotations
@@ -37,7 +37,10 @@ _SWITCH_ACTIONS = frozenset(
 
 
 def with_vxlans(variant: LoadedVariant) -> LoadedVariant:
-    """Return the variant with a switch and links added for each VXLAN. ``plan_vxlans`` reports errors."""
+    """Return the variant with a virtual switch and its links added for each VXLAN.
+
+    Validation errors are reported later, by ``plan_vxlans``.
+    """
     network = variant.scenario.network
     if not network.vxlans:
         return variant
@@ -96,7 +99,10 @@ def plan_vxlans(
     first_stream: int,
     mistakes: ErrorCollector,
 ) -> tuple[PlanVxlan, ...]:
-    """Plan the overlays of a network returned by ``with_vxlans``, and assign their stream numbers."""
+    """Plan the VXLAN overlays and assign a stream number to each overlay.
+
+    ``network`` must already have been processed by ``with_vxlans``.
+    """
     planned = {switch.name: switch for switch in switches}
     holders: dict[int, str] = {}
     found: list[PlanVxlan] = []
@@ -139,7 +145,10 @@ def plan_vxlans(
 
 
 def memberships(vxlans: Iterable[PlanVxlan]) -> tuple[PlanStream, ...]:
-    """Return the streams without senders that make the hypervisors members of their underlay groups."""
+    """Return one stream per VXLAN that makes the hypervisors join the underlay group.
+
+    These streams have no senders.
+    """
     return tuple(
         PlanStream(
             name=vxlan.name,
@@ -162,7 +171,9 @@ def memberships(vxlans: Iterable[PlanVxlan]) -> tuple[PlanStream, ...]:
 
 
 def check_steps(actions: Iterable[Action], vxlans: Iterable[PlanVxlan], mistakes: ErrorCollector) -> None:
-    """Reject steps that treat a VXLAN as a switch, because a VXLAN has no settings or tables."""
+    """Reject timeline steps that treat a VXLAN as a switch, because a VXLAN has no snooping settings or
+    tables.
+    """
     names = {vxlan.name for vxlan in vxlans}
     for action in actions:
         if action.target in names and action.kind in _SWITCH_ACTIONS:
@@ -174,6 +185,6 @@ def check_steps(actions: Iterable[Action], vxlans: Iterable[PlanVxlan], mistakes
 
 
 def with_vxlan_titles(switches: Iterable[PlanSwitch], vxlans: Iterable[PlanVxlan]) -> tuple[PlanSwitch, ...]:
-    """Return the switches, with a descriptive title for those that represent an overlay."""
+    """Return the switches, with a descriptive title added to each virtual switch that represents a VXLAN."""
     titles = {vxlan.name: f"VXLAN {vxlan.vni} over {vxlan.group}" for vxlan in vxlans}
     return tuple(replace(switch, title=titles.get(switch.name, switch.title)) for switch in switches)

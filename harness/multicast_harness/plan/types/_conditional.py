@@ -1,4 +1,7 @@
-"""Assumptions whose relevance is known only after a run."""
+"""Assumptions in a plan that affect a verdict only under certain conditions.
+
+The conditions can be checked only after the scenario has run.
+"""
 
 from __future__ import annotations
 
@@ -13,25 +16,38 @@ class AssumptionCondition(Enum):
     """The condition under which a conditional assumption affects a verdict."""
 
     DEFAULT_USED = "default-used"
-    """One of the switches made a decision that depends on the profile setting."""
+    """The assumption applies if a switch made a decision that depends on the vendor profile's
+    default value.
+    """
     PREDICTED = "predicted"
-    """The model computed the run, so no installed program ran."""
+    """The assumption applies if the result was predicted by simulation, without running the installed
+    program.
+    """
     IN_LAB = "in-lab"
-    """A lab ran the installed program."""
+    """The assumption applies if the real, installed program was run in a lab instead of being simulated."""
     SLOW_ROTATION = "slow-rotation"
-    """The token of the built-in cluster node is slow in relation to the token timeout."""
+    """The assumption applies if token rotation in the built-in corosync model is slow.
+
+    The rotation time is compared with the token timeout.
+    """
     MULTICAST_LOST = "multicast-lost"
-    """A ring of built-in cluster nodes lost its multicast after it had formed."""
+    """The assumption applies if simulated cluster nodes formed a ring and then lost multicast
+    connectivity.
+    """
     INCOMPLETE_START = "incomplete-start"
-    """A node was alone in its ring and had not yet seen all other nodes since it started."""
+    """The assumption applies if a cluster node is alone in its ring and has not yet seen all other nodes.
+
+    Only the time since the node started is considered.
+    """
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class ConditionalAssumption:
-    """An assumption that is reported only for the verdicts for which its condition holds.
+    """An assumption that is reported for a verdict only if a condition holds in that run.
 
-    For ``DEFAULT_USED``, ``subjects`` are the switches that use the profile's value of ``setting`` for
-    ``protocol``. For the other conditions, ``subjects`` contains the name of the traffic.
+    For the condition ``DEFAULT_USED``, ``subjects`` lists the switches that use the vendor profile's value of
+    ``setting`` for ``protocol``. For the other conditions, ``subjects`` contains the name of the scenario's
+    traffic entry.
     """
 
     assumption: Assumption
@@ -42,5 +58,8 @@ class ConditionalAssumption:
 
 
 def without_folder(assumption: Assumption) -> Assumption:
-    """Return the assumption in a form that does not depend on the working directory."""
+    """Return the assumption with the directory removed from its file name.
+
+    The result does not depend on the working directory.
+    """
     return replace(assumption, file=PurePath(assumption.file).name)

@@ -1,4 +1,4 @@
-"""The reasons why a host or a link is not connected in a VLAN."""
+"""Configuration faults that disconnect a host or a link from a VLAN."""
 
 from __future__ import annotations
 
@@ -17,21 +17,28 @@ class DisconnectionKind(Enum):
     VLAN_NOT_ALLOWED = "vlan-not-allowed"
     TAG_MISMATCH = "tag-mismatch"
     NATIVE_MISMATCH = "native-mismatch"
-    """The ends put untagged frames in different VLANs. The plan has a link between those two VLANs."""
+    """The two ends of a link have different native VLANs.
+
+    Untagged frames cross from one VLAN to the other, so the plan contains a link between the two VLANs.
+    """
     LAG_MISMATCH = "lag-mismatch"
     SVI_DOWN = "svi-down"
-    """The switch has no address in the VLAN. Frames are still switched."""
+    """The switch virtual interface (SVI) is down, so the switch has no IP address in the VLAN.
+
+    The switch still forwards frames in that VLAN.
+    """
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class Disconnection:
-    """A setting of the switch ``chassis`` that keeps frames of ``vlan`` from crossing a link.
+    """A switch setting that prevents the frames of a VLAN from crossing a link.
 
-    ``port`` is the configured name of the port, or empty if it has none. ``text`` is a clause that states the
-    fault, and ``line`` is its source: the configuration line, or else the line in the scenario file.
+    ``chassis`` names the switch, and ``vlan`` is the affected VLAN. ``port`` is the configured name of the
+    port, or empty if the port is unnamed. ``text`` is a clause that describes the faulty setting. ``line`` is
+    the line of the setting in the switch configuration, or else in the scenario file.
 
-    ``domain`` is the planned broadcast domain whose frames stop here, which may be at either end of the
-    link. ``peer`` is the host or the chassis that those frames do not reach, or empty for SVI_DOWN.
+    ``domain`` is the planned broadcast domain whose frames are blocked, which may be at either end of the
+    link. ``peer`` is the host or switch that the frames fail to reach, or empty for SVI_DOWN.
     """
 
     kind: DisconnectionKind

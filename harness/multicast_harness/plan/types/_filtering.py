@@ -1,4 +1,7 @@
-"""Evaluate the filters of a plan's switches. The model, the labs and the explanations share this module."""
+"""Evaluate the packet filters of the switches in a plan.
+
+The simulator, the lab backends and the failure explanations all use this module.
+"""
 
 from __future__ import annotations
 
@@ -16,7 +19,10 @@ from multicast_harness.plan.types._filters import FilterRule, SwitchFilter
 from multicast_harness.plan.types.model import End, Plan, PlanHost, PlanSwitch
 
 _MESSAGE_TYPES = {4: (0x11, 0x16, 0x22), 6: (130, 131, 143)}
-"""The types of a query, a report for one group, and a report with group records, by IP version."""
+"""The IGMP and MLD message type numbers, keyed by IP version.
+
+Each tuple holds the types of a query, a single-group report, and an IGMPv3 or MLDv2 report.
+"""
 _ALL_HOSTS: dict[int, Address] = {4: IPv4Address("224.0.0.1"), 6: IPv6Address("ff02::1")}
 _ALL_ROUTERS: dict[int, Address] = {4: IPv4Address("224.0.0.22"), 6: IPv6Address("ff02::16")}
 _packet_in = lru_cache(maxsize=64)(packet_from_frame)
@@ -35,12 +41,15 @@ def dropping_rule(rules: Iterable[FilterRule], packet: Packet) -> FilterRule | N
 
 
 def query_packet(source: Address) -> Packet:
-    """Return a general query from this address."""
+    """Return an IGMP or MLD general query packet with the given source address."""
     return _message(source, _ALL_HOSTS[source.version], _MESSAGE_TYPES[source.version][0])
 
 
 def report_packet(source: Address, group: Address, *, records: bool) -> Packet:
-    """Return a report for a group. With ``records``, it is an IGMPv3 or MLDv2 report."""
+    """Return a membership report packet for a group.
+
+    If ``records`` is true, the packet is an IGMPv3 or MLDv2 report.
+    """
     _, single, several = _MESSAGE_TYPES[group.version]
     return (
         _message(source, _ALL_ROUTERS[group.version], several) if records else _message(source, group, single)
@@ -81,15 +90,16 @@ class ForwardingFilters:
         )
 
     def passes_frame(self, ingress: str, egress: str, frame: bytes) -> bool:
-        """Like ``passes``, but for an IGMP, MLD or PIM frame."""
+        """Return whether the switch may forward a raw IGMP, MLD or PIM frame from one port to another."""
         return self.passes(ingress, egress, _packet_in(frame))
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class LinkFilter:
-    """A switch's filter for one direction of a link, restricted by the source MAC address of a frame.
+    """A switch's packet filter for one direction of a link, optionally limited by source MAC address.
 
-    The filter applies to the addresses in ``only`` (to all if it is empty), but never to ``exempt``.
+    If ``only`` is not empty, the filter applies only to frames from the MAC addresses in ``only``. The filter
+    never applies to frames from the MAC address ``exempt``.
     """
 
     planned: SwitchFilter
@@ -97,16 +107,19 @@ class LinkFilter:
     exempt: bytes = b""
 
     def dropping_rule(self, packet: Packet, source_mac: bytes) -> FilterRule | None:
-        """Return the rule that drops a packet in a frame from this address, or None if it passes."""
+        """Return the filter rule that drops a packet sent from ``source_mac``, or None if no rule drops the
+        packet.
+        """
         if (self.only and source_mac not in self.only) or (self.exempt and source_mac == self.exempt):
             return None
         return dropping_rule(self.planned.rules, packet)
 
 
 def link_filters(plan: Plan) -> dict[End, list[LinkFilter]]:
-    """Return the filters for the frames that leave each link end.
+    """Return the packet filters that apply to the frames leaving each link end.
 
-    They are the egress filters of that end, followed by the ingress filters of the far end.
+    Each list holds the egress filters of the sending end, followed by the ingress filters of the receiving
+    end.
     """
     filtering = [switch for switch in plan.switches if switch.filters]
     macs = {switch.name: switch.mac for switch in plan.switches} | {
@@ -129,10 +142,10 @@ def link_filters(plan: Plan) -> dict[End, list[LinkFilter]]:
 
 
 def dropped_reports(switch: PlanSwitch, host: PlanHost, group: Address) -> bool | None:
-    """Return whether a switch's filters drop a host's reports before the switch learns from them.
+    """Return whether a switch's filters drop a host's membership reports before snooping processes them.
 
-    Return None if that depends on the report's version or path. A switch that does not snoop floods the
-    reports to its neighbours, so all of its filters count.
+    Return None if the result depends on the report's protocol version or path. A switch without snooping
+    floods the reports to its neighbours, so all filters of such a switch are considered.
     """
     packets = [report_packet(report_source(host, group), group, records=records) for records in (False, True)]
     is_attached = switch.name == host.switch

@@ -22,10 +22,11 @@ class FilterKind(Enum):
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class FilterRule:
-    """An ACL entry or firewall rule, which matches the packets that meet all of its conditions.
+    """An ACL entry or firewall rule. A packet matches the rule if it meets all of the rule's conditions.
 
-    The conditions are neither negated nor masked. Unless there are none, one of them selects an IP version.
-    ``line`` is the source line of the rule, if it has one. The implicit deny of an ACL has no ``text``.
+    The conditions use neither negation nor masks. If the rule has any conditions, one condition selects the
+    IP version. ``line`` is the rule's source line, if known. ``text`` is empty for the implicit deny of an
+    ACL.
     """
 
     conditions: tuple[RangeCondition, ...] = ()
@@ -36,17 +37,18 @@ class FilterRule:
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class SwitchFilter:
-    """A stateless filter in one broadcast domain. The first matching rule decides, and other frames pass.
+    """A stateless packet filter in one broadcast domain.
 
-    The ports determine where the filter applies:
+    The first matching rule determines whether a frame is dropped. Frames that match no rule pass. The port
+    fields determine which frames are filtered:
 
-    - With only ``ingress``, to frames received on these ports, before snooping processes them.
-    - With only ``egress``, to frames sent on these ports. If there are ``senders``, it applies only to the
-      frames that these devices originate. Otherwise it applies to all frames except the switch's own.
-    - With both, to frames forwarded from an ingress port to an egress port, after snooping.
+    - If only ``ingress`` is set, frames received on those ports are filtered before snooping.
+    - If only ``egress`` is set, frames sent on those ports are filtered, except for frames that the switch
+      originates. If ``senders`` is also set, only frames that originate from those devices are filtered.
+    - If both are set, frames forwarded from an ingress port to an egress port are filtered after snooping.
 
     ``name`` is the name of the ACL, or a description of the private VLAN. ``line`` is the source line of the
-    setting, unless each port has its own.
+    setting, unless the setting has a separate line for each port.
     """
 
     kind: FilterKind
@@ -58,6 +60,6 @@ class SwitchFilter:
     line: str = ""
 
     def __str__(self) -> str:
-        """Return e.g. ``inbound ACL SERVERS on p1, p2``."""
+        """Describe the filter, e.g. ``inbound ACL SERVERS on p1, p2``."""
         ports = ", ".join(dict.fromkeys((*self.ingress, *self.egress)))
         return " ".join(part for part in (self.kind.value, self.name, "on", ports) if part)

@@ -1,4 +1,7 @@
-"""Plan fields that are serialised only if they are used, so that the plans of other files do not change."""
+"""Optional plan fields, which are serialised only if they differ from their default values.
+
+Adding such a field does not change the serialised plans of scenarios that do not use the field.
+"""
 
 from __future__ import annotations
 

@@ -37,7 +37,7 @@ class ActionKind(Enum):
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class Forgery:
-    """A forged packet that a host's stack would not send.
+    """A crafted packet that a timeline step injects, and that a host's network stack would not normally send.
 
     Times in ``message`` are in scenario time. ``destination`` defaults to the address that the RFCs specify,
     and ``destination_mac`` to the group's MAC address.

@@ -1,4 +1,4 @@
-"""Per-protocol values in a plan: one for IGMP and, if the scenario uses IPv6, one for MLD."""
+"""Per-protocol values in a plan: an IGMP value and, if the scenario uses IPv6, an MLD value."""
 
 from __future__ import annotations
 
@@ -44,4 +44,4 @@ class ByProtocol(Mapping[Dialect, Held_co]):
 
 
 NEITHER: ByProtocol[Never] = ByProtocol({})
-"""The empty mapping."""
+"""An empty per-protocol mapping, which has a value for neither IGMP nor MLD."""

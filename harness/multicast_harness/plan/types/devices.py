@@ -63,15 +63,17 @@ class Port:
 class PlanSwitch:
     """A broadcast domain: a switch without VLANs, or one VLAN of a switch.
 
-    sw1.20 is VLAN 20 of the ``chassis`` sw1. A switch without VLANs is its own chassis, and its ``vlan`` is
-    None. Ports belong to the chassis, so p5 of sw1.10 and p5 of sw1.20 are the same physical port.
+    ``chassis`` names the physical switch, so sw1.20 is VLAN 20 of the chassis sw1. A switch without VLANs is
+    its own chassis, and its ``vlan`` is None. Ports belong to the chassis, so p5 of sw1.10 and p5 of sw1.20
+    are the same physical port.
 
-    Times in ``behaviour`` are in scenario time. If it has no MLD entry, as in a scenario without IPv6, the
-    switch floods all IPv6 multicast.
+    Times in ``behaviour`` are in scenario time. If ``behaviour`` has no MLD entry, as in a scenario without
+    IPv6, the switch floods all IPv6 multicast.
 
-    ``profile`` is the profile name from the file. It is only for display, because the other fields hold
-    everything derived from the profile. ``platform`` is the type of switch being modelled, and ``data_plane``
-    is the implementation that a lab uses. They differ if a native switch is emulated.
+    ``profile`` is the profile name from the scenario file. It is only for display, because the other fields
+    hold everything derived from the profile. ``platform`` is the type of switch being modelled, and
+    ``data_plane`` is the implementation that a lab uses. The two differ if the lab emulates a switch that it
+    could run natively.
     """
 
     name: str
@@ -85,19 +87,34 @@ class PlanSwitch:
     mtu: int
     behaviour: ByProtocol[SnoopingConfig]
     querier_ready: ByProtocol[QuerierConfig]
-    """The querier that a "start querier" step starts. It is set even if no querier runs initially."""
+    """The querier configuration that a "start querier" step activates.
+
+    The configuration is present even if no querier runs initially.
+    """
     platform: DataPlane = DataPlane.EMULATED
     ports: tuple[Port, ...]
     querier_group: str = optional("")
-    """The chassis, if all of its VLANs share one querier state. Its own queries are then untagged."""
+    """The name of the physical switch whose VLANs all share one querier state.
+
+    Such a switch sends its queries untagged. The name is empty if each VLAN has a separate querier state.
+    """
     vlan_aware: bool = optional(True)
-    """Whether the chassis filters VLANs. If not, it passes tags unchanged and VLAN 1 means "untagged"."""
+    """Whether the physical switch performs VLAN filtering.
+
+    A switch without VLAN filtering forwards VLAN tags unchanged, and VLAN 1 then stands for untagged frames.
+    """
     filters: tuple[SwitchFilter, ...] = optional(())
-    """The ACLs, port isolation and firewall rules. A frame must pass all of them."""
+    """The switch's packet filters: ACLs, port isolation and firewall rules.
+
+    A frame must pass every filter.
+    """
 
     @property
     def is_bond(self) -> bool:
-        """Whether the device is a bond, which forwards frames between a node and its links without tables."""
+        """Whether the device is a bond.
+
+        A bond forwards frames between a node and its member links, and has no snooping tables.
+        """
         return not self.behaviour
 
     def snoops(self, group: Address) -> bool:
@@ -120,7 +137,7 @@ class FirewallCommand:
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class HostQuerier:
-    """The querier of a router or node. ``on`` is true if it runs from the start."""
+    """The querier of a router or node. ``on`` is true if the querier runs from the start of the scenario."""
 
     config: QuerierConfig
     on: bool = True
@@ -144,28 +161,41 @@ class PlanHost:
     mtu: int
     up: bool
     starts_s: float = 0.0
-    """The time from which the host is evaluated. It connects and joins its groups shortly before."""
+    """The time from which expectations apply to the host.
+
+    The host brings its link up and joins its groups shortly before that time.
+    """
     forced_version: ByProtocol[int] = NEITHER
     """The protocol version that the host's kernel is forced to use, if the scenario sets one."""
     querier: ByProtocol[HostQuerier] = NEITHER
     emulated: ByProtocol[HostConfig] = NEITHER
-    """The state machines that send reports instead of the kernel, one per protocol in the scenario."""
+    """The configuration of the emulated IGMP and MLD stacks that send reports in place of the kernel.
+
+    There is one entry for each protocol that the scenario uses.
+    """
     firewall: tuple[FirewallCommand, ...] = ()
-    """Commands that run in order before the host joins a group or sends anything."""
+    """The firewall commands that run, in order, before the host joins a group or sends anything."""
     address6: IPv6Address | None = None
     link_local: IPv6Address | None = None
     interface: str = "eth0"
     node: str = ""
-    """The node whose network stack this interface shares, if that node is a separate host in the plan."""
+    """The name of the node that owns this interface and shares its network stack.
+
+    The name is set only for an additional interface of a multihomed node, which the plan represents as a
+    separate host.
+    """
     bond: str = ""
-    """A description of the host's bond, if the bond is a single switch port."""
+    """A description of the host's bond, if the bond is aggregated into a single switch port."""
     strict_reverse_path: bool = False
     """Whether the host uses strict reverse path filtering (rp_filter, RFC 3704 section 2.2)."""
     most_memberships: int = 0
-    """The IPv4 membership limit per socket, if all groups of a stream share a socket. 0 means no limit."""
+    """The maximum number of IPv4 groups that one socket can join, or 0 for no limit.
+
+    The limit applies when all groups of a stream share a socket.
+    """
 
     forwards: bool = False
-    """Whether this is an interface of a router that forwards unicast between several interfaces."""
+    """Whether this host is an interface of a router that forwards unicast traffic between its interfaces."""
 
     @property
     def own_groups(self) -> tuple[IPv6Address, ...]:
@@ -179,7 +209,10 @@ class PlanHost:
         return (*dict.fromkeys(solicited_node(address) for address in addresses), *of_routers)
 
     def address_for(self, group: Address) -> Address:
-        """Return the source address for datagrams to a group (for IPv6, see RFC 6724 section 5, rule 2)."""
+        """Return the source address that the host uses for datagrams sent to a group.
+
+        For IPv6, the choice follows RFC 6724 section 5, rule 2.
+        """
         if isinstance(group, IPv6Address) and group.packed[1] & 0x0F == _LINK_SCOPE:
             return self._require_ipv6(self.link_local)
         return self.unicast_for(group)
@@ -202,9 +235,11 @@ class PlanHost:
 class PlanLink:
     """A link between two switches, or one VLAN of such a link.
 
-    Each end is a (switch, port) pair with its own MTU. A link that the spanning tree has ``blocked`` is
-    connected, but is not ``up`` until the tree changes. A member link of a bond (``a`` is the bond) can be
-    both ``up`` and ``blocked``, which means that it is on standby and carries no traffic.
+    Each end is a (switch, port) pair and has its own MTU. If the spanning tree blocks the link, ``blocked``
+    is true and ``up`` is false until the tree changes.
+
+    The class also represents the member links of a bond, in which case ``a`` is the end at the bond device. A
+    standby member link has both ``up`` and ``blocked`` set, and carries no traffic.
     """
 
     a: tuple[str, str]
@@ -230,12 +265,18 @@ class End:
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class ImpairedEnd:
-    """The impairments applied to frames that leave a link end. With none, frames pass unchanged."""
+    """The impairments applied to frames that leave a link end.
+
+    If there are no impairments, frames pass unchanged.
+    """
 
     end: End
     impairments: tuple[Impairment, ...]
 
 
 def targets_bond_member(impaired: Iterable[ImpairedEnd]) -> bool:
-    """Return whether any impairment targets a single member link, to which frames are assigned by hash."""
+    """Return whether any impairment applies to only one member link of a bond.
+
+    Such an impairment affects the frames that the bond hashes to that link.
+    """
     return any(impairment.cable is not None for end in impaired for impairment in end.impairments)

@@ -11,7 +11,7 @@ from multicast_harness.net.wire.membership import Address
 from multicast_harness.plan.types.by_protocol import NEITHER, ByProtocol
 
 UNBOUNDED = 1_000_000_000
-"""The value used as the upper bound of a tool statistic that has no upper bound."""
+"""The placeholder upper bound for a probe tool statistic when the expectation sets no upper limit."""
 
 
 class Audience(Enum):
@@ -25,12 +25,14 @@ class Audience(Enum):
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class Subject:
-    """The datagrams that an expectation covers: those of ``streams`` and ``senders`` due in [from_s,
-    until_s).
+    """The datagrams and receivers that an expectation covers.
 
-    ``audience`` selects the receivers. MEMBERS are the hosts that had joined when the datagram was sent,
-    excluding the sender. NON_MEMBERS are the other nodes, ROUTER_PORTS are the routers, and NAMED are the
-    hosts in ``names``.
+    A datagram is covered if it belongs to one of ``streams``, comes from one of ``senders``, and is scheduled
+    in [from_s, until_s).
+
+    ``audience`` selects the receivers. MEMBERS are the hosts that had joined the group when the datagram was
+    sent, excluding the sender. NON_MEMBERS are the other nodes, ROUTER_PORTS are the routers, and NAMED are
+    the hosts in ``names``.
     """
 
     streams: tuple[int, ...]
@@ -53,7 +55,10 @@ class Origin:
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class ExpectDelivery:
-    """The loss ratio of each sender-receiver pair is within the bounds. "all" is (0, 0), "none" is (1, 1)."""
+    """An expectation that the loss ratio of each sender-receiver pair is within the given bounds.
+
+    Expecting delivery of "all" datagrams gives the bounds (0, 0), and expecting "none" gives (1, 1).
+    """
 
     where: Origin
     subject: Subject
@@ -63,7 +68,11 @@ class ExpectDelivery:
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class ExpectMatrix:
-    """For each sender, the listed receivers get every datagram and the rest of the audience gets none."""
+    """An expectation that specifies which hosts receive the datagrams of each sender.
+
+    The receivers listed for a sender must get every datagram. The other hosts that the expectation covers
+    must get no datagrams from that sender.
+    """
 
     where: Origin
     subject: Subject
@@ -72,7 +81,11 @@ class ExpectMatrix:
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class ExpectStop:
-    """Each pair receives every datagram up to one due in [earliest_s, latest_s], and none after that."""
+    """An expectation that delivery stops within a time window.
+
+    For each sender-receiver pair, the last datagram received must have been scheduled in [earliest_s,
+    latest_s], and all earlier datagrams must arrive.
+    """
 
     where: Origin
     subject: Subject
@@ -82,7 +95,11 @@ class ExpectStop:
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class ExpectHeal:
-    """Each pair receives every datagram due from ``by_s`` until the end of the subject's window."""
+    """An expectation that delivery recovers by a deadline.
+
+    For each sender-receiver pair, every datagram scheduled between ``by_s`` and the end of the expectation's
+    time window must arrive.
+    """
 
     where: Origin
     subject: Subject
@@ -92,7 +109,10 @@ class ExpectHeal:
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class ExpectSilence:
-    """The longest time for which a receiver gets nothing from any sender is within the bounds."""
+    """An expectation on the longest interval in which a receiver gets no datagram from any sender.
+
+    The length of the interval must be within the given bounds.
+    """
 
     where: Origin
     subject: Subject
@@ -102,7 +122,10 @@ class ExpectSilence:
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class ExpectLoad:
-    """Bounds on the fraction of other hosts' datagrams that reaches non-members."""
+    """An expectation on the amount of multicast traffic that is flooded to non-member hosts.
+
+    The bounds apply to the fraction of other hosts' datagrams that reaches hosts outside the group.
+    """
 
     where: Origin
     subject: Subject
@@ -112,10 +135,11 @@ class ExpectLoad:
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class ExpectTables:
-    """The expected tables of a switch at a given time, or the elected querier of a querying host.
+    """The expected snooping tables of a switch at a given time.
 
-    Ports are given by name (p3). Fields that are None and protocols without an entry are not checked. A
-    ``querier`` entry of None means that the switch must not know of any querier.
+    For a host that runs a querier, the expectation specifies the elected querier instead. Ports are given by
+    name (p3). Fields that are None and protocols without an entry are not checked. A ``querier`` entry of
+    None means that the switch must not know of any querier.
     """
 
     where: Origin
@@ -148,13 +172,13 @@ class ExpectQueries:
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class ExpectReport:
-    """Bounds on the statistics that a probe tool on ``hosts`` reports about ``peers``.
+    """An expectation on the statistics that a probe tool, running on ``hosts``, reports about ``peers``.
 
     The bounds apply to every pair of a host and a different peer. Fields that are None are not checked. Loss
-    is a fraction of all requests, even if the tool only counts from its first reply. ``first`` is the
-    sequence number of the first reply and ``last_s`` is the time of the last. ``distance`` is in hops, and
-    ``size`` is the UDP payload of the largest reply in bytes. ``status`` is the tool's exit status on each of
-    ``hosts``.
+    is a fraction of all requests, even if the tool only starts counting at its first reply. ``first`` is the
+    sequence number of the first reply, and ``last_s`` is the time of the last reply. ``distance`` is in hops,
+    and ``size`` is the UDP payload of the largest reply in bytes. ``status`` is the tool's exit status on
+    each of ``hosts``.
     """
 
     where: Origin
@@ -163,7 +187,7 @@ class ExpectReport:
     hosts: tuple[str, ...]
     peers: tuple[str, ...]
     ended_by_s: float
-    """The time by which the tool is guaranteed to have exited."""
+    """The scenario time by which the probe tool is guaranteed to have exited."""
     loss: tuple[float, float] | None = None
     duplicates: tuple[int, int] | None = None
     first: tuple[int, int] | None = None
@@ -175,7 +199,7 @@ class ExpectReport:
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class ExpectCluster:
-    """The expected rings of a cluster at a given time.
+    """The expected Totem ring membership of a cluster at a given time.
 
     ``whole`` specifies whether all nodes must be in one ring. ``members`` maps a node to the members of its
     ring. ``quorate`` lists the nodes that have quorum. ``new_rings`` bounds the total number of ring changes
@@ -194,9 +218,10 @@ class ExpectCluster:
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class ExpectFound:
-    """Each of ``hosts`` discovers each of ``others`` within ``within_s`` seconds of both having started.
+    """An expectation that each host in ``hosts`` discovers each node in ``others``.
 
-    If ``others`` is empty, the hosts must not discover any node.
+    Discovery must complete within ``within_s`` seconds after both have started. If ``others`` is empty, the
+    hosts must not discover any node.
     """
 
     where: Origin
@@ -205,7 +230,7 @@ class ExpectFound:
     others: tuple[str, ...]
     within_s: float
     by_s: float
-    """The time at which the last pair is evaluated."""
+    """The latest discovery deadline among all pairs of nodes that the expectation covers."""
 
 
 Expectation = (

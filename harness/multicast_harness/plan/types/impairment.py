@@ -35,16 +35,20 @@ class FrameKind(Enum):
 
 @cache
 def kinds_of(to: FrameKind | None, hops: int) -> frozenset[FrameKind]:
-    """Return the kinds that match a datagram. ``to`` is MULTICAST, UNICAST, or None for a broadcast."""
+    """Return the frame kinds that an impairment can use to match a datagram.
+
+    ``to`` is MULTICAST, UNICAST, or None for a broadcast.
+    """
     found = {FrameKind.ALL, *(() if to is None else (to,)), *((FrameKind.LAST_HOP,) if hops == 1 else ())}
     return frozenset(found)
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class OneCable:
-    """Selects the frames that a bond sends over member link ``number`` (zero-based) out of ``count``.
+    """Selects the frames that a bond hashes to one of its member links.
 
-    ``name`` is the name of the member link, e.g. ``n1:eno2``.
+    ``number`` is the zero-based index of the link among the ``count`` active links. ``name`` is the name of
+    the member link, e.g. ``n1:eno2``.
     """
 
     name: str
@@ -84,7 +88,9 @@ class Impairment:
 
     @property
     def holds_frames(self) -> bool:
-        """Whether a drop rule is not enough to implement the impairment, so that frames must be relayed."""
+        """Whether the impairment requires frames to be relayed, because a drop rule alone cannot implement
+        it.
+        """
         return bool(self.delay_s or self.duplicate or self.rate_bit_s or self.cable)
 
     @property
@@ -101,7 +107,7 @@ class Impairment:
         return words if self.cable is None else f"{words or 'frames'} {self.cable}"
 
     def __str__(self) -> str:
-        """Return e.g. ``loss 20%, delay 20 ms +- 5 ms for multicast``."""
+        """Describe the impairment, e.g. ``loss 20%, delay 20 ms +- 5 ms for multicast``."""
         effects = []
         if self.loss:
             effects.append("all frames dropped" if self.loss == 1 else f"loss {_share(self.loss)}")

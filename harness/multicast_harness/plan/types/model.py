@@ -98,7 +98,10 @@ __all__ = [
 
 @dataclass(frozen=True, kw_only=True)
 class Plan:
-    """A resolved variant. The class has no slots so that frequent lookups can be cached."""
+    """A scenario variant with all names, ports, addresses and times resolved.
+
+    The class does not use ``__slots__``, so that the results of frequent lookups can be cached.
+    """
 
     title: str
     file: Path
@@ -110,7 +113,10 @@ class Plan:
     prefix_length: int
     prefix_length6: int = 64
     ipv6: bool = False
-    """Whether hosts may send background IPv6 traffic. If not, captures hold only scenario traffic."""
+    """Whether hosts may send background IPv6 traffic.
+
+    If false, packet captures contain only the traffic that the scenario defines.
+    """
     switches: tuple[PlanSwitch, ...]
     hosts: tuple[PlanHost, ...]
     links: tuple[PlanLink, ...]
@@ -120,21 +126,27 @@ class Plan:
     impaired: tuple[ImpairedEnd, ...] = ()
     """The initial link impairments."""
     relayed: tuple[tuple[End, End], ...] = ()
-    """The links that delay frames at some point, and so need more than a drop rule."""
+    """The links that need a frame relay.
+
+    These links delay frames at some point in the scenario, which a drop rule cannot do.
+    """
     streams: tuple[PlanStream, ...]
     tools: tuple[PlanTool, ...] = ()
     actions: tuple[Action, ...]
     expectations: tuple[Expectation, ...]
     quirk: str = ""
-    """The reason why a real kernel and the model may diverge. If it is empty, they must agree."""
+    """The reason why results from a real kernel may differ from the model's prediction.
+
+    If the string is empty, the results must agree.
+    """
     warnings: tuple[Problem, ...] = ()
     """Warnings about input that was corrected or is probably unintended."""
     assumptions: tuple[Assumption, ...] = ()
-    """Input that the plan ignores, guesses or approximates."""
+    """Notes on the parts of the scenario's input files that the plan ignores, guesses or approximates."""
     conditional_assumptions: tuple[ConditionalAssumption, ...] = ()
-    """Assumptions that matter only in some runs. Each verdict lists those that it depends on."""
+    """Assumptions that matter only in some runs. Each verdict lists the assumptions that it depends on."""
     disconnections: tuple[Disconnection, ...] = optional(())
-    """The port and VLAN settings that keep a host or a link from carrying a planned VLAN."""
+    """The port and VLAN misconfigurations that disconnect a host or a link from a planned VLAN."""
 
     @property
     def name(self) -> str:
@@ -143,7 +155,9 @@ class Plan:
 
     @property
     def impaired_ever(self) -> Iterator[ImpairedEnd]:
-        """All impairments, whether initial or set by an action."""
+        """All link impairments in the plan, both those present at the start and those added by timeline
+        actions.
+        """
         yield from self.impaired
         yield from (end for action in self.actions for end in action.impaired)
 
@@ -164,18 +178,27 @@ class Plan:
 
     @cached_property
     def query_recording_hosts(self) -> frozenset[str]:
-        """The hosts whose received queries are recorded because an expectation refers to them."""
+        """The names of the hosts that record the IGMP and MLD queries they receive.
+
+        A host records queries only if an expectation checks the number of queries at that host.
+        """
         found = (
             expectation.hosts for expectation in self.expectations if isinstance(expectation, ExpectQueries)
         )
         return frozenset(host for hosts in found for host in hosts)
 
     def links_of_bond(self, host: str) -> tuple[PlanLink, ...]:
-        """Return the member links of a host's multi-switch bond, bond end first. Empty if it has none."""
+        """Return the member links of a host's bond, if the bond is modelled as a separate device.
+
+        The first end of each link is at the bond. Return an empty tuple if the host has no such bond.
+        """
         return self._links_of_bonds.get(self._hosts[host].switch, ())
 
     def place_of(self, host: PlanHost) -> tuple[str, str]:
-        """Return the switch and port that a host is initially connected to, looking through its bond."""
+        """Return the switch and port that a host is initially connected to.
+
+        For a host with a bond, return the switch and port of the active member link.
+        """
         carrying = (link.b for link in self.links_of_bond(host.name) if link.carries)
         return next(carrying, (host.switch, host.port))
 
@@ -193,11 +216,14 @@ class Plan:
         return self._switches[name]
 
     def port_label(self, device: str, port: str) -> str:
-        """Return the configured name of a device's port, or ``port`` itself if it has none."""
+        """Return the configured name of a device's port, or ``port`` unchanged if no name is configured."""
         return self._labels.get((device, port), port)
 
     def stream(self, number: int) -> PlanStream:
-        """Return a stream by its on-the-wire number. Raises KeyError if it does not exist."""
+        """Return the stream with the given number, which is the number carried in its datagrams.
+
+        Raises KeyError if there is no such stream.
+        """
         return self._streams[number]
 
     @cached_property

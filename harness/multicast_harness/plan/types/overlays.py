@@ -17,11 +17,11 @@ PORT = 4789
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class PlanVxlan:
-    """An overlay network.
+    """A VXLAN overlay network in a plan.
 
-    ``name`` is the name of the switch that represents it. ``stream`` is the number of the stream that
-    represents the hypervisors' group membership. ``endpoints`` maps each port of the switch to the host that
-    terminates it.
+    ``name`` is the name of the virtual switch that represents the overlay. ``stream`` is the number of the
+    stream that represents the hypervisors' membership of the underlay group. ``endpoints`` maps each port of
+    the virtual switch to the host that acts as its tunnel endpoint.
     """
 
     name: str
@@ -31,18 +31,21 @@ class PlanVxlan:
     stream: int
     endpoints: tuple[tuple[str, str], ...]
     on_port: tuple[str, ...] = ()
-    """Hosts whose interface is a bridge but which join the group on its port, where the traffic is lost."""
+    """The hosts that join the underlay group on a bridge port instead of on the bridge interface.
+
+    These hosts do not receive the group's traffic.
+    """
 
     @property
     def hosts(self) -> dict[str, str]:
-        """The endpoint hosts, keyed by port."""
+        """Maps each port of the VXLAN to the host that is the tunnel endpoint for that port."""
         return dict(self.endpoints)
 
 
 def carriers(
     vxlans: Iterable[PlanVxlan], hosts: Mapping[str, PlanHost], links: Iterable[PlanLink]
 ) -> frozenset[str]:
-    """Return the switches of the underlay networks, including those reached through routers."""
+    """Return the switches of the VXLAN underlay networks, including switches reached through routers."""
     joined: dict[str, list[str]] = {}
     for link in links:
         joined.setdefault(link.a[0], []).append(link.b[0])

@@ -12,7 +12,10 @@ from multicast_harness.plan.types._optional import optional
 ROUNDING = 1e-6
 """The tolerance for floating-point rounding errors, as a fraction of a stream's period."""
 _UNICAST_TTL = 64
-"""The Linux default for unicast (net.ipv4.ip_default_ttl, net.ipv6.conf.all.hop_limit)."""
+"""The default TTL or hop limit of unicast packets on Linux.
+
+See net.ipv4.ip_default_ttl and net.ipv6.conf.all.hop_limit.
+"""
 
 
 class Cast(Enum):
@@ -24,15 +27,16 @@ class Cast(Enum):
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class PlanStream:
-    """A stream in which each of ``senders`` sends every ``period_s`` seconds, starting at ``start_s``.
+    """A stream of datagrams. Each sender transmits every ``period_s`` seconds, starting at ``start_s``.
 
-    A MULTICAST stream sends one datagram to ``group``. Its ``receivers`` are the hosts that join at the
-    start, either for any source or, if ``source_specific``, for each sender. A UNICAST stream sends one
-    datagram to each of ``receivers`` except the sender.
+    In each period, a MULTICAST stream sends one datagram to ``group``. The ``receivers`` are the hosts that
+    join at the start, either for any source or, if ``source_specific`` is true, for each sender. A UNICAST
+    stream sends one datagram to each of ``receivers`` except the sender.
 
-    ``watchers`` are the hosts that are not members throughout the run. Any of the stream's datagrams that
-    reach their interfaces are recorded too. ``number`` identifies the stream on the wire. Several streams can
-    share a ``name``: a mesh has two, and traffic to several groups has one per group.
+    ``watchers`` are the hosts that are not group members for the whole run. Datagrams of the stream that
+    reach a watcher's interface are also recorded. ``number`` identifies the stream on the wire. Several
+    streams can share a ``name``: a mesh has two streams, and traffic to several groups has one stream per
+    group.
     """
 
     name: str
@@ -50,7 +54,10 @@ class PlanStream:
     start_s: float
     stop_s: float
     source_port: int = optional(0)
-    """The UDP source port in the model. 0 selects an ephemeral port."""
+    """The UDP source port of the stream's datagrams in the simulator.
+
+    A value of 0 selects an ephemeral port.
+    """
 
     @property
     def hops(self) -> int:

@@ -1,4 +1,7 @@
-"""The context for planning a probe tool: its scenario entry and the resolved fields common to all tools."""
+"""The context for planning a probe tool.
+
+The context holds the tool's entry in the scenario file and the resolved fields that all tools have in common.
+"""
 
 from __future__ import annotations
 
@@ -13,7 +16,7 @@ Written = TypeVar("Written", bound=ToolUse)
 
 
 class Common(TypedDict):
-    """The fields that all tool classes share, except for ``hosts``."""
+    """The fields that all planned probe tools have in common, except for ``hosts``."""
 
     name: str
     number: int
@@ -25,7 +28,7 @@ class Common(TypedDict):
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class Use(Generic[Written]):
-    """One use of a tool in a scenario, with helpers to resolve names and collect errors."""
+    """A probe tool's entry in a scenario file, with helpers that resolve names and collect errors."""
 
     written: Written
     common: Common
@@ -33,11 +36,16 @@ class Use(Generic[Written]):
     mistakes: ErrorCollector
 
     def mistake(self, key: str | Loc, message: str) -> None:
-        """Add an error at a key, or a path of keys, within the tool's entry."""
+        """Add a validation error at a key, or a path of keys, within a probe tool's entry in the scenario
+        file.
+        """
         self.mistakes.add(self._place(key), message)
 
     def node(self, key: str, name: str, among: tuple[str, ...]) -> bool:
-        """Return whether ``name`` is in ``among``, and report an unknown node if it is not."""
+        """Return whether ``name`` is one of the node names in ``among``.
+
+        If the name is not listed, an "unknown node" error is also reported.
+        """
         return self.names.known("node", name, among, self._place(key), self.mistakes)
 
     def hosts(
@@ -51,7 +59,7 @@ class Use(Generic[Written]):
     ) -> tuple[str, ...]:
         """Resolve the nodes that run the tool, and report an error if there are fewer than ``least``.
 
-        "all" expands to every node except ``but``.
+        The name "all" expands to every node except the node named by ``but``.
         """
         before = len(self.mistakes)
         everyone = tuple(name for name in self.names.nodes if name != but)

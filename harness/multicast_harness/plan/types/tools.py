@@ -18,11 +18,16 @@ if TYPE_CHECKING:  # avoids a circular import
     from multicast_harness.plan.types.tool_use import Use
 
 STREAMS_PER_TOOL = 2
-"""The stream numbers reserved per tool: the first for multicast replies, and the second for unicast."""
+"""The number of stream numbers reserved for each probe tool.
+
+The first number is for multicast replies, and the second is for unicast replies.
+"""
 
 
 class Made(Enum):
-    """The implementation that runs in a lab: the harness's built-in one or the installed program."""
+    """The implementation of a probe tool that a lab runs: the harness's built-in version or the installed
+    program.
+    """
 
     NATIVE = "native"
     SYSTEM = "system"
@@ -30,14 +35,14 @@ class Made(Enum):
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class PlanTool(ABC):
-    """A tool that runs on ``hosts`` from ``start_s`` until it exits or is interrupted at ``stop_s``.
+    """A probe tool that runs on ``hosts`` from ``start_s`` until it exits or is interrupted at ``stop_s``.
 
-    ``number`` continues the numbering of the streams. ``version`` is the IP version. Times are in scenario
-    seconds.
+    Tools and streams share one sequence of numbers, so ``number`` follows the last stream number. ``version``
+    is the IP version. Times are in scenario seconds.
     """
 
     program: ClassVar[str]
-    """The command name of the tool when it is installed."""
+    """The name of the executable for the installed version of the probe tool."""
     asks: ClassVar[bool] = True
     """Whether the tool sends requests, and can therefore detect missing replies."""
     asks_group: ClassVar[bool] = False
@@ -60,25 +65,33 @@ class PlanTool(ABC):
 
     @property
     def parties(self) -> tuple[str, ...]:
-        """All hosts that run a part of the tool, without duplicates."""
+        """All hosts that run one of the tool's programs, whether client or server, without duplicates."""
         return self.hosts
 
     @abstractmethod
     def peers_of(self, host: str) -> tuple[str, ...]:
-        """Return the peers that a host's statistics cover. Empty if the tool receives from any sender."""
+        """Return the peers for which the tool on a host reports statistics.
+
+        Return an empty tuple if the tool accepts datagrams from any sender.
+        """
 
     @property
     def ports(self) -> tuple[tuple[str, int], ...]:
-        """The (host, UDP port) pairs that the tool's programs need exclusively."""
+        """The (host, UDP port) pairs that the probe tool needs for its exclusive use."""
         return ()
 
     def shares_ports_with(self, other: PlanTool) -> bool:
-        """Return whether one program serves both tools, in which case they may use the same port."""
+        """Return whether this tool and ``other`` use the same server program, and may therefore
+        share a port.
+        """
         del other
         return False
 
     def not_heard(self, sender: str, receiver: str) -> str:
-        """Describe the setting that makes ``receiver`` ignore ``sender``, or return "" if there is none."""
+        """Describe the probe tool setting that makes ``receiver`` ignore ``sender``.
+
+        Return an empty string if no setting has that effect.
+        """
         del sender, receiver
         return ""
 
@@ -92,11 +105,17 @@ class PlanTool(ABC):
     @property
     @abstractmethod
     def period_s(self) -> float:
-        """The interval between requests to a peer, or between received datagrams."""
+        """The interval, in seconds, between the probe tool's requests to a peer.
+
+        For a tool that sends no requests, this is the interval between received datagrams.
+        """
 
     @property
     def uneven_s(self) -> float:
-        """The maximum deviation from a constant rate at which datagrams are still recorded as one series."""
+        """The tolerance, in seconds, for jitter in the timing of the probe tool's datagrams.
+
+        Datagrams whose timing stays within this tolerance of a constant rate are recorded as one series.
+        """
         return 0.0
 
     @property
@@ -114,12 +133,12 @@ class PlanTool(ABC):
     @property
     @abstractmethod
     def heard_group(self) -> Address:
-        """The group that the tool's hosts join."""
+        """The multicast group that the hosts running the probe tool join."""
 
     @property
     @abstractmethod
     def casts(self) -> tuple[Cast, ...]:
-        """The addressing modes of the datagrams that the tool counts."""
+        """The kinds of datagram, unicast or multicast, that the probe tool counts."""
 
     @property
     def unicasts(self) -> bool:
@@ -128,13 +147,14 @@ class PlanTool(ABC):
 
     @abstractmethod
     def answers(self) -> tuple[PlanStream, ...]:
-        """Return the replies as streams, so that their delivery can be explained like any datagram's.
+        """Return the tool's replies as streams, so that the delivery of each reply can be explained.
 
-        Datagram n is reply n + 1, and is due when a tool that started without delay would request it.
+        Datagram n of a stream corresponds to reply n + 1. Its scheduled time is the nominal time of the
+        matching request, assuming that the tool starts without delay.
         """
 
     # --- descriptions -------------------------------------------------------------------------------------
 
     @abstractmethod
     def settings(self) -> tuple[str, ...]:
-        """Return descriptions of the settings, for printing a plan."""
+        """Return a short description of each of the tool's settings, for the text form of a plan."""

@@ -15,21 +15,21 @@ if TYPE_CHECKING:
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class PlanClusterNodes(PlanTool, ABC):
-    """A tool that runs on the cluster nodes ``hosts``.
+    """A planned program that runs on every cluster node in ``hosts``.
 
-    ``starts`` holds the start time of each node that does not start with the others.
+    ``starts`` holds the start time of each node that does not start together with the other nodes.
     """
 
     port: int
     starts: tuple[tuple[str, float], ...]
 
     def peers_of(self, host: str) -> tuple[str, ...]:
-        """Return all other nodes."""
+        """Return all cluster nodes other than ``host``."""
         return tuple(name for name in self.hosts if name != host)
 
     @property
     def ports(self) -> tuple[tuple[str, int], ...]:
-        """The (host, port) pairs in use. All nodes use the same port."""
+        """The (host, UDP port) pairs that the cluster program uses. All nodes use the same port number."""
         return tuple((name, self.port) for name in self.hosts)
 
     def start_of(self, host: str) -> float:
@@ -40,10 +40,10 @@ class PlanClusterNodes(PlanTool, ABC):
 def starts(
     use: Use[Written], written: dict[str, float], hosts: tuple[str, ...]
 ) -> tuple[tuple[str, float], ...]:
-    """Return the start times of individual nodes.
+    """Return the start times of the cluster nodes that do not start with the rest of the cluster.
 
-    Report an error for a node that is not in ``hosts`` or that starts before the others. On a node that boots
-    late, the tool starts when the node does.
+    Report an error for a node that is not in ``hosts`` or that starts before the rest of the cluster. On a
+    node that boots late, the tool starts when the node boots.
     """
     start_s = use.common["start_s"]
     for name, at_s in written.items():

@@ -1,4 +1,7 @@
-"""A corosync cluster in a plan. The nodes form a ring, and an application sends messages to all of them."""
+"""The planned form of a corosync cluster.
+
+The nodes form a Totem ring, and an application sends messages to all nodes in the ring.
+"""
 
 from __future__ import annotations
 
@@ -23,20 +26,27 @@ if TYPE_CHECKING:
 
 _ROTATION_S = 1.0
 _HOP_REAL_S = 0.001
-"""The hosts of a lab share one process, which can pass about a thousand tokens per second."""
+"""The minimum real time, in seconds, for passing the token from one node to the next in a lab.
+
+The hosts of a lab share one process, which can pass about a thousand tokens per second.
+"""
 _MIN_HOP_S = 0.05
-"""The minimum token hold time. A faster token would add CPU load without changing the results."""
+"""The minimum time, in seconds, for which a simulated corosync node holds the token.
+
+A faster token rotation would add CPU load without changing the results.
+"""
 _PACKING = 10
-"""The number of bytes that precede a message in a totem packet."""
+"""The number of framing bytes that precede an application message inside a Totem packet."""
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class PlanCorosync(PlanClusterNodes):
-    """corosync running on ``hosts``, which are numbered from 1 in order.
+    """A corosync cluster running on ``hosts``, which are assigned node IDs from 1 in order.
 
     A value of None in ``times`` selects corosync's default for the number of nodes. The application on each
-    node sends a message of ``size`` bytes every ``message_s`` seconds. ``votes`` is parallel to ``hosts``.
-    ``differing`` holds the complete configuration of each node that is configured differently.
+    node sends a message of ``size`` bytes every ``message_s`` seconds. ``votes`` lists each node's votes in
+    the order of ``hosts``. ``differing`` holds the complete configuration of each node that is configured
+    differently from the rest.
     """
 
     program: ClassVar[str] = "corosync"
@@ -90,12 +100,15 @@ class PlanCorosync(PlanClusterNodes):
                 yield name, replace(self, **ring_settings(use, written, found, self))
 
     def on(self, host: str) -> PlanCorosync:
-        """Return the cluster as it is configured on a node."""
+        """Return the cluster configuration that applies on the given node."""
         return dict(self.differing).get(host, self)
 
     @property
     def ports(self) -> tuple[tuple[str, int], ...]:
-        """The (host, port) pairs in use. Each node receives on its port and sends from the port below it."""
+        """The (host, UDP port) pairs that corosync uses.
+
+        Each node receives on its configured port and sends from that port number minus 1.
+        """
         received = {name: self.on(name).port for name in self.hosts}
         return tuple((name, port) for name, own in received.items() for port in (own, own - 1))
 
@@ -105,10 +118,10 @@ class PlanCorosync(PlanClusterNodes):
         return votes >= (1 if self.two_node else self.expected_votes // 2 + 1)
 
     def not_heard(self, sender: str, receiver: str) -> str:
-        """Describe the setting that prevents ``receiver`` from receiving messages from ``sender``.
+        """Describe the corosync setting that prevents ``receiver`` from receiving messages from ``sender``.
 
-        The text is the predicate of a sentence about ``receiver``. It is empty if the settings are
-        compatible.
+        The text is meant to follow the receiver's name, as in "runs corosync on port ...". Return an empty
+        string if the two nodes' settings are compatible.
         """
         here, there = self.on(receiver), self.on(sender)
         if here.port != there.port:
@@ -129,7 +142,7 @@ class PlanCorosync(PlanClusterNodes):
 
     @staticmethod
     def hop_s(speed: float) -> float:
-        """Return how long the built-in node holds the token, in scenario time."""
+        """Return how long each node of the built-in corosync model holds the token, in scenario seconds."""
         return max(_HOP_REAL_S * speed, _MIN_HOP_S)
 
     def _token_s(self, times: Times) -> float:
@@ -148,27 +161,39 @@ class PlanCorosync(PlanClusterNodes):
 
     @property
     def uneven_s(self) -> float:
-        """The send jitter. A message waits for the token, which rotates several times per second."""
+        """The maximum jitter in the send times of messages, in seconds.
+
+        A node must wait for the token before sending, and the token rotates several times per second.
+        """
         return _ROTATION_S
 
     @property
     def asks_until_s(self) -> float:
-        """Infinity, because corosync runs until it is stopped."""
+        """The time at which corosync stops sending messages.
+
+        The value is infinity, because corosync runs until it is stopped.
+        """
         return math.inf
 
     @property
     def waits_s(self) -> float:
-        """Zero, because a stopped node announces that it is leaving and exits immediately."""
+        """The time that corosync waits before exiting.
+
+        This is zero, because a stopped node announces that it is leaving and exits immediately.
+        """
         return 0.0
 
     @property
     def heard_group(self) -> Address:
-        """The configured group, or else the group derived from the cluster name."""
+        """The cluster's multicast group, which is derived from the cluster name unless it is configured."""
         return self.group
 
     @property
     def casts(self) -> tuple[Cast, ...]:
-        """Multicast, or unicast with udpu, which sends a copy to each node."""
+        """The addressing mode of corosync's messages.
+
+        Messages are normally multicast. The udpu transport instead sends a unicast copy to each node.
+        """
         return (Cast.MULTICAST if self.transport.needs_multicast else Cast.UNICAST,)
 
     def answers(self) -> tuple[PlanStream, ...]:
@@ -177,7 +202,7 @@ class PlanCorosync(PlanClusterNodes):
         return build_reply_streams(self, senders=self.hosts, port=self.port, size=size, hops=self.hops)
 
     def settings(self) -> tuple[str, ...]:
-        """Return descriptions of the settings."""
+        """Return a short description of each corosync setting, for the text form of a plan."""
         to = (f"group {self.group}",) if self.transport.needs_multicast else ()
         return (
             f"cluster {self.cluster_name}",

@@ -1,7 +1,7 @@
 """Derive corosync node settings from a scenario and any configuration file embedded in it.
 
-Scenario keys take precedence over the configuration file, which takes precedence over the cluster-wide
-settings.
+Keys in the scenario file take precedence over the embedded configuration file, which takes precedence over
+the cluster-wide settings.
 """
 
 from __future__ import annotations
@@ -26,7 +26,10 @@ if TYPE_CHECKING:  # avoids a circular import
 def read_embedded_config(
     use: Use[CorosyncUse], written: CorosyncSettings, place: Loc, hosts: tuple[str, ...]
 ) -> ClusterConfig | None:
-    """Parse the embedded configuration, if any. Report an error for anything its program would reject."""
+    """Parse the cluster configuration file that is embedded in the scenario, if there is one.
+
+    Report an error for anything that corosync or cman would reject.
+    """
     if written.config is None:
         return None
     try:
@@ -50,9 +53,9 @@ def ring_settings(
     found: ClusterConfig | None,
     cluster: PlanCorosync | None = None,
 ) -> dict[str, Any]:
-    """Return the settings, keyed by ``PlanCorosync`` field name.
+    """Return the corosync settings for a cluster or a node, keyed by ``PlanCorosync`` field name.
 
-    For a per-node exception, ``cluster`` supplies the cluster-wide values.
+    For a node that overrides some settings, ``cluster`` supplies the cluster-wide values.
     """
     here = {key: getattr(written, key) for key in written.model_fields_set}
     defaults = {key: field.default for key, field in CorosyncSettings.model_fields.items()}
@@ -73,7 +76,9 @@ def ring_settings(
 
 
 def _configured_keys(found: ClusterConfig | None) -> dict[str, Any]:
-    """Return the values set in a configuration file, keyed by scenario key."""
+    """Return the values that a cluster configuration file sets, under the key names used in
+    scenario files.
+    """
     if found is None:
         return {}
     return _given(
@@ -89,7 +94,9 @@ def _configured_keys(found: ClusterConfig | None) -> dict[str, Any]:
 
 
 def _common_keys(cluster: PlanCorosync | None) -> dict[str, Any]:
-    """Return the cluster-wide values, keyed by scenario key."""
+    """Return the corosync settings shared by the whole cluster, under the key names used in
+    scenario files.
+    """
     if cluster is None:
         return {}
     return {
@@ -107,7 +114,7 @@ def _given(values: dict[str, Any]) -> dict[str, Any]:
 
 
 def _with_written(times: Times, written: CorosyncSettings) -> Times:
-    """Override the timers with those in the scenario.
+    """Return the Totem timers with the values from the scenario file applied.
 
     A token timeout in a scenario is the total timeout, regardless of the number of nodes.
     """
@@ -126,7 +133,10 @@ class Quorum:
 
 
 def planned_quorum(use: Use[CorosyncUse], found: ClusterConfig | None, hosts: tuple[str, ...]) -> Quorum:
-    """Combine the quorum settings of the scenario and the configuration file, reporting invalid ones."""
+    """Combine the quorum settings of the scenario and the cluster configuration file.
+
+    Invalid settings are reported as validation errors.
+    """
     written = use.written
     two_node = written.two_node
     if found is not None and "two_node" not in written.model_fields_set:

@@ -56,7 +56,10 @@ class PlanDiscovery(PlanClusterNodes):
         )
 
     def first_request(self, host: str) -> int:
-        """Return the number of a node's first request. Request n is due n - 1 periods after the start."""
+        """Return the sequence number of a node's first discovery request.
+
+        Requests are numbered by time: request n is scheduled n - 1 periods after the tool's start time.
+        """
         return 1 + round((self.start_of(host) - self.start_s) / self.interval_s)
 
     @property
@@ -66,7 +69,10 @@ class PlanDiscovery(PlanClusterNodes):
 
     @property
     def asks_until_s(self) -> float:
-        """Infinity, because the tool listens and replies until it is stopped."""
+        """The time at which the discovery tool stops sending.
+
+        The value is infinity, because the tool replies to requests until it is stopped.
+        """
         return math.inf
 
     @property
@@ -76,7 +82,7 @@ class PlanDiscovery(PlanClusterNodes):
 
     @property
     def casts(self) -> tuple[Cast, ...]:
-        """Unicast only, because replies are never multicast."""
+        """The addressing mode of discovery replies, which are always unicast."""
         return (Cast.UNICAST,)
 
     def answers(self) -> tuple[PlanStream, ...]:
@@ -102,7 +108,7 @@ class PlanDiscovery(PlanClusterNodes):
         )
 
     def settings(self) -> tuple[str, ...]:
-        """Return descriptions of the settings."""
+        """Return a short description of each discovery setting, for the text form of a plan."""
         return (
             f"group {self.group}",
             f"port {self.port}",

@@ -16,7 +16,10 @@ if TYPE_CHECKING:
     from multicast_harness.scenario.tools import McfirstUse
 
 _PERIOD_S = 1.0
-"""The nominal period used to record received datagrams, because the senders and rates are unknown."""
+"""The nominal period, in seconds, at which mcfirst's received datagrams are recorded.
+
+A nominal value is used because the senders and their rates are unknown.
+"""
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -52,36 +55,39 @@ class PlanMcfirst(PlanTool):
         )
 
     def peers_of(self, host: str) -> tuple[str, ...]:
-        """Return no peers, because mcfirst receives from any sender."""
+        """Return an empty tuple, because mcfirst accepts datagrams from any sender and has no fixed peers."""
         del host
         return ()
 
     @property
     def period_s(self) -> float:
-        """The nominal interval between datagrams that are recorded together."""
+        """The nominal interval between received datagrams, which is used to record them as a series."""
         return _PERIOD_S
 
     @property
     def asks_until_s(self) -> float:
-        """Infinity, because the arrival time of the datagrams is unknown."""
+        """The time at which mcfirst finishes. This is infinity, because datagrams may arrive at any time."""
         return math.inf
 
     @property
     def heard_group(self) -> Address:
-        """The configured group."""
+        """The multicast group that mcfirst listens to."""
         return self.group
 
     @property
     def casts(self) -> tuple[Cast, ...]:
-        """Multicast only."""
+        """The addressing mode of the datagrams that mcfirst counts, which is always multicast."""
         return (Cast.MULTICAST,)
 
     def answers(self) -> tuple[PlanStream, ...]:
-        """Return no streams, because the received datagrams belong to their sender's stream."""
+        """Return an empty tuple, because mcfirst has no reply streams.
+
+        The datagrams that mcfirst receives belong to the sender's stream.
+        """
         return ()
 
     def settings(self) -> tuple[str, ...]:
-        """Return descriptions of the settings."""
+        """Return a short description of each mcfirst setting, for the text form of a plan."""
         return (
             f"group {self.group}",
             *((f"source {self.source}",) if self.source else ()),

@@ -19,9 +19,13 @@ if TYPE_CHECKING:
     from multicast_harness.scenario.tools import OmpingUse
 
 _REPLY_SIZE = 69
-"""The size in bytes of a reply over IPv4, taken from a capture."""
+"""The size, in bytes, of an omping reply over IPv4, as measured in a packet capture."""
 _WAIT_INTERVALS, _MIN_WAIT_S = 3, 1.0
-"""How long omping waits for peers that have not finished yet (its -w option)."""
+"""The default time for which omping waits for unfinished peers (omping's -w option).
+
+The first value is the waiting time in query intervals, and the second value is the minimum waiting time in
+seconds.
+"""
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -66,12 +70,12 @@ class PlanOmping(PlanTool):
         )
 
     def peers_of(self, host: str) -> tuple[str, ...]:
-        """Return all other nodes."""
+        """Return all nodes that run omping, other than ``host``."""
         return tuple(name for name in self.hosts if name != host)
 
     @property
     def ports(self) -> tuple[tuple[str, int], ...]:
-        """The (host, port) pairs in use. All nodes use the same port."""
+        """The (host, UDP port) pairs that omping uses. All nodes use the same port number."""
         return tuple((name, self.port) for name in self.hosts)
 
     @property
@@ -86,12 +90,17 @@ class PlanOmping(PlanTool):
 
     @property
     def heard_group(self) -> Address:
-        """The configured group, or else omping's default."""
+        """The multicast group that omping joins: the configured group, or omping's default if none is
+        configured.
+        """
         return DEFAULT_GROUPS[self.version] if self.group is None else self.group
 
     @property
     def casts(self) -> tuple[Cast, ...]:
-        """Each query gets one unicast reply and one multicast or broadcast reply."""
+        """The addressing modes of omping's replies.
+
+        Each query gets one unicast reply and one multicast or broadcast reply.
+        """
         to_all = Cast.BROADCAST if self.mode is TransportMethod.IPBC else Cast.MULTICAST
         return Cast.UNICAST, to_all
 
@@ -107,7 +116,7 @@ class PlanOmping(PlanTool):
         )
 
     def settings(self) -> tuple[str, ...]:
-        """Return descriptions of the settings."""
+        """Return a short description of each omping setting, for the text form of a plan."""
         return (
             *(() if self.group is None else (f"group {self.group}",)),
             f"port {self.port}",

@@ -1,8 +1,9 @@
-"""Probe tool replies modelled as streams, so that their delivery can be explained like any datagram's.
+"""Model the replies of probe tools as streams, so that the delivery of each reply can be explained.
 
-Most tools that send requests have two reply streams, one multicast and one unicast. Only the tools send them,
-so they are not part of a plan's ``streams``. Datagram n is reply n + 1, and is due when a tool that started
-without delay would request it.
+Most tools that send requests have two reply streams, one multicast and one unicast. The tools send the
+replies themselves, so these streams are not part of a plan's ``streams``. Datagram n of a stream corresponds
+to reply n + 1. Its scheduled time is the nominal time of the matching request, assuming that the tool starts
+without delay.
 """
 
 from __future__ import annotations
@@ -18,12 +19,18 @@ _IPV6_EXTRA_BYTES = 12
 
 
 def all_reply_streams(plan: Plan) -> tuple[PlanStream, ...]:
-    """Return the reply streams of all tools. Datagrams that mcfirst receives belong to their sender."""
+    """Return the reply streams of all probe tools in a plan.
+
+    mcfirst has no reply streams, because the datagrams that it receives belong to the sender's stream.
+    """
     return tuple(stream for tool in plan.tools for stream in tool.answers())
 
 
 def unicast_stream_number(multicast: int) -> int:
-    """Return the number of a tool's unicast reply stream, given the tool's own number."""
+    """Return the stream number of a probe tool's unicast replies.
+
+    ``multicast`` is the number of the tool itself, which is also the number of its multicast stream.
+    """
     return multicast + 1
 
 
@@ -36,9 +43,9 @@ def build_reply_streams(
     hops: int,
     source_specific: bool = False,
 ) -> tuple[PlanStream, ...]:
-    """Return a tool's multicast and unicast reply streams, omitting any that the tool does not use.
+    """Return a probe tool's multicast and unicast reply streams, omitting any that the tool does not use.
 
-    Broadcast replies are not modelled as a stream to a group.
+    Broadcast replies have no stream, because they are not sent to a group.
     """
     multicast = PlanStream(
         name=tool.name,

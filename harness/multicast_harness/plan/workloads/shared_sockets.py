@@ -1,7 +1,7 @@
-"""Socket sharing on hosts that limit the number of memberships per socket.
+"""Socket sharing on hosts that limit the number of group memberships per socket.
 
-On such a host, one socket joins all groups of a stream, as in a program that uses a single socket. The socket
-is not bound to a group, so it needs exclusive use of its port. This module is pure.
+On such a host, a single socket joins all multicast groups of a stream. The socket is not bound to a group
+address, so it needs exclusive use of its UDP port. This module has no side effects.
 """
 
 from __future__ import annotations
@@ -17,7 +17,11 @@ if TYPE_CHECKING:
 
 
 def find_socket_sharing_streams(streams: Iterable[PlanStream]) -> dict[int, frozenset[int]]:
-    """Map the number of each multi-group IPv4 stream to the numbers of all streams with the same name."""
+    """Return the sets of streams that share a socket, keyed by stream number.
+
+    An IPv4 stream with several groups is planned as several numbered streams with the same name. Each of
+    these numbers maps to the whole set.
+    """
     by_name: dict[str, list[PlanStream]] = {}
     for stream in streams:
         if stream.cast is Cast.MULTICAST and stream.group.version == 4:
@@ -35,7 +39,7 @@ def check_ports(
     joiners: Collection[tuple[str, int]],
     mistakes: ErrorCollector,
 ) -> None:
-    """Check that no other program on a host needs the port of a shared socket."""
+    """Check that no other program on a host needs the UDP port of a socket that joins several groups."""
     limited = {host.name: host.node or host.name for host in hosts if host.most_memberships}
     if not limited:
         return

@@ -24,15 +24,15 @@ _PORT = 4321
 _PERIOD_S = 1.0
 """The request interval, which is fixed in ssmping and asmping 0.9.1."""
 _REPLY_SIZE = 38
-"""The size in bytes of a reply over IPv4, taken from a capture."""
+"""The size, in bytes, of an ssmpingd reply over IPv4, as measured in a packet capture."""
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class SsmpingdClients(PlanTool):
-    """Base class for ssmping and asmping, in which ``hosts`` send requests to ssmpingd on ``server``.
+    """Base class for ssmping and asmping, whose clients send requests to an ssmpingd server.
 
-    ``count`` is the number of requests per client, or None to run until ``stop_s``. ``size`` is the requested
-    reply size in bytes.
+    ``hosts`` are the clients, and ``server`` runs ssmpingd. ``count`` is the number of requests per client,
+    or None to run until ``stop_s``. ``size`` is the requested reply size in bytes.
     """
 
     hears_server_alone: ClassVar[bool]
@@ -43,7 +43,7 @@ class SsmpingdClients(PlanTool):
 
     @property
     def parties(self) -> tuple[str, ...]:
-        """The server, followed by the clients."""
+        """The hosts that take part in an ssmping or asmping test: the server, followed by the clients."""
         return tuple(dict.fromkeys((self.server, *self.hosts)))
 
     def peers_of(self, host: str) -> tuple[str, ...]:
@@ -57,7 +57,7 @@ class SsmpingdClients(PlanTool):
         return ((self.server, _PORT),)
 
     def shares_ports_with(self, other: PlanTool) -> bool:
-        """Return whether the same ssmpingd serves both tools."""
+        """Return whether this probe tool and ``other`` are clients of the same ssmpingd server."""
         return isinstance(other, SsmpingdClients) and (self.server, self.made) == (other.server, other.made)
 
     @property
@@ -72,7 +72,10 @@ class SsmpingdClients(PlanTool):
 
     @property
     def casts(self) -> tuple[Cast, ...]:
-        """Each request gets one unicast reply and one multicast reply."""
+        """The addressing modes of the replies.
+
+        Each request gets one unicast reply and one multicast reply.
+        """
         return Cast.UNICAST, Cast.MULTICAST
 
     def answers(self) -> tuple[PlanStream, ...]:
@@ -87,7 +90,7 @@ class SsmpingdClients(PlanTool):
         )
 
     def settings(self) -> tuple[str, ...]:
-        """Return descriptions of the settings."""
+        """Return a short description of each client setting, for the text form of a plan."""
         return (
             f"ssmpingd on {self.server}",
             f"one request every {seconds(_PERIOD_S)}",
@@ -112,7 +115,7 @@ class PlanSsmping(SsmpingdClients):
 
     @property
     def heard_group(self) -> Address:
-        """ssmping's fixed group, which is the same as omping's default."""
+        """The fixed multicast group that ssmping joins, which is the same as omping's default group."""
         return DEFAULT_GROUPS[self.version]
 
 
@@ -144,11 +147,17 @@ class PlanAsmping(SsmpingdClients):
 
     @property
     def heard_group(self) -> Address:
-        """The group after asmping has overwritten the last part of its address."""
+        """The multicast group that asmping joins.
+
+        asmping derives the address by overwriting the last part of the configured group address.
+        """
         return group_of(self.group)
 
     def settings(self) -> tuple[str, ...]:
-        """Return descriptions of the settings, with the group after the server."""
+        """Return a short description of each asmping setting.
+
+        The group is listed directly after the server.
+        """
         server, *others = SsmpingdClients.settings(self)
         return server, f"group {self.group}", *others
 

@@ -1,4 +1,7 @@
-"""The registry of probe tools, which maps each scenario model to its plan class."""
+"""The registry of probe tools.
+
+The registry maps the class that describes a tool in a scenario file to the class that plans the tool.
+"""
 
 from __future__ import annotations
 

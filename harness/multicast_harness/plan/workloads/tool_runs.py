@@ -1,7 +1,7 @@
 """Plan the probe tools of a scenario: their hosts, start times and maximum durations.
 
-Like streams, tools are first planned without an end time. :func:`finish_tools` sets it once the duration of
-the scenario is known.
+Like streams, tools are first planned without an end time. :func:`finish_tools` sets the end time once the
+duration of the scenario is known.
 """
 
 from __future__ import annotations
@@ -21,13 +21,20 @@ from multicast_harness.scenario.tools import ToolUse
 from multicast_harness.scenario.traffic import version_of
 
 _MARGIN_S, _MARGIN_REAL_S = 3.0, 0.1
-"""Allowances for the initial handshake (in scenario seconds) and for a busy host (in real seconds)."""
+"""The extra time allowed for a probe tool to finish.
+
+The first value covers the initial handshake, in scenario seconds. The second covers delays on a busy host, in
+real seconds.
+"""
 
 
 def plan_tools(
     scenario: Scenario, names: Names, moments: TimeResolver, mistakes: ErrorCollector, first_number: int
 ) -> tuple[PlanTool, ...]:
-    """Plan all tools, numbering them from ``first_number``. They have no end unless the file sets one."""
+    """Plan all probe tools of a scenario, numbering them from ``first_number``.
+
+    A tool has no stop time yet unless the scenario file sets one.
+    """
     found: list[PlanTool] = []
     for name, written in scenario.traffic.items():
         if not isinstance(written, ToolUse):

@@ -1,7 +1,8 @@
-"""Plan the streams of a scenario: their senders, receivers and on-the-wire numbers.
+"""Plan the streams of a scenario: their senders, their receivers and the stream numbers in their datagrams.
 
 A stream is first planned without an end time, because the duration of the scenario may depend on the
-expectations about it. :func:`finish` then sets the end time and the hosts to watch.
+expectations about the stream. :func:`finish` then sets the end time and the non-member hosts at which traffic
+is recorded.
 """
 
 from __future__ import annotations
@@ -19,13 +20,13 @@ from multicast_harness.scenario.tools import ToolUse
 from multicast_harness.scenario.traffic import Mesh, Stream, Traffic
 
 NO_END_S = math.inf
-"""The placeholder for a stream's end time until it is known."""
+"""The placeholder for a stream's end time, used until the actual end time is known."""
 
 
 class Streams:
     """Looks up the streams and probe tools of a plan by name.
 
-    A name has one stream per group, or two streams for a mesh.
+    One name can refer to several streams: one per group, or a multicast and a unicast stream for a mesh.
     """
 
     def __init__(self, streams: tuple[PlanStream, ...], tools: tuple[PlanTool, ...] = ()) -> None:
@@ -41,7 +42,10 @@ class Streams:
         return tuple(stream for stream in self.all if stream.cast is Cast.MULTICAST)
 
     def tool(self, name: str, loc: Loc, mistakes: ErrorCollector) -> PlanTool | None:
-        """Return the probe tool with this name. If there is none, report an error and return None."""
+        """Return the probe tool with the given name.
+
+        If there is no such tool, report an error and return None.
+        """
         found = next((tool for tool in self.tools if tool.name == name), None)
         if found is None and name in self._by_name:
             mistakes.add(loc, f'{name} is not a probe tool; use "deliver: {name}" instead')
@@ -50,9 +54,9 @@ class Streams:
         return found
 
     def named(self, name: str, by: Cast, loc: Loc, mistakes: ErrorCollector) -> tuple[PlanStream, ...]:
-        """Return the streams with this name, one per group, or an empty tuple on error.
+        """Return the streams with the given name, one per group, or an empty tuple on error.
 
-        For a mesh, ``by`` selects the multicast or unicast half.
+        A mesh has both a multicast and a unicast stream, and ``by`` selects which of the two is returned.
         """
         if any(tool.name == name for tool in self.tools):
             mistakes.add(loc, f'{name} is a probe tool, not a stream; use "reports: {name}" instead')
@@ -69,7 +73,10 @@ class Streams:
 def plan_streams(
     traffic: dict[str, Traffic], names: Names, moments: TimeResolver, mistakes: ErrorCollector
 ) -> tuple[PlanStream, ...]:
-    """Plan all streams, numbered from 1. They have no watchers yet, and no end unless the file sets one."""
+    """Plan all streams of a scenario, numbering them from 1.
+
+    The ``watchers`` field is still empty, and a stream has no end time unless the scenario file sets one.
+    """
     found: list[PlanStream] = []
     for name, written in traffic.items():
         if isinstance(written, ToolUse):
@@ -96,7 +103,10 @@ def plan_streams(
 
 
 def _phases(stream: PlanStream, starts: Mapping[str, float]) -> Iterator[PlanStream]:
-    """Split a stream into phases, adding a stream for each time at which late hosts start."""
+    """Split a stream into several streams if some of its hosts start late.
+
+    There is one additional stream for each distinct start time.
+    """
     hosts = (*stream.senders, *stream.receivers)
     late = {name for name, at_s in starts.items() if at_s > stream.start_s}
     if late.isdisjoint(hosts):
@@ -175,10 +185,10 @@ def _mesh(
 def finish(
     streams: tuple[PlanStream, ...], duration_s: float, leavers: frozenset[tuple[str, int]], names: Names
 ) -> tuple[PlanStream, ...]:
-    """Return the streams with their end times and watchers set.
+    """Return the streams with their end times and ``watchers`` fields set.
 
-    ``leavers`` holds a (node, stream number) pair for every leave. The watchers are the hosts that are not
-    members throughout: routers, and nodes that join later, leave or never join.
+    ``leavers`` holds a (node, stream number) pair for every leave on the timeline. The watchers are the hosts
+    that are not group members for the whole run: routers, and nodes that join later, leave or never join.
     """
     finished: list[PlanStream] = []
     for stream in streams:

@@ -1,4 +1,7 @@
-"""Assign heights to the horizontal lines between two rows so that they do not overlap."""
+"""Assign vertical positions to the horizontal lines between two diagram rows, so that no lines overlap.
+
+The space between two rows is called a channel.
+"""
 
 from __future__ import annotations
 
@@ -6,19 +9,20 @@ from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import dataclass
 
 LANE = 9.0
-"""The spacing between the lines in a channel."""
+"""The vertical spacing between the horizontal lines that run between two rows of the diagram."""
 _CLEAR = 5.0
-"""The minimum distance between the vertical lines of two switches."""
+"""The minimum horizontal distance in a diagram between link segments that belong to different switches."""
 
 Key = str | int
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class Bus:
-    """A horizontal line that connects the ``ends`` below it.
+    """A horizontal line in the diagram that connects links to the boxes in the row below.
 
-    A vertical line joins it from above at ``drop``, or at most ``play`` to either side. Without a ``drop``,
-    it only connects boxes in the row below.
+    ``ends`` holds the x positions of those connections. ``drop`` is the x position at which a vertical line
+    joins from above, and may be shifted by up to ``play`` to either side. If ``drop`` is None, the line only
+    connects boxes in the row below.
     """
 
     key: Key
@@ -29,7 +33,11 @@ class Bus:
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class Channel:
-    """The offset of each line from the top of the channel, and the x position of its vertical drop."""
+    """The layout of the horizontal lines in the channel between two diagram rows.
+
+    ``lanes`` holds each line's offset from the top of the channel. ``drops`` holds the x position of the
+    vertical line that joins each line from above.
+    """
 
     height: float
     lanes: Mapping[Key, float]
@@ -37,7 +45,10 @@ class Channel:
 
 
 def channel_of(buses: Sequence[Bus]) -> Channel:
-    """Lay out a channel. Lines that do not overlap horizontally share a height."""
+    """Lay out the horizontal lines between two diagram rows.
+
+    Lines whose x ranges do not overlap can share the same y position.
+    """
     drops = {bus.key: _drop(bus, buses) for bus in buses if bus.drop is not None}
     reach = {bus.key: _reach((*bus.ends, drops.get(bus.key, bus.ends[0]))) for bus in buses}
     taken: list[float] = []
@@ -59,7 +70,12 @@ def _reach(places: Iterable[float]) -> tuple[float, float]:
 
 
 def _drop(bus: Bus, buses: Iterable[Bus]) -> float:
-    """Return the x position of a bus's drop: directly above its only end, or else clear of other lines."""
+    """Return the x position of the vertical line that joins a horizontal line from above.
+
+    If the horizontal line has only one downward connection, and that connection is within ``bus.play`` of the
+    preferred position, the vertical line is aligned with the connection. Otherwise, the vertical line is
+    placed clear of other lines.
+    """
     assert bus.drop is not None
     if len(set(bus.ends)) == 1 and abs(bus.ends[0] - bus.drop) <= bus.play:
         return bus.ends[0]

@@ -1,7 +1,7 @@
-"""Extract the devices and links to draw from a plan, without positions.
+"""Extract from a plan the devices and links that a diagram shows, without positions.
 
 A switch with all its VLANs is one device, as is a node with all its interfaces and its bond. A trunk with all
-its VLANs is one link. Above a limit, similar nodes are merged into one device.
+its VLANs is one link. If there are too many nodes, similar nodes are merged into one device.
 """
 
 from __future__ import annotations
@@ -15,14 +15,20 @@ from multicast_harness.plan.types.model import PeerKind, Plan, PlanHost, PlanLin
 from multicast_harness.reporting.diagram.model import BoxKind
 
 MAX_NODES = 400
-"""Above this number of nodes, similar nodes share a box."""
+"""The maximum number of nodes that a diagram draws individually.
+
+In larger networks, similar nodes share a box.
+"""
 _SHOWN = 4
-"""Up to this many VLANs are listed. Beyond that, only their count is shown."""
+"""The maximum number of VLAN IDs listed in a label. If there are more, only their count is shown."""
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class Device:
-    """A device to be drawn as a box. ``names`` are the names in the plan that it represents."""
+    """A device that is drawn as a box in the diagram.
+
+    ``names`` lists the names of the planned devices that the box represents.
+    """
 
     name: str
     kind: BoxKind
@@ -32,10 +38,11 @@ class Device:
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class Link:
-    """A link to be drawn between two named devices. ``ends`` has the same meaning as in ``Line``.
+    """A link to be drawn between the devices named ``a`` and ``b``.
 
-    ``ports`` are the port names at ``a`` and ``b``, empty for a node's only interface. ``notes`` are
-    additional label lines.
+    ``ends`` contains the plan's (device, port) pairs at both ends, for all VLANs. ``ports`` holds the port
+    names at ``a`` and ``b``. A port name is empty if it is a node's only interface. ``notes`` are additional
+    lines for the label.
     """
 
     a: str
@@ -46,7 +53,10 @@ class Link:
     up: bool
 
     def label(self, first: str) -> str:
-        """Return the label, given that the device ``first`` is at the upper or left end."""
+        """Return the label of a link, ordered so that the port of the device ``first`` comes first.
+
+        ``first`` is the device at the upper or left end of the link.
+        """
         ports = self.ports if first == self.a else self.ports[::-1]
         return "\n".join((" - ".join(filter(None, ports)), *self.notes))
 
@@ -60,7 +70,10 @@ class Network:
 
 
 def devices_of(plan: Plan, most_nodes: int = MAX_NODES) -> Network:
-    """Return the devices and links of a plan. Above ``most_nodes`` nodes, similar nodes are merged."""
+    """Return the devices and links to draw for a plan.
+
+    If the plan has more than ``most_nodes`` nodes, similar nodes are merged.
+    """
     owners = {switch.name: _owner(switch) for switch in plan.switches}
     switches = _switches(plan)
     hosts = tuple(_hosts(plan))
@@ -92,7 +105,7 @@ def _switches(plan: Plan) -> Iterator[Device]:
 
 
 def _querier_of(vlans: list[PlanSwitch]) -> Iterator[str]:
-    """Yield a label if the switch is initially a querier, in all of its VLANs or in some."""
+    """Yield a "querier" label if a switch initially runs a querier in at least one of its VLANs."""
     queriers = [
         switch for switch in vlans if any(behaviour.querier for behaviour in switch.behaviour.values())
     ]
@@ -103,7 +116,10 @@ def _querier_of(vlans: list[PlanSwitch]) -> Iterator[str]:
 
 
 def _vlans(numbers: Iterable[int | None]) -> str:
-    """Format VLANs as ``VLAN 10``, ``VLANs 10, 20`` or ``12 VLANs``, or as an empty string if none."""
+    """Format VLAN IDs as ``VLAN 10``, ``VLANs 10, 20`` or ``12 VLANs``.
+
+    Return an empty string if there are no VLANs.
+    """
     found = [number for number in numbers if number is not None]
     if len(found) > _SHOWN:
         return f"{len(found)} VLANs"
@@ -154,7 +170,9 @@ def _trunks(plan: Plan, owners: dict[str, str]) -> Iterator[Link]:
 
 
 def _inactive_links(plan: Plan, drawn: Iterable[Link]) -> Iterator[Link]:
-    """Yield the links between switches that carry no VLAN at all, and so are not among the plan's links."""
+    """Yield the links between switches that carry no VLANs and are therefore missing from the
+    plan's links.
+    """
     switches = {switch.chassis for switch in plan.switches}
     joined = {frozenset((cable.a, cable.b)) for cable in drawn}
     for fault in plan.disconnections:
@@ -166,7 +184,7 @@ def _inactive_links(plan: Plan, drawn: Iterable[Link]) -> Iterator[Link]:
 
 
 def _state(links: list[PlanLink]) -> str:
-    """Return the reason why a link initially carries no frames, or an empty string if it does."""
+    """Return the reason why a link initially carries no frames. Return an empty string for an active link."""
     if any(link.carries for link in links):
         return ""
     if any(link.up for link in links):

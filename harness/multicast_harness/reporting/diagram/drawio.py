@@ -23,7 +23,7 @@ _CABLE = (
     "endArrow=none;rounded=1;strokeColor=#7b8896;fontColor=#5b6876;fontSize=10;labelBackgroundColor=none;"
 )
 _FROM_END = 14.0
-"""The distance of a link's label from its lower end."""
+"""The distance between a link's label and the lower end of the link, in diagram units."""
 
 
 def drawio(picture: Diagram) -> str:

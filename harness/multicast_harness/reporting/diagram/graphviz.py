@@ -11,7 +11,10 @@ from collections.abc import Iterator
 from multicast_harness.reporting.diagram.model import Box, BoxKind, Diagram, Line
 
 _MAX_SIDE_BY_SIDE = 20
-"""With more boxes the tree is laid out left to right, because Graphviz puts a switch's nodes in one rank."""
+"""The maximum number of boxes for a top-down Graphviz layout.
+
+A larger diagram is laid out from left to right, because Graphviz puts all nodes of a switch in one rank.
+"""
 _STYLES = {
     BoxKind.SWITCH: 'style=filled, fillcolor="#dce9f8"',
     BoxKind.ROUTER: 'style="rounded,filled", fillcolor="#fbe6cd"',
@@ -41,7 +44,7 @@ def _lines(picture: Diagram) -> Iterator[str]:
 
 
 def _is_level(line: Line) -> bool:
-    """Return whether the link connects neighbours in the same row."""
+    """Return whether a link is horizontal, which means that it connects adjacent boxes in one diagram row."""
     return line.a != line.b and len({y for _, y in line.points}) == 1
 
 

@@ -1,7 +1,7 @@
 """Lay out a network as rows of boxes, with links routed through the channels between the rows.
 
-No link crosses a box. The links of a switch share a horizontal line below it, as in an organisation chart.
-Each such line has its own height unless it overlaps no other line. The layout is deterministic.
+No link crosses a box. The links of a switch share a horizontal line below the switch, as in an organisation
+chart. Horizontal lines that would overlap are drawn at different heights. The layout is deterministic.
 """
 
 from __future__ import annotations
@@ -22,17 +22,31 @@ from multicast_harness.reporting.diagram.sizes import LINE_HEIGHT, text_width, t
 
 _MARGIN = 16.0
 _SPACING = 28.0
-"""The spacing between items in a row, and between disconnected parts of the network."""
+"""The spacing between switches or node groups in a diagram row.
+
+The same spacing separates the connected components of the network.
+"""
 _MAX_NODES_IN_ROW = 10
-"""If the network has more nodes than this, they are arranged in columns."""
+"""The maximum number of nodes that are drawn side by side.
+
+In a larger network, nodes are drawn in columns.
+"""
 _WIDTH = 1400.0
-"""Disconnected parts of a network are placed side by side up to this width."""
+"""The maximum width of a row of connected components in a network diagram.
+
+Components are placed side by side until they would exceed this width.
+"""
 _RUNG = 20.0
-"""The vertical offset at which the first link to a neighbour leaves a switch."""
+"""The vertical offset of the first horizontal link between adjacent boxes, measured from the top of the
+switch's box.
+"""
 
 
 def lay_out(plan: Plan, most_nodes: int = MAX_NODES) -> Diagram:
-    """Lay out the diagram of a plan. Above ``most_nodes`` nodes, similar nodes share a box."""
+    """Lay out the network diagram of a plan.
+
+    If the plan has more than ``most_nodes`` nodes, similar nodes share a box.
+    """
     network = devices_of(plan, most_nodes)
     parts = [_Part(rows, _tallest(network)).drawn() for rows in rows_of(network)]
     boxes: list[Box] = []
@@ -65,20 +79,26 @@ def _moved(line: Line, x: float, y: float) -> Line:
 
 
 def _tallest(network: Network) -> int:
-    """Return the maximum number of nodes per column that makes the diagram about as wide as a screen."""
+    """Return the maximum number of nodes to stack in one column of the diagram.
+
+    The number is chosen so that the diagram is about as wide as a screen.
+    """
     nodes = sum(device.kind is not BoxKind.SWITCH for device in network.devices)
     return 1 if nodes <= _MAX_NODES_IN_ROW else ceil(sqrt(1.7 * nodes))
 
 
 def _tallest_beside(item: Item, row: Sequence[Item], tallest: int) -> int:
-    """Return the column limit for an item. It is lower next to switches, as the next row starts below it."""
+    """Return the maximum number of nodes per column for a group of nodes in a diagram row.
+
+    The limit is lower if the row also contains switches, because the next row must start below the columns.
+    """
     if all(other.is_group or not other.devices for other in row):
         return tallest
     return min(tallest, ceil(sqrt(len(item.devices) / 6)))
 
 
 class _Part:
-    """Lays out one connected part of the network."""
+    """Lays out one connected component of the network graph."""
 
     def __init__(self, rows: Rows, tallest: int) -> None:
         self._rows = rows.rows
@@ -97,15 +117,18 @@ class _Part:
         names = [[item.name for item in row] for row in self._rows]
         self._x = spread(names, self._apart, above, below)
         self._tops: list[float] = []
-        """The y position of each row, from top to bottom.
+        """The y position of each diagram row, from top to bottom.
 
-        The next two lists describe the channel above each row.
+        ``_channels`` and ``_lanes`` describe the horizontal lines above each row.
         """
         self._channels: list[Channel] = []
         self._lanes: list[dict[str | int, float]] = []
 
     def _side_by_side(self) -> dict[tuple[str, str], list[int]]:
-        """Return the links between neighbours in a row, keyed by their left and right items."""
+        """Return the indices of the links between adjacent switches or node groups in a diagram row.
+
+        The result is keyed by the names at the left and right ends of each link.
+        """
         neighbours = set()
         for row in self._rows:
             solid = [item.name for item in row if item.devices]
@@ -119,7 +142,9 @@ class _Part:
         return found
 
     def _shaped(self, tallest: int) -> dict[str, Shape]:
-        """Compute the shape of each item from the links that enter it from above."""
+        """Compute the geometry of each switch or node group, allowing for the links that enter it
+        from above.
+        """
         straight = {number for numbers in self._beside.values() for number in numbers}
         arrivals: dict[str, list[tuple[float, Arrival]]] = {}
         passing: dict[str, list[Arrival]] = {}
@@ -151,7 +176,7 @@ class _Part:
         }
 
     def _shape(self, item: Item, arrivals: dict[str, list[Arrival]], tallest: int) -> Shape:
-        """Return the shape of an item, with room for the links to its neighbours."""
+        """Return the geometry of a switch or node group, with room for horizontal links to adjacent boxes."""
         rungs = [self._rungs(pair) for pair in self._beside if item.name in pair]
         shape = shape_of(item, arrivals, tallest, max((own[-1] + _RUNG / 2 for own in rungs), default=0))
         lines = max(
@@ -163,7 +188,9 @@ class _Part:
         return [self._routes[number].cable.label(pair[0]) for number in self._beside.get(pair, ())]
 
     def _rungs(self, pair: tuple[str, str]) -> list[float]:
-        """Return the vertical offset of each link between two neighbours, with space for its label."""
+        """Return the vertical offset of each parallel link between two adjacent boxes, leaving space for
+        labels.
+        """
         heights = [_RUNG]
         for label in self._labels(pair)[1:]:
             heights.append(heights[-1] + LINE_HEIGHT * (label.count("\n") + 1) + 4)
@@ -174,7 +201,7 @@ class _Part:
         return self._shapes[left].right + self._shapes[right].left + max(_SPACING, room)
 
     def _channel(self, number: int) -> Channel:
-        """Lay out the lines above a row."""
+        """Lay out the horizontal link lines in the space above a diagram row."""
         ends: dict[str | int, list[float]] = {}
         for index, way in enumerate(self._routes):
             for upper, lower in pairwise(way.items):
@@ -197,7 +224,7 @@ class _Part:
         return self._x[name] + self._shapes[name].entries[way, is_lower].points[0][0]
 
     def drawn(self) -> Diagram:
-        """Return this part as a separate diagram without margins."""
+        """Return the diagram of one connected component of the network, without margins."""
         y = 0.0
         for number, row in enumerate(self._rows):
             channel = self._channel(number)
@@ -268,7 +295,10 @@ class _Part:
         return points if way.items[0] == left else points[::-1], at
 
     def _down(self, number: int, way: LinkRoute) -> tuple[list[Point], Point]:
-        """Route a link down through the channels to its box. A link within a row passes above the row."""
+        """Route a link downwards between the diagram rows to the box at its lower end.
+
+        A link between two boxes in the same row is routed above that row.
+        """
         first, last = way.items[0], way.items[-1]
         entry = self._shapes[last].entries[number, True]
         points: list[Point] = []

@@ -11,7 +11,7 @@ from enum import Enum
 
 
 class BoxKind(Enum):
-    """The type of device that a box represents. The value is its CSS class."""
+    """The type of device that a diagram box represents. Each enum value is the CSS class of the box."""
 
     SWITCH = "switch"
     ROUTER = "router"
@@ -20,15 +20,17 @@ class BoxKind(Enum):
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class Box:
-    """A device.
+    """A device drawn as a box in the network diagram.
 
-    ``devices`` are the names in the plan that it represents, such as one per VLAN of a switch.
+    ``devices`` lists the plan's device names that the box represents, such as one name per VLAN of a switch.
     """
 
     name: str
     kind: BoxKind
     lines: tuple[str, ...]
-    """The lines of the label: the name, then details such as profile, address and querier role."""
+    """The lines of a box's label: the device name, followed by details such as profile, address and querier
+    role.
+    """
     devices: tuple[str, ...]
     x: float
     y: float

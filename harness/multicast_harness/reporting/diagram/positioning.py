@@ -1,4 +1,7 @@
-"""Position items horizontally, centred above their children and clear of their neighbours."""
+"""Compute the horizontal positions of the switches and node groups in a diagram.
+
+Each switch is centred above the devices below it where possible, without overlapping its neighbours.
+"""
 
 from __future__ import annotations
 
@@ -7,7 +10,11 @@ from itertools import pairwise
 
 _SWEEPS = 12
 _YIELDING = 0.01
-"""The relative weight of an item that has no linked item to align with in the current sweep direction."""
+"""The layout weight of a switch or node group that has no link to the adjacent diagram row.
+
+Rows are aligned with an adjacent row one at a time. The low weight lets an unlinked switch or group move
+aside for its neighbours.
+"""
 
 
 def spread(
@@ -16,9 +23,9 @@ def spread(
     above: Mapping[str, Sequence[str]],
     below: Mapping[str, Sequence[str]],
 ) -> dict[str, float]:
-    """Return the x position of each item's centre.
+    """Return the x coordinate of the centre of each switch, node group or gap in the diagram's rows.
 
-    ``apart`` gives the minimum distance between two centres.
+    ``apart`` returns the minimum distance between the centres of two such elements.
     """
     distances = [[apart(a, b) for a, b in pairwise(row)] for row in rows]
     places: dict[str, float] = {}
@@ -43,9 +50,9 @@ def spread(
 
 
 def _apart(wanted: Sequence[tuple[float, float]], least: Sequence[float]) -> list[float]:
-    """Return the positions closest to the targets that keep the minimum distances (isotonic regression).
+    """Return the positions that are closest to the target positions while keeping the minimum spacing.
 
-    ``wanted`` contains (position, weight) pairs.
+    ``wanted`` contains (target position, weight) pairs. The problem is solved by isotonic regression.
     """
     offsets = [0.0]
     for distance in least:

@@ -1,7 +1,8 @@
-"""Assign devices to rows and order each row, forming a tree that grows downward from the network's centre.
+"""Assign devices to diagram rows and order each row.
 
-Switches, and routers between switches, are placed by their distance from the top. Hosts that are attached to
-the same switches form one group in the row below. A gap is left wherever a link passes through a row.
+The result is a tree that grows downward from the network's centre. Switches, and routers between switches,
+are placed by their distance from the root of that tree. Hosts that are attached to the same switches form one
+group in the row below those switches. A gap is left wherever a link passes through a row.
 """
 
 from __future__ import annotations
@@ -18,14 +19,23 @@ if TYPE_CHECKING:
     import networkx
 
 _MAX_SIDE_BY_SIDE = 8
-"""A chain of up to this many switches forms one row. A longer chain is rooted at its middle."""
+"""The maximum length of a chain of switches that is drawn in a single row.
+
+A longer chain is drawn as a tree with its middle switch at the top.
+"""
 _MAX_FOR_CENTRE = 300
-"""With more switches, the centre is not computed and the switch with the most links goes on top."""
+"""The maximum number of switches for which the centre of the network graph is computed.
+
+In a larger network, the switch with the most links is placed at the top instead.
+"""
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class Item:
-    """An entry in a row: a switch, a group of nodes, or a gap for a link if ``devices`` is empty."""
+    """An element of a diagram row: a switch, a group of nodes, or a gap through which a link passes.
+
+    For a gap, ``devices`` is empty.
+    """
 
     name: str
     devices: tuple[Device, ...] = ()
@@ -34,30 +44,37 @@ class Item:
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class LinkRoute:
-    """The route of a link, with one item per row from the top down, or two neighbours in the same row."""
+    """The route of a link through the rows of a diagram.
+
+    ``items`` names the switches, node groups and gaps along the route, one per row from top to bottom. For a
+    link within a row, ``items`` names the two ends.
+    """
 
     cable: Link
     items: tuple[str, ...]
     upper: str
     lower: str
-    """``upper`` and ``lower`` name the devices at the two ends."""
+    """The name of the device at the lower end of the link. ``upper`` names the device at the other end."""
 
     @property
     def label(self) -> str:
-        """The link's label, with the upper end first."""
+        """The link's label, which names the port at the upper end of the link first."""
         return self.cable.label(self.upper)
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class Rows:
-    """The rows and link routes of one connected part of the network."""
+    """The diagram rows and link routes of one connected component of the network graph."""
 
     rows: tuple[tuple[Item, ...], ...]
     ways: tuple[LinkRoute, ...]
 
 
 def rows_of(network: Network) -> Iterator[Rows]:
-    """Yield the connected parts of the network, in the order of their first devices."""
+    """Yield the diagram rows for each connected component of the network graph.
+
+    The components are ordered by their first device.
+    """
     import networkx  # noqa: PLC0415  takes 0.25 s to import, and only diagrams need it
 
     graph = networkx.Graph()
@@ -76,14 +93,14 @@ def rows_of(network: Network) -> Iterator[Rows]:
 
 
 class _RowArranger:
-    """Arranges one connected part of the network in rows."""
+    """Arranges the devices of one connected component of the network graph in diagram rows."""
 
     def __init__(self, devices: list[Device], cables: list[Link], graph: networkx.Graph[str]) -> None:
         self._cables = cables
         self._items: dict[str, Item] = {}
         self._row: dict[str, int] = {}
         self._above: dict[str, list[str]] = {}
-        """For each item, the items in the row above that it is linked to."""
+        """Maps each switch, node group or gap in the diagram to its linked neighbours in the row above."""
         joining = [device for device in devices if _joins(device, graph)]
         hanging = [device for device in devices if not _joins(device, graph)]
         hosts = {device.name: device for device in hanging}
@@ -109,7 +126,7 @@ class _RowArranger:
         self._items |= {device.name: Item(name=device.name, devices=(device,)) for device in joining}
 
     def _group(self, hanging: list[Device]) -> None:
-        """Group the hosts that are attached to the same switches into one item."""
+        """Group the hosts that are attached to the same switches, so that they are laid out as one unit."""
         places: dict[str, list[str]] = {device.name: [] for device in hanging}
         for cable in self._cables:
             for own, other in ((cable.a, cable.b), (cable.b, cable.a)):
@@ -126,7 +143,7 @@ class _RowArranger:
             self._item_of |= {member.name: name for member in members}
 
     def rows(self) -> Rows:
-        """Return the rows with their items in order."""
+        """Return the diagram rows, with the switches and node groups of each row in their final order."""
         ways = tuple(self._route(cable) for cable in self._cables)
         peers: dict[str, list[str]] = {}
         for way in ways:
@@ -164,7 +181,10 @@ class _RowArranger:
 
 
 def _joins(device: Device, graph: networkx.Graph[str]) -> bool:
-    """Return whether a device connects others, as a switch or a router with several neighbours does."""
+    """Return whether a device interconnects other devices.
+
+    This is true of every switch, and of a router that has several neighbours.
+    """
     return device.kind is BoxKind.SWITCH or (device.kind is BoxKind.ROUTER and len(graph[device.name]) > 1)
 
 
@@ -174,7 +194,11 @@ def _mean(values: Iterable[float]) -> float:
 
 
 def _top(part: networkx.Graph[str], order: dict[str, int], with_nodes: set[str]) -> list[str]:
-    """Return the switches of the top row: a whole short chain, or else the centre of the graph."""
+    """Return the switches for the top row of the diagram.
+
+    If the network is a short chain, the top row holds all switches. Otherwise it holds the centre of the
+    graph.
+    """
     import networkx  # noqa: PLC0415  slow to import
 
     names = sorted(part, key=order.__getitem__)

@@ -1,7 +1,8 @@
-"""Compute the shape of an item in a row: the positions of its boxes and the paths of links from above.
+"""Compute the geometry of a switch or node group in a diagram row.
 
-A few nodes are placed side by side, and links enter at their tops. Larger groups are placed in columns, and
-links run down beside them. All positions are relative to the top centre of the item.
+The geometry consists of the box positions and the paths of the links that enter from above. A small group of
+nodes is drawn side by side, and links enter at the top of each box. A larger group is drawn in columns, and
+links run down beside the columns. All positions are relative to the top centre of the switch or group.
 """
 
 from __future__ import annotations
@@ -17,7 +18,7 @@ from multicast_harness.reporting.diagram.sizes import LINE_HEIGHT, Size, box_siz
 
 Point = tuple[float, float]
 _SPACING = 14.0
-"""The spacing between the nodes of a group."""
+"""The spacing between adjacent node boxes in a group of nodes that are attached to the same switches."""
 _BESIDE_TEXT = 5.0
 _CORNER = 8.0
 """The minimum distance between a link and the corner of a box."""
@@ -25,7 +26,10 @@ _CORNER = 8.0
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class Arrival:
-    """A link end that enters an item from above. ``way`` is the index of the link's route."""
+    """The end of a link that enters a switch or node group from above in the diagram.
+
+    ``way`` is the index of the link's route.
+    """
 
     way: int
     is_lower: bool
@@ -33,7 +37,7 @@ class Arrival:
 
     @property
     def key(self) -> tuple[int, bool]:
-        """The key of this link end in ``Shape.entries``."""
+        """The key under which ``Shape.entries`` stores the path of this link end into its box."""
         return (self.way, self.is_lower)
 
     @property
@@ -44,7 +48,10 @@ class Arrival:
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class Entry:
-    """The path of a link into its box: straight down at the first point's x, then from point to point."""
+    """The final section of a link's path into a box in the diagram.
+
+    The link descends vertically to the first point and then follows the remaining points.
+    """
 
     points: tuple[Point, ...]
     label_at: Point
@@ -52,7 +59,7 @@ class Entry:
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class Place:
-    """The position and size of a box within its item."""
+    """The position and size of a device's box, relative to the switch or node group that contains it."""
 
     device: Device
     x: float
@@ -62,7 +69,10 @@ class Place:
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class Shape:
-    """The extent and boxes of an item. ``head`` is the space that labels need above it."""
+    """The extent of a switch or node group in the diagram, and the positions of its boxes.
+
+    ``head`` is the vertical space that link labels need above the boxes.
+    """
 
     left: float
     right: float
@@ -73,12 +83,14 @@ class Shape:
 
     @property
     def max_offset(self) -> float:
-        """The maximum distance from the centre at which a link can leave the bottom of a switch."""
+        """The maximum horizontal offset of a link on the bottom edge of a switch's box, measured from the
+        centre.
+        """
         return self.places[0].size.width / 2 - _CORNER if self.places else 0
 
 
 def gap(ways: Sequence[Arrival]) -> Shape:
-    """Return the shape of a gap through which links pass a row."""
+    """Return the geometry of an empty slot that lets links pass through a diagram row."""
     entry = Entry(points=((0, 0),), label_at=(0, 0))
     return Shape(left=6, right=6, height=0, entries={way.key: entry for way in ways})
 
@@ -129,7 +141,10 @@ def _side_by_side(
 
 
 def _half(arrivals: Sequence[Arrival]) -> float:
-    """Return how far links and labels extend from a box's centre when the links are spread around it."""
+    """Return the horizontal distance from a box's centre to the outer edge of its incoming links and labels.
+
+    The links are assumed to be spread around the centre.
+    """
     return (
         sum(arrival.label_width for arrival in arrivals[:-1]) / 2 + arrivals[-1].label_width
         if arrivals

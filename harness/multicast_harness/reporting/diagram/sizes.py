@@ -9,11 +9,14 @@ from unicodedata import combining, east_asian_width
 from multicast_harness.reporting.diagram.devices import Device
 
 NAME_HEIGHT = 16.0
-"""The height of the first line in a box, which is bold at 13 px."""
+"""The height of the first text line in a device's box. That line is set in bold at 13 px."""
 LINE_HEIGHT = 13.0
-"""The height of all other lines, which are 11 px."""
+"""The height of each text line after the first in a device's box. These lines are set at 11 px."""
 MAX_CHARACTERS = 30
-"""Longer lines are truncated. A tooltip shows them in full."""
+"""The maximum number of characters in a line of a box's label.
+
+A longer line is truncated, and a tooltip shows the full text.
+"""
 _MARGIN = 8.0
 _NARROW = frozenset("iljtfrI1.,:;|!'()[] ")
 _WIDE = frozenset("mwMW@%")
@@ -35,7 +38,7 @@ def _share(character: str) -> float:
 
 
 def truncate(line: str) -> str:
-    """Truncate a line to fit in a box."""
+    """Truncate a line of text so that it fits in a device's box in the diagram."""
     return line if len(line) <= MAX_CHARACTERS else f"{line[: MAX_CHARACTERS - 1]}…"
 
 

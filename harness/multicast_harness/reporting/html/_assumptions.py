@@ -1,4 +1,4 @@
-"""Assumptions as they appear in HTML reports."""
+"""Formats a scenario's assumptions (input that was ignored, guessed or approximated) for HTML reports."""
 
 from __future__ import annotations
 
@@ -18,7 +18,10 @@ _GENERIC_REASONS = {
 
 
 def anonymized(assumptions: Iterable[Assumption]) -> tuple[Assumption, ...]:
-    """Return the assumptions with only their kinds and line numbers, because any text may name a customer."""
+    """Return anonymised assumptions that keep only their kinds and line numbers.
+
+    The original text is removed because it may identify a customer.
+    """
     files: dict[str, str] = {}
     return tuple(
         Assumption(
@@ -32,7 +35,10 @@ def anonymized(assumptions: Iterable[Assumption]) -> tuple[Assumption, ...]:
 
 
 def for_customer(assumptions: Iterable[Assumption]) -> tuple[Assumption, ...]:
-    """Return the assumptions without directory names or references to files that the customer lacks."""
+    """Prepare assumptions for the customer report.
+
+    Directory names are removed, as are references to files that the customer does not have.
+    """
 
     def shown(assumption: Assumption) -> Assumption:
         if assumption.kind is AssumptionKind.VENDOR_DEFAULT:
@@ -45,7 +51,10 @@ def for_customer(assumptions: Iterable[Assumption]) -> tuple[Assumption, ...]:
 
 
 def split_by_importance(assumptions: Iterable[Assumption]) -> tuple[list[Assumption], list[Assumption]]:
-    """Return a few assumptions with distinct reasons, most significant first, and all the others."""
+    """Split assumptions into a short list of the most significant assumptions and a list of the rest.
+
+    The assumptions in the short list have distinct reasons and are ordered by significance.
+    """
     order = list(AssumptionKind)
     first: dict[str, Assumption] = {}
     rest = []

@@ -1,7 +1,7 @@
-"""The allowlist of masked reports: words that are known not to come from the user.
+"""The allowlist for anonymised reports: words that are known not to come from the user.
 
-A report's sentences are assembled from the messages of this package and from the user's input. The messages
-are the string literals of the source code, so the allowlist is read from there and cannot fall out of date.
+A report's sentences are assembled from this package's messages and from the user's input. The messages are
+string literals, so the allowlist is extracted from the source code and is always up to date.
 """
 
 from __future__ import annotations
@@ -19,7 +19,10 @@ from multicast_harness import shipped
 _ROOT = Path(__file__).parents[2]
 _NOT_IN_REPORTS = frozenset({"_compat", "cli", "diagnostics", "ingest", "shipped"})
 _STRING = re.compile(r'''""".*?"""|#[^\n]*|"((?:[^"\\\n]|\\.)*)"|'((?:[^'\\\n]|\\.)*)\'''', re.DOTALL)
-"""Matches docstrings and comments too, but captures only ordinary string literals."""
+"""The pattern that extracts string literals from Python source code.
+
+It also matches docstrings and comments so that they are skipped, but does not capture them.
+"""
 _WORD = re.compile(r"[^\W_]+")
 _NUMBER = re.compile(r"[0-9]+(?:[mun]?s|[mhdx]|min|st|nd|rd|th|e[0-9]*|[kmg]?(?:bit|b|pps)?)|0x[0-9a-f]{1,8}")
 _INTERFACE = re.compile(
@@ -36,7 +39,10 @@ def is_generic_interface(name: str) -> bool:
 
 
 def is_allowed(text: str) -> bool:
-    """Return whether a text consists only of numbers, generic interface names and the package's own words."""
+    """Return whether text is safe to include in an anonymised report.
+
+    Safe text consists only of numbers, generic interface names and words from this package's own messages.
+    """
     return is_generic_interface(text) or all(map(_is_allowed_word, _WORD.findall(text.lower())))
 
 

@@ -1,7 +1,7 @@
-"""The customer report, which explains the fault, the fix, and the impact until the fix is applied.
+"""The customer report, which explains a network fault, its fix, and its impact until the fix is applied.
 
-It contains no harness internals, such as commands, paths or notes on profiles. The fix is passed in as
-``Advice``.
+The report contains no harness internals, such as harness commands, paths or notes on profiles. The caller
+supplies the fix as an ``Advice`` object.
 """
 
 from __future__ import annotations
@@ -35,9 +35,9 @@ class Change:
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class Device:
-    """The changes to one device, or to several identical devices.
+    """The configuration changes for one device, or for several identical devices.
 
-    ``by_hand`` lists the changes for which no commands are known.
+    ``by_hand`` lists the changes that must be made manually because no commands are known for them.
     """
 
     name: str
@@ -49,10 +49,11 @@ class Device:
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class Advice:
-    """The recommended fix for a fault.
+    """The recommended fix for a network fault.
 
-    ``format_forecast`` and ``meanwhile`` describe the loss before and during the change. ``names`` explains
-    the upper-case placeholders in the commands. ``proof`` describes how the fix was verified.
+    ``until_then`` describes the packet loss to expect until the fix is applied, and ``meanwhile`` describes
+    the packet loss while the fix is being applied. ``names`` explains the upper-case placeholders in the
+    commands. ``proof`` describes how the fix was verified.
     """
 
     devices: tuple[Device, ...]
@@ -63,7 +64,10 @@ class Advice:
 
 
 def customer_page(story: RunTimeline, picture: Diagram, advice: Advice | None) -> str:
-    """Return the page as HTML. Without advice, it describes the fault and states that no fix is known."""
+    """Return the customer report as HTML.
+
+    If ``advice`` is None, the report describes the fault and states that no fix is known.
+    """
     devices = {name for box in picture.boxes for name in (box.name, *box.devices)}
     return render_template(
         "customer.html",

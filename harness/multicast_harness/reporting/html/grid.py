@@ -1,7 +1,8 @@
-"""The overview page for many runs: a grid of scenarios by backend, with failures and their reasons first.
+"""The overview page for many runs, which shows a grid of scenarios by backend.
 
-A passing run contributes only one line. The details of other runs are embedded in compressed form and
-expanded on demand, so that a page with thousands of results stays small and opens quickly.
+Failures and their reasons come first. A passing run contributes only one line. The details of other runs are
+embedded in compressed form and expanded on demand, so that a page with thousands of results stays small and
+opens quickly.
 """
 
 from __future__ import annotations
@@ -44,7 +45,10 @@ _STATE_BY_EXIT_CODE = {
     ExitCode.FAILED: "failed",
     ExitCode.INTERRUPTED: "interrupted",
 }
-"""A comparison or strict mode can change the state of a run whose own expectations all passed."""
+"""Maps a run's exit code to the state shown in the results grid.
+
+A backend comparison or strict mode can change the state even if all of the run's expectations passed.
+"""
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -60,7 +64,10 @@ class Finding:
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class Result:
-    """One cell of the grid. ``state`` is a single word, and ``reason`` explains why the run did not pass."""
+    """The result of one run, shown as one cell of the overview grid.
+
+    ``state`` is a single word, and ``reason`` explains why the run did not pass.
+    """
 
     name: str
     title: str
@@ -77,26 +84,35 @@ class Result:
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class Row:
-    """The results of one variant by backend, with None for backends on which it did not run."""
+    """A row of the results grid, which holds one variant's result for each backend.
+
+    The result is None for a backend on which the variant did not run.
+    """
 
     results: tuple[Result | None, ...]
     number: int
-    """The index of the row's details. Rows are numbered from 0, most severe first."""
+    """The index of this grid row in the list of run details that is embedded in the HTML page.
+
+    Rows are numbered from 0, starting with the most severe result.
+    """
 
     @property
     def gravest(self) -> Result:
-        """The most severe result in the row."""
+        """The most severe result in this grid row.
+
+        A row holds the results of one scenario variant on all backends.
+        """
         return min((result for result in self.results if result is not None), key=_severity_rank)
 
     @property
     def assumptions(self) -> tuple[Assumption, ...]:
-        """The assumptions of all results in the row, without duplicates."""
+        """The assumptions of all run results in one row of the overview grid, without duplicates."""
         results = filter(None, self.results)
         return tuple(dict.fromkeys(assumption for result in results for assumption in result.assumptions))
 
 
 def result_of(outcome: Outcome, *, skipped: bool = False) -> Result:
-    """Convert an outcome to a grid result."""
+    """Convert the outcome of a run to the result that the overview grid displays."""
     plan = outcome.plan
     name = plan.name
     state = _state(outcome, skipped=skipped)
@@ -135,13 +151,16 @@ def result_from_data(data: Mapping[str, Any]) -> Result:
 
 
 def masked(result: Result, mask: Mask) -> Result:
-    """Return an anonymised result. Its commands are removed because they contain file names."""
+    """Return an anonymised copy of a run result.
+
+    The commands for repeating the run and generating its report are removed, because they contain file names.
+    """
     hidden = mask.data(replace(result, again="", whole="", assumptions=()))
     return replace(hidden, assumptions=anonymized(result.assumptions))
 
 
 def render_grid(results: Sequence[Result], *, title: str) -> str:
-    """Return the page of these results as HTML."""
+    """Return the HTML overview page that shows the given results as a grid."""
     backends = tuple(dict.fromkeys(result.backend for result in results))
     rows = sorted(_rows(results, backends), key=lambda row: _severity_rank(row.gravest))
     rows = [replace(row, number=number) for number, row in enumerate(rows)]
@@ -170,7 +189,10 @@ def render_grid(results: Sequence[Result], *, title: str) -> str:
 
 
 def _rows(results: Iterable[Result], backends: Sequence[str]) -> Iterator[Row]:
-    """Yield a row per variant, and an extra row for each repeated run of a variant on the same backend."""
+    """Yield a row of the overview grid for each scenario variant.
+
+    Each repeated run of a variant on the same backend gets an extra row.
+    """
     found: dict[tuple[str, str, int], dict[str, Result]] = {}
     for result in results:
         number = 0

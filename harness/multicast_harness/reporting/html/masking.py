@@ -1,11 +1,13 @@
 """Anonymise reports for sharing.
 
-A mask works on the data of a report before any page is rendered, in two stages:
+A report's data is masked in two stages before any page is rendered:
 
-1. The names and free text of the plans, and all addresses and paths, get consistent placeholders. A name
-   keeps its role ("switch-1", "node-3"), and an address becomes one that is reserved for tests.
-2. Of the remaining text, only words on an allowlist pass (``_vocabulary``). Input that the first stage does
-   not know, such as an error message of another program, therefore cannot leak.
+1. Names and free text from the plans, and all addresses and paths, are replaced with consistent placeholders.
+  A placeholder name shows the device's role ("switch-1", "node-3"), and a placeholder address comes from a
+  range that is reserved for tests.
+
+2. In the remaining text, only words on an allowlist are kept (``_vocabulary``). Input that the first stage
+  does not recognise, such as another program's error message, therefore cannot leak.
 """
 
 from __future__ import annotations
@@ -33,18 +35,25 @@ _UNMASKED = tuple(
     map(IPv4Network, ("0.0.0.0/8", "127.0.0.0/8", "224.0.0.0/24", "255.0.0.0/8"))
 )  # this network, loopback (RFC 6890), local control (RFC 5771), netmasks
 _UNMASKED6 = tuple(map(IPv6Network, ("::/127", "ff02::/112", "ff02::1:ff00:0/128", "ff05::/112")))
-"""The unspecified address, loopback, and well-known protocol groups (RFC 4291 section 2.7.1)."""
-_HOSTS = IPv4Network("198.18.0.0/15")
-"""The range reserved for network benchmarks (RFC 2544)."""
-_GROUPS = IPv4Network("233.252.0.0/14")
-"""The first 256 addresses of this range are reserved for documentation (RFC 6676).
+"""The IPv6 ranges that are not anonymised.
 
-So are the two IPv6 ranges below (RFC 3849, RFC 6676).
+They cover the unspecified address, loopback, and well-known protocol groups (RFC 4291 section 2.7.1).
+"""
+_HOSTS = IPv4Network("198.18.0.0/15")
+"""The range of placeholder IPv4 host addresses, which is reserved for network benchmarks (RFC 2544)."""
+_GROUPS = IPv4Network("233.252.0.0/14")
+"""The range of placeholder IPv4 group addresses.
+
+Its first 256 addresses are reserved for documentation (RFC 6676). The IPv6 placeholder ranges are also
+reserved for documentation (RFC 3849, RFC 6676).
 """
 _HOSTS6 = int(IPv6Address("2001:db8::"))
 _GROUPS6 = int(IPv6Address("ff0e::db8:0:0"))
 _MACS = 0x02_00_00_00_00_00
-"""The start of the locally administered MAC addresses, which belong to no vendor (IEEE 802)."""
+"""The first placeholder MAC address.
+
+The placeholders are locally administered addresses, which belong to no vendor (IEEE 802).
+"""
 _WELL_KNOWN_MACS = re.compile(
     r"(?i)01:00:5e:00:00:|33:33:00:00:00:|01:80:c2:|ff:ff:ff:ff:ff:ff|00:00:00:00:00:00"
 )
@@ -61,7 +70,10 @@ _IPV6 = (
 )
 _PATH = r"(?<![\w.<])(?:~|\.{1,2})?/[\w@%+.~-]+(?:/[\w@%+.~-]+)*/?"
 _TOKEN = re.compile(r"[^\W_]+(?:[-_.@][^\W_]+)*|[^\w\s -~\u00a7\u00b7\u00d7\u2013\u2026\u2192]+")
-"""Matches a word or a compound such as a host name, or a run of symbols that reports do not use."""
+"""The pattern for the tokens that are checked against the allowlist.
+
+A token is a word, a compound such as a host name, or a sequence of symbols that reports do not normally use.
+"""
 _FIREWALL_TEXT = re.compile(
     r""""([^"\n]*)"|'([^'\n]*)'|(?:comment|prefix|string|description)[ =]+(?!-)([^\s"';]+)|#[ \t]*([^\n]*)"""
 )
@@ -73,9 +85,16 @@ _FIREWALL_NAME = re.compile(
     re.MULTILINE,
 )
 _PRODUCT_FIELDS = frozenset({"role", "backend", "state"})
-"""Fields with fixed values such as "fix" and "passed", which are kept even if a user-defined name matches."""
+"""The report fields that are never anonymised, because they hold fixed values such as "fix" and "passed".
+
+Such a value is kept even if the user has defined an identical name.
+"""
 _LABELS = frozenset({"network", "scenario", "variant", "text"})
-"""Kinds of name that a report shows alone or as ``scenario::variant``, but never inside a sentence."""
+"""The kinds of user-defined name that a report shows only as labels, never inside a sentence.
+
+A label appears on its own or in the form ``scenario::variant``. The distinction determines how the name is
+anonymised.
+"""
 _VERSION = re.compile(r"[0-9.]*")
 
 
@@ -91,7 +110,10 @@ class Mask:
         self._pattern: re.Pattern[str] | None = None
 
     def learn(self, plan: Plan) -> None:
-        """Assign placeholders to the names of a plan. Call this for all plans before masking any text."""
+        """Assign anonymous placeholders to the names that occur in a plan.
+
+        Call this method for all plans before masking any text.
+        """
         for role, name in _names(plan):
             self._mask(role, name)
         self._pattern = None
@@ -105,7 +127,7 @@ class Mask:
         )
 
     def text(self, text: str) -> str:
-        """Return a text in which everything that is not known to be safe is replaced."""
+        """Return the text with placeholders substituted for everything that is not known to be safe."""
         names = text.split("::")
         is_device = text.lower() in self._masks
         if not is_device and len(names) <= 2 and any(name.lower() in self._labels for name in names):
@@ -120,7 +142,7 @@ class Mask:
         return "".join(parts) + self._allowed(text[position:])
 
     def _allowed(self, text: str) -> str:
-        """Replace every word that is not on the allowlist."""
+        """Replace every word that is not on the allowlist with an anonymous placeholder."""
         return _TOKEN.sub(
             lambda found: (
                 found[0] if found[0][0].isalnum() and is_allowed(found[0]) else self._hidden(found[0])
@@ -134,9 +156,9 @@ class Mask:
         return self._unknown.get(text, "")
 
     def data(self, held: Held) -> Held:
-        """Return a copy of nested data with every text and address masked.
+        """Return a copy of nested data with every string and address anonymised.
 
-        Raises TypeError for a type that the mask cannot inspect.
+        Raises TypeError if the data contains a type that cannot be inspected.
         """
         return self._data(held)  # type: ignore[no-any-return]  # _data preserves the type
 
@@ -228,13 +250,16 @@ class Mask:
 
 
 def _any_of(names: Iterable[str]) -> str:
-    """Return a pattern that matches the longest of these names, but not as a part of a word."""
+    """Return a regular expression that matches any of the names as a whole word, preferring the longest."""
     alternatives = "|".join(map(re.escape, sorted(names, key=len, reverse=True)))
     return rf"(?<![^\W_])(?:{alternatives})(?![^\W_])" if alternatives else r"(?!)"
 
 
 def _names(plan: Plan) -> Iterator[tuple[str, str]]:
-    """Yield the role and the text of each name and each free text in a plan."""
+    """Yield a (role, text) pair for each name and each piece of free text in a plan.
+
+    The role, such as "network" or "variant", determines the placeholder.
+    """
     yield "network", plan.title
     yield "scenario", plan.file.name.removesuffix(".scenario.yaml")
     yield "variant", plan.variant
@@ -280,7 +305,10 @@ def _firewall_names(rules: str) -> Iterator[tuple[str, str]]:
 
 
 def _reserved_address(address: Address, number: int) -> Address:
-    """Return the reserved address with this number, of the same family and type as ``address``."""
+    """Return the placeholder address with the given index, taken from a reserved range.
+
+    The result has the same IP version as ``address``, and is multicast if ``address`` is multicast.
+    """
     if address.version == 4:
         network = _GROUPS if address.is_multicast else _HOSTS
         return network[number % network.num_addresses]

@@ -1,4 +1,4 @@
-"""Map the path of an explained datagram to the boxes and links to highlight in a diagram."""
+"""Map the path that a datagram took through the network to the boxes and links to highlight in a diagram."""
 
 from __future__ import annotations
 
@@ -10,7 +10,10 @@ from multicast_harness.reporting.diagram.model import Diagram
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class HighlightedPath:
-    """Indices of the boxes and lines that a datagram passed, stopped at, and never reached."""
+    """The diagram boxes and lines to highlight for a datagram's path, given by index.
+
+    The fields distinguish the elements that the datagram passed through, stopped at, and never reached.
+    """
 
     boxes: tuple[int, ...] = ()
     lines: tuple[int, ...] = ()
@@ -59,7 +62,10 @@ def highlighted_path(found: Explanation, picture: Diagram) -> HighlightedPath:
 
 
 def _between(picture: Diagram, start: int, end: int, leaves: tuple[str, str]) -> int | None:
-    """Return the link between two boxes. Among parallel links, prefer the one on the egress port."""
+    """Return the index of the diagram link between two boxes, or None if the boxes are not linked.
+
+    Among parallel links, prefer the link on the datagram's egress port.
+    """
     names = {picture.boxes[start].name, picture.boxes[end].name}
     found = [number for number, line in enumerate(picture.lines) if {line.a, line.b} == names]
     return next(

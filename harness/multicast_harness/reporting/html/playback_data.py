@@ -1,4 +1,4 @@
-"""Build the data that a page's script uses to display a run at any point in time.
+"""Build the data that the script in an HTML report uses to display a run at any point in time.
 
 The data stays compact even for hundreds of nodes. This module has no side effects.
 """
@@ -18,7 +18,10 @@ _NO_PAIR = -1
 
 
 def playback_data(story: RunTimeline, picture: Diagram) -> dict[str, object]:
-    """Return a run as data. Boxes, lines, events and patterns are referenced by index."""
+    """Return the data that the HTML report's script needs to replay a run.
+
+    Diagram boxes, links, events and the reception histories of sender-receiver pairs are referenced by index.
+    """
     titles = {lane.name: lane.title for lane in story.lanes}
     order = {lane.name: number for number, lane in enumerate(story.lanes)}
     patterns: dict[tuple[ReceptionInterval, ...], int] = {}
@@ -59,7 +62,11 @@ def playback_data(story: RunTimeline, picture: Diagram) -> dict[str, object]:
 
 
 def _line(line: Line, switches: dict[str, str]) -> dict[str, object]:
-    """Return the switch ports of a link, and the position and direction of its lower end for markers."""
+    """Return the playback data for a link in the diagram.
+
+    The data holds the link's switch ports. It also holds the position and direction of the link's lower end,
+    which the script uses to place markers.
+    """
     (x, y), (before_x, before_y) = line.points[-1], line.points[-2]
     length = abs(before_x - x) + abs(before_y - y) or 1
     return {
@@ -72,7 +79,11 @@ def _line(line: Line, switches: dict[str, str]) -> dict[str, object]:
 def _cells(
     pairs: list[Pair], patterns: dict[tuple[ReceptionInterval, ...], int], order: dict[str, int]
 ) -> dict[str, object]:
-    """Return the senders and receivers in lane order, and the pattern index of each pair."""
+    """Return the playback data for a stream's reception matrix.
+
+    The data lists the senders and receivers in timeline row order. For each sender-receiver pair, the data
+    holds an index into the list of distinct reception histories.
+    """
 
     def numbered(names: Iterable[str]) -> dict[str, int]:
         in_order = sorted(dict.fromkeys(names), key=lambda name: order.get(name, len(order)))

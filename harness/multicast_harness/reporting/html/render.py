@@ -19,7 +19,11 @@ from multicast_harness.reporting.timeline.model import EventKind, RunTimeline
 def render_run_page(
     story: RunTimeline, picture: Diagram, *, before: tuple[RunTimeline, Diagram] | None = None
 ) -> str:
-    """Return the page of a run as HTML. ``before`` is the faulty run to show next to its fix."""
+    """Return the HTML page for a run.
+
+    If the run demonstrates a fix, pass the run of the faulty network as ``before`` to display both runs side
+    by side.
+    """
     shown_runs = ((story, picture),) if before is None else (before, (story, picture))
     return render_template(
         "run.html",

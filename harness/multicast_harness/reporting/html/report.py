@@ -1,6 +1,8 @@
-"""Build an HTML report: a page for one run, a side-by-side view for a fault and its fix, or else a grid.
+"""Build an HTML report from one or more runs.
 
-The functions here take results and run folders and return text, which the caller writes to a file.
+A single run gets a detailed page, a fault and its fix are shown side by side, and any other set of runs is
+shown as a grid. The functions in this module take results and run folders and return text, which the caller
+writes to a file.
 """
 
 from __future__ import annotations
@@ -28,7 +30,7 @@ from multicast_harness.reporting.timeline.model import RunTimeline
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class Run:
-    """A run to include in a report: its grid result and its run folder, if any.
+    """A run to include in an HTML report: its result for the overview grid, and its run folder, if any.
 
     ``finished`` holds the contents of the folder if they have already been loaded.
     """
@@ -44,7 +46,11 @@ def report_for_outcomes(outcomes: Iterable[Outcome]) -> str:
 
 
 def report(runs: Sequence[Run], mask: Mask | None = None) -> str:
-    """Return the HTML report for these runs. If given, ``mask`` must have learned their plans."""
+    """Return the HTML report for the given runs.
+
+    If ``mask`` is given, the report is anonymised. ``Mask.learn`` must already have been called for the plan
+    of each run.
+    """
     pages = _detailed_runs(runs, mask)
     if pages is not None:
         (story, picture), before = pages
@@ -82,13 +88,16 @@ def customer_report(runs: Sequence[Run], advise: Advise, mask: Mask | None = Non
 
 TimelineAndDiagram = tuple[RunTimeline, Diagram]
 Advise = Callable[[Outcome], tuple[Advice, Plan] | None]
-"""Returns advice for a run, and the plan of the fixed network."""
+"""A callback that finds a fix for a run, and returns the advice and the plan of the fixed network."""
 
 
 def _detailed_runs(
     runs: Sequence[Run], mask: Mask | None
 ) -> tuple[TimelineAndDiagram, TimelineAndDiagram | None] | None:
-    """Return the timeline and diagram of one run, or of a fix and its fault. Return None for a grid."""
+    """Return the timeline and diagram for a detailed report on one run, or on a fault and its fix.
+
+    Return None if the runs must be shown as a grid instead.
+    """
     if len(runs) not in {1, 2}:
         return None
     found = [run.finished or _read(run.folder) for run in runs]
@@ -123,7 +132,11 @@ def _timeline_and_diagram(run: StoredRun, notes: tuple[str, ...], mask: Mask | N
 
 
 def _before_and_after(runs: Sequence[StoredRun]) -> tuple[StoredRun, StoredRun] | None:
-    """Identify two variants of one file as a fault and its fix, by their roles or else their results."""
+    """Order two runs of one scenario file as a (faulty run, fixed run) pair.
+
+    The runs are identified by the roles of their variants if possible, and otherwise by their results. Return
+    None if the runs do not form such a pair.
+    """
     if len(runs) != 2:
         return None
     first, second = (run.outcome for run in runs)

@@ -16,7 +16,10 @@ PAGE = Kind(
 
 
 def check(path: Path, kind: Kind = PAGE, *, inputs: Iterable[Path] = (), option: str = "") -> None:
-    """Call ``check_output`` for a report. Raises HostError."""
+    """Check that a report may be written to ``path``.
+
+    Raises HostError if the file must not be overwritten.
+    """
     try:
         check_output(path, kind, inputs=inputs, option=option)
     except OverwriteError as error:  # The commands that write reports were released with exit code 6.
@@ -24,6 +27,6 @@ def check(path: Path, kind: Kind = PAGE, *, inputs: Iterable[Path] = (), option:
 
 
 def write(text: str, path: Path, kind: Kind = PAGE, *, inputs: Iterable[Path] = (), option: str = "") -> None:
-    """Call ``write_output`` for a report. Raises HostError."""
+    """Write a report to ``path``. Raises HostError if the file must not be overwritten."""
     check(path, kind, inputs=inputs, option=option)
     write_output(path, text, option=option)

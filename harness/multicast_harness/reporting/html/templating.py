@@ -2,8 +2,8 @@
 
 The templates escape every value. The Content-Security-Policy lists the hashes of the page's own style and
 script, so a browser runs nothing else, whatever a name or log line contains. The policy also blocks ``style``
-and ``on...`` attributes, so templates use classes. Data for scripts goes into a JSON block that its contents
-cannot terminate.
+and ``on...`` attributes, so templates use classes. Data for scripts goes into a JSON block, which is escaped
+so that the data cannot close the block.
 """
 
 from __future__ import annotations

@@ -1,4 +1,4 @@
-"""Lay out a run's lanes as timeline tracks, with bands for intervals and marks for events.
+"""Lay out the timeline of a run, with one track per device, bands for intervals and marks for events.
 
 Positions are percentages of the run's duration, so the tracks scale to the available width. This module has
 no side effects.
@@ -25,15 +25,21 @@ from multicast_harness.reporting.timeline.model import (
 )
 
 _MAX_NODE_TRACKS = 24
-"""Above this number of nodes, nodes with similar tracks share one track."""
+"""The maximum number of nodes that each get a separate track (row) in the HTML timeline.
+
+If there are more nodes, nodes with similar tracks are merged into one track.
+"""
 _COMPARISON_STEPS = 100
-"""Tracks are compared at a resolution of the run's duration divided by this number."""
+"""The number of time steps into which a run is divided when timeline tracks are compared for similarity."""
 _NAMES = {Reception.ALL: "all", Reception.SOME: "some", Reception.NOTHING: "nothing"}
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class Band:
-    """An interval on a track. ``name`` is its CSS class."""
+    """A time interval drawn as a bar in one row of the HTML timeline.
+
+    ``name`` is the CSS class of the bar.
+    """
 
     name: str
     x: float
@@ -42,7 +48,10 @@ class Band:
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class Mark:
-    """An event on a track. ``number`` is its index in the run's list of events."""
+    """A marker for an event in one row of the HTML timeline.
+
+    ``number`` is the index of the event in the run's list of events.
+    """
 
     number: int
     name: str
@@ -52,7 +61,10 @@ class Mark:
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class Track:
-    """One row of the timeline. ``others`` names the similar nodes that share it."""
+    """One row of the timeline.
+
+    ``others`` names the nodes that share the row because their tracks are similar.
+    """
 
     lane: str
     title: str
@@ -64,18 +76,23 @@ class Track:
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class Timeline:
-    """All tracks, and the positions and labels of the ticks on the time axis."""
+    """The layout of the HTML timeline: its tracks (rows), and the positions and labels of the time axis
+    ticks.
+    """
 
     tracks: tuple[Track, ...]
     ticks: tuple[tuple[float, str], ...]
 
     def track_for(self, node: str) -> Track | None:
-        """Return the track that shows a node, which may be shared with other nodes."""
+        """Return the timeline track (row) that shows a node. The track may be shared with other nodes."""
         return next((track for track in self.tracks if node == track.lane or node in track.others), None)
 
 
 def timeline_of(story: RunTimeline, picture: Diagram) -> Timeline:
-    """Lay out the timeline of a run. ``picture`` determines which devices are VLANs of one switch."""
+    """Lay out the HTML timeline of a run.
+
+    The network diagram ``picture`` is used to determine which planned devices are VLANs of the same switch.
+    """
     drawn = _TrackBuilder(story, picture)
     tracks = [drawn.track(lane) for lane in story.lanes]
     if any(not event.lane for event in story.events):
@@ -154,7 +171,7 @@ def _merge_intervals(spans: Iterable[tuple[float, float]]) -> list[tuple[float, 
 def _combined_reception(
     patterns: tuple[tuple[ReceptionInterval, ...], ...],
 ) -> Iterator[tuple[float, float, Reception]]:
-    """Yield a receiver's combined reception over time, given one pattern per sender."""
+    """Yield the intervals of a receiver's overall reception, combining its reception from all senders."""
     moments = sorted({at_s for spans in patterns for span in spans for at_s in (span.from_s, span.until_s)})
     last: tuple[float, float, Reception] | None = None
     for from_s, until_s in pairwise(moments):
@@ -175,7 +192,7 @@ def _combined_reception(
 
 
 def _merge_similar(tracks: list[Track]) -> Iterator[Track]:
-    """Yield the tracks, merging similar node tracks if there are many nodes."""
+    """Yield the timeline tracks (rows), merging the tracks of similar nodes if there are many nodes."""
     if sum(track.kind == LaneKind.NODE.value for track in tracks) <= _MAX_NODE_TRACKS:
         yield from tracks
         return

@@ -1,4 +1,4 @@
-"""Assumptions as lines of a terminal report."""
+"""Formats a scenario's assumptions (input that was ignored, guessed or approximated) for terminal reports."""
 
 from __future__ import annotations
 
@@ -12,12 +12,15 @@ _INDENT = "    "
 
 
 def counted(assumptions: Sequence[Assumption]) -> str:
-    """Return ``1 assumption`` or ``3 assumptions``."""
+    """Format the number of assumptions, for example as ``1 assumption`` or ``3 assumptions``."""
     return f"{len(assumptions)} assumption{'' if len(assumptions) == 1 else 's'}"
 
 
 def block(assumptions: Sequence[Assumption], *, show_all: bool = False, heading: str = "") -> list[str]:
-    """Return a heading and the indented summary below it, or nothing if there are no assumptions."""
+    """Return the report lines for a list of assumptions: a heading followed by an indented summary.
+
+    Return an empty list if there are no assumptions.
+    """
     if not assumptions:
         return []
     lines = map(_one_line, summarize(assumptions, limit=None if show_all else MAX_SHOWN))
@@ -25,9 +28,10 @@ def block(assumptions: Sequence[Assumption], *, show_all: bool = False, heading:
 
 
 def overview(results: Mapping[str, Sequence[Assumption]], *, show_all: bool = False) -> Iterator[str]:
-    """Yield a summary of the assumptions of many results, which are given by name.
+    """Yield the lines of a summary of the assumptions behind several results.
 
-    The summary has a fixed maximum length. With ``show_all``, it lists every assumption of every result.
+    ``results`` maps the name of each result to its assumptions. The summary has a fixed maximum length,
+    unless ``show_all`` is true, in which case every assumption of every result is listed.
     """
     affected = {name: found for name, found in results.items() if found}
     if len(affected) == 1 or show_all:
@@ -43,7 +47,7 @@ def overview(results: Mapping[str, Sequence[Assumption]], *, show_all: bool = Fa
 
 
 def from_data(data: Iterable[Mapping[str, Any]]) -> tuple[Assumption, ...]:
-    """Return assumptions that were converted to plain data, in this process or another."""
+    """Restore assumptions from their plain-data form, which may come from another process."""
     return tuple(Assumption(**{**item, "kind": AssumptionKind(item["kind"])}) for item in data)
 
 

@@ -1,4 +1,4 @@
-"""Optional ANSI X3.64 colours for reports. Colour is never the only carrier of information."""
+"""Optional ANSI X3.64 colours for terminal reports. No information is conveyed by colour alone."""
 
 from __future__ import annotations
 
@@ -17,11 +17,13 @@ class Painter:
     on: bool
 
     def status(self, status: Status) -> str:
-        """Return the status in capitals, in its colour."""
+        """Return the name of a verdict status in capitals, coloured according to the status."""
         return self._paint(status.name, _OF_STATUS[status])
 
     def unverified(self) -> str:
-        """Return the word for a pass that strict mode does not accept, in its colour."""
+        """Return the coloured label UNVERIFIED, which marks a passing run that strict mode does
+        not accept.
+        """
         return self._paint("UNVERIFIED", _YELLOW)
 
     def wrong(self, text: str) -> str:

@@ -30,7 +30,10 @@ def phrase(comparison: Comparison) -> str:
 
 
 def lines(comparison: Comparison) -> tuple[str, ...]:
-    """Return the details of a comparison as lines. There are none if the runs agree as expected."""
+    """Return the details of a comparison as lines of text.
+
+    The result is empty if the runs agree as expected.
+    """
     return tuple(_lines(comparison))
 
 

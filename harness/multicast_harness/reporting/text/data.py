@@ -54,7 +54,10 @@ def _verdict(verdict: Verdict) -> dict[str, Any]:
 
 
 def explanation_data(found: Explanation) -> dict[str, Any]:
-    """Return an explanation as JSON-compatible data. ``lines`` contains its text as shown in a report."""
+    """Return the explanation of a datagram's delivery as JSON-compatible data.
+
+    The ``lines`` key contains the text of the explanation as shown in a report.
+    """
     return {
         "stream": found.stream,
         "group": found.group,

@@ -1,7 +1,8 @@
-"""Format a reception matrix as text: ``#`` everything, ``+`` some, ``.`` nothing, blank not evaluated.
+"""Format a reception matrix as text.
 
-A matrix of up to sixteen rows and columns is shown in full. For a larger one, only rows and columns with
-unexpected results are shown, up to sixteen of each.
+A cell shows ``#`` if all datagrams were received, ``+`` if some were, ``.`` if none were, and a blank if the
+pair was not evaluated. A matrix of up to sixteen rows and columns is shown in full. For a larger matrix, only
+the rows and columns with unexpected results are shown, up to sixteen of each.
 """
 
 from __future__ import annotations
@@ -15,7 +16,10 @@ Paint = Callable[[str], str]
 
 
 def lines(matrix: Matrix, paint_wrong: Paint) -> tuple[str, ...]:
-    """Return the lines of the matrix with headings. ``paint_wrong`` colours the unexpected cells."""
+    """Format a sender-receiver reception matrix as lines of text with headings.
+
+    ``paint_wrong`` colours the cells that differ from the expectation.
+    """
     senders, receivers = matrix.senders, matrix.receivers
     if max(len(senders), len(receivers)) > MAX_SIZE:
         senders = _chosen(senders, {sender for sender, _ in matrix.wrong})

@@ -1,4 +1,4 @@
-"""Format an outcome, with its verdicts or its error, as text or JSON data.
+"""Format the outcome of a run, with its verdicts or its error, as text or JSON data.
 
 The command line and the pytest plugin both use this module, so that their output is the same.
 """
@@ -16,7 +16,10 @@ from multicast_harness.reporting.text.terminal import NOT_COMPARED, Compared, re
 
 
 def text(outcome: Outcome, *, colour: bool, all_assumptions: bool = False) -> str:
-    """Return the report of a run. Unless the run passed, the last line is the replay command."""
+    """Return the text report of a run.
+
+    If the run did not pass, the last line is the command that replays the run.
+    """
     if outcome.error is not None or outcome.interrupted:
         return _without_verdicts(outcome)
     return render(
@@ -36,9 +39,10 @@ def text(outcome: Outcome, *, colour: bool, all_assumptions: bool = False) -> st
 
 
 def line(outcome: Outcome, *, colour: bool, all_assumptions: bool = False, same_as: str = "") -> str:
-    """Return the summary line of a passing run, followed by its assumptions and remarks.
+    """Return the summary line of a passing run, followed by the run's assumptions and remarks.
 
-    ``same_as`` names an earlier result with the same assumptions, which are then not repeated.
+    If an earlier result has the same assumptions, ``same_as`` names that result and the assumptions are not
+    repeated.
     """
     summary = summary_line(
         outcome.plan, outcome.verdicts, colour=colour, real_s=outcome.real_s, backend=outcome.backend
@@ -52,7 +56,9 @@ def line(outcome: Outcome, *, colour: bool, all_assumptions: bool = False, same_
 
 
 def _compared(outcome: Outcome) -> Compared:
-    """Summarise the comparison with the other backend's run, if there was one."""
+    """Summarise how a run compares with the run of the same scenario on another backend, if there was such a
+    run.
+    """
     other = outcome.other
     if other is None:
         return NOT_COMPARED
@@ -87,7 +93,11 @@ def data(outcome: Outcome) -> dict[str, Any]:
 
 
 def _compared_data(outcome: Outcome, other: Outcome) -> dict[str, Any]:
-    """Return the data of the other run and of the comparison, which is None if either has no verdicts."""
+    """Return the JSON data for a cross-backend comparison: the second backend's run and the comparison
+    result.
+
+    The comparison result is None if either run has no verdicts.
+    """
     from multicast_harness.reporting.text import comparison  # noqa: PLC0415
 
     held = outcome.comparison

@@ -1,8 +1,9 @@
 """Format a run's verdicts as plain text for a terminal or a log.
 
 A passing run gets one line. Otherwise each unmet expectation gets a block with its source line, the problem,
-the cause and the evidence: the expected and observed results, the reception matrix and the path of the first
-wrong datagram. The assumptions, the run folder and the replay command follow. This module performs no I/O.
+the cause and the evidence. The evidence consists of the expected and observed results, the reception matrix,
+and the path of the first datagram that was unexpectedly lost or delivered. The assumptions, the run folder
+and the replay command follow. This module performs no I/O.
 """
 
 from __future__ import annotations
@@ -52,11 +53,12 @@ def render(  # noqa: PLR0913  one parameter for each part of the report
     assumptions: Sequence[str] = (),
     unverified: bool = False,
 ) -> str:
-    """Return the report of a run, without a trailing newline.
+    """Return the terminal report of a run, without a trailing newline.
 
-    ``impairments`` describes the host's drops and delays. ``remarks`` are sentences about the whole run that
-    must always be shown. ``compared`` is the comparison with another backend. ``assumptions`` contains the
-    formatted list of assumptions, and ``unverified`` replaces the word PASSED.
+    ``impairments`` describes the drops and delays that the host machine caused. ``remarks`` are sentences
+    about the whole run that must always be shown. ``compared`` is the comparison with another backend.
+    ``assumptions`` contains the formatted list of assumptions. If ``unverified`` is true, a passing run is
+    shown as unverified instead of PASSED.
     """
     painter = Painter(on=colour)
     summary = summary_line(
@@ -123,7 +125,11 @@ def _block(verdict: Verdict, painter: Painter) -> list[str]:
 
 
 def _evidence(verdict: Verdict, painter: Painter) -> list[str]:
-    """Return the reception matrix, and the path of the first wrong datagram or the last table change."""
+    """Return the report lines that show the evidence for an unmet expectation.
+
+    The reception matrix comes first. It is followed either by the path of the first datagram that was
+    unexpectedly lost or delivered, or by the last change to the switch table.
+    """
     lines: list[str] = []
     if verdict.matrix is not None and verdict.matrix.wrong:
         lines += [*grid.lines(verdict.matrix, painter.wrong), _LEGEND]

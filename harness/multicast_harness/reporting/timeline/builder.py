@@ -23,7 +23,7 @@ from multicast_harness.reporting.timeline.summary import Loss, headline, loss_of
 from multicast_harness.reporting.timeline.transitions import event_of, reception_changes
 
 MAX_EVENTS = 3000
-"""The maximum number of events in a timeline. Beyond this, the least informative events are omitted."""
+"""The maximum number of events in a timeline. If there are more events, the least informative are omitted."""
 _RING_LOSS_REASONS = {
     GatherReason.STARTED.value: "the node has just started",
     GatherReason.CONSENSUS_EXPIRED.value: "the consensus timeout expired",
@@ -34,7 +34,7 @@ _RING_LOSS_REASONS = {
     GatherReason.MERGE.value: "it detected another ring to merge with",
     GatherReason.JOIN.value: "it received a join message from another node",
 }
-"""Display text for the reasons that are stored in run.jsonl."""
+"""The display text for each reason why a corosync node left its ring, keyed by the value in run.jsonl."""
 
 
 def build_timeline(
@@ -52,7 +52,7 @@ def build_timeline(
 def timeline_from_history(
     history: History, verdicts: Sequence[Verdict], *, remarks: tuple[str, ...] = (), error: str = ""
 ) -> RunTimeline:
-    """Build the timeline of a run from records that are already indexed."""
+    """Build the timeline of a run from a ``History``, which holds the run's records in indexed form."""
     plan, started = history.plan, history.started
     lanes = lane_names(plan)
     log = DeviceLogs(NetworkState(history), lanes)
@@ -95,7 +95,7 @@ def timeline_from_history(
 
 
 def _incomplete(history: History) -> str:
-    """Return the reason why the records are incomplete, or an empty string if they are complete."""
+    """Return the reason why a run's records are incomplete, or an empty string if they are complete."""
     if history.complete:
         return ""
     if history.ended is None:
@@ -105,7 +105,10 @@ def _incomplete(history: History) -> str:
 
 
 def _first_wrong(history: History, verdicts: Sequence[Verdict], loss: Loss | None) -> Explanation | None:
-    """Explain the first datagram that violates an expectation, or else a datagram from the first loss."""
+    """Explain the delivery of the first datagram that violates an expectation.
+
+    If no datagram violates an expectation, explain a datagram from the run's first period of packet loss.
+    """
     failed = [
         verdict.explanation
         for verdict in verdicts
@@ -127,7 +130,10 @@ def _first_wrong(history: History, verdicts: Sequence[Verdict], loss: Loss | Non
 
 
 def _steps(history: History, lanes: dict[str, str]) -> Iterator[Event]:
-    """Yield the timeline steps. Older records do not name the devices, which are then taken from the plan."""
+    """Yield a timeline event for each scenario step that was applied.
+
+    Older run records do not name the affected devices, so the names are then taken from the plan.
+    """
     planned = {action.text: action.devices for action in history.plan.actions}
     for step in history.steps:
         devices = step.devices or planned.get(step.text, ())

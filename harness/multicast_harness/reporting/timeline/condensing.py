@@ -18,14 +18,17 @@ _LEAST_INFORMATIVE_FIRST = (
     EventKind.FORGOTTEN,
 )
 _MAX_GAP_FACTOR = 3
-"""A series of repeated events ends at a gap of more than this many times its average interval."""
+"""The longest gap within a series of repeated events, as a multiple of the series' average interval.
+
+A longer gap ends the series.
+"""
 
 
 def merge_repetitions(events: Iterable[Event]) -> list[Event]:
-    """Return the events in time order, with each series of repetitions merged into one event.
+    """Return the events in time order, with each series of repeated events merged into one event.
 
-    Any other kind of event at the same device ends a series, so that readers can see what came before and
-    after it.
+    Any other kind of event at the same device ends a series, so that readers can see which repetitions came
+    before and after that event.
     """
     found: list[Event] = []
     rows: dict[str, dict[tuple[EventKind, str, str], int]] = {}
@@ -53,7 +56,10 @@ def _continues_series(row: Event, at_s: float) -> bool:
 
 
 def most_informative(events: list[Event], most: int) -> tuple[tuple[Event, ...], int]:
-    """Return the ``most`` most informative events in their original order, and the number omitted."""
+    """Select the most informative events, up to the limit ``most``.
+
+    Return the selected events in their original order, and the number of events omitted.
+    """
     surplus = len(events) - most
     if surplus <= 0:
         return tuple(events), 0

@@ -21,7 +21,7 @@ _FLOOD = "flood"
 
 
 class DeviceLogs:
-    """The logs of all switches and routers. ``lanes`` maps each device to its lane."""
+    """The logs of all switches and routers. ``lanes`` maps each device to its row in the timeline."""
 
     def __init__(self, scene: NetworkState, lanes: dict[str, str]) -> None:
         self._scene = scene
@@ -39,7 +39,10 @@ class DeviceLogs:
                 yield replace(event, text=f"{vlan}{event.text}") if vlan else event
 
     def state_intervals(self, until_s: float) -> Iterator[StateInterval]:
-        """Yield the state intervals of each device. Entries that are still present last until ``until_s``."""
+        """Yield the intervals during which each device was in a given state, such as having a member port.
+
+        A state that still holds at the end of the log lasts until ``until_s``.
+        """
         for device, log in self._logs.items():
             since: dict[tuple[SwitchStateKind, str, str, str], float] = {}
             for entry in log:

@@ -1,4 +1,7 @@
-"""Map devices to timeline lanes. All VLANs of a switch, or all interfaces of a host, share one lane."""
+"""Map devices to the lanes (rows) of a run's timeline.
+
+All VLANs of a switch share one lane, as do all interfaces of a host.
+"""
 
 from __future__ import annotations
 
@@ -10,7 +13,7 @@ _KINDS = {PeerKind.NODE: LaneKind.NODE, PeerKind.ROUTER: LaneKind.ROUTER}
 
 
 def lanes_of(plan: Plan) -> tuple[Lane, ...]:
-    """Return a lane for each switch, then for each host, in the order of the plan."""
+    """Return a timeline lane (row) for each switch and then for each host, in the order of the plan."""
     vlans: dict[str, list[int]] = {}
     for switch in plan.switches:
         if not switch.is_bond:
@@ -24,7 +27,7 @@ def lanes_of(plan: Plan) -> tuple[Lane, ...]:
 
 
 def lane_names(plan: Plan) -> dict[str, str]:
-    """Return the lane of every device of the plan, by the device's name."""
+    """Map the name of every device in the plan to the name of its lane (row) in the timeline."""
     found = {switch.name: switch.chassis for switch in plan.switches}
     found.update({switch.name: owner_of(switch.name) for switch in plan.switches if switch.is_bond})
     return {**found, **{host.name: host.node or host.name for host in plan.hosts}}

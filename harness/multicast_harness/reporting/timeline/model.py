@@ -1,7 +1,8 @@
-"""The data model for displaying a run: lanes of events, switch state over time, and reception.
+"""The data model for displaying a run: events per device, switch state over time, and reception.
 
-``builder`` creates it from a plan and its records, whichever backend and version produced them. Times are in
-scenario seconds from the start. Texts are complete phrases, and names are the strings used in the scenario.
+The ``builder`` module creates the model from a plan and its records, whichever backend and version produced
+the records. Times are in scenario seconds from the start. Text fields hold complete phrases, and names are
+the strings used in the scenario.
 """
 
 from __future__ import annotations
@@ -36,11 +37,11 @@ class EventKind(Enum):
     """A receiver started to receive a stream again."""
     CLUSTER = "cluster"
     MACHINE = "machine"
-    """The host machine, rather than the simulated network, dropped or delayed something."""
+    """The machine that ran the lab dropped or delayed traffic, independently of the simulated network."""
 
 
 class LaneKind(Enum):
-    """The type of device that a lane represents."""
+    """The type of device that a row of the timeline represents."""
 
     SWITCH = "switch"
     ROUTER = "router"
@@ -60,7 +61,8 @@ class Lane:
 class Event:
     """An event at a device, or a series of ``count`` identical events that ends at ``last_s``.
 
-    ``lane`` is empty for events that concern the whole network or the host machine.
+    ``lane`` names the device's row in the timeline. It is empty for events that concern the whole network or
+    the host machine.
     """
 
     at_s: float
@@ -73,7 +75,7 @@ class Event:
 
 
 class SwitchStateKind(Enum):
-    """A kind of state that a switch has for a port or for itself."""
+    """The kind of switch state shown in a timeline: group member, router port, querier or flooding."""
 
     MEMBER = "member"
     ROUTER_PORT = "router port"
@@ -84,7 +86,10 @@ class SwitchStateKind(Enum):
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class StateInterval:
-    """A state that a switch had during [from_s, until_s). ``what`` is the group or the querier's address."""
+    """A period, [from_s, until_s), during which a switch was in a given state.
+
+    ``what`` is the group or the querier address that the state refers to.
+    """
 
     switch: str
     fact: SwitchStateKind
@@ -105,7 +110,10 @@ class ReceptionInterval:
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class Pair:
-    """A member's reception from one sender over time. ``spans`` are ordered and contiguous."""
+    """The reception of a stream over time for one sender and one group member.
+
+    The intervals in ``spans`` are ordered and contiguous.
+    """
 
     stream: str
     group: str
@@ -116,10 +124,10 @@ class Pair:
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class RunTimeline:
-    """A run prepared for display.
+    """The events and results of a run, prepared for display.
 
-    ``answer`` states the conclusion and its cause. ``wrong`` explains the first datagram that was
-    unexpectedly lost or delivered.
+    ``answer`` is the headline, which states the result of the run and its cause. ``wrong`` explains the first
+    datagram that was unexpectedly lost or delivered.
     """
 
     title: str
@@ -131,12 +139,15 @@ class RunTimeline:
     seed: int
     duration_s: float
     status: Status | None
-    """None if the run was interrupted or ended with an error. ``answer`` then gives the reason."""
+    """The overall status of the run, or None if the run was interrupted or ended with an error.
+
+    If the status is None, ``answer`` gives the reason.
+    """
     answer: str
     lanes: tuple[Lane, ...]
     events: tuple[Event, ...]
     left_out: int
-    """The number of events omitted because a page cannot show them all."""
+    """The number of events omitted from the timeline because there are too many to display."""
     known: tuple[StateInterval, ...]
     pairs: tuple[Pair, ...]
     verdicts: tuple[Verdict, ...]

@@ -1,4 +1,4 @@
-"""Reduce per-datagram reception to a few intervals for each sender and member."""
+"""Condense the per-datagram delivery records into a few time intervals for each sender and group member."""
 
 from __future__ import annotations
 
@@ -17,25 +17,40 @@ from multicast_harness.reporting.timeline.model import Pair, ReceptionInterval
 
 _LOST = re.compile(rb"\0+")
 _MAX_GLITCH = 3
-"""A run of up to this many lost or received datagrams is a glitch. A longer run is a change of state."""
+"""The maximum number of consecutive lost or received datagrams that counts as a brief glitch.
+
+A longer sequence counts as a change in reception.
+"""
 _MIN_GLITCHES = 3
-"""This many nearby glitches form an interval of partial reception."""
+"""The minimum number of closely spaced glitches that are merged into an interval of partial reception.
+
+A glitch is a short sequence of lost or received datagrams.
+"""
 _NEAR = 50
-"""Glitches are nearby if fewer than this many datagrams lie between them."""
+"""The threshold, in datagrams, for merging brief losses or recoveries into one interval.
+
+Glitches that are fewer than this number of datagrams apart count as closely spaced.
+"""
 _MAX_SPANS = 24
-"""A pair with more intervals than this is summarised more coarsely."""
+"""The maximum number of reception intervals for a sender-receiver pair.
+
+If a pair has more intervals, its reception is summarised more coarsely.
+"""
 
 _Run = tuple[int, int, Reception]
-"""A range of datagrams (start, exclusive end) and its reception."""
+"""A range of datagrams with uniform reception, as a (start, exclusive end, reception) tuple."""
 
 
 def pairs_of(history: History) -> tuple[Pair, ...]:
-    """Return the reception of every sender-member pair, ordered by stream, sender and host."""
+    """Return the reception intervals for every pair of sender and group member.
+
+    The pairs are ordered by stream, sender and receiving host.
+    """
     return (*_stream_pairs(history), *_tool_pairs(history))
 
 
 def stream_of(plan: Plan, pair: Pair) -> PlanStream:
-    """Return the stream that a pair belongs to."""
+    """Return the stream that a sender-receiver pair belongs to."""
     streams = (*plan.streams, *all_reply_streams(plan))
     return next(
         stream for stream in streams if _names(plan, stream, pair.receiver) == (pair.stream, pair.group)
@@ -50,7 +65,7 @@ def _names(plan: Plan, stream: PlanStream, receiver: str) -> tuple[str, str]:
 
 
 def _tool_pairs(history: History) -> Iterator[Pair]:
-    """Yield the reception of the replies that probe tools requested."""
+    """Yield the reception of probe tool replies for each sender-receiver pair."""
     plan = history.plan
     known_s = min(plan.duration_s, history.known_until_s)
     for stream in all_reply_streams(plan):
@@ -75,9 +90,10 @@ def _tool_pairs(history: History) -> Iterator[Pair]:
 
 
 def _requests(history: History, tool: int, stream: PlanStream, receiver: str, sender: str) -> Spans:
-    """Return the sequence numbers, from 1, of a receiver's requests.
+    """Return the sequence numbers of the requests that a probe tool sent from a host, starting at 1.
 
-    A system tool reports only their count.
+    An installed tool reports only the number of requests, so the sequence numbers are derived from that
+    count.
     """
     if requests := history.tools.requests(tool, receiver, sender):
         return requests
@@ -121,7 +137,7 @@ def _spans(stream: PlanStream, parts: Iterable[Part]) -> tuple[ReceptionInterval
 
 
 def _runs(parts: Iterable[Part]) -> Iterator[_Run]:
-    """Yield the runs of consecutive datagrams that were all received or all lost."""
+    """Yield the sequences of consecutive datagrams that were either all received or all lost."""
     last: _Run | None = None
     for row, start, end in parts:
         at = start
@@ -142,7 +158,7 @@ def _runs(parts: Iterable[Part]) -> Iterator[_Run]:
 
 
 def _smoothed(runs: tuple[_Run, ...]) -> tuple[_Run, ...]:
-    """Merge stretches of isolated losses into runs of partial reception."""
+    """Merge sequences of isolated datagram losses into intervals of partial reception."""
     near, found = _NEAR, runs
     while len(found) > 1:
         found = _chained(runs, near)

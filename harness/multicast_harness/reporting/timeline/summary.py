@@ -1,4 +1,4 @@
-"""Summarise the result of a run in a headline, and identify the loss that it describes."""
+"""Summarise the result of a run in a headline, and identify the packet loss that the headline describes."""
 
 from __future__ import annotations
 
@@ -17,14 +17,19 @@ from multicast_harness.reporting.timeline.transitions import ReceptionChange
 
 _NUMBERED = re.compile(r"(.*?)([0-9]+)", re.ASCII)
 _SIMULTANEOUS_S = 1.0
-"""Receivers that lose a stream within this interval are reported as losing it simultaneously."""
+"""The time window, in seconds, within which receivers are reported as losing a stream simultaneously."""
 _BEGINNING = 0.02
-"""The initial fraction of a run during which loss is attributed to joining and is not reported."""
+"""The initial fraction of a run during which packet loss is not reported.
+
+Loss in this period is attributed to receivers that are still joining their groups.
+"""
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class Loss:
-    """A description of a loss, with the first affected sender-receiver pair and interval."""
+    """A description of packet loss in a run, with the first affected sender-receiver pair and
+    time interval.
+    """
 
     text: str
     pair: Pair
@@ -32,7 +37,11 @@ class Loss:
 
 
 def loss_of(pairs: Sequence[Pair], turns: Iterable[ReceptionChange]) -> Loss | None:
-    """Return the first interruption of a stream, or else a stream that was missing from the start."""
+    """Return the first interruption of a stream in a run.
+
+    If no stream was interrupted, return the packet loss of a stream that was missing from the start. Return
+    None if neither kind of loss occurred.
+    """
     return _later_loss(pairs, tuple(turn for turn in turns if turn.worse)) or _initial_loss(pairs)
 
 
@@ -44,7 +53,7 @@ def headline(
 ) -> str:
     """Return the headline of a run: the conclusion, followed by the cause if it is known.
 
-    ``wrong`` explains the loss or the failed expectation.
+    ``wrong`` is the explanation of the packet loss or of the failed expectation.
     """
     failed = next((verdict for verdict in verdicts if verdict.status is not Status.PASSED), None)
     if loss is not None and (wrong is None or wrong.stream == loss.pair.stream.partition(" (")[0]):
@@ -61,7 +70,11 @@ def reason(found: Explanation, known: Iterable[StateInterval] = ()) -> str:
 
 
 def verdict_summary(verdict: Verdict) -> str:
-    """Summarise an expectation that did not pass: its conclusion and cause, or why it is inconclusive."""
+    """Summarise the verdict of an expectation that did not pass.
+
+    For a failed expectation, the summary gives the conclusion and the cause. For an inconclusive expectation,
+    the summary gives the reason why there is no result.
+    """
     if verdict.status is not Status.FAILED:
         return verdict.machine or verdict.got
     conclusion = verdict.conclusion or f"Expected {verdict.expected}, got {verdict.got}."
@@ -69,7 +82,10 @@ def verdict_summary(verdict: Verdict) -> str:
 
 
 def proven_cause(verdict: Verdict) -> str:
-    """Return the cause of a failure, or an empty string. A table's last change is not a proven cause."""
+    """Return the proven cause of a failed expectation, or an empty string if no cause is proven.
+
+    For an expectation on switch tables, the last change to the table does not count as a proven cause.
+    """
     is_proven = verdict.status is Status.FAILED and not isinstance(verdict.expectation, ExpectTables)
     return verdict.cause if is_proven else ""
 
@@ -94,7 +110,10 @@ def _later_loss(pairs: Sequence[Pair], worse: Sequence[ReceptionChange]) -> Loss
 
 
 def _initial_loss(pairs: Sequence[Pair]) -> Loss | None:
-    """Return the loss for receivers that missed all or part of a stream from the start."""
+    """Describe the packet loss of receivers that missed all or part of a stream from its start.
+
+    Return None if there are no such receivers.
+    """
     wrong = [pair for pair in pairs if pair.spans and _misses_beginning(pair)]
     if not wrong:
         return None
@@ -133,6 +152,6 @@ def format_names(found: Iterable[str]) -> str:
 
 
 def _by_number(name: str) -> tuple[str, int, str]:
-    """Sort n2 before n10."""
+    """Return the natural sort key for a device name, so that n2 sorts before n10."""
     numbered = _NUMBERED.fullmatch(name)
     return (numbered[1], int(numbered[2]), "") if numbered else (name, -1, name)

@@ -11,12 +11,12 @@ from multicast_harness.reporting.timeline.model import Event, EventKind, Pair
 
 _RANKS = {Reception.NOTHING: 0, Reception.SOME: 1, Reception.ALL: 2}
 _SIMULTANEOUS_S = 2.0
-"""Changes for different senders within this interval count as simultaneous."""
+"""The interval, in seconds, within which reception changes for different senders count as simultaneous."""
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class ReceptionChange:
-    """A change for better or worse in a receiver's reception from some senders of a stream."""
+    """A change for better or worse in how much of a stream a host receives from one or more senders."""
 
     at_s: float
     stream: str
@@ -25,7 +25,7 @@ class ReceptionChange:
     reception: Reception
     worse: bool
     of_all: bool
-    """Whether the change affects all of the receiver's senders."""
+    """Whether the change in reception affects the traffic from all senders to this receiver."""
 
 
 def reception_changes(pairs: Iterable[Pair]) -> tuple[ReceptionChange, ...]:
@@ -56,7 +56,9 @@ def reception_changes(pairs: Iterable[Pair]) -> tuple[ReceptionChange, ...]:
 
 
 def _group_simultaneous(moments: list[tuple[float, str]]) -> Iterator[tuple[float, tuple[str, ...]]]:
-    """Group the senders that changed simultaneously, and yield each group with its earliest time."""
+    """Group the senders whose reception changed simultaneously, and yield each group with its
+    earliest time.
+    """
     first_s, own = 0.0, dict[str, None]()
     for at_s, sender in sorted(moments, key=lambda change: change[0]):
         if own and at_s - first_s > _SIMULTANEOUS_S:
@@ -70,7 +72,7 @@ def _group_simultaneous(moments: list[tuple[float, str]]) -> Iterator[tuple[floa
 
 
 def event_of(turn: ReceptionChange, lanes: dict[str, str]) -> Event:
-    """Convert a reception change to an event in the receiver's lane."""
+    """Convert a reception change to an event in the receiver's row of the timeline."""
     of = "" if turn.of_all else f" from {names(turn.senders, 4)}"
     match turn.reception:
         case Reception.NOTHING:

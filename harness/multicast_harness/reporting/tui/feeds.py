@@ -1,7 +1,8 @@
-"""Sources for a watched run: a run folder that is still being written, or a lab started for the purpose.
+"""Data sources for displaying a run while it is in progress.
 
-Each source provides the run's timeline so far. The timeline is rebuilt as records arrive, at a rate that
-leaves enough CPU time for the lab.
+A source either follows a run folder that another process is writing, or starts its own lab. Each source
+provides the run's timeline so far. The timeline is rebuilt as records arrive, at a rate that leaves enough
+CPU time for the lab.
 """
 
 from __future__ import annotations
@@ -27,10 +28,10 @@ _MAX_CPU_SHARE = 0.1
 
 
 class Feed(Protocol):
-    """A run that is being watched.
+    """A source of live data about a run in progress.
 
-    The timeline is complete up to ``known_s``, and ``doing`` names the current phase. ``attempt`` counts from
-    1 and increases when a run that host load invalidated is retried.
+    The timeline is complete up to ``known_s``, and ``doing`` names the current phase. ``attempt`` starts at 1
+    and increases each time the run is retried because of host load.
     """
 
     @property
@@ -45,7 +46,7 @@ class Feed(Protocol):
     def attempt(self) -> int: ...  # noqa: D102
 
     def goes_on(self) -> bool:
-        """Process new records, and return whether more will follow."""
+        """Process the new records of a run in progress, and return whether more records will follow."""
         ...
 
 
@@ -65,7 +66,7 @@ class FolderFeed:
         self._rebuild_at_s = 0.0
 
     def goes_on(self) -> bool:
-        """Process new records, and return whether more will follow."""
+        """Process the new records in the run folder, and return whether more records will follow."""
         lives = is_locked(self._folder)
         self._records += self._reader.new()
         goes_on = lives and not (self._records and isinstance(self._records[-1], Ended))
@@ -81,9 +82,9 @@ class FolderFeed:
 
 
 class LabFeed:
-    """A lab that is started in order to be watched.
+    """Starts a lab and provides live data about its run.
 
-    Use it as a context manager, which stops the lab on exit.
+    Use the object as a context manager, which stops the lab on exit.
     """
 
     def __init__(self, request: RunRequest) -> None:
@@ -112,7 +113,7 @@ class LabFeed:
 
     @property
     def story(self) -> RunTimeline:
-        """The timeline so far."""
+        """The timeline of the run in progress, built from the records received so far."""
         return self._empty if self._growing is None else self._growing.story
 
     @property
@@ -121,7 +122,7 @@ class LabFeed:
         return 0.0 if self._growing is None else self._growing.known_s
 
     def goes_on(self) -> bool:
-        """Process new events and records, and return whether more will follow."""
+        """Process the new events and records of a run in progress, and return whether more will follow."""
         self.outcome = self._pool.poll(self._key, 0.0)
         if self._growing is not None:
             self._growing.goes_on()

@@ -28,7 +28,10 @@ _ALTERNATIVES = {
     "\x1bOD": Key.BACK, "\x1bOC": Key.ON, "\x1bOH": Key.BEGINNING, "\x1bOF": Key.END,
     "\x1b[1~": Key.BEGINNING, "\x1b[4~": Key.END, "=": Key.FASTER, "Q": Key.QUIT,
 }  # fmt: skip
-"""Alternative sequences from other terminals, and alternative keys for the same commands."""
+"""Additional key bindings.
+
+They cover the escape sequences that other terminals send, and alternative keys for the same commands.
+"""
 _KEYS = {**{key.value: key for key in Key}, **_ALTERNATIVES}
 _READ_BYTES = 64
 

@@ -8,7 +8,10 @@ from multicast_harness.analysis.observations.phrases import format_time
 from multicast_harness.reporting.timeline.model import Event, EventKind, RunTimeline
 
 _SETTLES_S = 5.0
-"""The time needed to determine whether a loss is transient or lasting."""
+"""The delay, in seconds, before a reception event is printed.
+
+The delay is needed to determine whether packet loss is transient or lasting.
+"""
 _RECEIVER_EVENTS = frozenset({EventKind.LOST, EventKind.HEARD})
 
 
@@ -25,13 +28,13 @@ def line(event: Event) -> str:
 
 
 class Lines:
-    """Yields each event once while the timeline of a run grows."""
+    """Formats the events of a growing run timeline as text lines, yielding each event only once."""
 
     def __init__(self) -> None:
         self._printed: set[tuple[float, str, EventKind, str]] = set()
 
     def new(self, story: RunTimeline, until_s: float) -> Iterator[str]:
-        """Yield the lines of events that are final and have not been yielded before."""
+        """Yield a text line for each event that can no longer change and has not been yielded before."""
         for event in story.events:
             settled_s = until_s - _SETTLES_S if event.kind in _RECEIVER_EVENTS else until_s
             key = (event.at_s, event.lane, event.kind, "" if event.kind in _RECEIVER_EVENTS else event.text)

@@ -42,7 +42,10 @@ _FRAME = 2
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class Frame:
-    """The screen for a run at one point in time. ``pace`` is the playback speed, or 0 if paused."""
+    """The contents of the terminal screen for a run at one point in time.
+
+    ``pace`` is the playback speed, or 0 if playback is paused.
+    """
 
     story: RunTimeline
     ports: Ports
@@ -50,7 +53,7 @@ class Frame:
     pace: float
     live: bool
     doing: str = ""
-    """The current phase, if the scenario has not started yet or has already ended."""
+    """The current phase of the run, shown before the scenario has started and after it has ended."""
 
     def __rich_console__(self, console: Console, options: ConsoleOptions) -> RenderResult:
         above = Group(

@@ -18,12 +18,18 @@ from multicast_harness.reporting.timeline.model import (
 from multicast_harness.reporting.timeline.summary import format_names
 
 _SEEK_MARGIN_S = 0.05
-"""An event within this many seconds of the current position is skipped when seeking to the next change."""
+"""The tolerance, in seconds, when playback jumps to the next change in the timeline.
+
+Events within this margin of the current playback position are skipped.
+"""
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class SwitchState:
-    """The state of a switch, with ports named after the attached devices. ``members`` is listed by group."""
+    """The snooping state of a switch at one point in time.
+
+    Each port is shown as the name of the attached device. ``members`` lists the member ports of each group.
+    """
 
     name: str
     members: tuple[tuple[str, str], ...]
@@ -42,7 +48,9 @@ class Ports:
         self.switches = tuple(switch.name for switch in plan.switches if not switch.is_bond)
 
     def peer(self, switch: str, port: str) -> str:
-        """Return the name of the device attached to a port, or the port's name if there is none."""
+        """Return the name of the device attached to a switch port, or the port's name if no device is
+        attached.
+        """
         return self._peers.get((switch, port)) or port
 
 
@@ -108,7 +116,10 @@ def reception_at(story: RunTimeline, at_s: float) -> Iterator[tuple[str, Matrix]
 
 
 def _reception(pair: Pair, at_s: float) -> Reception:
-    """Return a pair's reception at the given time. The last state persists after the last datagram."""
+    """Return the reception of a sender-receiver pair at the given time.
+
+    After the last datagram, the reception keeps its final value.
+    """
     found = Reception.NOT_JUDGED
     for span in pair.spans:
         if span.from_s <= at_s:
@@ -117,7 +128,10 @@ def _reception(pair: Pair, at_s: float) -> Reception:
 
 
 def next_change(story: RunTimeline, at_s: float, *, forward: bool) -> float:
-    """Return the time of the next or previous non-repeating event, or else the end or start of the run."""
+    """Return the time of the next or previous event in a run, skipping repeated events.
+
+    If there is no such event, return the end or the start of the run, respectively.
+    """
     moments = [event.at_s for event in story.events if event.count == 1 and event.at_s > 0]
     if forward:
         return min((time_s for time_s in moments if time_s > at_s + _SEEK_MARGIN_S), default=story.duration_s)

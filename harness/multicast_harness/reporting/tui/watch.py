@@ -38,11 +38,11 @@ class Player:
     paused: bool = False
 
     def after(self, real_s: float) -> Player:
-        """Return the state after ``real_s`` seconds of wall-clock time."""
+        """Return the playback state after ``real_s`` seconds of wall-clock time."""
         return self if self.paused else self._at(self.at_s + real_s * self.pace)
 
     def pressed(self, key: Key) -> Player:
-        """Return the state after a key press."""
+        """Return the playback state after a key press."""
         match key:
             case Key.PAUSE:
                 return replace(self, paused=not self.paused)

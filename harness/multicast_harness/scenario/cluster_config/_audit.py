@@ -20,7 +20,10 @@ _FILE = Path("config")
 
 @lru_cache(maxsize=16)
 def audit(text: str) -> Audit:
-    """Return the settings that a plan does not represent. The text must be a valid configuration."""
+    """Return the settings of a cluster configuration that the plan does not model.
+
+    The text must be a valid corosync.conf or cluster.conf.
+    """
     text, is_xml = _normalize(text)
     if is_xml:
         return _cman_audit.audit(cluster_conf.elements(text, _FILE))

@@ -1,6 +1,6 @@
-"""Find the settings of a cluster.conf that a plan does not represent.
+"""Find the settings in a cluster.conf that the plan does not model.
 
-Every element and attribute is reported unless it reaches the plan or a rule below shows that it has no effect
+Every element and attribute is reported, unless the plan uses it or this module lists it as having no effect
 on the network.
 """
 
@@ -40,18 +40,25 @@ _HARMLESS = {
     "totem": {"version", "secauth", "keyfile", "threads", "rrp_mode"},
     "clusternode": {"nodeid", "weight"},
 }
-"""Attributes that are local to a node, are compared between nodes, or tune something that is reported."""
+"""The cluster.conf attributes that can safely be left out of the audit report, keyed by XML element.
+
+Each attribute either affects only the local node, is checked separately for consistency between nodes, or
+tunes a feature that the audit already reports.
+"""
 _SERVICE_ELEMENTS = _words(
     """
     fence unfence fencedevices fence_daemon fence_xvmd rm logging dlm gfs_controld group clvmd uidgid
     """
 )
-"""Services that react to membership changes but do not affect how the ring forms."""
+"""The cluster.conf elements for services that react to membership changes.
+
+These services do not affect how the ring forms.
+"""
 _INACTIVE = {"broadcast": "no", "vsftype": "none", "send_join": "0", "heartbeat_failures_allowed": "0"}
 
 
 def audit(root: Element) -> Audit:
-    """Return the settings of a parsed cluster.conf that a plan does not represent."""
+    """Return the settings in a parsed cluster.conf that the simulation does not model."""
     elements = (root, *root.find("cman"), *root.find("totem"))
     settings = {
         key: Setting(element.line, value) for element in elements for key, value in element.attributes.items()

@@ -1,6 +1,6 @@
-"""Find the settings of a corosync.conf that a plan does not represent.
+"""Find the settings in a corosync.conf that the plan does not model.
 
-Every key is reported unless it reaches the plan or a rule below shows that it has no effect on the network.
+Every key is reported, unless the plan uses it or this module lists it as having no effect on the network.
 """
 
 from __future__ import annotations
@@ -58,7 +58,10 @@ _HARMLESS = {
     "quorum": {"last_man_standing_window", "auto_tie_breaker_node", "leaving_timeout", "quorumdev_poll"},
 }
 _LOCAL_SECTIONS = frozenset({"logging", "uidgid", "system", "qb", "aisexec", "amf", "service", "event"})
-"""The sections for logging, permissions, scheduling and the services that run on top of the ring."""
+"""The corosync.conf sections that have no effect on the network.
+
+They configure logging, permissions, scheduling and the services that run on top of the ring.
+"""
 _INACTIVE = {
     "broadcast": {"no", "off", "0", "false"},
     "vsftype": {"none"},
@@ -76,14 +79,17 @@ _INACTIVE = {
         )
     },
 }
-"""Values that leave a feature at the default that the plan assumes."""
+"""The values of each corosync.conf key that are equivalent to corosync's default behaviour.
+
+The plan assumes the default behaviour, so the audit does not report these values.
+"""
 _MULTI_LINK = re.compile(r"link_mode|knet_link_priority|rrp_\w+")
 _OTHER_LINK = re.compile(r"ring[1-7]_addr")
 _UNKNOWN_KEY = "this key is not recognised, so it was ignored"
 
 
 def audit(root: Section, config: ClusterConfig) -> Audit:
-    """Return the settings of a parsed corosync.conf that a plan does not represent."""
+    """Return the settings in a parsed corosync.conf that the simulation does not model."""
     interfaces = [section for totem in root.named("totem") for section in totem.named("interface")]
     first = next((section for section in interfaces if _link_number(section) == "0"), None)
     nodes = [node for section in root.named("nodelist") for node in section.named("node")]

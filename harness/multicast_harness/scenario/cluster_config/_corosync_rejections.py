@@ -1,4 +1,4 @@
-"""Detect settings that prevent corosync from starting, even though a plan can be built from them.
+"""Detect settings that prevent corosync from starting, even though the harness could simulate the cluster.
 
 The rules follow corosync 3.1 (exec/coroparse.c, exec/totemconfig.c and exec/votequorum.c).
 """
@@ -51,13 +51,13 @@ _RANGES = {
 }
 
 _Rejection = tuple[str, str]
-"""The invalid key, and the rule that it violates."""
+"""A reason why corosync would not start, as a pair of the invalid key and the rule that it violates."""
 
 
 def rejections(
     root: Section, config: ClusterConfig, settings: Mapping[str, Setting], *, has_more_links: bool
 ) -> Iterator[Gap]:
-    """Yield a gap for each reason why corosync would not start with this configuration."""
+    """Yield an audit finding for each reason why corosync would not start with this configuration."""
     system = {
         entry.key: Setting(entry.line, entry.value)
         for section in root.named("system")
@@ -82,7 +82,10 @@ def rejections(
 
 
 def encryption_of(settings: Mapping[str, Setting]) -> tuple[str, str]:
-    """Return the cipher and the hash in effect. ``secauth: on`` selects a default for both."""
+    """Return the encryption cipher and hash algorithm that a corosync configuration selects.
+
+    ``secauth: on`` sets the defaults to aes256 and sha256.
+    """
     cipher, digest = ("aes256", "sha256") if _value(settings, "secauth") == "on" else ("none", "none")
     return _value(settings, "crypto_cipher") or cipher, _value(settings, "crypto_hash") or digest
 
@@ -160,7 +163,7 @@ def _invalid_links(
 def _invalid_sections(
     root: Section, config: ClusterConfig, *, has_more_links: bool
 ) -> Iterator[tuple[int, str]]:
-    """Yield the line and the broken rule for each invalid node or permission."""
+    """Yield (line number, violated rule) for each invalid node or ``uidgid`` entry in a corosync.conf."""
     for section in root.named("uidgid"):
         for entry in section.entries:
             if entry.key not in {"uid", "gid"}:
@@ -179,7 +182,10 @@ def _invalid_sections(
 
 
 def _is_for_corosync_2(root: Section, settings: Mapping[str, Setting]) -> bool:
-    """Return whether the file uses keys or defaults that were replaced in corosync 3."""
+    """Return whether a corosync.conf was written for corosync 2.
+
+    Such a file relies on keys or defaults that were replaced in corosync 3.
+    """
     return (
         "transport" not in settings
         or not settings.keys().isdisjoint({"ringnumber", "rrp_mode"})

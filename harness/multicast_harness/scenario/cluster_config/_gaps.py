@@ -1,4 +1,4 @@
-"""The result of auditing a cluster configuration: the settings that a plan does not represent."""
+"""The result of auditing a cluster configuration: the settings that the simulation does not model."""
 
 from __future__ import annotations
 
@@ -20,16 +20,20 @@ _SECRET_KEY = re.compile(r"key|pass|secret|cert", re.IGNORECASE)
 
 
 class Scope(Enum):
-    """The results that an ignored setting can affect."""
+    """The verdicts that an ignored cluster setting can affect: all verdicts, or only verdicts on quorum."""
 
     ALL = "all"
     QUORUM = "quorum"
-    """Only expectations about quorum. The setting does not change the ring."""
+    """The ignored setting affects only expectations about quorum, and does not change ring membership."""
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class Gap:
-    """An ignored setting. ``line`` is relative to the configuration, and ``text`` contains no secrets."""
+    """A cluster setting that the plan ignores.
+
+    ``line`` is the line number within the cluster configuration. ``text`` quotes the setting and contains no
+    secrets.
+    """
 
     line: int
     text: str
@@ -40,7 +44,10 @@ class Gap:
 
 @dataclass(frozen=True, slots=True)
 class Setting:
-    """A value and its line. The value may be a secret, so pass it through ``quote`` before showing it."""
+    """The value of a cluster setting and its line number.
+
+    The value may be a secret, so pass it through ``quote`` before displaying it.
+    """
 
     line: int
     value: str = field(repr=False)
@@ -48,16 +55,17 @@ class Setting:
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class Audit:
-    """The gaps of one configuration, and the settings whose effect depends on the scenario.
+    """The result of auditing one cluster configuration.
 
-    ``settings`` uses the key names of corosync.conf for both file formats. ``encryption`` is equal for two
-    nodes if they can decrypt each other's packets.
+    ``gaps`` lists the settings that the plan ignores. ``settings`` holds the settings whose effect depends on
+    the scenario, under the key names of corosync.conf for both file formats. Two nodes can decrypt each
+    other's packets if their ``encryption`` values are equal.
     """
 
     gaps: tuple[Gap, ...]
     settings: Mapping[str, Setting]
     addresses: tuple[Setting, ...] = ()
-    """The address of each node on the first link."""
+    """The address of each cluster node on the first corosync link (ring 0)."""
     encryption: tuple[str, str] = ("none", "none")
 
 

@@ -1,7 +1,7 @@
 """Parser for cman's cluster.conf (cman(5)), the XML counterpart of corosync.conf.
 
-Document type declarations are rejected, because they can define entities and include other files. Expat
-parses the rest unchanged.
+Document type declarations are rejected, because they can define entities and include other files. All other
+XML is passed to the Expat parser unchanged.
 """
 
 from __future__ import annotations
@@ -28,10 +28,16 @@ from multicast_harness.scenario.source.suggestions import closest
 
 _YES = frozenset({"yes", "on", "1", "true"})
 _MAX_DEPTH = 50
-"""The maximum nesting depth of elements. A real cluster.conf needs a fifth of it."""
+"""The maximum nesting depth of XML elements.
+
+The limit is at least five times the depth of a real cluster.conf.
+"""
 _TOKEN_S = 10.0
 _RETRANSMITS = 20
-"""cman's token defaults, which are larger than corosync's own."""
+"""cman's default token timeout and number of token retransmissions.
+
+Both are larger than corosync's own defaults.
+"""
 
 
 @dataclass(slots=True, kw_only=True)
@@ -109,7 +115,7 @@ def elements(text: str, file: Path) -> Element:
 
 
 class _Reader:
-    """Converts the elements of one file to configuration values."""
+    """Converts the XML elements of one cluster.conf file to configuration values."""
 
     def __init__(self, file: Path) -> None:
         self.problems: list[Problem] = []

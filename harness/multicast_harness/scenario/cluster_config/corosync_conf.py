@@ -24,7 +24,7 @@ from multicast_harness.scenario.source.suggestions import closest
 _RING_ADDRESS = re.compile(r"ring[0-7]_addr")
 _YES = frozenset({"yes", "on", "1", "true"})
 _MIN_TIMEOUT_MS = 30
-"""Corosync rejects shorter timeouts."""
+"""The minimum timeout, in milliseconds, that corosync accepts."""
 _DEFAULT_RETRANSMITS = 4
 
 
@@ -43,7 +43,7 @@ def examine(root: Section, file: Path, problems: list[Problem]) -> ClusterConfig
 
 
 class _Reader:
-    """Converts the sections of one file to configuration values."""
+    """Converts the sections of one corosync.conf file to configuration values."""
 
     def __init__(self, root: Section, file: Path, problems: list[Problem]) -> None:
         self._root = root
@@ -103,7 +103,10 @@ class _Reader:
         return merged
 
     def _first_interface(self, totem: Section) -> Section:
-        """Return the interface section for ring 0, the only one that sends multicast with a single ring."""
+        """Return the ``interface`` section for ring 0.
+
+        In a cluster with a single ring, only this interface sends multicast.
+        """
         interfaces = list(totem.named("interface"))
         for interface in interfaces:
             number = interface.last("ringnumber") or interface.last("linknumber")

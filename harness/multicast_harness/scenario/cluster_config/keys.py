@@ -36,7 +36,10 @@ COROSYNC = {
         """
     ),
 }
-"""The corosync keys by section. A node also accepts ``ring0_addr`` to ``ring7_addr``."""
+"""The keys that corosync recognises in each section of corosync.conf.
+
+A ``node`` section also accepts ``ring0_addr`` to ``ring7_addr``.
+"""
 
 ONLY_KNET = _words("link_mode knet_mtu crypto_model knet_transport linknumber")
 
@@ -59,4 +62,4 @@ CMAN = {
         """
     ),
 }
-"""The cman attributes by element."""
+"""The attributes that cman recognises on each XML element of cluster.conf."""

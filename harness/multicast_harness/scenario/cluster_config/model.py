@@ -1,4 +1,7 @@
-"""A format-independent cluster configuration. A value of None means the program's default."""
+"""A cluster configuration that is independent of the file format.
+
+A value of None means that the default of corosync or cman applies.
+"""
 
 from __future__ import annotations
 
@@ -17,7 +20,7 @@ class Program(Enum):
 
 
 class Transport(Enum):
-    """How messages reach all nodes: by multicast, as a unicast copy per node, or over kronosnet."""
+    """The corosync transport: multicast (udp), a unicast copy per node (udpu), or kronosnet (knet)."""
 
     UDP = "udp"
     UDPU = "udpu"
@@ -25,7 +28,7 @@ class Transport(Enum):
 
     @property
     def needs_multicast(self) -> bool:
-        """Whether the network must deliver multicast."""
+        """Whether this cluster transport requires the network to deliver multicast."""
         return self is Transport.UDP
 
 
@@ -41,7 +44,7 @@ class ClusterNode:
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class Times:
-    """The totem timers (in seconds) and counts that the file sets."""
+    """The Totem timers (in seconds) and counts that a cluster configuration file sets."""
 
     token_s: float | None = None
     token_coefficient_s: float | None = None
@@ -60,9 +63,10 @@ class Times:
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class ClusterConfig:
-    """The contents of one configuration file.
+    """The contents of one cluster configuration file.
 
-    ``remarks`` are warnings about input that the program accepts silently but that is probably unintended.
+    ``remarks`` are warnings about input that corosync or cman accepts silently but that is probably
+    unintended.
     """
 
     program: Program

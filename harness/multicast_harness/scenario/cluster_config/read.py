@@ -11,7 +11,10 @@ from multicast_harness.scenario.cluster_config.model import ClusterConfig
 from multicast_harness.scenario.source.decoding import decode, normalise_pasted_text
 
 MAX_BYTES = 1_000_000
-"""The maximum file size. A cluster of 384 nodes needs a tenth of it."""
+"""The maximum size of a cluster configuration file, in bytes.
+
+The configuration of a 384-node cluster is about a tenth of this size.
+"""
 _XML = re.compile(r"<\?xml\b[^>]*>|<!DOCTYPE\b|<cluster\b")
 _TYPOGRAPHIC = str.maketrans({**dict.fromkeys("\u201c\u201d\u201e\u201f\u2033", '"'), "\u2013": "-"})
 
@@ -43,14 +46,20 @@ def read(data: bytes | str, file: Path) -> ClusterConfig:
 
 
 def _normalize(text: str) -> tuple[str, bool]:
-    """Return the text without the artefacts of pasting, and whether it is XML. Line numbers are kept."""
+    """Remove copy-and-paste artefacts from a cluster configuration, preserving line numbers.
+
+    Return the cleaned text and whether the text is XML.
+    """
     text = normalise_pasted_text(text.replace("\r\n", "\n").replace("\r", "\n"))
     xml = _from_first_element(text.translate(_TYPOGRAPHIC))
     return xml or text, bool(xml)
 
 
 def _from_first_element(text: str) -> str:
-    """Blank out the XML declaration and any prompt or title above it. Return "" if the text is not XML."""
+    """Blank out the XML declaration of a cluster.conf, and any shell prompt or title that precedes it.
+
+    The removed characters are replaced with spaces. Return "" if the text is not XML.
+    """
     start = _XML.search(text)
     if start is None:
         return ""

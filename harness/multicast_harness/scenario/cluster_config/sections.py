@@ -13,7 +13,7 @@ from pathlib import Path
 from multicast_harness.errors import Problem
 
 MAX_LINE_BYTES = 510
-"""Corosync reads lines into a 512-byte buffer."""
+"""The maximum length of a line in corosync.conf, because corosync reads lines into a 512-byte buffer."""
 MAX_DEPTH = 20
 """The maximum nesting depth of sections. Corosync itself uses four levels."""
 

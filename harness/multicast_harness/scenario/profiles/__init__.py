@@ -1,9 +1,9 @@
-"""Profiles: the default behaviour of each vendor's switches, and how well it is verified.
+"""Vendor profiles, which describe the default behaviour of each switch platform and how well it is verified.
 
 Each platform has a data file in this package, which :func:`load` reads. A file specifies the values that were
-looked up or recalled for its platform, and inherits the rest from another profile, usually ``rfc``. This
-layer depends on the settings of ``SnoopingConfig``, but not on scenarios or labs. A profile is never a
-subclass: if the settings cannot express a platform, add a setting.
+looked up in a source or recalled without verification, and inherits all other values from another profile,
+usually ``rfc``. This package depends on the settings of ``SnoopingConfig``, but not on scenarios or labs. Do
+not subclass a profile. If the existing settings cannot describe a platform, add a setting.
 """
 
 from __future__ import annotations

@@ -1,7 +1,8 @@
-"""Map kernel versions to Linux bridge profiles, and former profile names to current ones.
+"""Map kernel versions to Linux bridge profiles, and former profile names to current names.
 
-A profile is named after the last kernel version that it describes. The version is not always sufficient,
-because RHEL backported the commit that floods without a querier (b00589af3b04) to older kernels.
+A profile is named after the last kernel version that it describes. The version alone does not always identify
+the profile, because RHEL backported commit b00589af3b04 to older kernels. That commit makes the bridge flood
+multicast when there is no querier.
 """
 
 from __future__ import annotations
@@ -23,7 +24,10 @@ _BACKPORTS: Mapping[Version, str] = {
     (2, 6): "the RHEL 6 kernel 2.6.32-431.23.1 or later",
     (3, 10): "the 3.10.0 kernel of RHEL 7 and CentOS 7",
 }
-"""For versions whose kernels differ, a description of the kernels that flood without a querier."""
+"""Maps a kernel version to a description of the vendor kernels that flood multicast if there is no querier.
+
+A version is listed only if a backport makes those vendor kernels behave differently from the upstream kernel.
+"""
 RENAMED_PROFILES: Mapping[str, tuple[str, str]] = {
     "linux-3.11": (
         "linux-3.9",
@@ -34,7 +38,10 @@ RENAMED_PROFILES: Mapping[str, tuple[str, str]] = {
         ),
     ),
 }
-"""Maps each former name, which scenario files may still use, to its current name and a warning."""
+"""Maps each former profile name to the current name and a warning message.
+
+Scenario files may still use the former names.
+"""
 
 
 def suggest_kernel_profile(name: str) -> str:

@@ -46,7 +46,7 @@ FOLDER = Path(__file__).parent
 SUFFIX = ".profile.yaml"
 """The file name suffix of custom profiles. Built-in profiles are named ``NAME.yaml``."""
 MAX_GROUPS = 1_000_000
-"""An upper bound that exceeds the table size of any switch."""
+"""The maximum group table size that a profile may specify. It exceeds the table size of any real switch."""
 
 _MUST_BE_EMULATED = "a custom profile must use the emulated data plane; "
 _NATIVE_PLANE_ERRORS = {
@@ -108,13 +108,16 @@ def _one_of(choices: type[_Choice]) -> Parse:
 
 @dataclass(frozen=True, slots=True)
 class ListOf:
-    """Marks a setting as a list whose items are parsed by ``one``."""
+    """Marks a profile setting as a list. The ``one`` field is the function that parses each item."""
 
     one: Parse
 
 
 Table = dict[str, tuple[str, Parse | ListOf]]
-"""Maps each key in the file to a field of Profile or QuerierDefaults, and its parser."""
+"""Maps each key in a profile file to a pair of a field name and a parser.
+
+The field belongs to Profile or QuerierDefaults.
+"""
 
 IDENTITY: Table = {
     "name": ("name", _string),
@@ -213,7 +216,11 @@ def read_profile(path: Path) -> Profile:
 
 
 def _read(path: Path, heirs: tuple[Path, ...]) -> Profile:
-    """Read a profile file. ``heirs`` is the chain of files that inherit from it, most derived first."""
+    """Read a profile file.
+
+    ``heirs`` lists the profile files that inherit from this file, directly or indirectly, with the most
+    derived file first.
+    """
     root = read(path)
     if not isinstance(root, Mapping):
         raise ScenarioError((root.where.problem("a profile file must be a mapping of keys to values"),))
@@ -261,9 +268,10 @@ def _name_of(path: Path) -> str:
 
 
 def _base_file(name: str, heirs: tuple[Path, ...]) -> Path:
-    """Return the file that the last of ``heirs`` inherits from.
+    """Return the path of the base profile that a profile file inherits from.
 
-    Raises ValueError with a user-facing message.
+    ``heirs`` is the inheritance chain so far, and its last item is the inheriting file. Raises ValueError
+    with a user-facing message.
     """
     file = heirs[-1].parent / name if is_file(name) else _shipped(name)
     if is_file(name) and not file.is_file():
@@ -277,7 +285,10 @@ def _base_file(name: str, heirs: tuple[Path, ...]) -> Path:
 
 @dataclass(slots=True, kw_only=True)
 class _Checker:
-    """Collects values, their provenance and errors. If ``inherits`` is true, keys may be omitted."""
+    """Validates a profile file, and collects its values, their provenance and any errors.
+
+    If ``inherits`` is true, the file may omit keys.
+    """
 
     inherits: bool
     problems: list[Problem] = field(default_factory=list)
@@ -294,7 +305,11 @@ class _Checker:
                 self.complain(key.where, f'unknown key "{key.text}"{closest(key.text, known)}')
 
     def read_base(self, root: Mapping, heirs: tuple[Path, ...]) -> Profile | None:
-        """Read the profile that the last of ``heirs`` inherits from. On error, record it and return None."""
+        """Read the base profile that a profile file inherits from.
+
+        The inheriting file is the last item of ``heirs``. If the base cannot be read, record the error and
+        return None.
+        """
 
         def base(scalar: Scalar) -> Profile:
             return _read(_base_file(scalar.text, heirs), heirs)

@@ -1,8 +1,9 @@
-"""The multicast behaviour of a platform as data. All vendors share one class, and each has a file.
+"""The data model for the multicast behaviour of a switch platform.
 
-Times are in seconds. Every setting records its source and whether the value was verified there, is recalled
-or assumed, or is inherited from another profile, so that reports never present a guess as a fact. The
-behaviour that these settings control is implemented by the protocol state machines.
+All vendors share one class, and each platform has its own data file. Times are in seconds. Every setting
+records its source, and whether the value was verified in that source, recalled or assumed, or inherited from
+another profile. Reports therefore never present a guess as a fact. The protocol state machines implement the
+behaviour that these settings control.
 """
 
 from __future__ import annotations
@@ -25,14 +26,17 @@ from multicast_harness.net.protocols.snooping_config import (
 from multicast_harness.net.wire.membership import Address
 
 Value = bool | int | float | str | tuple[str, ...]
-"""The value of a setting, using the same keywords as the file."""
+"""The value of a profile setting. A choice is represented by the keyword used in the profile file."""
 DERIVED = {
     "last_member_count": "last_member_count",
     "querier_defaults.startup_interval": "startup_interval_s",
     "querier_defaults.startup_count": "startup_count",
     "querier_defaults.other_querier_interval": "other_querier_interval_s",
 }
-"""Maps the settings that RFC 9776 section 8 derives from others to querier configuration fields."""
+"""Maps each derived profile setting to its field in the querier configuration.
+
+A derived setting is one that RFC 9776 section 8 computes from other settings.
+"""
 
 
 class BehaviourClass(Enum):
@@ -64,7 +68,7 @@ class DataPlane(Enum):
 
     @property
     def words(self) -> str:
-        """A label that shows whether the switch is native or emulated."""
+        """The display label for a switch implementation: "native" or "emulated"."""
         return "emulated" if self is DataPlane.EMULATED else "native"
 
 
@@ -78,12 +82,12 @@ class PlatformQuirks(Enum):
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class Provenance:
-    """The source of the value of ``setting``.
+    """The source of the value of one profile setting.
 
-    ``verified`` means that the value was read in the source or measured, rather than recalled. ``fixed``
-    means that the platform keeps the value even if the settings from which the RFCs derive it change.
-    ``inherited_from`` names the profile that provides the value if this one omits it. An inherited value does
-    not count as verified for this platform.
+    ``verified`` means that the value was read in the cited source or measured, rather than recalled.
+    ``fixed`` applies to values that the RFCs derive from other settings, and means that the platform keeps
+    the value when those settings change. ``inherited_from`` names the base profile that provides the value,
+    if the profile's own file omits it. An inherited value does not count as verified for this platform.
     """
 
     setting: str
@@ -105,10 +109,11 @@ class Provenance:
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class QuerierDefaults:
-    """The default settings of the platform's querier once it is enabled (timers: RFC 2236 section 8).
+    """The default settings of a platform's querier, which apply once the querier is enabled.
 
-    ``zero_address_wins`` means that it loses the election to a query from 0.0.0.0, the numerically lowest
-    address. ``start_delay_s`` is how long it listens before sending its first query.
+    The timers are defined in RFC 2236 section 8. ``zero_address_wins`` means that the querier loses the
+    election to a query from 0.0.0.0, the numerically lowest address. ``start_delay_s`` is how long the
+    querier listens before sending its first query.
     """
 
     version: int
@@ -168,7 +173,9 @@ class Profile:
     provenance: tuple[Provenance, ...]
     floods_link_groups: bool = False
     queries_from_zero: bool = False
-    """Whether the querier sends from 0.0.0.0 regardless of the switch's address."""
+    """Whether the switch's querier uses 0.0.0.0 as its source address, even if the switch has an
+    IP address.
+    """
     newest_version: int = 3
     """The newest supported IGMP version. The equivalent MLD version is derived from it."""
 
@@ -183,7 +190,9 @@ class Profile:
         )
 
     def inherited(self) -> tuple[str, ...]:
-        """Return the settings that were not looked up and take their values from another profile."""
+        """Return the settings that were not researched for this platform and are inherited from a base
+        profile.
+        """
         return tuple(origin.setting for origin in self.provenance if origin.inherited_from)
 
     def bases(self) -> Mapping[str, int]:
@@ -192,7 +201,9 @@ class Profile:
 
     @property
     def fixed(self) -> frozenset[str]:
-        """The querier configuration fields that this platform does not derive from other settings."""
+        """The querier settings that keep a fixed value on this platform, although the RFCs derive them from
+        other settings.
+        """
         return frozenset(DERIVED[origin.setting] for origin in self.provenance if origin.fixed)
 
     def querier_config(self, *, address: Address, mac: bytes) -> QuerierConfig:

@@ -100,7 +100,9 @@ def _settings(holder: type, table: Table, prefix: str = "") -> Schema:
 
 
 def _value(holder: type, field: str, parse: Parse | ListOf) -> Schema:
-    """Return the schema of a value, based on the type of its target field."""
+    """Return the JSON Schema for a profile setting, based on the type of the field that stores
+    the setting.
+    """
     kind = get_type_hints(holder)[field]
     if get_origin(kind) is tuple:
         choices = [choice.value for choice in get_args(kind)[0]]

@@ -15,7 +15,10 @@ _MARKS = (
     (codecs.BOM_UTF16_LE, "utf-16"),
     (codecs.BOM_UTF16_BE, "utf-16"),
 )
-"""UTF-32 is tested first, because its little-endian mark starts with that of UTF-16."""
+"""The byte order marks to detect, each with its encoding.
+
+UTF-32 is tested first, because its little-endian mark starts with the little-endian mark of UTF-16.
+"""
 
 _SPACES = "\u00a0\u1680\u2000\u2001\u2002\u2003\u2004\u2005\u2006\u2007\u2008\u2009\u200a\u202f\u205f\u3000"
 _HYPHENS = "\u2010\u2011"
@@ -24,7 +27,7 @@ _TO_ASCII = str.maketrans(
     {**dict.fromkeys(_SPACES, " "), **dict.fromkeys(_HYPHENS, "-"), **dict.fromkeys(_INVISIBLE)}
 )
 _BULLET = re.compile(r"^([ \t]*)[\u2013\u2014\u2022](?=[ \t]+\S)", re.MULTILINE)
-"""Matches a dash or bullet in place of the hyphen that starts a YAML list item."""
+"""Matches a typographic dash or bullet that has replaced the hyphen at the start of a YAML list item."""
 _QUOTE_PREFIX = re.compile(r"^>[> ]*", re.MULTILINE)
 """Matches the quoting prefix of a line in an email reply."""
 _UNQUOTED_LINE = re.compile(r"^(?!>)[^\n]*\S", re.MULTILINE)
@@ -75,14 +78,20 @@ def normalise_pasted_text(text: str) -> str:
 
 
 def _expand_indent_tabs(text: str) -> str:
-    """Replace each indenting tab with two spaces (the width of "- "), unless a line starts with a space."""
+    """Replace each tab in the indentation of YAML text with two spaces, the width of "- ".
+
+    The text is returned unchanged if any line is indented with a space.
+    """
     if any(indent[0].startswith(" ") for indent in _INDENTED.finditer(text)):
         return text
     return _INDENTED.sub(lambda indent: indent[0].replace("\t", "  "), text)
 
 
 def unquoted(text: str) -> str | None:
-    """Strip typographic quotes that enclose a whole value. Return None if there are none."""
+    """Strip the typographic quotes that enclose a whole value.
+
+    Return None if the value is not enclosed in typographic quotes.
+    """
     for signs in (_DOUBLE, _SINGLE):
         if len(text) > 1 and text[0] in signs and text[-1] in signs:
             inner = text[1:-1]
@@ -103,5 +112,7 @@ def closing(text: str) -> str:
 
 
 def describe_character(sign: str) -> str:
-    """Format a lookalike character together with its code point."""
+    """Format a character with its Unicode code point, so that it can be distinguished from its ASCII
+    lookalike.
+    """
     return f'"{sign}" (U+{ord(sign):04X})'

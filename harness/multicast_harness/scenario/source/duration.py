@@ -10,7 +10,10 @@ from __future__ import annotations
 import re
 
 MAX_DURATION_S = 366 * 86400.0
-"""One year. Anything longer is assumed to be a typo, as the longest default protocol timer is 260 s."""
+"""The maximum duration, which is one year.
+
+A longer duration is assumed to be a typo, because the longest default protocol timer is 260 s.
+"""
 
 _DURATION = re.compile(r"(?P<number>[0-9]+(?:\.[0-9]+)?)(?P<unit>ms|s|m|h)")
 _NUMBER = re.compile(r"[0-9]+(?:\.[0-9]+)?")

@@ -1,7 +1,7 @@
 """The tree representation of a YAML file: plain values with source positions.
 
 This module does not read files and has no knowledge of scenarios. Every node stores the file, line and column
-of its first character, so that errors found at any later stage can point to it.
+of its first character, so that an error found at any later stage can be reported at that position.
 """
 
 from __future__ import annotations
@@ -18,7 +18,9 @@ Data = ScalarValue | list["Data"] | dict[str, "Data"]
 """Plain Python data, as produced by parsing JSON."""
 
 KEY_MARK = "[key]"
-"""The last element of a pydantic error location if the error is in a key rather than its value."""
+"""The marker that pydantic appends to an error location if a mapping key, rather than its value,
+is invalid.
+"""
 
 
 @dataclass(frozen=True, slots=True, kw_only=True, order=True)
@@ -87,18 +89,18 @@ def to_data(node: Node) -> Data:
 
 
 def find(node: Node, loc: AnySequence[str | int], *, key: bool = False) -> FilePosition:
-    """Return the position of the deepest part of ``loc`` that exists in the tree.
+    """Return the file position of the value at the location ``loc``, or of its nearest existing ancestor.
 
-    Parts that match nothing, such as the union tags in pydantic locations, are skipped. If a tag is also a
-    key, the interpretation that matches further along ``loc`` wins. If ``key`` is true, return the position
-    of the last key instead of its value.
+    Components of ``loc`` that match nothing in the tree, such as pydantic's union tags, are skipped. If a
+    component could be either a tag or a key, the interpretation that matches more of ``loc`` is used. If
+    ``key`` is true, return the position of the last key instead of its value.
     """
     wants_key = key or (bool(loc) and loc[-1] == KEY_MARK)
     return _deepest(node, node.where, loc, 0, wants_key).place
 
 
 def path_of(node: Node, loc: AnySequence[str | int]) -> tuple[str | int, ...]:
-    """Return the keys and indexes that lead to the node that :func:`find` locates."""
+    """Return the path of keys and indexes to the YAML node that :func:`find` selects for a location."""
     return _deepest(node, node.where, loc, 0, wants_key=False).path
 
 
@@ -127,7 +129,10 @@ def without(node: Node, path: AnySequence[str | int]) -> Node:
 
 @dataclass(frozen=True, slots=True)
 class _Match:
-    """One interpretation of a location. ``rank`` is (position of the last match, number of matches)."""
+    """A candidate match between an error location and a path in the YAML tree.
+
+    ``rank`` orders the candidates by (index of the last matched component, number of matched components).
+    """
 
     rank: tuple[int, int]
     place: FilePosition
@@ -137,7 +142,7 @@ class _Match:
 def _deepest(
     node: Node, place: FilePosition, loc: AnySequence[str | int], at: int, wants_key: bool
 ) -> _Match:
-    """Return the best interpretation of ``loc[at:]``."""
+    """Return the best match in the YAML tree for the remaining location components, ``loc[at:]``."""
     best = _Match((at, 0), place)
     for index in range(at, len(loc)):
         step = _child(node, loc[index], wants_key)

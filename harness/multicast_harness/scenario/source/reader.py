@@ -31,11 +31,17 @@ from multicast_harness.scenario.source.decoding import (
 from multicast_harness.scenario.source.node import FilePosition, Mapping, Node, Scalar, ScalarValue, Sequence
 
 MAX_BYTES = 1_000_000
-"""The maximum file size. A thousand individually listed nodes need a tenth of it."""
+"""The maximum size of a YAML file, in bytes.
+
+A scenario that lists a thousand nodes individually is about a tenth of this size.
+"""
 MAX_DEPTH = 40
 """The maximum nesting depth. The scenario language needs nine levels."""
 MAX_VALUES = 100_000
-"""The maximum number of values after alias expansion, which can turn ten lines into millions of values."""
+"""The maximum number of values in a YAML file after aliases are expanded.
+
+Alias expansion can turn ten lines into millions of values.
+"""
 MAX_DIGITS = 100
 """The maximum length of a number. Python itself rejects integers with more than 4300 digits."""
 
@@ -177,12 +183,12 @@ def _syntax(error: yaml.MarkedYAMLError, text: str, start: FilePosition) -> Prob
 
 
 class _AbortParsingError(Exception):
-    """Raised to abort parsing after the problem has been recorded."""
+    """Raised to stop parsing a YAML file after a fatal error has been recorded."""
 
 
 @dataclass(slots=True, kw_only=True)
 class _OpenCollection:
-    """A collection whose end has not been read yet."""
+    """A YAML mapping or sequence whose end has not been parsed yet."""
 
     where: FilePosition
     mapping: bool

@@ -1,7 +1,7 @@
-"""Turns changes to the named ports, VLAN states and ACLs of a switch into steps.
+"""Convert changes to a switch's named ports, VLAN states and ACLs into configuration steps.
 
-Each undo restores the value in the earlier scenario. A change for which the platform has no template is
-described in words, with the configuration line that it concerns.
+The undo command of each step restores the value from the original scenario. If the platform has no command
+template for a change, the change is described in prose and cites the affected configuration line.
 """
 
 from __future__ import annotations
@@ -23,7 +23,11 @@ _LAG_MODES = {"active": "active", "passive": "passive", "off": "on"}
 
 @dataclass(frozen=True, slots=True)
 class _Edit:
-    """One change. ``kind`` is None if no template can express it, and ``line`` is its configuration line."""
+    """A single change to a switch's port, VLAN or ACL configuration.
+
+    ``kind`` is None if no command template can express the change. ``line`` is the affected line of the
+    switch configuration.
+    """
 
     kind: Kind | None
     description: str
@@ -32,7 +36,10 @@ class _Edit:
 
 
 def port_steps(platform: Platform | None, old: Switch, new: Switch) -> Steps:
-    """Return the steps for the VLAN states and ACLs, followed by the steps for the ports."""
+    """Return the configuration steps that change a switch's VLAN states, ACLs and ports.
+
+    The steps for VLAN states and ACLs come before the steps for ports.
+    """
     steps: list[Step] = []
     manual: list[str] = []
     for edit in (*_vlan_edits(old, new), *_acl_edits(old, new), *_port_edits(old, new)):
@@ -64,7 +71,7 @@ def _vlan_edits(old: Switch, new: Switch) -> Iterator[_Edit]:
 
 
 def _acl_edits(old: Switch, new: Switch) -> Iterator[_Edit]:
-    """Yield the entries that were inserted at the top of an ACL."""
+    """Yield a configuration change for each entry that was inserted at the top of an ACL."""
     for name, entries in new.acls.items():
         before = old.acls.get(name, ())
         for entry in entries[: len(entries) - len(before)]:
@@ -74,7 +81,7 @@ def _acl_edits(old: Switch, new: Switch) -> Iterator[_Edit]:
 
 
 def _match(entry: AclEntry) -> str:
-    """Return the protocol, addresses and ports of an entry in the syntax of IOS, NX-OS and EOS."""
+    """Format the protocol, addresses and ports of an ACL entry in the syntax of IOS, NX-OS and EOS."""
     words = ["ip" if entry.protocol is None else _PROTOCOLS.get(entry.protocol, str(entry.protocol))]
     for prefix, ports in ((entry.source, entry.source_ports), (entry.destination, entry.destination_ports)):
         words.append("any" if prefix == ANY_ADDRESS else f"{prefix.network_address} {prefix.hostmask}")
@@ -101,7 +108,7 @@ def _port_edits(old: Switch, new: Switch) -> Iterator[_Edit]:
 
 
 _PortChange = tuple[str, Kind | None, str, Mapping[str, object]]
-"""The scenario key, kind, description and template values of a change to one port."""
+"""A change to one switch port, as a tuple of (scenario key, kind of change, description, template values)."""
 
 
 def _forwarding(name: str, old: SwitchPort, new: SwitchPort, switch: Switch) -> Iterator[_PortChange]:
@@ -141,7 +148,10 @@ def _filters(name: str, old: SwitchPort, new: SwitchPort) -> Iterator[_PortChang
 
 
 def _lag_edits(name: str, old: SwitchPort, new: SwitchPort) -> Iterator[_Edit]:
-    """Yield one edit per member, because the LACP mode is configured on the member ports."""
+    """Yield the configuration changes that set a port-channel's LACP mode.
+
+    There is one change per member port, because the LACP mode is configured on the member ports.
+    """
     number = re.search(r"\d+$", name)
     values = {"mode": _LAG_MODES[new.lacp], "mode_before": _LAG_MODES[old.lacp]}
     for member in new.members:

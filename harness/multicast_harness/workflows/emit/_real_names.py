@@ -12,7 +12,9 @@ from multicast_harness.workflows.emit.settings import Settings
 
 
 def with_port_names(settings: Settings, network: Network, name: str, switch: Switch) -> Settings:
-    """Return the settings of the switch ``name``, with each named port identified by its name."""
+    """Return a switch's settings with port references replaced by the real port names, where
+    those are known.
+    """
     labels = {label: label for label in switch.ports}
     for end, neighbour in _link_ends(network):
         device, _, label = end.partition(":")
@@ -27,7 +29,7 @@ def with_port_names(settings: Settings, network: Network, name: str, switch: Swi
 
 
 def _link_ends(network: Network) -> Iterator[tuple[str, str]]:
-    """Yield each switch port that has a single link, with the device at the far end."""
+    """Yield (switch port, neighbouring device) for each switch port that has a single link."""
     for name, node in network.nodes.items():
         yield from ((end, name) for end in node.on)
     for link in network.links if isinstance(network.links, tuple) else ():
@@ -36,9 +38,10 @@ def _link_ends(network: Network) -> Iterator[tuple[str, str]]:
 
 
 def bridge_name(network: Network, name: str) -> str:
-    """Return the interface name of an imported bridge, which is called HOST-BRIDGE, or an empty string.
+    """Return the interface name of an imported Linux bridge, or an empty string if the name is unknown.
 
-    The importer replaces special characters with hyphens, so a name with a hyphen is not reliable.
+    In a scenario, an imported bridge is named HOST-BRIDGE. The importer replaces special characters with
+    hyphens, so an interface name that contains a hyphen cannot be recovered reliably.
     """
     host, _, interface = name.rpartition("-")
     is_own = host in network.nodes and name in network.nodes[host].on

@@ -31,7 +31,7 @@ _EXTRA_FIELDS = {
     Kind.TTL: {"ttl"},
     Kind.MULTICAST_ADDRESS: {"group"},
 }
-"""Template fields that have a value only in certain changes."""
+"""The additional command template fields that are available for each kind of change."""
 _TEMPLATE_KEYS = ("lines", "clicks", "undo", "keep", "proof", "shows", "watch")
 
 
@@ -51,7 +51,11 @@ def validate(name: str, tree: Node, *, is_host: bool) -> Platform:
 
 
 def _position(tree: Node, loc: Sequence[str | int], *, key: bool = False) -> FilePosition:
-    """Return the position of a location. A change with one method is written without a list index."""
+    """Return the file position of a value in a platform file.
+
+    A platform file omits the enclosing list if a configuration change has only one procedure. In that case,
+    the list index in ``loc`` is skipped.
+    """
     if len(loc) > 2 and isinstance(loc[2], int) and len(path_of(tree, loc[:3])) < 3:
         loc = (*loc[:2], *loc[3:])
     return find(tree, loc, key=key)
@@ -79,7 +83,9 @@ def _schema_problem(tree: Node, details: ErrorDetails) -> Problem:
 
 
 def _reference_problems(platform: Platform, tree: Node, *, is_host: bool) -> Iterator[Problem]:
-    """Yield an error for each undefined source, and for each template field that would have no value."""
+    """Yield an error for each undefined source citation and each unavailable template field in a platform
+    file.
+    """
     for key in ("typed", "kept_in"):
         yield from _field_problems(tree, (key,), getattr(platform, key), GENERAL_FIELDS)
     for kind, ways in platform.changes.items():

@@ -35,7 +35,10 @@ def platform(name: str) -> Platform:
 
 
 def required_ways(name: str, kind: Kind) -> tuple[Procedure, ...]:
-    """Return the methods for a change that a platform must define. Raises ScenarioError if it has none."""
+    """Return a platform's procedures for a mandatory kind of configuration change.
+
+    Raises ScenarioError if the platform file defines no procedure for that kind of change.
+    """
     ways = platform(name).ways(kind)
     if not ways:
         message = f'the required change "{kind}" is missing under "changes"'

@@ -18,7 +18,7 @@ from multicast_harness.workflows.emit.substitution import TemplateValues
 def commands_between(before: Scenario, after: Scenario, other: str = "") -> tuple[DeviceCommands, ...]:
     """Return the commands for all differences between two scenarios that have the same devices.
 
-    ``other`` is the platform to use for switches whose profile has no platform.
+    ``other`` names the fallback platform for switches whose profile has no command templates.
     """
     return (*commands_for_changes(before.network, after.network, other), *_changed_hosts(before, after))
 

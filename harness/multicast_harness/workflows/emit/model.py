@@ -1,4 +1,6 @@
-"""The data model of a platform file: the methods for making each change, and their sources."""
+"""The data model of a platform file, which lists the procedures for each configuration change and cites their
+sources.
+"""
 
 from __future__ import annotations
 
@@ -11,7 +13,10 @@ from pydantic import BeforeValidator, ConfigDict
 
 
 class Kind(StrEnum):
-    """A kind of change. The value is its name in the platform files."""
+    """A kind of configuration change, such as enabling snooping.
+
+    The value is the name used in platform files.
+    """
 
     SNOOPING_ON = "snooping on"
     SNOOPING_OFF = "snooping off"
@@ -77,7 +82,7 @@ _PAIRS = (
     (Kind.MLD_QUERIER_ON, Kind.MLD_QUERIER_OFF),
 )
 OPPOSITE = dict(_PAIRS) | {off: on for on, off in _PAIRS}
-"""Maps each on/off change to its opposite."""
+"""Maps each configuration change that enables or disables a feature to the opposite change."""
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -101,9 +106,9 @@ class Procedure:
     watch: str = ""
 
     def inverted(self) -> Procedure:
-        """Return the reverse method, with the commands and the undo swapped.
+        """Return the procedure that reverses this change, by swapping its commands and its undo commands.
 
-        ``keep``, ``shows`` and ``watch`` are cleared because they apply in only one direction.
+        ``keep``, ``shows`` and ``watch`` are cleared because they apply only to the original change.
         """
         return replace(
             self,
@@ -122,13 +127,13 @@ def _listed(value: Any) -> Any:
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class Platform:
-    """The command templates of a platform.
+    """The configuration command templates for a platform.
 
-    ``profiles`` are the profiles of its switches, and ``versions`` are the IGMP versions that its querier
-    supports. ``vlan_changes`` is true if the commands are for switches with VLANs and another file covers
-    those without. ``snoops_first`` is true if the querier can be configured only after snooping is enabled.
-    ``no_querier`` explains why the platform has no querier. ``mtu_header`` is the number of bytes that the
-    platform's MTU setting counts in addition to the IP packet.
+    ``profiles`` lists the switch profiles that use this platform, and ``versions`` lists the IGMP versions
+    that its querier supports. ``vlan_changes`` is true if the commands are for switches with VLANs and a
+    separate file covers switches without VLANs. ``snoops_first`` is true if the querier can be configured
+    only after snooping is enabled. ``no_querier`` explains why the platform has no querier. ``mtu_header`` is
+    the number of bytes that the platform's MTU setting counts in addition to the IP packet.
     """
 
     __pydantic_config__: ClassVar[ConfigDict] = ConfigDict(extra="forbid", str_strip_whitespace=True)
@@ -147,7 +152,12 @@ class Platform:
     mtu_header: int = 0
 
     def ways(self, kind: Kind) -> tuple[Procedure, ...]:
-        """Return the methods for a change, verified ones first. If it has none, reverse its opposite's."""
+        """Return the platform's procedures for a kind of configuration change, with verified procedures
+        first.
+
+        If the platform defines only the opposite change, the procedures for the opposite change are reversed
+        and returned.
+        """
         found = self.changes.get(kind)
         if found is None and kind in OPPOSITE:
             found = tuple(way.inverted() for way in self.changes.get(OPPOSITE[kind], ()))

@@ -1,4 +1,7 @@
-"""Generates the commands for a whole network, from the platform defaults or from another scenario."""
+"""Generate the configuration commands for all switches in a network.
+
+The starting state is either the platforms' default settings or the settings of another scenario.
+"""
 
 from __future__ import annotations
 
@@ -21,7 +24,11 @@ from multicast_harness.workflows.emit.steps import Steps, describe_setting, step
 
 _SECTIONS = ("switches", "bridges")
 _PREPARATIONS = frozenset({Kind.VLAN_SNOOPING_ON, Kind.SNOOPING_OFF})
-"""Devices with these steps are changed first, because a new querier elsewhere would stop their flooding."""
+"""The kinds of configuration step that must be applied before changes to other devices.
+
+A querier that is enabled on another device would otherwise stop the affected switches from flooding
+multicast.
+"""
 _DEFAULT_MTU = 1500
 _PORT = re.compile(r":[^:]*$")
 _VLAN = re.compile(r"\.\d+$")
@@ -29,10 +36,10 @@ _VLAN = re.compile(r"\.\d+$")
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class DeviceCommands:
-    """The commands for one device or several identical ones. ``platform`` is None if it has no templates.
+    """The configuration commands for one device or for several identical devices.
 
-    ``shipped`` lists the settings that match the platform defaults and need no command. ``names`` holds the
-    known VLAN names.
+    ``platform`` is None if there are no command templates for the device. ``shipped`` lists the settings that
+    match the platform defaults and need no command. ``names`` holds the known VLAN names.
     """
 
     devices: tuple[str, ...]
@@ -74,7 +81,11 @@ def commands_from_defaults(
 
 
 def switch_names(network: Network) -> tuple[str, ...]:
-    """Return the names of all switch and bridge entries, including the numbered devices of each entry."""
+    """Return the names of all switches and bridges in a network.
+
+    A definition with a ``count`` contributes both its own name (sw) and the names that it expands to (sw1,
+    sw2).
+    """
     found = [(name, switch) for section in _SECTIONS for name, switch in getattr(network, section).items()]
     return tuple(
         dict.fromkeys(
@@ -86,7 +97,7 @@ def switch_names(network: Network) -> tuple[str, ...]:
 def commands_for_changes(before: Network, after: Network, other: str = "") -> tuple[DeviceCommands, ...]:
     """Return the commands for the differences between two networks that have the same switches.
 
-    ``other`` is the platform to use for switches whose profile has no platform.
+    ``other`` names the fallback platform for switches whose profile has no command templates.
     """
     others = data.platform(other) if other else None
     found: list[DeviceCommands] = []
@@ -186,12 +197,18 @@ def _platform_of(switch: Switch) -> Platform | None:
 
 
 def device_names(name: str, count: int | None) -> tuple[str, ...]:
-    """Return the device names of an entry. For example, sw with count 3 gives sw1, sw2 and sw3."""
+    """Expand a device definition's name and count to device names.
+
+    For example, sw with count 3 gives sw1, sw2 and sw3.
+    """
     return (name,) if count is None else tuple(f"{name}{number}" for number in range(1, count + 1))
 
 
 def _subnet(network: Network) -> IPv4Network | None:
-    """Return the subnet if it is set explicitly, in which case it is the subnet of the cluster's VLAN."""
+    """Return the network's subnet if the scenario sets it explicitly, or None otherwise.
+
+    An explicitly set subnet is taken to be the real subnet of the cluster's VLAN.
+    """
     return network.subnet if "subnet" in network.model_fields_set else None
 
 
@@ -213,7 +230,7 @@ def _is_default(switch: Switch, setting: Setting, value: Value) -> bool:
 
 
 def _all_settings(network: Network, name: str, switch: Switch) -> Settings:
-    """Return the settings of a switch, including those of the links that end at it."""
+    """Return the settings of a switch, including the settings of the links connected to the switch."""
     found = settings_of(switch, network.mtu if "mtu" in network.model_fields_set else None)
     own = device_names(name, switch.count)
     for node, entry in network.nodes.items():
@@ -241,7 +258,9 @@ def _device(place: str) -> str:
 
 
 def _keep_addresses(before: Settings, after: Settings, old: Switch) -> None:
-    """Avoid an address command for a querier that uses the switch's existing address in the VLAN."""
+    """Suppress the command that sets a querier's address if the switch already has that address
+    in the VLAN.
+    """
     for number, vlan in (old.vlans or {}).items():
         setting = Setting(key="querier.address", vlan=number)
         if vlan.address is not None and after.get(setting) == str(vlan.address):
@@ -249,7 +268,10 @@ def _keep_addresses(before: Settings, after: Settings, old: Switch) -> None:
 
 
 def _complete_mtus(before: Settings, after: Settings, old: Network, new: Network) -> None:
-    """Fill in the inherited MTU for each port that has its own MTU on only one side of the change."""
+    """Fill in the inherited MTU of ports whose MTU is set explicitly in only one of two networks.
+
+    The old and new MTUs of each port can then be compared.
+    """
     ports = [setting for setting in {**before, **after} if setting.key == "mtu" and setting.port]
     for settings, network in ((before, old), (after, new)):
         for port in ports:

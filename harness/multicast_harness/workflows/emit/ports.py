@@ -7,11 +7,11 @@ from collections.abc import Iterator
 from multicast_harness.scenario.network import Link, Network
 
 _Port = tuple[str, str, str]
-"""The connected device, the switch and the VLAN of a port."""
+"""A switch port's VLAN assignment, as a tuple of (connected device, switch, VLAN)."""
 
 
 def moved_ports(before: Network, after: Network) -> dict[str, tuple[str, ...]]:
-    """Return, for each switch, instructions for the node and bridge ports that move to another VLAN."""
+    """Return instructions for moving the ports of nodes and bridges to their new VLANs, keyed by switch."""
     known = set(_ports(before))
     found: dict[str, tuple[str, ...]] = {}
     for name, switch, vlan in dict.fromkeys(_ports(after)):

@@ -1,10 +1,11 @@
-"""Precautions to take before enabling an IGMPv2 querier when the hosts' Linux bridges snoop.
+"""Precautions to take before enabling an IGMPv2 querier when snooping is on in the hosts' Linux bridges.
 
-This was measured with four nodes, each with a bridge (Linux 6.18). Bridges that had not seen a querier flood
-all multicast, including reports, for 10 s after the first query. With IGMPv2, a host suppresses its report
-when another host has reported the group, so the group is missing from its bridge's table. Two of three nodes
-then received nothing until the next query was answered, 32 to 43 s after the first. There was no gap with
-IGMPv3, in which every host reports, or when snooping was first disabled on the bridges.
+The following behaviour was measured with four nodes, each with a bridge (Linux 6.18). Bridges that had not
+seen a querier flood all multicast, including reports, for 10 s after the first query. With IGMPv2, a host
+suppresses its report when another host has reported the group, so the group is missing from the first host's
+bridge table. Two of three nodes then received nothing until the next query was answered, 32 to 43 s after the
+first query. There was no outage with IGMPv3, in which every host reports, or when snooping was first disabled
+on the bridges.
 """
 
 from __future__ import annotations
@@ -77,14 +78,17 @@ def disable_bridge_snooping(bridge: str = "") -> PrecautionCommands:
 
 
 def igmpv3_commands(parts: Iterable[DeviceCommands]) -> PrecautionCommands | None:
-    """Return the commands that switch the new queriers to IGMPv3, or None if any of them cannot use it."""
+    """Return the commands that make the newly enabled queriers use IGMPv3.
+
+    Return None if any of those queriers cannot use IGMPv3.
+    """
     return _of_queriers(parts, Kind.QUERIER_VERSION, Setting(key="querier.version"), IGMP_V3)
 
 
 def short_response_commands(parts: Iterable[DeviceCommands]) -> PrecautionCommands | None:
-    """Return the commands that give the new queriers a maximum response time of one second.
+    """Return the commands that set the maximum response time of newly enabled queriers to one second.
 
-    Return None if any of them has no such command.
+    Return None if the platform of any such querier has no command for that setting.
     """
     return _of_queriers(parts, Kind.QUERIER_MAX_RESPONSE, Setting(key="querier.max_response"), 1.0)
 
@@ -92,7 +96,10 @@ def short_response_commands(parts: Iterable[DeviceCommands]) -> PrecautionComman
 def _of_queriers(
     parts: Iterable[DeviceCommands], kind: Kind, setting: Setting, value: float
 ) -> PrecautionCommands | None:
-    """Return the commands for a setting on each querier that is enabled, or None if one lacks a command."""
+    """Return the commands that apply a setting to every querier that a change enables.
+
+    Return None if the platform of any such querier has no command for the setting.
+    """
     found: list[PrecautionCommands] = []
     for part in parts:
         for step in part.steps.steps:
@@ -123,7 +130,7 @@ def _of_queriers(
 def format_precautions(
     parts: tuple[DeviceCommands, ...], before: Plan | None, after: Plan, *, version_3_heals: bool = True
 ) -> Iterator[str]:
-    """Yield the precautions to take first if the change enables an IGMPv2 querier.
+    """Yield the precautions to take before applying a configuration change that enables an IGMPv2 querier.
 
     ``version_3_heals`` is true if the fix also works with IGMPv3 queriers.
     """

@@ -64,9 +64,9 @@ def settings_of(switch: Switch, mtu: int | None = None) -> Settings:
 
 
 def _of_domain(layers: tuple[SwitchSettings, ...], vlan: int | None, *, is_one: bool) -> Settings:
-    """Return the effective settings in a VLAN, where VLAN settings override those of the switch.
+    """Return the effective settings of one VLAN. Per-VLAN settings override the switch-wide settings.
 
-    ``is_one`` is true if the switch's address belongs to this VLAN.
+    ``is_one`` is true if the switch's IP address belongs to this VLAN.
     """
     found: Settings = {}
     for layer in layers:
@@ -82,7 +82,7 @@ def _of_domain(layers: tuple[SwitchSettings, ...], vlan: int | None, *, is_one: 
 
 
 def _explicit_settings(layer: SwitchSettings, vlan: int | None) -> Iterator[tuple[Setting, Value]]:
-    """Yield the explicit settings of one layer."""
+    """Yield the settings that are explicitly specified at one level, either switch-wide or for one VLAN."""
     if layer.snooping is not None:
         yield Setting(key="snooping", vlan=vlan), layer.snooping
     yield from _querier(layer.querier, "querier", vlan)

@@ -1,8 +1,8 @@
-"""Turns the differences between old and new switch settings into steps, ordered to avoid traffic loss.
+"""Convert the differences between old and new switch settings to steps, ordered to avoid traffic loss.
 
-Steps that forward more traffic come first, then the querier's version and timers, then the querier itself.
-Steps that restrict traffic come last, because a switch that snoops before any query is sent has empty tables.
-The steps are undone in reverse order.
+Steps that make a switch forward more traffic come first. Next come the querier's version and timers, and then
+the step that enables the querier. Steps that restrict traffic come last, because a switch that snoops before
+any query is sent has empty tables. The steps are undone in reverse order.
 """
 
 from __future__ import annotations
@@ -44,7 +44,10 @@ _VALUES: dict[str, Kind] = {
     "vlan_snooping": Kind.VLAN_SNOOPING_ON,
 }
 _PER_PORT = frozenset({"fast_leave_ports", "no_unregistered_ports"})
-"""Settings that need a per-port command. A switch-wide command would affect other ports too."""
+"""The switch settings that must be applied with per-port commands.
+
+A switch-wide command would affect other ports too.
+"""
 _EVERYWHERE = {Kind.SNOOPING_ON: Kind.ALL_SNOOPING_ON, Kind.SNOOPING_OFF: Kind.ALL_SNOOPING_OFF}
 _WORDS = {
     "router_ports": "router port",
@@ -79,9 +82,10 @@ _STAGES = {
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class Step:
-    """One change and its commands. ``names`` explains the upper-case placeholders.
+    """One configuration change on a device, with the commands that apply it.
 
-    ``others`` are alternative methods for the same change.
+    ``names`` explains the upper-case placeholders in the commands. ``others`` holds alternative procedures
+    for the same change.
     """
 
     what: str
@@ -109,7 +113,9 @@ class Steps:
 
     @property
     def is_verified(self) -> bool:
-        """Whether every change has commands, and all of them were verified."""
+        """Whether commands are known for every configuration change, and all of those commands
+        are verified.
+        """
         return not self.without and all(step.verified for step in self.steps)
 
 
@@ -122,7 +128,7 @@ class _Change:
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class _SwitchInfo:
-    """Information about a switch other than its settings."""
+    """The facts about a switch that are needed to generate commands, such as its VLANs and subnet."""
 
     vlans: tuple[int, ...]
     names: Mapping[int, str]
@@ -184,7 +190,11 @@ def steps_between(
 
 
 def _changes(before: Settings, after: Settings) -> Iterator[_Change]:
-    """Yield the changed settings. A querier that stops using 0.0.0.0 needs an address."""
+    """Yield the switch settings that differ between two configurations.
+
+    If a querier is to stop sending from 0.0.0.0, the yielded change specifies that the querier needs a source
+    address.
+    """
     for setting in dict.fromkeys((*before, *after)):
         change = _Change(setting=setting, old=before.get(setting), new=after.get(setting))
         if change.old == change.new and type(change.old) is type(change.new):
@@ -195,12 +205,18 @@ def _changes(before: Settings, after: Settings) -> Iterator[_Change]:
 
 
 def _is_part(step: Step, other: Step) -> bool:
-    """Return whether another step includes all commands of this one, such as a querier's address."""
+    """Return whether ``step`` is redundant because ``other`` already includes all of its commands.
+
+    For example, the step that enables a querier may also set the querier's address.
+    """
     return step.vlan == other.vlan and set(step.lines) < set(other.lines)
 
 
 def _undoes(step: Step, other: Step) -> bool:
-    """Return whether a step undoes another, which happens if a platform has no per-VLAN setting."""
+    """Return whether a configuration step undoes the step for another VLAN.
+
+    This happens if the platform can apply the setting only to the whole switch.
+    """
     return step.lines == other.undo and step.vlan != other.vlan
 
 
@@ -221,9 +237,10 @@ def _stage(kind: Kind, platform: Platform) -> int:
 
 
 def _steps_for(platform: Platform, change: _Change, within: Settings, about: _SwitchInfo) -> tuple[Step, ...]:
-    """Return the step for a change, or one step per VLAN if the platform has no switch-wide command.
+    """Return the configuration steps that apply a changed setting.
 
-    Return an empty tuple if no command is known.
+    The result is a single step, or one step per VLAN if the platform has no switch-wide command. Return an
+    empty tuple if no command is known.
     """
     setting = change.setting
     value = change.new if change.new is not None else change.old
@@ -266,7 +283,10 @@ def _steps_for(platform: Platform, change: _Change, within: Settings, about: _Sw
 
 
 def _missing_vlans(change: _Change, vlans: tuple[int, ...]) -> str:
-    """Return the VLANs to add to a trunk. A real trunk may also carry VLANs that the scenario omits."""
+    """Return the VLANs that must be added to a trunk, as a comma-separated string.
+
+    Only the additions are listed, because a real trunk may also carry VLANs that the scenario omits.
+    """
     if change.setting.key != "trunk" or change.new is not None:
         return ""
     before = str(change.old).split(",")
@@ -289,7 +309,11 @@ def _kind(setting: Setting, value: Value) -> Kind | None:
 
 
 def _ways(platform: Platform, kind: Kind, setting: Setting) -> tuple[Procedure, ...]:
-    """Return the methods for a change. An address may be set with the command that enables the querier."""
+    """Return a platform's procedures for a kind of configuration change.
+
+    If the platform has no separate command for the querier's address, use the command that enables the
+    querier, provided that this command accepts an address.
+    """
     found = platform.ways(kind)
     if kind is Kind.QUERIER_ADDRESS and not found:
         return tuple(
@@ -303,19 +327,22 @@ def _ways(platform: Platform, kind: Kind, setting: Setting) -> tuple[Procedure, 
 
 
 def _reverse_kind(kind: Kind) -> Kind:
-    """Return the kind of the reversed change, which determines its position in the order."""
+    """Return the opposite kind of configuration change, such as "snooping off" for "snooping on".
+
+    The opposite kind determines the sort position of a step that reverts a setting.
+    """
     return OPPOSITE.get(kind, kind)
 
 
 def _with_undo(way: Procedure, old: TemplateValues) -> Procedure:
-    """Return a method whose undo restores the previous value."""
+    """Return a copy of a procedure whose undo commands restore the setting's previous value."""
     return replace(way, undo=old.fill(way.lines or way.clicks))
 
 
 def build_step(
     platform: Platform, ways: tuple[Procedure, ...], values: TemplateValues, kind: Kind, what: str
 ) -> Step:
-    """Return the step for the first method, with the remaining methods as alternatives."""
+    """Build a configuration step from the first of several procedures. The others become alternatives."""
     first, *others = (_step(platform, way, values, kind, what) for way in ways)
     return replace(first, others=tuple(others))
 

@@ -35,18 +35,27 @@ _PLACEHOLDERS = {
     "version": ("VERSION", "the previous version setting"),
 }
 GENERAL_FIELDS = frozenset(_PLACEHOLDERS)
-"""The fields that any template may use, because they fall back to a placeholder."""
+"""The fields that any command template may use.
+
+If the value of such a field is unknown, an upper-case placeholder is substituted.
+"""
 ANY_ADDRESS = ""
-"""The value for a querier that needs an address, where any address will do."""
+"""The marker value for a querier that needs a source address but can use any address."""
 _VLAN_NAME = re.compile(r"[A-Za-z0-9][A-Za-z0-9_.-]*")
 _SAFE_NAME = re.compile(r"(?:[A-Za-z-]+ )?[A-Za-z0-9][A-Za-z0-9_./:-]*")
-"""A port or ACL name. Some platforms put a space between the type and the number of a port."""
+"""Matches a port or ACL name that is safe to insert into a command.
+
+One space is allowed, because some platforms put a space between the port type and the port number.
+"""
 _TEXT = re.compile(r"[A-Za-z0-9 _.:/,-]+")
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class TemplateValues:
-    """The values for a step, keyed by template field. ``meaning`` explains the upper-case placeholders."""
+    """The values to substitute into the command templates of a configuration step, keyed by template field.
+
+    ``meaning`` explains the upper-case placeholders that stand in for unknown values.
+    """
 
     values: Mapping[str, str]
     meaning: Mapping[str, str] = field(default_factory=dict)
@@ -104,11 +113,11 @@ def template_values(
     mtu_header: int = 0,
     bridge: str = "",
 ) -> TemplateValues:
-    """Return the values for one setting.
+    """Return the command template values for one switch setting.
 
-    ``address`` is the querier's, ``subnet`` and ``vlan_name`` are the VLAN's, if known. ``mtu_header``
-    is added to an MTU, because scenarios specify the size of the IP packet. ``bridge`` is the name of a Linux
-    bridge on its host, if known.
+    ``address`` is the querier's IP address. ``subnet`` and ``vlan_name`` are the subnet and name of the VLAN,
+    if known. ``mtu_header`` is the number of bytes to add to an MTU, because scenarios specify the size of
+    the IP packet. ``bridge`` is the interface name of a Linux bridge on its host, if known.
     """
     found: dict[str, str] = {}
     meaning: dict[str, str] = {}

@@ -17,7 +17,10 @@ _RESTRICTING = frozenset(
 
 
 def format_commands(parts: Iterable[DeviceCommands]) -> Iterator[str]:
-    """Yield the output lines for all parts. Upper-case placeholders are explained once, at the end."""
+    """Yield the text lines that show the configuration commands for all devices.
+
+    Upper-case placeholders in the commands are explained once, at the end.
+    """
     names: dict[str, str] = {}
     for number, part in enumerate(parts):
         if number:
@@ -81,7 +84,7 @@ def _qualifiers(step: Step) -> str:
 
 
 def as_data(parts: Iterable[DeviceCommands]) -> list[dict[str, object]]:
-    """Return all parts as JSON-compatible data."""
+    """Return the configuration commands for all devices as JSON-compatible data."""
     return [
         {
             "device": part.device,

@@ -1,6 +1,6 @@
-"""Finds configuration changes that fix a network that fails its expectations.
+"""Find configuration changes that fix a network whose expectations fail.
 
-Each candidate change (``CandidateChange``) is something that an administrator can do, and has a risk. The
-search evaluates every combination in the model, smallest first, so it can guarantee that no smaller
+Each candidate change (``CandidateChange``) is an action that an administrator can take, and has a risk level.
+The search simulates every combination of changes, smallest first, so it can guarantee that no smaller
 combination works.
 """

@@ -1,6 +1,7 @@
-"""Candidate changes on the hosts' Linux bridges: their shared querier state and their FORWARD chain.
+"""Candidate fixes for the hosts' Linux bridges.
 
-All nodes of a cluster are normally configured alike, so each candidate changes all affected bridges.
+The changes address a querier state that is shared between VLANs, and the firewall's FORWARD chain. All nodes
+of a cluster are normally configured alike, so each candidate changes all affected bridges.
 """
 
 from __future__ import annotations
@@ -21,7 +22,10 @@ def bridge_changes(network: Network) -> Iterator[CandidateChange]:
 
 
 def _forward_changes(network: Network) -> Iterator[CandidateChange]:
-    """Propose accepting bridged packets where br_netfilter passes them through the FORWARD chain."""
+    """Propose a firewall rule that accepts bridged packets in the FORWARD chain.
+
+    The rule is needed on hosts where br_netfilter passes bridged packets through that chain.
+    """
     changes = tuple(
         (("network", section, name, "forward_firewall", "iptables"), json.dumps([*rules, _ACCEPT_BRIDGED]))
         for section, entries in (("switches", network.switches), ("bridges", network.bridges))

@@ -1,8 +1,8 @@
-"""Checks that a fix does not harm the VLANs in which the scenario has no hosts.
+"""Check that a fix does not harm the VLANs in which the scenario has no hosts.
 
-Each of those VLANs gets a few probe hosts that send multicast to each other, before and after the fix. The
-usual harm comes from a new querier: a Linux bridge that receives a query in one VLAN stops flooding in all of
-them.
+A few probe hosts are added to each such VLAN, and their multicast delivery is compared before and after the
+fix. The usual cause of harm is a new querier, because a Linux bridge that receives a query in one VLAN stops
+flooding in all VLANs.
 """
 
 from __future__ import annotations
@@ -21,18 +21,27 @@ from multicast_harness.scenario.network import Network
 from multicast_harness.workflows.fix.model import CandidateChange, Change, Risk
 
 _DURATION = "600s"
-"""Long enough for memberships and router ports to expire."""
+"""The duration of the simulation that checks a fix for side effects on other VLANs.
+
+The duration is long enough for memberships and router ports to expire.
+"""
 _MAX_DEVICES = 4
-"""The number of bridges, and of switches, that get a probe host in each VLAN."""
+"""The maximum number of switches that get a probe host in each VLAN when a fix is checked for side effects.
+
+The same limit applies separately to bridges.
+"""
 
 _Loss = tuple[int, str, str]
-"""The index of an expectation, and a sender and a receiver that lose traffic."""
+"""A delivery failure, as a tuple of (index of the violated expectation, sender, receiver)."""
 _Apply = Callable[[LoadedVariant, Sequence[CandidateChange]], LoadedVariant]
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class OtherVlans:
-    """Compares multicast delivery in the other VLANs. ``apply`` applies changes to the variant."""
+    """Checks whether a fix harms multicast delivery in the VLANs where the scenario has no hosts.
+
+    ``apply`` is the function that applies candidate changes to the scenario variant.
+    """
 
     variant: LoadedVariant
     plan: Plan
@@ -40,7 +49,11 @@ class OtherVlans:
     apply: _Apply
 
     def harmed_by(self, changes: Sequence[CandidateChange]) -> tuple[int, ...]:
-        """Return the VLANs in which the changes make a pair of hosts lose traffic. Raises HarnessError."""
+        """Return the VLANs in which the given configuration changes cause new packet loss between probe
+        hosts.
+
+        Raises HarnessError if the simulation fails.
+        """
         changed = {str(place[2]) for change in changes for place, _ in change.changes if len(place) > 2}
         probes = _probes(self.variant.scenario.network, self.plan, changed)
         if not probes:
@@ -55,7 +68,10 @@ class OtherVlans:
 
 
 def lost_pairs(prediction: Prediction) -> frozenset[_Loss]:
-    """Return the pairs of hosts that violate a delivery expectation. Raises the error of the prediction."""
+    """Return the sender-receiver pairs that violate a delivery expectation in a simulated run.
+
+    If the simulation ended with an error, that error is raised.
+    """
     if prediction.outcome.error is not None:
         raise prediction.outcome.error
     return frozenset(
@@ -66,7 +82,10 @@ def lost_pairs(prediction: Prediction) -> frozenset[_Loss]:
 
 
 def _probes(network: Network, plan: Plan, changed: set[str]) -> dict[int, list[str]]:
-    """Return the devices that get a probe host in each VLAN, preferring the devices in ``changed``."""
+    """Return the switches and bridges to attach a probe host to, keyed by VLAN.
+
+    The devices named in ``changed`` are preferred.
+    """
     in_use = {plan.switch(host.switch).vlan for host in plan.hosts}
     devices: dict[int, list[str]] = {}
     for entries in (network.bridges, network.switches):
@@ -82,7 +101,10 @@ def _probes(network: Network, plan: Plan, changed: set[str]) -> dict[int, list[s
 
 
 def _free_addresses(network: Network, plan: Plan) -> Iterator[str]:
-    """Yield the unused addresses of the subnet, starting in its middle, where devices rarely are."""
+    """Yield the unused IP addresses of the network's subnet.
+
+    The sequence starts in the middle of the subnet, because devices rarely use addresses there.
+    """
     used = {host.address for host in plan.hosts} | {switch.address for switch in plan.switches}
     size = network.subnet.num_addresses
     for index in chain(range(size // 2, size - 1), range(1, size // 2)):
@@ -91,7 +113,10 @@ def _free_addresses(network: Network, plan: Plan) -> Iterator[str]:
 
 
 def _workload(probes: dict[int, list[str]], addresses: Iterator[str]) -> CandidateChange:
-    """Return the change that adds the probe hosts and replaces the scenario's traffic with theirs."""
+    """Return a scenario edit that adds probe hosts to the VLANs under test.
+
+    The edit also replaces the scenario's traffic with multicast between the probe hosts.
+    """
     hosts = {vlan: [f"probe-{vlan}-{index}" for index in range(len(on))] for vlan, on in probes.items()}
     nodes: list[Change] = [
         (

@@ -1,7 +1,6 @@
-"""Candidate changes on named switch ports: their state, VLANs, LACP mode, protection and ACLs.
+"""Candidate fixes for named switch ports: changes to port state, VLANs, LACP mode, protection and ACLs.
 
-Only ports with something connected are considered, and VLAN changes only lead towards the VLAN that most
-hosts use.
+Only connected ports are considered. VLAN changes are proposed only for the VLAN that most hosts use.
 """
 
 from __future__ import annotations
@@ -51,9 +50,9 @@ def port_changes(variant: LoadedVariant, plan: Plan) -> Iterator[CandidateChange
 
 
 def cluster_vlans(plan: Plan) -> tuple[int, ...]:
-    """Return the VLAN with the most hosts, or all VLANs that share the first place.
+    """Return the VLAN that has the most hosts, or several VLANs if there is a tie.
 
-    A host behind a bridge without VLANs counts for the VLAN of the bridge's uplink.
+    A host behind a bridge without VLANs is counted in the VLAN of the bridge's uplink.
     """
     vlans = {switch.name: switch.vlan for switch in plan.switches}
     for link in plan.links:
@@ -96,7 +95,10 @@ class _Port:
         self._port = port
 
     def changes(self, vlans: tuple[int, ...], faults: set[DisconnectionKind]) -> Iterator[CandidateChange]:
-        """Yield the changes. ``faults`` are the kinds of mismatch on the switch's links."""
+        """Yield the candidate fixes for one switch port.
+
+        ``faults`` holds the kinds of configuration mismatch that were found on the switch's links.
+        """
         port = self._port
         for vlan in vlans:
             yield from self._membership(vlan)
@@ -155,7 +157,7 @@ def _protection_changes(place: Place, ports: dict[str, SwitchPort]) -> Iterator[
 def _vlan_changes(
     variant: LoadedVariant, place: Place, switch: Switch, wanted: tuple[int, ...]
 ) -> Iterator[CandidateChange]:
-    """Propose creating or activating a VLAN, and enabling its interface."""
+    """Propose creating or activating a VLAN on a switch, and enabling the VLAN's IP interface (SVI)."""
     vlans, name = switch.vlans or {}, place[-1]
     for number in wanted if switch.ports else ():
         if number not in vlans and number != DEFAULT_VLAN:
@@ -177,7 +179,10 @@ def _vlan_changes(
 
 
 def _acl_changes(variant: LoadedVariant, place: Place, switch: Switch) -> Iterator[CandidateChange]:
-    """Propose a permit entry at the top of each ACL. A standard ACL can match only source addresses."""
+    """Propose inserting a permit entry at the top of each ACL of a switch.
+
+    Standard ACLs are skipped, because they can match only source addresses.
+    """
     for name, entries in switch.acls.items():
         if all(entry.model_fields_set <= {"action", "source", "line"} for entry in entries):
             continue
@@ -189,7 +194,7 @@ def _acl_changes(variant: LoadedVariant, place: Place, switch: Switch) -> Iterat
 
 
 def _written(variant: LoadedVariant, place: Place) -> Any:
-    """Return the entry of a switch as it is written in the scenario, as plain data."""
+    """Return a switch's definition in the scenario file as plain Python data."""
     entry: Any = to_data(variant.tree)
     for key in place:
         entry = entry[key]

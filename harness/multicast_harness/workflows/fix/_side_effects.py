@@ -14,8 +14,8 @@ from multicast_harness.scenario.profiles import DataPlane
 def unproven_effects(variant: LoadedVariant, before: Plan, after: Plan) -> Iterator[Assumption]:
     """Yield a warning if a fix adds a querier to one VLAN of a network with snooping Linux bridges.
 
-    By default, a Linux bridge has one querier state for all VLANs. Once it receives a query in any VLAN, it
-    stops flooding in all of them, and the VLANs that have no querier lose their multicast.
+    By default, a Linux bridge has one querier state for all VLANs. After receiving a query in any VLAN, the
+    bridge stops flooding in every VLAN, so VLANs without a querier lose their multicast traffic.
     """
     if any(SHARED_QUERIER_STATE in assumption.reason for assumption in after.assumptions):
         return  # the importer has already named the bridge

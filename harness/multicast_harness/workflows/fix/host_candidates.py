@@ -45,7 +45,10 @@ def host_changes(network: Network) -> Iterator[CandidateChange]:
 
 
 def _bonds(network: Network) -> Iterator[CandidateChange]:
-    """Propose the fast LACP rate for node and bridge bonds, which need 90 s to detect a silent link."""
+    """Propose the fast LACP rate for the bonds of nodes and bridges.
+
+    At the slow rate, a bond needs 90 s to detect a link that silently drops frames.
+    """
     for section in ("nodes", "switches", "bridges"):
         for name, entry in getattr(network, section).items():
             bond: Bond | None = entry.bond

@@ -13,11 +13,15 @@ class Risk(IntEnum):
     """The potential of a change to do harm. Changes with a lower risk are tried first."""
 
     NONE = 1
-    """The change is recommended by the documentation."""
+    """The lowest risk level, for a configuration change that the documentation recommends."""
     SOME = 3
-    """The change affects more than the cluster's multicast traffic."""
+    """The medium risk level, for a configuration change that affects more than the cluster's multicast
+    traffic.
+    """
     MUCH = 9
-    """The change floods all ports or abandons multicast."""
+    """The highest risk level, for a configuration change that floods multicast to all ports or stops using
+    multicast.
+    """
 
 
 Place = tuple[str | int, ...]

@@ -1,8 +1,8 @@
-"""Searches for combinations of changes that fix a network, evaluating the smallest ones first.
+"""Search for combinations of configuration changes that fix a network, smallest combinations first.
 
-Combinations of equal size are evaluated in order of risk. Once one works, the remaining combinations of that
-size are also evaluated, so that the user can choose. If they all have a high risk, the next size is evaluated
-too. A combination that harms another VLAN is rejected.
+Combinations of equal size are evaluated in order of risk. After a working combination is found, the remaining
+combinations of that size are also evaluated, so that the user has a choice. If all working combinations have
+a high risk, the next size is evaluated too. A combination that harms another VLAN is rejected.
 """
 
 from __future__ import annotations
@@ -26,7 +26,10 @@ from multicast_harness.workflows.fix._other_vlans import OtherVlans
 from multicast_harness.workflows.fix.candidates import CandidateChange, Change, Risk, candidate_changes
 
 MAX_CHANGES = 3
-"""The maximum number of changes in a fix. More would amount to a redesign of the network."""
+"""The maximum number of configuration changes in a fix.
+
+A fix with more changes would amount to a redesign of the network.
+"""
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -36,13 +39,13 @@ class Fix:
     moves: tuple[CandidateChange, ...]
     plan: Plan
     harmed_vlans: tuple[int, ...] = ()
-    """The other VLANs in which the changes would stop multicast."""
+    """The VLANs without scenario hosts in which this fix would stop multicast delivery."""
     unchecked: str = ""
-    """The error that prevented the evaluation of the other VLANs, if any."""
+    """The error that prevented checking this fix for side effects on other VLANs, or an empty string."""
 
     @property
     def risk(self) -> int:
-        """The sum of the risks of its changes."""
+        """The total risk of the fix, which is the sum of the risk levels of its configuration changes."""
         return sum(move.risk for move in self.moves)
 
 
@@ -117,7 +120,7 @@ def find_fixes(
 
 
 def _needs_more_changes(result: SearchResult) -> bool:
-    """Return whether to search larger combinations.
+    """Return whether the search for a fix should continue with larger combinations of changes.
 
     If the smallest fixes all have a high risk, one more change may give a safer fix.
     """
@@ -129,7 +132,7 @@ def _needs_more_changes(result: SearchResult) -> bool:
 
 
 def _checked(fix: Fix, others: OtherVlans) -> Fix:
-    """Return a fix with its effect on the other VLANs filled in."""
+    """Return a copy of a fix that records the fix's side effects on VLANs without scenario hosts."""
     try:
         return replace(fix, harmed_vlans=others.harmed_by(fix.moves))
     except ScenarioError as error:

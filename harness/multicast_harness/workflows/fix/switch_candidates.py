@@ -33,9 +33,15 @@ _NO_SETTINGS = frozenset(
         *("state", "svi", "private", "mlag_peer", "vlan_aware", "vlan_snooping", "forward_firewall"),
     }
 )
-"""Keys that describe the identity and topology of a switch or router, not its settings."""
+"""The scenario keys that describe the identity and topology of a switch or router.
+
+These keys are not settings, so a fix never resets them to their defaults.
+"""
 _TIMES = frozenset({"query_interval", "max_response", "robustness", "startup_interval"})
-"""Querier timers. Their defaults are consistent with each other and with the switch timeouts."""
+"""The scenario keys of the querier timers.
+
+The default timers are consistent with each other and with the switch timeouts.
+"""
 _SHORT_QUERY_INTERVAL_S = 60
 """The shortest default query interval among the platforms."""
 
@@ -64,7 +70,11 @@ def _switches(network: Network, plan: Plan) -> Iterator[CandidateChange]:
 
 
 def _domains(name: str, written: Switch, plan: Plan) -> Iterator[tuple[Place, tuple[PlanSwitch, ...], str]]:
-    """Yield the relative location, planned switches and display name of a switch entry or of each VLAN."""
+    """Yield the broadcast domains of a switch definition: either the whole switch or each of its VLANs.
+
+    Each item holds the domain's key path within the definition, the matching switches in the plan, and a
+    display name.
+    """
     names = {name} if written.count is None else {f"{name}{number}" for number in range(1, written.count + 1)}
     own = [switch for switch in plan.switches if switch.chassis in names]
     called = name if written.count is None else f"{name}1"
@@ -136,7 +146,7 @@ def _reset_settings(place: Place, entry: BaseModel, where: str) -> Iterator[Cand
 
 
 def _links(network: Network) -> Iterator[CandidateChange]:
-    """Propose allowing all VLANs on each trunk that carries only some."""
+    """Propose allowing all VLANs on each trunk that has a restricted VLAN list."""
     for index, link in enumerate(network.links if isinstance(network.links, tuple) else ()):
         if isinstance(link, Link) and link.vlans is not None:
             change = (("network", "links", index, "vlans"), "null")

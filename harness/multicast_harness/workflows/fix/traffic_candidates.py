@@ -17,14 +17,16 @@ _ORGANISATION = IPv4Network("239.192.0.0/14")
 _FIRST_GROUP = 0x4D00
 _DEFAULT_MTU = 1500
 _SMALLER_MTU = 1000
-"""Leaves room for the headers of tunnels on the path."""
+"""A reduced MTU to propose as a fix. It leaves room for the headers of any tunnels on the path."""
 _HEADERS = 28
 _MAX_UNICAST_NODES = 4
 """The largest cluster for which the Proxmox VE documentation recommended unicast (transport udpu)."""
 
 
 def group_changes(variant: LoadedVariant, plan: Plan) -> Iterator[CandidateChange]:
-    """Propose a unique group that no switch treats specially (RFC 2365 section 6.2)."""
+    """Propose moving traffic to an unused multicast group that no switch treats specially (RFC 2365 section
+    6.2).
+    """
     groups = {stream.name: stream.group for stream in plan.streams} | {
         tool.name: tool.heard_group for tool in plan.tools
     }
@@ -40,7 +42,7 @@ def group_changes(variant: LoadedVariant, plan: Plan) -> Iterator[CandidateChang
 
 
 def packet_size_changes(variant: LoadedVariant) -> Iterator[CandidateChange]:
-    """Propose smaller packets for streams that send large ones."""
+    """Propose a smaller packet size for each stream that sends large packets."""
     for name, traffic in variant.scenario.traffic.items():
         size = getattr(traffic, "size", None) if not isinstance(traffic, CorosyncUse) else None
         for mtu in (_DEFAULT_MTU, _SMALLER_MTU):

@@ -1,4 +1,7 @@
-"""Candidate changes to the VLANs of node ports. A node outside the majority's VLAN is cut off from it."""
+"""Candidate changes that move node ports to another VLAN.
+
+A node that is not in the same VLAN as most other nodes cannot reach those nodes.
+"""
 
 from __future__ import annotations
 
@@ -13,9 +16,10 @@ from multicast_harness.workflows.fix.model import CandidateChange, Place, Risk
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class _Port:
-    """The attachment of ``count`` nodes or of a bridge.
+    """The VLAN assignment of the switch ports that connect a bridge or a set of ``count`` identical nodes.
 
-    ``words`` are templates for the value at ``place``.
+    ``place`` is the location of the VLAN setting in the scenario file, and ``words`` holds the templates for
+    the setting's new value.
     """
 
     name: str

@@ -1,8 +1,8 @@
-"""The test situations, and the generation of a scenario file for each situation and profile.
+"""The platform test cases, and the generation of a scenario file for each test case and profile.
 
-A situation is a template in this package with placeholders for ``${profile}`` and for times. Once filled in,
-it is an ordinary scenario file that users can edit and pass to ``mcast run``. The times are derived from the
-profile, so that all of its timers expire before the end.
+A test case (``Situation``) is a template in this package with placeholders for ``${profile}`` and for times.
+The completed template is an ordinary scenario file that users can edit and pass to ``mcast run``. The times
+are derived from the profile, so that all of the profile's timers expire before the scenario ends.
 """
 
 from __future__ import annotations
@@ -20,7 +20,10 @@ from multicast_harness.scenario.profiles import Profile
 
 FOLDER = Path(__file__).parent
 SPEEDS = (100.0, 30.0, 20.0, 10.0, 5.0, 2.0, 1.0)
-"""The speeds to try, in order. The first one that the backend supports is used."""
+"""The simulation speed factors to try for a platform test, from fastest to slowest.
+
+The first speed that the backend supports is used.
+"""
 
 _SHORTEST_S = 300.0
 _MARGIN_S = 40.0
@@ -30,7 +33,7 @@ _LAST_QUERY_BY_S = 50.0
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class Situation:
-    """One test situation. ``headings`` are the table columns that its outcome fills."""
+    """A test case for comparing switch platforms. ``headings`` names its columns in the results table."""
 
     name: str
     headings: tuple[str, ...]
@@ -49,9 +52,9 @@ SITUATIONS = (
 
 
 def write_scenario(situation: Situation, profile: Profile, reference: str, folder: Path) -> Path:
-    """Write the scenario file for a situation and a profile to a folder, and return its path.
+    """Write the scenario file for a platform test case and a profile to a folder, and return the file's path.
 
-    ``reference`` identifies the profile in the scenario. It is a name, or the absolute path of a custom
+    ``reference`` identifies the profile in the scenario, either by name or by the absolute path of a custom
     profile.
     """
     ages_s = max(profile.membership_interval_s, profile.router_port_interval_s, _SHORTEST_S)
@@ -67,9 +70,10 @@ def write_scenario(situation: Situation, profile: Profile, reference: str, folde
 
 
 def plan_of(path: Path, backend: Backend) -> Plan:
-    """Return the plan of a generated scenario at the highest supported speed, up to the file's own.
+    """Return the plan of a generated scenario at the highest speed that the backend supports.
 
-    Raises ScenarioError if the backend supports none of the speeds.
+    The speed never exceeds the speed set in the scenario file. Raises ScenarioError if the backend supports
+    none of the speeds.
     """
     (plan,) = build_all(path)
     refusals: tuple[str, ...] = ()

@@ -1,7 +1,7 @@
-"""Summarise the observed behaviour in a situation, such as ``dies at 260 s`` or ``router ports``.
+"""Summarise the behaviour observed in a platform test, such as ``dies at 260 s`` or ``router ports``.
 
 The summary is derived only from the plan and the records of a run. Effects that last only a few seconds are
-omitted, and pairs with the same reception are reported once.
+omitted, and sender-receiver pairs with the same reception are reported once.
 """
 
 from __future__ import annotations
@@ -14,7 +14,10 @@ from multicast_harness.analysis.observations.model import Igmp, Record
 from multicast_harness.plan.types.model import ActionKind, PeerKind, Plan, PlanStream
 
 TOLERANCE_S = 15.0
-"""Shorter intervals are ignored and closer changes count as simultaneous, as hosts respond at random times.
+"""The time resolution of a platform test summary, in seconds.
+
+Shorter intervals are ignored, and changes that are closer together count as simultaneous, because hosts
+answer queries after a random delay.
 """
 _ALMOST_ALL, _ALMOST_NONE = 0.98, 0.02
 
@@ -29,7 +32,9 @@ class Interval:
 
 
 def columns(situation: str, plan: Plan, records: tuple[Record, ...]) -> tuple[str, ...]:
-    """Return the outcome of a situation's run, as one text for each of its columns."""
+    """Summarise the run of a platform test case, with one string for each of its columns in the results
+    table.
+    """
     history = History(records, plan)
     if situation == "groups":
         return tuple(_receivers(history, stream) for stream in plan.streams if stream.name != "registered")
@@ -37,7 +42,10 @@ def columns(situation: str, plan: Plan, records: tuple[Record, ...]) -> tuple[st
 
 
 def _last_query_s(plan: Plan, records: Iterable[Record]) -> float | None:
-    """Return the time of the last query before the timeline stops the querier, or None if it stops none."""
+    """Return the time of the last query sent before the timeline stops the querier.
+
+    Return None if the timeline does not stop a querier.
+    """
     stops = [action.at_s for action in plan.actions if action.kind is ActionKind.STOP_QUERIER]
     if not stops:
         return None
@@ -69,7 +77,9 @@ def _delivery(history: History, plan: Plan, last_query_s: float | None) -> str:
 
 
 def _intervals(stream: PlanStream, row: bytearray | None) -> Iterator[Interval]:
-    """Convert a pair's per-datagram reception to intervals of reception and loss."""
+    """Convert the per-datagram delivery counts of a sender-receiver pair to intervals of
+    reception and loss.
+    """
     count = stream.sequence_at(stream.stop_s)
     short = TOLERANCE_S / stream.period_s
     received = [row is not None and row[number] > 0 for number in range(count)]
@@ -86,7 +96,10 @@ def _intervals(stream: PlanStream, row: bytearray | None) -> Iterator[Interval]:
 
 
 def _pairs_in_words(pairs: list[tuple[Interval, ...]], last_query_s: float | None) -> str:
-    """Describe the pairs, with one phrase for all pairs that changed at about the same times."""
+    """Describe the reception of sender-receiver pairs in words.
+
+    Pairs whose reception changed at about the same times share one phrase.
+    """
     groups: list[list[tuple[Interval, ...]]] = []
     for intervals in pairs:
         alike = next((group for group in groups if _alike(group[0], intervals)), None)
@@ -128,7 +141,10 @@ def _format_time(at_s: float, last_query_s: float | None) -> str:
 
 
 def _rounded(seconds: float) -> str:
-    """Round to 10 s. Hosts respond and report within several seconds, so more precision would mislead."""
+    """Format a time, rounded to the nearest 10 s.
+
+    The timing of host reports varies by several seconds, so more precision would be misleading.
+    """
     return f"{round(seconds, -1):.0f} s"
 
 

@@ -1,4 +1,4 @@
-"""Format the table of platforms and situations for a terminal, as Markdown or as data."""
+"""Format the results of the platform test cases for a terminal, as Markdown or as JSON data."""
 
 from __future__ import annotations
 
@@ -13,7 +13,10 @@ HEADINGS = tuple(heading for situation in SITUATIONS for heading in situation.he
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class Row:
-    """A profile and its results, with one text for each of HEADINGS. A cell is empty if no lab could run."""
+    """A row of the platform comparison table: a profile and one result string per column in HEADINGS.
+
+    A cell is empty if its test could not run in a lab.
+    """
 
     profile: Profile
     cells: tuple[str, ...]

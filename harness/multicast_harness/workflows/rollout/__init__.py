@@ -1,5 +1,5 @@
-"""Checks a configuration change before rollout by comparing multicast delivery before and after it.
+"""Check a configuration change before rollout by comparing multicast delivery before and after the change.
 
-The implicit requirement is that every pair of nodes with working multicast today keeps it for an hour, even
-after any single switch is restarted.
+The check requires that every pair of nodes with working multicast keeps working for an hour after the change,
+even if any single switch is restarted.
 """

@@ -1,4 +1,4 @@
-"""Decides whether the cluster's traffic is enough to evaluate a changed access list."""
+"""Decide whether simulating the cluster's traffic is sufficient to evaluate a change to an access list."""
 
 from __future__ import annotations
 
@@ -18,9 +18,10 @@ _PERMIT_ALL = AclEntry(action="permit")
 
 
 def keeps_other_traffic(old: Sequence[AclEntry] | None, new: Sequence[AclEntry] | None) -> bool:
-    """Whether two access lists differ only for UDP, IGMP, multicast and unrelated TCP ports.
+    """Return whether an access list change leaves the cluster's non-simulated traffic unaffected.
 
-    None stands for a port without an access list.
+    Entries for UDP, IGMP, multicast and TCP ports that clusters do not use are ignored in the comparison. An
+    argument of None stands for a port without an access list.
     """
     before, after = (list(_general_entries((_PERMIT_ALL,) if acl is None else acl)) for acl in (old, new))
     return before == after or (_PERMIT_ALL in after and all(entry.action == "permit" for entry in after))

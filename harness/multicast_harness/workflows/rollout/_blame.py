@@ -1,4 +1,6 @@
-"""Finds the changed lines that cause a failure, by reverting lines and evaluating the result again."""
+"""Find the changed configuration lines that cause a failure, by reverting lines and checking the result
+again.
+"""
 
 from __future__ import annotations
 
@@ -24,9 +26,10 @@ IsRepaired = Callable[[Sequence[InputFile]], bool]
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class Culprit:
-    """A changed line that causes a failure. ``change`` is "added", "changed" or "removed".
+    """A changed configuration line that causes a failure.
 
-    A removed line is located in the old file, and any other in the new file. ``line`` is 0 for a whole file.
+    ``change`` is "added", "changed" or "removed". The line number refers to the old file for a removed line,
+    and to the new file otherwise. ``line`` is 0 if the whole file is responsible.
     """
 
     file: str
@@ -37,7 +40,10 @@ class Culprit:
 
 @dataclass(frozen=True, slots=True)
 class _Edit:
-    """The indexes of a line in both versions of a file. An edit with neither replaces the whole file."""
+    """A changed line, identified by its indexes in the old and new versions of a file.
+
+    If both indexes are None, the edit stands for a replacement of the whole file.
+    """
 
     file: _FilePair
     old: int | None = None
@@ -51,7 +57,10 @@ class _FilePair:
 
     @cached_property
     def rows(self) -> list[tuple[int | None, int | None, bool]]:
-        """The aligned line indexes of both versions, and whether the lines differ."""
+        """The line-by-line alignment of the old and new versions of a file.
+
+        Each item is a tuple of (old line index, new line index, whether the lines differ).
+        """
         assert self.old is not None and self.new is not None
         old, new = ([line.strip() for line in file.lines] for file in (self.old, self.new))
         rows: list[tuple[int | None, int | None, bool]] = []
@@ -76,7 +85,7 @@ class _FilePair:
         return [edit for edit in edits if edit.old is not None or edit.new not in openers]
 
     def reverted(self, edits: Collection[_Edit], folder: Path) -> InputFile | None:
-        """Return the new version with some edits undone."""
+        """Return the new version of a configuration file with the given edits reverted."""
         if self.old is None or self.new is None or _Edit(self) in edits:
             return self.old
         restored = {
@@ -99,7 +108,7 @@ class _FilePair:
 
 
 def _openers(lines: Sequence[str], index: int | None) -> Iterator[int]:
-    """Yield the indexes of the lines that open the indented blocks around a line."""
+    """Yield the indexes of the header lines of all indented configuration blocks that enclose a line."""
     if index is None:
         return
     depth = len(lines[index]) - len(lines[index].lstrip())
@@ -114,7 +123,10 @@ def _openers(lines: Sequence[str], index: int | None) -> Iterator[int]:
 def _align(
     before: range, after: range, old: Sequence[str], new: Sequence[str]
 ) -> Iterator[tuple[int | None, int | None]]:
-    """Pair the lines of a replaced block that start with the same word. The rest are removed or added."""
+    """Match the old and new lines of a replaced block by their first word.
+
+    Unmatched old lines count as removed, and unmatched new lines count as added.
+    """
     words = (
         [lines[index].partition(" ")[0] for index in side] for side, lines in ((before, old), (after, new))
     )
@@ -128,7 +140,10 @@ def _align(
 
 
 def _irrelevant_lines(file: InputFile) -> set[int | None]:
-    """Return the indexes of the lines without influence, and None, which stands for a missing line."""
+    """Return the indexes of the lines in a configuration file that cannot affect traffic.
+
+    The result also contains None, which represents a line that is absent from this version of the file.
+    """
     found: set[int | None] = {None, *(index for index, text in enumerate(file.lines) if not text.strip())}
     for ledger in (configuration.ledger for configuration in file.configurations):
         found.update(
@@ -140,7 +155,7 @@ def _irrelevant_lines(file: InputFile) -> set[int | None]:
 
 
 class Blame:
-    """Searches the differences between two sets of files."""
+    """Searches the differences between old and new configuration files for the lines that cause a failure."""
 
     def __init__(self, old: Sequence[InputFile], new: Sequence[InputFile]) -> None:
         self._pairs = [_FilePair(*pair) for pair in pair_files(old, new)]
@@ -149,9 +164,9 @@ class Blame:
     def find(
         self, is_repaired: IsRepaired, is_involved: Callable[[InputFile], bool], max_trials: int
     ) -> tuple[Culprit, ...]:
-        """Return lines whose reversal repairs a failure.
+        """Return a set of changed configuration lines that repair a failure when they are reverted.
 
-        None of them can be left out, unless the search reaches ``max_trials``. ``is_involved`` selects the
+        The set is minimal unless the search stops after ``max_trials`` attempts. ``is_involved`` selects the
         files that can affect the failure.
         """
         edits = [
@@ -190,7 +205,11 @@ class Blame:
 def _minimise(
     base: list[_Edit], candidates: list[_Edit], repairs: Callable[[Sequence[_Edit]], bool]
 ) -> list[_Edit]:
-    """Return the candidates that must be reverted besides ``base``, given that all of them suffice."""
+    """Return a minimal subset of ``candidates`` that must be reverted to repair a failure.
+
+    The edits in ``base`` are always reverted as well. Reverting ``base`` and all candidates must be known to
+    repair the failure.
+    """
     if len(candidates) <= 1:
         return candidates
     first, second = candidates[: len(candidates) // 2], candidates[len(candidates) // 2 :]

@@ -28,12 +28,18 @@ from multicast_harness.workflows.rollout.delivery_check import (
 from multicast_harness.workflows.rollout.transition import Precaution, TransitionResult, predict_transitions
 
 _TOLERANCE_S = 30
-"""An existing loss may grow by this much, because hosts answer queries after a random delay."""
+"""The number of seconds by which an existing outage may lengthen without counting as a regression.
+
+The tolerance is needed because hosts answer queries after a random delay.
+"""
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class Difference:
-    """One simulated hour before and after the change. Pairs from earlier runs are omitted."""
+    """The difference in multicast delivery during one simulated hour, before and after a change.
+
+    Sender-receiver pairs that an earlier simulation has already reported are omitted.
+    """
 
     today: DeliveryResult
     planned: DeliveryResult
@@ -43,7 +49,10 @@ class Difference:
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class Comparison:
-    """The result for one network. ``transition`` is the loss while the change is being applied."""
+    """The result of simulating one network before and after a configuration change.
+
+    ``transition`` describes the packet loss while the change is being applied.
+    """
 
     network: Network
     differences: tuple[Difference, ...]
@@ -52,12 +61,14 @@ class Comparison:
 
     @property
     def worse(self) -> list[Pair]:
-        """The pairs that lose more traffic after the change."""
+        """The sender-receiver pairs that lose more traffic after the change."""
         return sorted(pair for difference in self.differences for pair in difference.worse)
 
     @property
     def is_blind(self) -> bool:
-        """Whether a pair fails both before and after the change, which would mask a regression."""
+        """Whether a sender-receiver pair fails both before and after the change, which would mask a
+        regression.
+        """
         today, planned = self.differences[0].today.losses, self.differences[0].planned.losses
         return any(
             min(loss.lasts_s, planned[pair].lasts_s) > HOUR_S / 2
@@ -67,12 +78,20 @@ class Comparison:
 
     @property
     def is_connected(self) -> bool:
-        """Whether all hosts exchange unicast before or after the change, so that no loss is masked."""
+        """Whether every pair of hosts has unicast connectivity either before or after the configuration
+        change.
+
+        A pair that fails in both simulations could mask a regression.
+        """
         first = self.differences[0]
         return first.today.unicast_losses.keys().isdisjoint(first.planned.unicast_losses)
 
     def is_repaired_by(self, model: Model, campaign: Batch) -> bool:
-        """Whether another version of the planned network is no worse than today in the run that failed."""
+        """Return whether an alternative version of the changed network avoids the regression.
+
+        The simulation that showed the regression is repeated with ``model`` and compared with the current
+        network.
+        """
         failed = next(difference for difference in self.differences if difference.worse)
         if model.settings == self.network.today.settings:
             return True
@@ -83,7 +102,11 @@ class Comparison:
 
 
 def compare(network: Network, campaign: Batch, on_progress: Callable[[str], None]) -> Comparison:
-    """Simulate an hour of both networks. If it passes, repeat it with a restart of each kind of switch."""
+    """Simulate a network for one hour before and after a configuration change, and compare the results.
+
+    If there is no regression, repeat the simulation with a switch restart, once for each class of equivalent
+    switches.
+    """
     on_progress("one hour")
     today, planned = _simulate([(network.today, ""), (network.planned, "")], campaign)
     differences = [_difference(network, today, planned, (), campaign)]
@@ -111,7 +134,11 @@ def _plan(model: Model, restarted: str) -> Plan:
 def _simulate(
     runs: Sequence[tuple[Model, str]], campaign: Batch, on_progress: Callable[[str], None] | None = None
 ) -> Iterator[DeliveryResult]:
-    """Yield the result of each model with the restart of a switch. Raises HarnessError."""
+    """Simulate each network model for one hour, and yield the delivery results.
+
+    Each item of ``runs`` pairs a model with the name of the switch to restart, or "" for no restart. Raises
+    HarnessError if a simulation fails.
+    """
     possible = [run for run in runs if len(run[0].draft.nodes) > 1]
     with closing(campaign.answers(measure_delivery, lambda n: _plan(*possible[n]), len(possible))) as results:
         for model, restarted in runs:
@@ -125,7 +152,11 @@ def _simulate(
 
 
 def _restarts(network: Network) -> list[str]:
-    """Return one switch of each kind, by its settings on both sides of the change and by its position."""
+    """Return the switches whose restart must be simulated, one for each class of equivalent switches.
+
+    Switches are equivalent if they have the same settings before and after the change, and a similar position
+    in the topology.
+    """
     draft = network.planned.draft
     before = {switch.name: switch.settings for switch in network.today.draft.switches}
     links = Counter(name for link in draft.links for name in link.between)
@@ -165,7 +196,7 @@ def _difference(
 
 
 def _regressions(today: DeliveryResult, planned: DeliveryResult, model: Model) -> dict[Pair, Loss]:
-    """Return the pairs that lose traffic for the first time, or for longer than today."""
+    """Return the sender-receiver pairs for which a configuration change causes new or longer packet loss."""
     worse = {}
     for pair in today.pairs:
         if missing := [name for name in pair if name not in planned.nodes]:
@@ -179,7 +210,10 @@ def _regressions(today: DeliveryResult, planned: DeliveryResult, model: Model) -
 
 
 def _transition(network: Network, campaign: Batch) -> tuple[TransitionResult, ...]:
-    """Simulate applying the change. This is possible only if all hosts and links stay in place."""
+    """Simulate the packet loss while a configuration change is applied to the running network.
+
+    The simulation is possible only if the change does not add, remove or move any host or link.
+    """
     today, planned = (
         (
             [(node.name, node.ends, node.vlan) for node in side.nodes],

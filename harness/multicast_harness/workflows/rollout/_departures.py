@@ -1,4 +1,4 @@
-"""Finds the nodes that a change takes out of the cluster, whatever the network delivers."""
+"""Find the nodes that a configuration change removes from the cluster, regardless of packet delivery."""
 
 from __future__ import annotations
 
@@ -22,7 +22,10 @@ _STARTS = re.compile(r"(?:auto|allow-\w+) +(?P<names>.+)")
 
 
 def departed_nodes(today: Site, planned: Site, network: Draft) -> dict[str, str]:
-    """Return the cluster nodes of ``network`` that can no longer take part, each with the reason."""
+    """Return the nodes that can no longer take part in the cluster after a configuration change.
+
+    The result maps each node name to the reason.
+    """
     before, after = _members(today), _members(planned)
     in_subnet = [address for address in after.values() if is_in_subnet(address, network.subnet)]
     departed = {}
@@ -64,14 +67,19 @@ def _outages(node: DraftNode, old: Uplink, new: Uplink, vlan: int | None) -> Ite
 
 
 def _stopped(path: HostPath) -> set[str]:
-    """Return the layers of a path that are configured to stay down. A bond survives the loss of a member."""
+    """Return the interfaces between a node and its switch that are configured to stay down.
+
+    Bond members are not included, because a bond survives the loss of a member.
+    """
     ledger = path.way.host.ledger
     lines = (line for line in ledger.lines if _STAYS_DOWN.match(line.text.strip()))
     return {name for line in lines for name in ledger.subjects(line) if name in path.layers}
 
 
 def _is_started(way: Uplink) -> bool:
-    """Whether an interfaces file starts the interface that has the node's address."""
+    """Return whether a host's ``interfaces`` file automatically brings up the interface with the node's
+    address.
+    """
     matches = (_STARTS.match(line.text.strip()) for line in way.host.ledger.lines)
     return any(way.interface in match["names"].split() for match in matches if match)
 

@@ -1,4 +1,4 @@
-"""Accounts for every changed rule of a host's firewall."""
+"""Check the changed rules of a host's firewall, and report the changes that may affect the cluster."""
 
 from __future__ import annotations
 
@@ -32,9 +32,10 @@ def unverified_rules(
 ) -> Iterator[Unverified | Assumption]:
     """Yield the changed firewall rules that may drop more cluster traffic than before.
 
-    Adding an accepting rule and removing a dropping rule are harmless. Rules for other TCP ports are
-    assumptions. If the firewall ``is_simulated`` with the cluster's traffic, so are rules for UDP and IGMP.
-    ``nodes`` are the addresses of the cluster's nodes, if all of them are known.
+    Adding an accept rule or removing a drop rule is harmless. Rules for TCP ports that clusters do not use
+    are yielded as assumptions instead of as unverified changes. Rules for UDP and IGMP are also yielded as
+    assumptions if ``is_simulated`` is true, which means that the firewall is simulated with the cluster's
+    traffic. ``nodes`` holds the addresses of the cluster's nodes, if all addresses are known.
     """
     before, after = list(_rules(old)), list(_rules(new))
     forwards = any(_FORWARDS.search(text) for text, _ in (*before, *after))
@@ -70,7 +71,10 @@ def _rules(tables: Sequence[HostRules]) -> Iterator[tuple[str, Unverified]]:
 
 
 def _is_unrelated_tcp(rule: str, nodes: Sequence[str]) -> bool:
-    """Whether a rule concerns TCP ports that clusters do not use, or logins from outside the cluster."""
+    """Return whether a firewall rule matches only TCP traffic that is unrelated to the cluster.
+
+    Such a rule matches either ports that clusters do not use or logins from outside the cluster.
+    """
     match, source = _TCP_PORTS.search(rule), _SOURCE.search(rule)
     if match is None:
         return False

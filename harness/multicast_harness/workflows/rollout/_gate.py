@@ -1,4 +1,7 @@
-"""Checks a change. Every changed line is evaluated, known to be irrelevant, or reported as unverified."""
+"""Check a configuration change before rollout.
+
+Every changed line is either evaluated, known to be irrelevant, or reported as unverified.
+"""
 
 from __future__ import annotations
 
@@ -27,7 +30,11 @@ from multicast_harness.workflows.rollout._snapshot import InputFile
 from multicast_harness.workflows.rollout._switch_differences import Concern, Coverage, Topic, concerns
 
 _MAX_SIMULATIONS, _MAX_PARSES = 20, 200
-"""The number of partly reverted configurations that are tried to find the lines behind one failure."""
+"""The limits on the search for the changed lines that cause a failure.
+
+The search tries partly reverted configurations. The first value limits the trials that need a simulation, and
+the second limits the trials that only need parsing.
+"""
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -40,7 +47,11 @@ class Rejection:
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class Result:
-    """The outcome of a check. ``skipped_vlans`` change too, but the caller asked for another VLAN."""
+    """The outcome of checking a configuration change.
+
+    ``skipped_vlans`` lists the VLANs that also change but were not checked because the caller selected
+    another VLAN.
+    """
 
     comparisons: tuple[Comparison, ...]
     rejections: tuple[Rejection, ...]
@@ -51,7 +62,10 @@ class Result:
 
 
 class ChangeCheck:
-    """The comparison of two sets of files. ``vlan`` restricts it to one VLAN. Methods raise HarnessError."""
+    """Compares the configuration files from before and after a change.
+
+    ``vlan`` restricts the check to one VLAN. The methods may raise HarnessError.
+    """
 
     def __init__(self, old: Sequence[InputFile], new: Sequence[InputFile], vlan: int | None = None) -> None:
         self._old, self._new, self._vlan = old, new, vlan
@@ -71,16 +85,17 @@ class ChangeCheck:
 
     @cached_property
     def networks(self) -> tuple[Network, ...]:
-        """The networks that the change alters, and that must therefore be simulated."""
+        """The networks that the configuration change affects and that must therefore be simulated."""
         found = self._networks
         cluster = found.cluster if self._vlan in {None, self._inventory.cluster_vlan} else None
         groups = [group for group in found.changed_vlans if self._vlan in {None, *group[0]}]
         return (*filter(None, [cluster]), *found.others(groups))
 
     def run(self, campaign: Batch, on_progress: Callable[[int, str], None]) -> Result:
-        """Simulate the changed networks, and account for the changed lines.
+        """Simulate the networks that a configuration change affects, and classify every changed line.
 
-        ``on_progress`` receives the number of finished networks and the current step.
+        ``on_progress`` is called with the number of networks finished so far and a description of the current
+        step.
         """
         comparisons, unverified = [], []
         for done, network in enumerate(self.networks):
@@ -124,7 +139,10 @@ class ChangeCheck:
         )
 
     def _compare(self, network: Network, campaign: Batch, on_progress: Callable[[str], None]) -> Comparison:
-        """Simulate a network, and find the responsible lines if it gets worse."""
+        """Simulate a network before and after a configuration change.
+
+        If the change causes a regression, also find the responsible configuration lines.
+        """
         comparison = compare(network, campaign, on_progress)
         if not comparison.worse:
             return comparison
@@ -192,7 +210,11 @@ class ChangeCheck:
         return tuple(sorted(changed - {self._vlan}))
 
     def _assumptions(self) -> Iterator[Assumption]:
-        """Yield the simulations' assumptions. Outside the cluster, the hosts are stand-ins by design."""
+        """Yield the assumptions that the simulations depend on.
+
+        Assumptions about placeholder hosts are omitted for non-cluster networks, which always use placeholder
+        hosts.
+        """
         for network in self.networks:
             for assumption in network.planned.draft.assumptions:
                 if network.is_cluster or assumption.kind is not AssumptionKind.STAND_IN:
@@ -232,7 +254,9 @@ class ChangeCheck:
             )
 
     def _has_workload(self, comparisons: Sequence[Comparison]) -> bool:
-        """Whether all of the cluster's datagrams were simulated on both sides, with a meaningful result."""
+        """Return whether the cluster's real traffic was simulated conclusively, both before and after the
+        change.
+        """
         cluster = next((found for found in comparisons if found.network.is_cluster), None)
         if cluster is None or cluster.is_blind or self._inventory.is_routed:
             return False
@@ -242,7 +266,9 @@ class ChangeCheck:
         )
 
     def _is_modelled(self, tables: Sequence[HostRules]) -> bool:
-        """Whether a firewall is part of the cluster's network without any assumption."""
+        """Return whether a host's firewall is fully modelled in the cluster's network, without any
+        assumptions.
+        """
         sources = {table.source for table in tables}
         return not any(
             assumption.file in sources for assumption in self._networks.planned_cluster.assumptions
@@ -250,7 +276,10 @@ class ChangeCheck:
 
     @cached_property
     def _simulated_lines(self) -> tuple[Change, ...]:
-        """The changed multicast settings. They pass only if their simulation is meaningful."""
+        """The changed multicast settings that the simulation evaluates.
+
+        These changes are accepted only if the simulation is conclusive.
+        """
         of_switches = (change for pair in self._switches.values() for change in pair.changes)
         of_hosts = (change for pair in self._hosts for change in pair.changes)
         return (
@@ -269,7 +298,10 @@ class ChangeCheck:
         return ""
 
     def _report_unverified(self, reason: str) -> list[Unverified]:
-        """Report the changed multicast settings as unverified, or the changed files if there are none."""
+        """Report the changed multicast settings as unverified.
+
+        If no multicast setting has changed, report the changed files instead.
+        """
         if self._simulated_lines:
             return [change.unverified(reason) for change in self._simulated_lines]
         unchanged = {(file.name, file.digest) for file in self._old}
@@ -277,7 +309,9 @@ class ChangeCheck:
         return [Unverified(file=str(file.path), reason=reason) for file in changed]
 
     def _obstructed_changes(self) -> list[Unverified]:
-        """Report the changed multicast settings if something outside the model can alter their effect."""
+        """Report the changed multicast settings as unverified if an unmodelled feature could alter their
+        effect.
+        """
         hosts = {pair.new.ledger.source for pair in self._hosts if is_host(pair.new)}
         obstacles = [
             assumption
@@ -304,6 +338,8 @@ def _announce(on_progress: Callable[[int, str], None], done: int, where: str, st
 
 
 def _interferes(assumption: Assumption) -> bool:
-    """Return whether an assumption can hide an outage that a change of snooping or queriers would cause."""
+    """Return whether an assumption could hide an outage caused by a change to snooping or querier
+    settings.
+    """
     has_keyword = MULTICAST_CONTROL_SYNTAX.search(assumption.text) is not None  # the quoted input line
     return has_keyword or assumption.has_topic(AssumptionTopic.MULTICAST_CONTROL)

@@ -1,8 +1,8 @@
-"""Reduces a network to the switches and hosts that behave differently, before or after a change.
+"""Reduce a network to a representative sample of switches and hosts for simulating a configuration change.
 
-Two switches are equivalent in a VLAN if they, their links and their hosts' ports have the same settings on
-both sides of the change, and if they reach the rest of the network through equivalent switches. Two of each
-kind are kept, so that traffic between equivalent devices is simulated too.
+Two switches are equivalent in a VLAN if their settings, links and host ports match both before and after the
+change. They must also reach the rest of the network through equivalent switches. Two devices from each
+equivalence class are kept, so that traffic between equivalent devices is simulated too.
 """
 
 from __future__ import annotations
@@ -26,9 +26,10 @@ _ADDRESSES = ("querier.address", "interface.address")
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class Host:
-    """A host on a switch port, directly or behind a ``bridge``. ``traits`` are its own settings.
+    """A host that is connected to a switch port, either directly or through ``bridge``.
 
-    A host that ``is_unique`` is never represented by another one.
+    ``traits`` holds the host's settings before and after the configuration change. If ``is_unique`` is true,
+    the host is never replaced by an equivalent host in a sample.
     """
 
     name: str
@@ -56,7 +57,10 @@ class Sample:
 
 
 class _Switch:
-    """The settings of one version of a switch, as values that do not depend on names or VLAN numbers."""
+    """A switch's settings before or after a change, normalised for comparison with other switches.
+
+    The normalised values do not depend on names or VLAN IDs.
+    """
 
     def __init__(self, device: Device) -> None:
         self._device = device
@@ -70,7 +74,10 @@ class _Switch:
         return self._multicast[vlan]
 
     def querier_address(self, vlan: int) -> tuple[int, ...] | None:
-        """Return the address that takes part in the querier election, or None if there is no querier."""
+        """Return the IP address that a switch uses in a VLAN's querier election.
+
+        Return None if the switch has no querier in that VLAN.
+        """
         settings = self.multicast(vlan)
         is_on = State.ENABLED in {settings["querier.global"], settings["querier.state"]}
         if not (is_on or settings.get("interface.pim") or settings.get("interface.runs_igmp")):
@@ -132,7 +139,11 @@ def _settings(port: Port) -> tuple[object, ...]:
 
 
 class Grouping:
-    """Samples the VLANs of a network. ``shares_queriers`` is true if a bridge couples the VLANs."""
+    """Selects representative switches and hosts for each VLAN of a network.
+
+    ``shares_queriers`` is true if a host bridge shares one querier state between all VLANs, so that the VLANs
+    affect each other.
+    """
 
     def __init__(
         self,
@@ -242,7 +253,10 @@ class Grouping:
         return side.port(port, vlan), self._shares_queriers and side.tagging(port)
 
     def _querier_ranks(self, vlan: int) -> dict[str, tuple[int | None, ...]]:
-        """Return each switch's rank in the querier election on both sides. All later ranks are equal."""
+        """Return each switch's rank in a VLAN's querier election, before and after the configuration change.
+
+        Only the two lowest addresses get distinct ranks. All other queriers share the next rank.
+        """
         addresses = {
             name: [side.querier_address(vlan) for side in sides] for name, sides in self._switches.items()
         }
@@ -259,7 +273,11 @@ class Grouping:
         }
 
     def _places(self, kinds: Mapping[str, int], changed: set[str]) -> dict[str, int]:
-        """Number the switches by the kinds on their path from the best-connected switch."""
+        """Assign each switch a number that identifies its position in the topology.
+
+        Two switches get the same number if their paths from the switch with the most links pass through
+        equivalent switches.
+        """
         places: dict[str, int] = {}
         for root in sorted(kinds, key=lambda name: -len(self._links[name])):
             if root in places:
@@ -300,7 +318,10 @@ class Grouping:
         }
 
     def _connected(self, needed: set[str], kinds: Mapping[str, int]) -> set[str]:
-        """Return the needed switches and those between them, without dead ends and parallel equivalents."""
+        """Return the switches in ``needed`` together with the switches that interconnect them.
+
+        Dead-end switches and surplus equivalent switches on parallel paths are omitted.
+        """
         neighbours = {name: {there for _, there, _ in links} for name, links in self._links.items()}
         while True:
             seen = Counter((kinds[name], frozenset(neighbours[name])) for name in needed & neighbours.keys())

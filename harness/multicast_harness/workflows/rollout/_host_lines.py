@@ -1,4 +1,7 @@
-"""Accounts for every changed line of a host's network configuration and of the cluster's configuration."""
+"""Check the changed lines of host network configurations and of the cluster configuration.
+
+Each changed line that the simulation does not cover is reported.
+"""
 
 from __future__ import annotations
 
@@ -19,14 +22,22 @@ from multicast_harness.workflows.rollout._line_diff import Change, Unverified
 _SNOOPING = re.compile(r"(?:mc|multicast[-_ .]?|mcast[-_])(?:vlan[-_])?(?:snoop|querier)", re.IGNORECASE)
 _WORKLOAD = re.compile(r"(?:transport|mcastaddr|mcastport|netmtu) ?:")
 _DEFAULT_TOKEN_MS = {"corosync": 3000, "cman": 10_000}
-"""The longest default of any release."""
+"""The default token timeout of corosync and cman, in milliseconds.
+
+Each value is the longest default in any release of the program.
+"""
 _TOKEN = re.compile(r'token ?: *\d+|<totem token="\d+" ?/>')
 _COMPARED = re.compile(r"(?:connection\.id|id|NAME) ?[:=]|bridge[-_]vids ")
-"""Connection names and VLAN lists, whose effect is fully captured by the parsed interfaces."""
+"""Matches the lines that set a connection name or a VLAN list.
+
+These lines need no separate check, because comparing the parsed interfaces fully covers their effect.
+"""
 
 
 def is_snooping_change(change: Change) -> bool:
-    """Whether a line turns snooping or the querier of a host's bridge on or off."""
+    """Return whether a changed configuration line enables or disables snooping or the querier on a host's
+    bridge.
+    """
     return change.setting.is_used and _SNOOPING.search(change.setting.clause.text) is not None
 
 
@@ -43,10 +54,11 @@ def unverified_lines(
     *,
     has_workload: bool,
 ) -> Iterator[Unverified | Assumption]:
-    """Yield the changed lines of a host or cluster file that were not evaluated.
+    """Yield the changed lines of a host or cluster configuration that the simulation did not evaluate.
 
-    The model evaluates snooping and queriers on bridges. New interfaces are harmless if they leave the
-    existing ones alone. ``has_workload`` is true if both sides are simulated with the cluster's own traffic.
+    The simulation evaluates the snooping and querier settings of bridges. New interfaces are harmless if they
+    do not affect the existing interfaces. ``has_workload`` is true if the old and new configurations were
+    both simulated with the cluster's real traffic.
     """
     if has_workload and old.device.cluster is not None and any(map(is_workload_change, changes)):
         reason = "all nodes must be restarted together to use the new setting"
@@ -88,9 +100,10 @@ def unverified_lines(
 
 
 def _raises_token(old: Cluster, new: Cluster, file: Configuration) -> bool:
-    """Whether the token timeout grows, which only delays the detection of a failure.
+    """Return whether a change safely increases the cluster's token timeout.
 
-    An explicit consensus timeout would have to grow with it.
+    A longer token timeout only delays failure detection. Return False if the file sets a consensus timeout,
+    because that timeout would also have to increase.
     """
     if any("consensus" in line.text for line in file.ledger.lines):
         return False
@@ -121,7 +134,11 @@ def _interface_names(device: Device) -> set[str]:
 
 
 def _keeps_interfaces(old: Device, new: Device, inventory: Inventory) -> bool:
-    """Whether the existing interfaces are unchanged, apart from snooping, and no new one interferes."""
+    """Return whether a change leaves a host's existing interfaces intact.
+
+    The existing interfaces must be unchanged except for snooping settings, and no new interface may interfere
+    with them.
+    """
 
     for kind in ("ports", "lags", "bridges", "routed", "vlan_ifs", "tunnels"):
         before, after = getattr(old, kind), getattr(new, kind)
@@ -146,7 +163,9 @@ def _keeps_interfaces(old: Device, new: Device, inventory: Inventory) -> bool:
 
 
 def _is_kept(old: object, new: object) -> bool:
-    """Whether an interface is unchanged, apart from its description, its snooping and additional VLANs."""
+    """Return whether an interface is unchanged, ignoring its description, its snooping settings and any added
+    VLANs.
+    """
     if isinstance(old, Bridge) and isinstance(new, Bridge):
         settings = dict(new.settings)
         if _has_more_vlans(str(old.settings.get("vlans", "")), str(settings.get("vlans", ""))):

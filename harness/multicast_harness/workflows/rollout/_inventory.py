@@ -1,4 +1,7 @@
-"""The ports and VLANs that are in use in the current network. Other changes cannot affect traffic."""
+"""Determine which ports and VLANs are in use in the current network.
+
+Changes to unused ports and VLANs cannot affect traffic.
+"""
 
 from __future__ import annotations
 
@@ -19,12 +22,15 @@ from multicast_harness.ingest.draft.ports import DEFAULT_VLAN
 from multicast_harness.ingest.draft.uplinks import is_in_subnet
 
 _OTHER_NETWORKS = re.compile(r"^\s*device\s*\{|ring[1-7]_addr", re.MULTILINE)
-"""A quorum device or a further link in corosync.conf."""
+"""Matches a quorum device or an additional link in corosync.conf, either of which may use another network."""
 
 
 @dataclass(frozen=True, kw_only=True)
 class Inventory:
-    """The switches as they are today. ``only_vlan`` restricts the analysis to one VLAN."""
+    """The ports and VLANs in use on the switches before a change.
+
+    ``only_vlan`` restricts the analysis to one VLAN.
+    """
 
     switches: Mapping[str, Configuration]
     hosts: Sequence[Configuration]
@@ -45,14 +51,18 @@ class Inventory:
 
     @cached_property
     def node_addresses(self) -> tuple[str, ...]:
-        """The addresses of the cluster's nodes, or nothing if the nodes have other or unknown addresses."""
+        """The IP addresses of the cluster's nodes.
+
+        The tuple is empty if any address is unknown, or if the nodes may also use addresses in other
+        networks.
+        """
         nodes = self.cluster.nodes
         is_known = not self.is_routed and all(node.address and not node.has_made_up_address for node in nodes)
         return tuple(node.address for node in nodes) if is_known else ()
 
     @cached_property
     def in_use(self) -> dict[str, dict[str, Interface]]:
-        """The ports and LAGs of each switch that may have something connected."""
+        """The ports and LAGs that may have a device connected, keyed by switch name and then by port name."""
         return {
             switch: {
                 name: port for name, port in interfaces(found.device).items() if self._is_in_use(switch, port)
@@ -62,7 +72,7 @@ class Inventory:
 
     @cached_property
     def link_ports(self) -> frozenset[tuple[str, str]]:
-        """The ports that connect two of the switches, as (switch, port)."""
+        """The (switch, port) pairs at the ends of inter-switch links."""
         devices = {name: found.device for name, found in self.switches.items()}
         return frozenset(
             (end.switch, end.port.name) for end in switch_link_ends(devices, self.cables) if end.port
@@ -70,7 +80,10 @@ class Inventory:
 
     @cached_property
     def simulated_links(self) -> frozenset[tuple[str, str]]:
-        """The ports and LAGs of the links between switches whose ports are known at both ends."""
+        """The ports and LAGs of the inter-switch links that the simulation covers.
+
+        A link is covered if the ports at both of its ends are known.
+        """
         links = ([self._group(*end) for end in link.ends] for link in self.cluster.links)
         known = ([end for end in ends if end] for ends in links if None not in ends)
         # The failure modes of an MLAG pair depend on the vendor, and the model approximates them.
@@ -94,7 +107,9 @@ class Inventory:
 
     @cached_property
     def node_access_ports(self) -> frozenset[tuple[str, str]]:
-        """The access ports and LAGs that lead to a cluster node without a bridge."""
+        """The access ports and LAGs that connect directly to a cluster node, with no host bridge
+        in between.
+        """
         ends = (self._group(*end) for node in self.cluster.nodes for end in node.ends)
         return frozenset(end for end in ends if end and not self.in_use[end[0]][end[1]].is_trunk)
 
@@ -104,7 +119,7 @@ class Inventory:
 
     @cached_property
     def gateways(self) -> dict[int, list[str]]:
-        """For each VLAN, the switches that have an address in it."""
+        """Maps each VLAN to the switches that have an IP address in that VLAN."""
         gateways: dict[int, list[str]] = {}
         for switch, found in self.switches.items():
             for routed in found.device.routed.values():
@@ -114,7 +129,7 @@ class Inventory:
 
     @cached_property
     def endpoints(self) -> dict[int, list[tuple[str, Interface]]]:
-        """For each VLAN, the ports that may lead to a host in it, with their switches."""
+        """Maps each VLAN to the (switch, port) pairs that may be connected to a host in that VLAN."""
         known = {DEFAULT_VLAN}.union(*({*f.device.vlans, *f.device.named} for f in self.switches.values()))
         endpoints: dict[int, list[tuple[str, Interface]]] = {}
         for switch, ports in self.in_use.items():
@@ -127,7 +142,9 @@ class Inventory:
 
     @cached_property
     def active_vlans(self) -> frozenset[int]:
-        """The VLANs that may carry traffic: those with hosts or an IP interface, and the cluster's."""
+        """The VLANs that may carry traffic: the cluster's VLAN, and every VLAN that has hosts or an IP
+        interface.
+        """
         if self.only_vlan is not None:
             return frozenset({self.only_vlan})
         return frozenset({self.cluster_vlan, *self.endpoints, *self.gateways})

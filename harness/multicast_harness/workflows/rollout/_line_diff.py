@@ -1,7 +1,7 @@
-"""The settings that differ between two versions of a configuration, with their line numbers.
+"""Find the settings that differ between two versions of a configuration, with their line numbers.
 
-Settings are compared in normalised form, so indentation, line endings and the order of independent blocks do
-not count. Lines that a rule has declared irrelevant are left out.
+Settings are compared in normalised form, so differences in indentation, line endings and the order of
+independent blocks are ignored. Lines that the parser classifies as irrelevant are omitted.
 """
 
 from __future__ import annotations
@@ -21,15 +21,16 @@ from multicast_harness.ingest.outputs.base.text import Line
 
 CLUSTER_ONLY = "the change was simulated only with the cluster's traffic"
 _REVISION = re.compile(r' config_version="\d+"')
-"""The revision counter of cluster.conf, which shares a line with the cluster's name."""
+"""Matches the revision counter in cluster.conf, which is on the same line as the cluster's name."""
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class Unverified:
-    """A change that may affect the cluster and was not evaluated.
+    """A configuration change that may affect the cluster and was not evaluated.
 
-    ``change`` is "added", "removed" or "moved" for a line, and empty for a whole file, whose ``line`` is 0.
-    Removed lines are located in the old file, and all others in the new file.
+    For a changed line, ``change`` is "added", "removed" or "moved". For a whole file, ``change`` is empty and
+    ``line`` is 0. The location of a removed line refers to the old file, and all other locations refer to the
+    new file.
     """
 
     file: str
@@ -39,14 +40,21 @@ class Unverified:
     reason: str
 
     def out_of_scope(self) -> Assumption:
-        """Report a change that cannot affect traffic within a VLAN. It stays visible, but does not block."""
+        """Convert an unverified configuration change to an assumption.
+
+        Use this method for a change that cannot affect traffic within a VLAN. The assumption appears in the
+        report but does not make the check fail.
+        """
         kind = AssumptionKind.NOT_MODELLED
         return Assumption(kind=kind, file=self.file, line=self.line, text=self.text, reason=self.reason)
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class Setting:
-    """One setting of a configuration, with the status and impact of its line."""
+    """One setting in a device configuration.
+
+    The object records whether the importer used the setting's line, and how the line may affect traffic.
+    """
 
     file: str
     line: Line
@@ -71,12 +79,15 @@ class Change:
     text: str
 
     def routed(self, *, affects_cluster: bool) -> Unverified | Assumption:
-        """Report a change to routing, which matters to the cluster only if its traffic crosses a router."""
+        """Report a routing change, which affects the cluster only if cluster traffic crosses a router."""
         item = self.unverified("traffic between subnets is not checked")
         return item if affects_cluster else item.out_of_scope()
 
     def unverified(self, reason: str = "") -> Unverified:
-        """Report this change as not evaluated. The default reason is the note of its line."""
+        """Report this change as not evaluated.
+
+        The reason defaults to the parser's note on the changed line.
+        """
         setting = self.setting
         return Unverified(
             file=setting.file,
@@ -93,7 +104,10 @@ def changed_settings(
     old_outputs: Collection[int] = (),
     new_outputs: Collection[int] = (),
 ) -> list[Change]:
-    """Return the removed, added and reordered settings. Lines of command outputs are not compared."""
+    """Return the settings that were removed, added or reordered between two configurations.
+
+    Lines that belong to pasted command output are not compared.
+    """
     before, after = list(_settings(old, old_outputs)), list(_settings(new, new_outputs))
     removed, kept_before = _subtract(before, after)
     added, kept_after = _subtract(after, before)
@@ -138,7 +152,7 @@ def _settings(configuration: Configuration, outputs: Collection[int]) -> Iterato
 
 
 def _subtract(settings: Sequence[Setting], others: Sequence[Setting]) -> tuple[list[Setting], list[Setting]]:
-    """Split settings into those that ``others`` lacks and those that it has too."""
+    """Split ``settings`` into two lists: the settings missing from ``others``, and the settings in both."""
     available = Counter(setting.key for setting in others)
     missing: list[Setting] = []
     common: list[Setting] = []
@@ -151,7 +165,8 @@ def _subtract(settings: Sequence[Setting], others: Sequence[Setting]) -> tuple[l
 def _ordered_groups(settings: Sequence[Setting], *, is_switch: bool) -> dict[Hashable, list[Setting]]:
     """Group the settings whose order may matter, such as the entries of one access list.
 
-    The order of a switch's parsed settings is not compared here, because the parser has applied it.
+    Switch settings that the parser understands are excluded, because the parsed result already reflects their
+    order.
     """
     groups: dict[Hashable, list[Setting]] = {}
     for setting in settings:

@@ -1,4 +1,7 @@
-"""The networks that a change must be simulated on: the cluster, and the other hosts of every changed VLAN."""
+"""Build the networks on which a configuration change must be simulated.
+
+These are the cluster's network, and a network of the non-cluster hosts in each changed VLAN.
+"""
 
 from __future__ import annotations
 
@@ -31,10 +34,10 @@ _NOT_SETTINGS = frozenset({"lines", "line", "name"})
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class Model:
-    """A network on one side of a change, with its traffic.
+    """A network and its traffic, either before or after a configuration change.
 
-    ``departed`` has the reason for each host that is missing from it. ``outage`` explains the loss if the
-    configurations do not.
+    ``departed`` maps each host that is missing from the network to the reason. ``outage`` explains packet
+    loss whose cause is not evident from the configurations.
     """
 
     draft: Draft
@@ -45,7 +48,9 @@ class Model:
 
     @property
     def settings(self) -> Hashable:
-        """Everything that decides the result of a simulation."""
+        """A hashable summary of all network and traffic settings that determine the result of a
+        simulation.
+        """
         draft = self.draft
         return (
             tuple((switch.name, freeze(switch.settings), freeze(switch.bond)) for switch in draft.switches),
@@ -57,7 +62,10 @@ class Model:
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class Network:
-    """One network before and after the change. It represents all ``vlans``, which have equal settings."""
+    """A network to simulate, in its states before and after the change.
+
+    The network represents all VLANs in ``vlans``, which have identical settings.
+    """
 
     vlans: tuple[int, ...]
     sample: Sample
@@ -67,7 +75,7 @@ class Network:
 
     @property
     def loses_querier(self) -> bool:
-        """Whether the change removes the last querier."""
+        """Whether the configuration change removes the network's last querier."""
         return self._has_querier(self.today) and not self._has_querier(self.planned)
 
     def _has_querier(self, model: Model) -> bool:
@@ -90,9 +98,9 @@ def _mapping(value: ScenarioValue | None) -> Mapping[str, ScenarioValue]:
 
 
 class Networks:
-    """Selects and drafts the networks that a change alters.
+    """Selects the networks that a configuration change affects, and builds draft scenarios for them.
 
-    ``with_gateways`` adds a host without multicast for each address of a switch.
+    If ``with_gateways`` is true, a unicast-only host is added to represent each IP address of a switch.
     """
 
     def __init__(self, inventory: Inventory, today: Site, planned: Site, *, with_gateways: bool) -> None:
@@ -130,7 +138,10 @@ class Networks:
 
     @cached_property
     def changed_vlans(self) -> list[tuple[tuple[int, ...], Sample]]:
-        """The changed VLANs, with a sample of their other hosts. Equivalent VLANs share an entry."""
+        """The VLANs that a configuration change affects, grouped into sets of equivalent VLANs.
+
+        Each group is paired with a representative sample of its switches and non-cluster hosts.
+        """
         alike: dict[Hashable, tuple[list[int], Sample]] = {}
         for vlan in sorted({*self._inventory.endpoints, *self._inventory.gateways}):
             if self._inventory.only_vlan == vlan or self._may_change:
@@ -144,7 +155,11 @@ class Networks:
         return [(tuple(vlans), sample) for vlans, sample in alike.values()]
 
     def others(self, groups: Sequence[tuple[tuple[int, ...], Sample]]) -> list[Network]:
-        """Draft the first VLAN of each group, and return those whose drafts differ."""
+        """Build the networks of non-cluster hosts to simulate, one for each group of equivalent VLANs.
+
+        The first VLAN of a group represents the group. A network is omitted if it is the same before and
+        after the configuration change.
+        """
         if not groups:
             return []
         cabled = self._inventory.cluster
@@ -160,7 +175,7 @@ class Networks:
         return networks
 
     def remodel(self, network: Network, site: Site) -> Model:
-        """Return a network with the configurations of another site."""
+        """Rebuild a network's simulation model from the device configurations in ``site``."""
         cabled, vlan = self._inventory.cluster, network.vlans[0]
         site = site if network.is_cluster else site.with_filters_of(self._today)
         whole = site.draft(cabled.vlan, cabled, self._hosts_of(vlan, network.sample))
@@ -172,7 +187,7 @@ class Networks:
         return switch.name not in self._today.switches and switch.is_read
 
     def _model(self, site: Site, whole: Draft, sample: Sample, *, is_cluster: bool, vlan: int) -> Model:
-        """Cut the sampled devices out of a draft."""
+        """Build a simulation model that contains only the sampled switches and hosts of a draft scenario."""
         departed = departed_nodes(self._today, site, self._inventory.cluster) if is_cluster else {}
         names = {host.name for host in sample.hosts} - departed.keys()
         nodes = tuple(
@@ -212,7 +227,11 @@ class Networks:
         )
 
     def _node_mtu(self, workload: Workload) -> int:
-        """Return the MTU of unknown nodes. They must fragment packets that today's network cannot carry."""
+        """Return the MTU to assume for nodes that have no host configuration file.
+
+        If the current network cannot carry the cluster's packets whole, the nodes are assumed to fragment the
+        packets.
+        """
         if workload.packet != workload_of(self._today.cluster).packet:
             return workload.packet
         cluster, in_use = self._inventory.cluster, self._inventory.in_use
@@ -224,7 +243,10 @@ class Networks:
         return min((workload.packet, *sizes))
 
     def _with_addresses(self, draft: Draft, vlan: int) -> Draft:
-        """Give the stand-ins unused addresses, in the VLAN's own subnet if a switch has an address in it."""
+        """Assign unused IP addresses to the placeholder hosts of a VLAN.
+
+        If a switch has an address in the VLAN, the addresses are taken from that subnet.
+        """
         own = (address for address, number in self._switch_addresses.items() if number == vlan)
         known = None if vlan == self._inventory.cluster_vlan else next(own, None)
         subnet = known.network if known else IPv4Network(draft.subnet or _DEFAULT_SUBNET)
@@ -241,7 +263,7 @@ class Networks:
 
     @cached_property
     def _switch_addresses(self) -> dict[IPv4Interface, int | None]:
-        """The VLAN of each IPv4 address of a switch before the change."""
+        """Maps each IPv4 address that a switch has before the configuration change to the address's VLAN."""
         found = {}
         for routed in (
             routed for device in self._today.devices.values() for routed in device.routed.values()
@@ -251,7 +273,9 @@ class Networks:
         return found
 
     def _without_unrelated(self, draft: Draft, vlan: int) -> Draft:
-        """Remove the ports that nothing is connected to, and the VLANs that cannot affect this one."""
+        """Return a draft scenario without unconnected ports and without the VLANs that cannot affect
+        ``vlan``.
+        """
         used = {end for item in (*draft.nodes, *draft.links, *draft.switches) for end in item.ends}
 
         def trimmed(switch: DraftSwitch) -> DraftSwitch:
@@ -292,7 +316,7 @@ class Networks:
 
     @cached_property
     def _nodes(self) -> list[Host]:
-        """The cluster's nodes, once for each of their links."""
+        """The cluster's nodes. A node with several links is listed once per link."""
         cluster, is_configured = self._inventory.cluster, self._today.cluster is not None
         return [
             Host(
@@ -309,7 +333,7 @@ class Networks:
 
     @cached_property
     def _node_ports(self) -> dict[tuple[str, str], Host]:
-        """The nodes by the ports or LAGs that they are connected to."""
+        """Maps each (switch, port or LAG) pair to the cluster node that is connected there."""
         in_use = self._inventory.in_use
         return {
             (host.switch, found.group.name): host
@@ -322,7 +346,10 @@ class Networks:
         return {name: interfaces(device) for name, device in self._planned.devices.items()}
 
     def _sample(self, vlan: int) -> Sample | None:
-        """Sample the hosts of a VLAN. Return None if it has no hosts besides the cluster, or only one."""
+        """Select representative switches and hosts of a VLAN for simulation.
+
+        Return None if the VLAN has no hosts other than cluster nodes, or has only one host.
+        """
         hosts = list(self._possible_hosts(vlan))
         for switch in self._inventory.gateways.get(vlan, ()) if self._with_gateways else ():
             if self._today.switches[switch].device.has_vlan(vlan) is not False:
@@ -335,10 +362,11 @@ class Networks:
         return self._grouping.sample(vlan, hosts) if len({host.name for host in hosts}) > 1 else None
 
     def _possible_hosts(self, vlan: int) -> Iterator[Host]:
-        """Yield a host for each port in a VLAN, and a guest for each bridge that carries it.
+        """Yield a placeholder host for each port in a VLAN, and a guest for each host bridge that carries the
+        VLAN.
 
-        Only a described access port is known to have a host. The others are left out if the change removes
-        them from the VLAN, which is then reported as unverified.
+        Only an access port with a description is known to have a host. Any other port is skipped if the
+        configuration change removes it from the VLAN, and that removal is reported as unverified.
         """
         bridges: set[str] = set()
         for switch, old in self._inventory.endpoints.get(vlan, ()):
@@ -380,7 +408,11 @@ class Networks:
         return Counter(name.lower() for name in (*names, *self._inventory.device_names))
 
     def _stand_in(self, switch: str, interface: Interface, vlan: int) -> DraftNode:
-        """Return a host on a port, named after the first word of the description, or else after the port."""
+        """Return a placeholder host for a switch port.
+
+        The host is named after the first word of the port's description if possible, and otherwise after the
+        port.
+        """
         legs = self._inventory.legs(switch, interface.port)
         switch, interface = legs[0]
         name, port = _first_word(interface), interface.port
@@ -395,7 +427,10 @@ class Networks:
         return replace(node, bond={"mode": mode, "on": ends if len(ends) > 1 else ends * 2})
 
     def _add(self, vlan: int, node: DraftNode) -> str:
-        """Register a stand-in. One that may exist in several VLANs gets the VLAN in its name."""
+        """Register a placeholder host in a VLAN, and return the host's name.
+
+        If the host may exist in several VLANs, the VLAN ID is appended to its name.
+        """
         is_shared = not node.port or self._inventory.in_use[node.on][node.port].is_trunk
         name = f"{node.name}-vlan{vlan}" if is_shared else node.name
         self._stand_ins[vlan, name] = replace(node, name=name)
@@ -422,7 +457,7 @@ def _without_transit(draft: Draft, bypassed: frozenset[str]) -> Draft:
 
 
 def _with_mtus(draft: Draft, site: Site, size: int) -> Draft:
-    """Give the nodes without a host configuration an MTU for the cluster's packets."""
+    """Raise the MTU of nodes that have no host configuration file, so that the cluster's packets fit."""
     unknown = {
         node.name
         for node in draft.nodes
@@ -460,7 +495,7 @@ def _bridge_traits(bridge: DraftSwitch) -> Hashable:
 
 
 def _passes(bridge: DraftSwitch, vlan: int) -> bool:
-    """Whether a bridge carries the tag of a VLAN on its uplink."""
+    """Return whether a host bridge carries a VLAN's tagged frames on its uplink."""
     if bridge.settings.get("vlan_aware") is False:
         return True
     for port in map(_mapping, _mapping(bridge.settings.get("ports")).values()):

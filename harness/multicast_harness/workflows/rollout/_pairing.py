@@ -1,4 +1,7 @@
-"""Matches the devices of the old files with those of the new files, and accounts for whole files."""
+"""Match the devices in the old configuration files with the devices in the new files.
+
+Changed files that cannot be compared line by line are reported as a whole.
+"""
 
 from __future__ import annotations
 
@@ -15,9 +18,10 @@ from multicast_harness.workflows.rollout._snapshot import InputFile
 
 @dataclass(frozen=True)
 class DevicePair:
-    """Both versions of one device. A device without a usable new version is paired with itself.
+    """The old and new configurations of one device.
 
-    ``outputs`` are the lines of command output in the old and the new file.
+    If there is no usable new configuration, the old configuration is used for both. ``outputs`` holds the
+    numbers of the lines that contain pasted command output, for the old and the new file.
     """
 
     old: Configuration
@@ -27,13 +31,17 @@ class DevicePair:
 
     @cached_property
     def changes(self) -> Sequence[Change]:
-        """The settings that differ."""
+        """The settings that differ between a device's old and new configurations."""
         return () if self.old is self.new else changed_settings(self.old, self.new, *self.outputs)
 
 
 @dataclass(slots=True, kw_only=True)
 class Pairing:
-    """All devices, both versions of each changed firewall, and the findings about whole files."""
+    """The result of matching old configuration files with new configuration files.
+
+    The result holds the old and new versions of every device and of each changed firewall, and the findings
+    that concern whole files.
+    """
 
     devices: list[DevicePair] = field(default_factory=list)
     firewalls: list[tuple[Sequence[HostRules], Sequence[HostRules]]] = field(default_factory=list)
@@ -88,7 +96,9 @@ def pair_files(
 
 
 def _file_problem(old: InputFile | None, new: InputFile | None) -> Unverified | None:
-    """Return why a changed file cannot be compared line by line, or None if it can."""
+    """Return the reason why a changed file cannot be compared line by line, or None if a comparison is
+    possible.
+    """
     present = [file for file in (new, old) if file is not None]
     reason = next((file.problem for file in present if file.problem), "")
     if not reason and old is not None and new is not None:

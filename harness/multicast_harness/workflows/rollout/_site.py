@@ -1,4 +1,7 @@
-"""All devices on one side of a change, and what the change means for them beyond their parsed settings."""
+"""The configurations of all devices at a site, either before or after a configuration change.
+
+This module also applies the indirect effects of a change, such as ports that BPDU guard disables.
+"""
 
 from __future__ import annotations
 
@@ -31,9 +34,10 @@ _SILENCES_BPDUS = re.compile(
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class Site:
-    """The configurations before or after a change.
+    """The configurations of all devices at a site, either before or after a configuration change.
 
-    ``outages`` explains why ports or VLANs were taken out of service, by switch and VLAN (None for all).
+    ``outages`` maps a (switch, VLAN) pair to the reason why ports or VLANs were taken out of service. A VLAN
+    of None stands for all VLANs.
     """
 
     switches: Mapping[str, Configuration]
@@ -49,7 +53,9 @@ class Site:
         return {name: found.device for name, found in self.switches.items()}
 
     def with_filters_of(self, other: Site) -> Site:
-        """Return this site with the access lists and IGMP filters of another one."""
+        """Return a copy of the site's configurations that uses the access lists and IGMP filters from
+        ``other``.
+        """
         switches = {
             name: replace(found, device=_with_filters(found.device, other.switches[name].device))
             for name, found in self.switches.items()
@@ -57,7 +63,11 @@ class Site:
         return replace(self, switches=switches)
 
     def draft(self, vlan: int | None, cabled: Draft | None = None, hosts: Sequence[DraftNode] = ()) -> Draft:
-        """Draft the cluster's network with the cabling of an earlier draft, and with further hosts."""
+        """Build a draft scenario of the cluster's network from the site's configurations.
+
+        If ``cabled`` is given, the links of that earlier draft are reused. ``hosts`` lists additional hosts
+        to include.
+        """
         devices = [*self.switches.values(), *self.hosts]
         cabling = None if cabled is None else cabled.cabling
         found = draft(
@@ -84,13 +94,16 @@ def _with_filters(device: Device, source: Device) -> Device:
 
 
 def switch_pairs(devices: Iterable[DevicePair]) -> dict[str, DevicePair]:
-    """Return both versions of each switch, under its name before the change."""
+    """Return the old and new configurations of each switch, keyed by the switch's old name."""
     switches = [pair for pair in devices if pair.old.platform.profile]
     return dict(zip(named_switches(pair.old for pair in switches), switches, strict=True))
 
 
 def current_site(devices: Sequence[DevicePair], old: Sequence[InputFile], new: Sequence[InputFile]) -> Site:
-    """Return the site before the change. A new neighbour table also applies to the ports that have none."""
+    """Return the configurations of all devices before the configuration change.
+
+    Neighbour tables in the new files also apply to ports for which the old files list no neighbour.
+    """
     cluster, text = _cluster(old)
     return Site(
         switches={name: pair.old for name, pair in switch_pairs(devices).items()},
@@ -107,7 +120,10 @@ def planned_site(
     new: Sequence[InputFile],
     links: Iterable[tuple[tuple[str, str], ...]],
 ) -> Site:
-    """Return the site after the change. ``links`` has the switch and port at both ends of each link."""
+    """Return the configurations of all devices after the configuration change.
+
+    ``links`` holds the (switch, port) pairs at both ends of each link.
+    """
     pairs = switch_pairs(devices)
     disabled: dict[str, set[str]] = {name: set() for name in pairs}
     outages: dict[tuple[str, int | None], str] = {}
@@ -141,7 +157,10 @@ def _cluster(files: Sequence[InputFile]) -> tuple[ClusterConfig | None, str]:
 
 
 def _evidence(files: Sequence[InputFile], others: Sequence[InputFile]) -> Evidence:
-    """Return the evidence of some files, with the neighbours in other files that it does not contradict."""
+    """Collect the neighbour table entries and firewall rules from ``files``.
+
+    Neighbour entries from ``others`` are added unless they conflict with an entry from ``files``.
+    """
     own = [seen for file in files for seen in file.evidence.neighbours]
 
     def keys(seen: Neighbour) -> set[tuple[str, ...]]:
@@ -158,7 +177,7 @@ def _evidence(files: Sequence[InputFile], others: Sequence[InputFile]) -> Eviden
 def _without_moved_neighbours(
     switches: dict[str, Configuration], old: Sequence[InputFile], evidence: Evidence
 ) -> dict[str, Configuration]:
-    """Clear the descriptions of the ports whose neighbour is elsewhere according to a new table."""
+    """Clear the description of each port whose neighbour has moved, according to a new neighbour table."""
     current = {(seen.host, seen.port, seen.name) for seen in evidence.neighbours}
     earlier = (seen for file in old for seen in file.evidence.neighbours)
     moved = [seen for seen in earlier if (seen.host, seen.port, seen.name) not in current]
@@ -187,14 +206,18 @@ def _trips_bpdu_guard(pair: DevicePair, port: str, neighbour: DevicePair) -> boo
 
 
 def _deleted_vlans(pair: DevicePair) -> list[int]:
-    """Return the VLANs that are no longer declared, if the new configuration alone does not decide that."""
+    """Return the VLANs that a switch's old configuration declares and its new configuration omits.
+
+    A VLAN is included only if the new configuration alone does not show whether the VLAN exists.
+    """
     return [vlan for vlan in pair.old.device.vlans if pair.new.device.has_vlan(vlan) is None]
 
 
 def _with_old_ports(name: str, pair: DevicePair, disabled: Collection[str]) -> Configuration:
-    """Return the new version of a switch under its old name.
+    """Return a switch's new configuration under the switch's old name, with removed ports filled in.
 
-    A port that is no longer configured has its default settings, and such a LAG or VLAN is down.
+    A port that is no longer configured gets default settings. A LAG or VLAN that is no longer configured is
+    marked as down.
     """
     if pair.old is pair.new and not disabled:
         return pair.new

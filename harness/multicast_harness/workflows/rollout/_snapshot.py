@@ -17,11 +17,11 @@ UNKNOWN_FORMAT = "the file is not a configuration in any known format"
 
 @dataclass(frozen=True, kw_only=True)
 class InputFile:
-    """One file and what was parsed from it. ``name`` is its path relative to the snapshot's folder.
+    """An input file and its parsed contents. ``name`` is the path relative to the snapshot's folder.
 
-    ``problem`` explains why the file could not be used. ``digest`` is empty if it could not be read at all.
-    ``output_lines`` are the numbers of the lines that belong to firewall listings or neighbour tables.
-    ``is_rejected`` is true for a cluster configuration that its program would not accept.
+    ``problem`` explains why the file could not be used. ``digest`` is empty if the file could not be read at
+    all. ``output_lines`` holds the numbers of the lines that belong to firewall listings or neighbour tables.
+    ``is_rejected`` is true for a cluster configuration that corosync or cman would reject.
     """
 
     name: str
@@ -38,7 +38,10 @@ class InputFile:
 
     @cached_property
     def lines(self) -> tuple[str, ...]:
-        """The lines of the file, numbered as the parsers number them. A blank file has none."""
+        """The lines of the file, split in the same way as in the parsers so that line numbers match.
+
+        The tuple is empty for a blank file.
+        """
         return tuple(line.text for line in numbered_lines(self.text)) if self.text.strip() else ()
 
     @property
@@ -58,6 +61,9 @@ class InputFile:
 
     @property
     def is_neighbour_table(self) -> bool:
-        """Whether the file only lists neighbours, which describes the cabling of both sides."""
+        """Whether the file contains only a neighbour table.
+
+        Such a file describes the links both before and after the change.
+        """
         has_settings = any(found.platform.marks for found in self.configurations)
         return bool(self.evidence.neighbours) and not (self.evidence.rules or has_settings)

@@ -18,13 +18,16 @@ from multicast_harness.workflows.rollout._snapshot import EMPTY, UNKNOWN_FORMAT,
 
 MAX_FILES = 10_000
 _METADATA = frozenset({".git", ".hg", ".svn", ".harness", ".DS_Store", "Thumbs.db"})
-"""Names of version control data, run folders and file manager caches."""
+"""The file and folder names to skip: version control data, run folders and file manager caches."""
 
 
 def read_snapshots(
     old: Path, new: Path, on_progress: Callable[[str], None] = lambda _: None
 ) -> tuple[list[InputFile], list[InputFile]]:
-    """Read both sides of a change. An unchanged file is parsed once. Raises HarnessError."""
+    """Read the configuration files from before and after a change.
+
+    An unchanged file is parsed only once. Raises HarnessError on failure.
+    """
     old_paths = dict(_files(old))
     paths = {old.name: new} if not (old.is_dir() or new.is_dir()) else dict(_files(new))
     before: dict[str, InputFile] = {}
@@ -53,13 +56,19 @@ def _require_configuration(path: Path, files: list[InputFile]) -> None:
 
 
 def switch_platform(file: InputFile) -> str:
-    """Return the platform of a file's switches, or an empty string if it has none or several."""
+    """Return the name of the switch platform that a configuration file is written for.
+
+    Return an empty string if the file contains no switch or mixes several platforms.
+    """
     platforms = {found.platform for found in file.configurations}
     return next((platform.name for platform in platforms if platform.profile and len(platforms) == 1), "")
 
 
 def _files(root: Path) -> Iterator[tuple[str, Path]]:
-    """Yield the files below a folder by their relative names. An unreadable folder is yielded as a file."""
+    """Yield (relative name, path) for each file in a folder and its subfolders.
+
+    An unreadable folder is yielded as if it were a file.
+    """
     if not root.is_dir():
         yield root.name, root
         return
@@ -84,7 +93,7 @@ def _files(root: Path) -> Iterator[tuple[str, Path]]:
 
 
 def _digest(path: Path) -> bytes:
-    """Return the digest of a regular file, or nothing if it cannot be read."""
+    """Return the SHA-256 digest of a regular file, or empty bytes if the file cannot be read."""
     with suppress(OSError):
         if path.is_file():
             with path.open("rb") as stream:
@@ -93,9 +102,11 @@ def _digest(path: Path) -> bytes:
 
 
 def read_file(name: str, path: Path, platform: str = "", *, is_current: bool = False) -> InputFile:
-    """Read one file. ``platform`` is that of its old version, which an edit does not change.
+    """Read and parse one configuration file.
 
-    Raises ScenarioError if the file ``is_current`` and is an invalid cluster configuration.
+    ``platform`` is the platform detected in the file's old version, because editing a file does not change
+    its platform. Raises ScenarioError if ``is_current`` is true and the file is an invalid cluster
+    configuration.
     """
     file = InputFile(name=name, path=path)
     try:

@@ -1,8 +1,8 @@
-"""Differences in a switch that may harm traffic without failing the simulation.
+"""Find switch configuration changes that may harm traffic even though the simulation passes.
 
-The simulation knows both ends of a link between switches, and the traffic of the cluster's nodes. It does not
-know what lies behind other ports, so a change to them is accepted only if it cannot remove connectivity, such
-as an additional VLAN on a trunk or a larger MTU.
+The simulation covers both ends of inter-switch links, and the traffic of the cluster's nodes. The devices
+behind other ports are unknown. A change to such a port is therefore accepted only if it cannot remove
+connectivity, such as adding a VLAN to a trunk or increasing the MTU.
 """
 
 from __future__ import annotations
@@ -31,7 +31,11 @@ from multicast_harness.workflows.rollout._inventory import Inventory, is_multi_c
 
 _IGMP_FILTER = r"igmp.* (?:filter|profile|access-group|report-policy|group-policy)|^(?:range|permit|deny)\b"
 _JUMBO = 9000
-"""An explicit MTU below this size may be lower than a default that the importer does not know."""
+"""The jumbo frame MTU, in bytes.
+
+Setting an explicit MTU below this size may lower the MTU, because the importer may not know the switch's
+default.
+"""
 _EXERCISED = frozenset(
     (
         *("state", "global", "feature", "lacks", "address", "version", "robustness", "report_suppression"),
@@ -40,11 +44,16 @@ _EXERCISED = frozenset(
         *("pim", "runs_igmp", "igmp", "igmp_version", "igmp_interval", "igmp_max_response", "is_down"),
     )
 )
-"""The IGMP settings that decide the outcome of an hour of traffic in which no host leaves its group."""
+"""The IGMP settings that the rollout simulation exercises.
+
+These settings determine the outcome of an hour of traffic in which no host leaves its group.
+"""
 
 
 class Topic(Enum):
-    """A family of settings whose changes are checked by comparing the parsed devices."""
+    """A category of switch settings, used to check changes by comparing the parsed old and new
+    configurations.
+    """
 
     MULTICAST = auto()
     ACL = auto()
@@ -54,21 +63,25 @@ class Topic(Enum):
 
 
 class Coverage(Enum):
-    """The simulation that evaluates a difference."""
+    """The kind of simulation that is needed to evaluate a difference between two switch configurations."""
 
     NONE = auto()
     LINK = auto()
-    """That of all VLANs, with the switches' own addresses as further hosts."""
+    """The configuration difference is evaluated by simulating all VLANs.
+
+    The simulation includes the switches' own IP addresses as additional hosts.
+    """
     CLUSTER = auto()
-    """That of the cluster's own traffic."""
+    """The configuration difference is evaluated by simulating the cluster's real traffic."""
 
 
 @dataclass(frozen=True, slots=True)
 class Concern:
-    """A difference that needs a review unless its ``coverage`` is simulated.
+    """A potentially harmful difference between a switch's old and new configurations.
 
-    ``subjects`` are the ports and VLANs whose lines may cause it. ``syntax`` is a pattern that identifies
-    the responsible lines, if one is known.
+    The difference needs a manual review unless the simulation named by ``coverage`` is run. ``subjects``
+    lists the ports and VLANs whose configuration lines may cause the difference. ``syntax`` is a pattern that
+    identifies the responsible lines, if known.
     """
 
     topic: Topic
@@ -143,12 +156,17 @@ def _used_port(switch: str, old: Interface, new: Interface | None, inventory: In
 
 
 def _aggregation(port: Port) -> tuple[object, ...]:
-    """Return the structure of a LAG, followed by its mode."""
+    """Return a port's link aggregation settings for comparison: the LAG membership, followed by the bundling
+    and LACP modes.
+    """
     return (port.lag, sorted(set(port.members)), port.mlag, port.is_peer_link), port.bundling, port.lacp
 
 
 def _filters(old: Interface, new: Interface, *, is_node: bool) -> Iterator[Concern]:
-    """Filters depend on the traffic, which is known only for the cluster's nodes."""
+    """Yield a warning for each change to a port's ACLs, IGMP filter or storm control that may drop traffic.
+
+    The effect of a filter depends on the port's traffic, which is known only for the cluster's nodes.
+    """
     name, cluster = old.port.name, Coverage.CLUSTER if is_node else Coverage.NONE
     for key in ("acl_in", "acl_out"):
         before, after = (found.device.acls.get(getattr(found.port, key)) for found in (old, new))
@@ -172,7 +190,11 @@ def _options(port: Port) -> dict[str, object]:
 
 
 def _member(old: Interface, new: Interface) -> Iterator[Concern]:
-    """A switch suspends a LAG member whose VLAN settings or MTU differ from those of the LAG."""
+    """Yield a warning if a change gives a LAG member port different VLAN settings or a different MTU than its
+    LAG.
+
+    A switch suspends such a member port.
+    """
     for topic, field in (
         (Topic.VLAN, "vlan"),
         (Topic.VLAN, "native"),
@@ -215,7 +237,10 @@ def _membership(
 
 
 def _is_lost(old: Interface, new: Interface, vlan: int) -> bool:
-    """Whether a port leaves a VLAN. Most trunks also drop their native VLAN if it is not allowed."""
+    """Return whether a change removes a port from a VLAN.
+
+    On most platforms, a trunk also drops its native VLAN if that VLAN is not in the allowed list.
+    """
     was_allowed, is_allowed = (carries(found.device, found.port, vlan) for found in (old, new))
     is_pruned = old.is_trunk and new.is_trunk and was_allowed and not is_allowed
     return old.forwards(vlan) and (is_pruned or not new.forwards(vlan))
@@ -226,7 +251,10 @@ def _vlan_fields(port: Port) -> tuple[object, ...]:
 
 
 def _unused_port(switch: str, new: Interface, old: Port | None, inventory: Inventory) -> Iterator[Concern]:
-    """An unused port may be configured freely, unless it becomes a path between known devices."""
+    """Yield a warning if a change to an unused port may create a path between known devices.
+
+    Any other change to an unused port is harmless.
+    """
     name = new.port.name
     if old is not None and replace(new.port, description=old.description) == old:
         return
@@ -287,7 +315,7 @@ def _reachability(interface: RoutedInterface) -> tuple[object, ...]:
 
 
 def _bridges(old: Device, new: Device) -> Iterator[Concern]:
-    """RouterOS: the bridges must keep their ports, their VLAN filtering and their port options."""
+    """Yield a warning if the ports, VLAN filtering or port options of a RouterOS bridge have changed."""
     for name, before in old.bridges.items():
         after = new.bridges.get(name)
         if after is None or (before.vlan_aware, before.address) != (after.vlan_aware, after.address):
@@ -302,7 +330,7 @@ def _bridges(old: Device, new: Device) -> Iterator[Concern]:
 
 
 def multicast_settings(device: Device, vlan: int) -> dict[str, object]:
-    """Return the IGMP and MLD settings of a VLAN, by dotted names such as ``querier.state``."""
+    """Return the IGMP and MLD settings of a VLAN, keyed by dotted names such as ``querier.state``."""
     settings = dict(_group_settings(device, vlan))
     settings |= {f"mld.{key}": value for key, value in _group_settings(device.mld, vlan)}
     for interface in (found for found in device.routed.values() if found.vlan == vlan):

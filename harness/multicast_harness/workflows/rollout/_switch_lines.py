@@ -1,4 +1,4 @@
-"""Accounts for every changed line of a switch configuration."""
+"""Check the changed lines of a switch configuration, and report the lines that were not evaluated."""
 
 from __future__ import annotations
 
@@ -22,7 +22,10 @@ _LABEL = re.compile(
     r"|(?:vlan|lag|port-channel) name|(?:interfaces \S+(?: unit \S+)?|vlans \S+) description)(?: |$)"
     r"|interface |vlan (?:database|configuration)\b"
 )
-"""A statement that only names something, or opens a block whose lines are compared separately."""
+"""Matches a switch configuration statement that has no effect on traffic by itself.
+
+Such a statement only sets a name or description, or opens a block whose lines are compared separately.
+"""
 _TOPICS = {
     Topic.MULTICAST: re.compile(
         r"(?:ip |ipv6 |set |protocols )?(?:igmp|mld|pim|multicast|l2-multicast|unknown-multicast)"
@@ -45,11 +48,13 @@ _LINK_SETTING = re.compile(
 )
 _ALLOWS_LOOP = re.compile(r"bpdu-?filter(?! disable)|^(?:undo stp enable|stp disable|no spanning-tree)$")
 _ENABLES = re.compile(r"(?:no|undo) shutdown$|enable$|disabled=no$|switchport mode access$|l2mtu=9\d{3}$")
-"""A statement that cannot harm when it is added to a port that is already up and forwarding."""
+"""Matches a configuration statement that is harmless when added to a port that is already up and
+forwarding.
+"""
 
 
 def topic_of(change: Change) -> Topic:
-    """Return the family of a changed setting."""
+    """Return the category of a changed switch setting: multicast, MTU, VLAN or other."""
     clause = change.setting.clause
     texts = (_NEGATION.sub("", clause.text), *clause.context[:1])
     for topic in (Topic.MULTICAST, Topic.ACL):
@@ -67,11 +72,11 @@ def unverified_lines(
     *,
     simulated: Collection[Coverage],
 ) -> Iterator[Unverified | Assumption]:
-    """Yield the changed lines that may matter and were not evaluated.
+    """Yield the changed switch configuration lines that may affect traffic and were not evaluated.
 
-    A parsed line passes only if its topic is checked by comparing the devices, and that comparison raised no
-    concern beyond those that were ``simulated``.
-    A concern that no line can be blamed for is reported for the file.
+    A parsed line is accepted only if its category of setting is checked by comparing the old and new
+    configurations. Every harmful difference from that comparison must also be covered by a simulation in
+    ``simulated``. A harmful difference that cannot be attributed to any line is reported for the whole file.
     """
     settings = [change for change in changes if not _is_label(change)]
     blamed: dict[Change, str] = {}
@@ -108,7 +113,10 @@ def unverified_lines(
 
 
 def _is_covered(change: Change) -> bool:
-    """Whether a line that may have caused a simulated difference has no further meaning."""
+    """Return whether the simulation captures the full effect of a changed configuration line.
+
+    The line must have been used by the importer, and must be a recognised kind of setting.
+    """
     is_known = (
         topic_of(change) is not Topic.OTHER or _LINK_SETTING.match(change.setting.clause.text) is not None
     )
@@ -116,7 +124,7 @@ def _is_covered(change: Change) -> bool:
 
 
 def _is_idle(setting: Setting, idle: set[str]) -> bool:
-    """Whether a known setting concerns only unused ports and VLANs, and cannot let them form a loop."""
+    """Return whether a recognised setting affects only unused ports and VLANs, and cannot create a loop."""
     is_known = setting.is_used or bool(setting.note)
     is_local = bool(setting.subjects) and idle.issuperset(setting.subjects)
     return is_known and is_local and not _ALLOWS_LOOP.search(setting.clause.text)
@@ -132,7 +140,7 @@ def _is_label(change: Change) -> bool:
 
 
 class _Candidates:
-    """The changed settings, indexed so that the lines behind a concern can be found."""
+    """An index of the changed settings, used to find the lines that cause a harmful difference."""
 
     def __init__(self, changes: Sequence[Change]) -> None:
         self._changes = changes
@@ -143,7 +151,11 @@ class _Candidates:
                     self._index.setdefault((topic_of(change), subject), []).append(change)
 
     def causing(self, concern: Concern) -> list[Change]:
-        """Return the most specific set of lines: by syntax, by topic and subject, or by either one."""
+        """Return the changed lines that most specifically explain a harmful difference.
+
+        Lines are matched by the difference's syntax pattern if it has a pattern. Otherwise they are matched
+        by both category and port or VLAN, and failing that by either criterion alone.
+        """
         if concern.syntax:
             return [
                 change for change in self._changes if re.search(concern.syntax, change.setting.clause.text)
@@ -165,7 +177,7 @@ class _Candidates:
 
 
 def _idle_subjects(switch: str, old: Device, new: Device, inventory: Inventory) -> set[str]:
-    """Return the ports and VLANs that carry no traffic today."""
+    """Return the ports and VLANs of a switch that carry no traffic before the configuration change."""
     in_use = inventory.in_use[switch]
     if inventory.only_vlan is not None:
         in_use = {name: port for name, port in in_use.items() if port.forwards(inventory.only_vlan)}

@@ -1,4 +1,6 @@
-"""The traffic with which a change is simulated: the cluster's own, or a generic stream."""
+"""The traffic used to simulate a configuration change: either the cluster's real traffic or a
+generic stream.
+"""
 
 from __future__ import annotations
 
@@ -19,9 +21,10 @@ _GENERIC_GROUP = "239.192.3.20"
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class Workload:
-    """Messages from every host to all others, and small unicast packets such as corosync's token.
+    """The traffic used to simulate a configuration change.
 
-    ``transport`` is empty for generic traffic. ``packet`` is the size of a message as an IP packet.
+    Every host sends messages to all other hosts, as well as small unicast packets such as corosync's token.
+    ``transport`` is empty for generic traffic. ``packet`` is the IP packet size of a message.
     """
 
     transport: str = ""
@@ -37,11 +40,18 @@ class Workload:
         return f"{name}: {destination}, UDP port {self.port}, {self.packet}-byte packets"
 
     def traffic(self, hosts: tuple[str, ...]) -> dict[str, object]:
-        """Return the scenario entry that ``apply`` completes."""
+        """Return the scenario's traffic definition for a full mesh between ``hosts``.
+
+        ``apply`` later adds the details that a scenario file cannot express.
+        """
         return {"mesh": hosts, "group": self.group, "ttl": self.ttl}
 
     def apply(self, plan: Plan, unicast_only: Collection[str]) -> Plan:
-        """Give the two streams of a mesh the ports, sizes and members that a scenario file cannot express."""
+        """Return the plan with the workload's UDP ports, packet size and group members applied to its mesh
+        streams.
+
+        A scenario file cannot express these details.
+        """
         messages, token = (
             replace(stream, port=self.port, source_port=self.port - 1) for stream in plan.streams
         )
@@ -54,7 +64,10 @@ class Workload:
 
 
 def workload_of(cluster: ClusterConfig | None) -> Workload:
-    """Return the traffic of a cluster's first ring. IPv6 and broadcast are replaced by generic traffic."""
+    """Return the traffic to simulate for a cluster's first ring.
+
+    A cluster that uses IPv6 or broadcast is simulated with generic traffic instead.
+    """
     if cluster is None:
         return Workload()
     is_multicast = cluster.transport.needs_multicast and not cluster.broadcast

@@ -25,7 +25,10 @@ from multicast_harness.scenario.loader import LoadedVariant, load
 HOUR_S = 3600
 RESTART_S = 1800
 _RECOVERY_S = 30
-"""The recovery time allowed after a switch restart. corosync declares a node failed sooner than this."""
+"""The time, in seconds, that multicast delivery is allowed for recovering after a switch restart.
+
+corosync declares a node failed in less than this time.
+"""
 _TRAFFIC = "totem"
 
 
@@ -44,9 +47,10 @@ Pair = tuple[str, str]
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class DeliveryResult:
-    """The losses per pair in one simulated hour. ``restarted`` is the switch restarted halfway, if any.
+    """The packet loss of each sender-receiver pair during one simulated hour.
 
-    ``losses`` are those of the first stream, and ``unicast_losses`` those of a mesh's second stream.
+    ``restarted`` names the switch that was restarted halfway through, if any. ``losses`` covers the first
+    stream. If the traffic is a mesh, ``unicast_losses`` covers the second, unicast stream.
     """
 
     restarted: str = ""
@@ -61,9 +65,10 @@ class DeliveryResult:
 
 
 def predict_delivery(drafts: Sequence[Draft], by: Batch | None = None) -> Generator[DeliveryResult]:
-    """Yield one situation for each draft and each of its ``restarts``, without the causes of the losses.
+    """Yield the predicted multicast delivery for each draft scenario and each switch restart.
 
-    ``by`` runs the predictions. By default they run locally. Raises HarnessError.
+    The results do not include the causes of the losses. ``by`` is the batch executor for the predictions,
+    which run locally by default. Raises HarnessError.
     """
     runs = [(draft, restarted) for draft in drafts for restarted in restarts(draft)]
     with closing(
@@ -83,9 +88,10 @@ def restarts(draft: Draft) -> tuple[str, ...]:
 def one_hour_scenario(
     draft: Draft, restarted: str = "", traffic: Mapping[str, object] | None = None
 ) -> LoadedVariant:
-    """Return a one-hour scenario in which every node sends to all others. Raises ScenarioError.
+    """Return a one-hour scenario in which every node sends to all other nodes.
 
-    ``traffic`` replaces the default entry, which is a multicast stream.
+    ``traffic`` replaces the default traffic definition, which is a multicast stream. Raises ScenarioError if
+    the resulting scenario is invalid.
     """
     steps = f"[{{at: {RESTART_S}s, restart_switch: {restarted}}}]" if restarted else "[]"
     text = f"""\
@@ -105,7 +111,9 @@ timeline: {steps}
 
 
 def measure_delivery(found: Prediction) -> DeliveryResult:
-    """Return the losses in a predicted hour, ignoring those within the recovery time after a restart."""
+    """Return the packet loss in a simulated hour, ignoring loss during the recovery time after a switch
+    restart.
+    """
     history = History(found.records, found.outcome.plan)
     stream, *unicast = history.plan.streams
     return DeliveryResult(
@@ -116,7 +124,10 @@ def measure_delivery(found: Prediction) -> DeliveryResult:
 
 
 def explain_losses(found: Prediction) -> dict[Pair, str]:
-    """Return the cause of the first loss of each pair. This is much slower than the prediction itself."""
+    """Return the cause of the first packet loss for each sender-receiver pair.
+
+    Finding the causes is much slower than the simulation itself.
+    """
     history = History(found.records, found.outcome.plan)
     causes: dict[Pair, str] = {}
     for stream in history.plan.streams:

@@ -20,7 +20,11 @@ def format_forecast(loss: Loss | None) -> Iterator[str]:
 
 
 def format_transition(ways: Iterable[TransitionResult]) -> Iterator[str]:
-    """Yield the loss when the change is applied directly, and the best precaution if one reduces it."""
+    """Yield messages about the multicast loss while a configuration change is applied.
+
+    The first message assumes that no precaution is taken. If any precaution reduces the loss, the best
+    precaution is also described.
+    """
     found = tuple(ways)
     if not found:
         return
@@ -44,7 +48,10 @@ def describe_loss(way: TransitionResult) -> str:
 
 
 def _cut_off(way: TransitionResult) -> str:
-    """Describe when the previously cut-off nodes recover. Return an empty string if there are none."""
+    """Describe when the nodes that were losing multicast before a change recover.
+
+    Return an empty string if there are no such nodes.
+    """
     count = len(way.cut_off)
     if not count:
         return ""

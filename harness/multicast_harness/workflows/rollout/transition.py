@@ -32,10 +32,13 @@ from multicast_harness.scenario.profiles import DataPlane
 from multicast_harness.scenario.source import Mapping, parse, put
 
 SETTLING_TIME_S = 600
-"""Longer than the default membership, router port and querier timeouts of every platform."""
+"""The time, in seconds, for which the simulated network runs before a change is applied.
+
+It is longer than the default membership, router port and querier timeouts of every platform.
+"""
 _OBSERVED_S = 300
 _FIRST_REPORTS_S = 12
-"""The time after the first query by which all members have reported and the switches have learned them."""
+"""The time, in seconds after the first query, by which the switches have learned all group members."""
 _JUST_BEFORE_S = 30
 _TRAFFIC = "rollout"
 _MAX_SENDERS = 8
@@ -48,7 +51,10 @@ Settings = dict[str, ByProtocol[SnoopingConfig]]
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class Gap:
-    """An interruption for one pair, with its start relative to the change and its duration."""
+    """An interruption of multicast delivery for one sender-receiver pair.
+
+    ``after_s`` is the start time relative to the configuration change, and ``lasts_s`` is the duration.
+    """
 
     sender: str
     receiver: str
@@ -58,7 +64,7 @@ class Gap:
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class Loss:
-    """The time at which a pair starts to lose multicast, measured from the last join."""
+    """The time at which a sender-receiver pair starts to lose multicast, measured from the last join."""
 
     sender: str
     receiver: str
@@ -75,11 +81,11 @@ class Precaution(StrEnum):
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class TransitionResult:
-    """The effect on the receivers of applying a change, with or without a precaution.
+    """The effect that applying a configuration change has on the receivers, with or without a precaution.
 
-    ``gaps`` are interruptions of traffic that was delivered before the change. ``cut_off`` are the receivers
-    that were already losing traffic. They receive everything from ``heard_after_s`` on, which is None if they
-    do not recover within the simulated time.
+    ``gaps`` lists the interruptions of traffic that was being delivered before the change. ``cut_off`` lists
+    the receivers that were already losing traffic. ``heard_after_s`` is the time from which those receivers
+    get all traffic, or None if they do not recover within the simulated time.
     """
 
     first: Precaution | Literal[""]
@@ -95,7 +101,9 @@ class TransitionResult:
 
     @property
     def is_smooth(self) -> bool:
-        """Whether the change interrupts nothing, and earlier losses end after the first query."""
+        """Whether a configuration change interrupts no traffic and ends any existing loss soon after the
+        first query.
+        """
         return not self.gaps and (self.heard_after_s or 0.0) <= _FIRST_REPORTS_S
 
 
@@ -105,7 +113,7 @@ def forecast(variant: LoadedVariant, by: Batch | None = None) -> Loss | None:
 
 
 def first_loss(found: Prediction) -> Loss | None:
-    """Return the first loss of any pair that receives some, but not all, of its traffic."""
+    """Return the earliest loss among the sender-receiver pairs that receive only part of their traffic."""
     history = History(found.records, found.outcome.plan)
     stream = _observed_stream(history.plan)
     lost = (
@@ -126,10 +134,11 @@ def predict_transitions(
     precautions: Collection[Precaution] = tuple(Precaution),
     by: Batch | None = None,
 ) -> Iterator[TransitionResult]:
-    """Yield the effects of applying the settings of ``after``, first directly and then with each precaution.
+    """Yield the predicted multicast loss while the switch settings in ``after`` are applied.
 
-    Stop after the first result without loss. Yield nothing if no switch settings change. ``by`` runs the
-    predictions. By default they run locally. Raises HarnessError.
+    The first result uses no precaution, and each later result uses one precaution. Stop after the first
+    result without loss. Yield nothing if no switch settings change. ``by`` is the batch executor for the
+    predictions, which run locally by default. Raises HarnessError.
     """
     today = _observed_plan(variant)
     old, new = _final_settings(today), _final_settings(after)
@@ -160,7 +169,10 @@ def predict_transitions(
 
 
 def least_disruptive(found: Collection[TransitionResult]) -> TransitionResult | None:
-    """Return the result with the least loss, preferring the first on a tie. Return None if there is none."""
+    """Return the transition result with the least packet loss, or None if ``found`` is empty.
+
+    If there is a tie, the earliest result is returned.
+    """
     return min(found, key=lambda way: (way.longest_s, way.heard_after_s or 0.0), default=None)
 
 
@@ -207,7 +219,10 @@ _PRECAUTIONS: dict[Precaution, Callable[[Plan, Settings, Settings], Settings]] =
 
 
 def _observed_plan(variant: LoadedVariant) -> Plan:
-    """Return a longer plan of the variant, with one stream between the nodes that exchange its traffic."""
+    """Return a plan of the variant that is extended so that the effect of a change can be observed.
+
+    The plan has one test stream between the nodes that exchange the variant's traffic.
+    """
     steps = build(variant).actions
     change_s = max((step.at_s for step in steps), default=0.0) + SETTLING_TIME_S
     traffic = f"{{group: 239.192.255.254, rate: 1/s, start: 0s, stop: {change_s + _OBSERVED_S}s}}"
@@ -281,7 +296,10 @@ def _with_change(plan: Plan, settings: Settings) -> Plan:
 
 
 def measure_transition(found: Prediction) -> TransitionResult:
-    """Measure the effect of a change. Each pair is classified by whether it worked just before."""
+    """Measure the multicast loss caused by applying a change.
+
+    Each sender-receiver pair is classified by whether its traffic was delivered just before the change.
+    """
     plan = found.outcome.plan
     history = History(found.records, plan)
     stream = _observed_stream(plan)
@@ -315,7 +333,10 @@ def measure_transition(found: Prediction) -> TransitionResult:
 
 
 def _longest_gap(row: bytearray) -> tuple[int, int] | None:
-    """Return the start and length of the longest gap in a row, or None if there is no gap."""
+    """Return the start index and length of the longest sequence of lost datagrams.
+
+    ``row`` holds one delivery count per datagram. Return None if no datagram was lost.
+    """
     runs = [(received, len(list(run))) for received, run in groupby(row)]
     lost = [(count, index) for index, (received, count) in enumerate(runs) if not received]
     if not lost:

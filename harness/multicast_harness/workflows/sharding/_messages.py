@@ -1,4 +1,4 @@
-"""Messages that both a shard and the merge print."""
+"""Messages that are printed both when running a shard and when merging shard results."""
 
 from __future__ import annotations
 
@@ -15,7 +15,9 @@ def scenarios(names: Sequence[str]) -> str:
 
 
 def overwritten_failures(folder: Path, names: Sequence[str]) -> str:
-    """Return the warning for a record that replaced the failures of a different command."""
+    """Return the warning that a command overwrote the shard record of a different command, and that the old
+    record contained failures.
+    """
     return (
         f"the shard record in {folder} overwrote the record of a command with different files or options, "
         f"in which {scenarios(names)} did not pass; to merge the results of several commands, "

@@ -1,4 +1,4 @@
-"""Find and read the shard records in the folders that CI jobs have left, and report every gap."""
+"""Find and read the shard records in the output folders of CI jobs, and report any missing results."""
 
 from __future__ import annotations
 
@@ -17,19 +17,22 @@ _SHARD_FOLDER = re.compile(r"shard-[0-9]+-of-[0-9]+")
 
 @dataclass(slots=True, kw_only=True)
 class Search:
-    """The contents of the folders that are to be merged."""
+    """The shard records and problems found while searching the CI output folders that are to be merged."""
 
     files: list[Path] = field(default_factory=list)
-    """All record files, including the damaged ones."""
+    """The paths of all shard record files that were found, including damaged files."""
     records: list[Record] = field(default_factory=list)
     unusable: dict[Path, str] = field(default_factory=dict)
-    """An error message for each file or folder whose results are unknown."""
+    """Maps each file or folder from which no shard results could be read to an error message."""
     unsharded: list[Path] = field(default_factory=list)
     """Run folders that belong to no shard."""
 
 
 def search(folders: Sequence[Path]) -> Search:
-    """Read all records below these folders. A folder that is reached by several paths counts once."""
+    """Read all shard records under the given folders.
+
+    A folder that is reachable by several paths is read once.
+    """
     found = Search()
     seen: set[Path] = set()
     shard_folders: set[Path] = set()

@@ -1,7 +1,8 @@
-"""Decide which shard records belong together, and which results a repeated job replaces.
+"""Decide which shard records belong together, and which results are replaced when a CI job is rerun.
 
-A selection is a set of scenarios with their settings. A later result replaces an earlier one only if it
-repeats the same run. Another seed, speed, kernel or version of the scenario file makes it a different run.
+A selection is the set of scenarios, with their settings, that a job was asked to run. A later result replaces
+an earlier result only if both come from the same run. Runs that differ in seed, speed, kernel or scenario
+file version count as different runs.
 """
 
 from __future__ import annotations
@@ -18,10 +19,10 @@ _Selected = frozenset[tuple[str, Settings]]
 
 
 def selections(records: Iterable[Record]) -> list[list[Record]]:
-    """Group the records by selection.
+    """Group shard records by the set of scenarios and settings that their jobs selected.
 
-    Incomplete selections that overlap are joined: their jobs were probably meant to select the same
-    scenarios, and the merge reports how they differ.
+    Incomplete groups that overlap are combined, because their jobs were probably meant to select the same
+    scenarios. The merge then reports how the selections differ.
     """
     groups: dict[_Selected, list[Record]] = {}
     for record in records:
@@ -57,7 +58,7 @@ def _overlap(first: Mapping[str, Settings], second: Mapping[str, Settings]) -> b
 
 
 def latest(records: Iterable[Record]) -> list[Record]:
-    """Return the last attempt of each job, ordered by shard."""
+    """Return the shard record from the last attempt of each CI job, ordered by shard."""
     found: dict[tuple[Shard, _Selected], Record] = {}
     for record in sorted(records, key=lambda record: record.began):
         found[record.shard, _selected(record)] = record
@@ -65,9 +66,10 @@ def latest(records: Iterable[Record]) -> list[Record]:
 
 
 def results(selection: Sequence[Record], last: Sequence[Record]) -> tuple[list[RunResult], list[RunResult]]:
-    """Return the results that count, and the failures that a repetition with exit code 0 has replaced.
+    """Return the effective run results, and the earlier failures that a successful rerun has replaced.
 
-    ``last`` holds the last attempt of each job in the selection. A skip replaces nothing but a skip.
+    A rerun is successful if its exit code is 0. ``last`` holds the last attempt of each job in the selection.
+    A skipped run replaces only another skipped run.
     """
     counted: dict[str, list[RunResult]] = {}
     for record in last:
@@ -96,9 +98,9 @@ def _repeats(later: RunResult, earlier: RunResult) -> bool:
 
 
 def labelled(runs: Sequence[RunResult]) -> list[RunResult]:
-    """Label runs of the same name with the settings that distinguish them. The order is kept.
+    """Label runs that have the same name with the settings that distinguish them, keeping their order.
 
-    JUnit viewers identify a test case by its name, and may show only one of several with the same name.
+    JUnit viewers identify a test case by its name, and may hide test cases with duplicate names.
     """
     by_name: dict[str, list[RunResult]] = {}
     for run in runs:

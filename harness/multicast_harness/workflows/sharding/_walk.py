@@ -1,4 +1,4 @@
-"""Walk the folders that CI jobs have left."""
+"""Traverse the output folders of CI jobs."""
 
 from __future__ import annotations
 
@@ -10,7 +10,10 @@ _IGNORED = (".git", ".venv", "node_modules")
 
 
 def walk(top: Path, on_error: Callable[[OSError], None] | None = None) -> Iterator[tuple[Path, list[str]]]:
-    """Yield each folder below ``top`` with the names of its files, parents first. Links are followed once."""
+    """Yield each folder below ``top`` with the names of its files, parents first.
+
+    Symbolic links are followed, but each folder is visited only once.
+    """
     seen: set[str] = set()
     for folder, subfolders, files in os.walk(top, onerror=on_error, followlinks=True):
         real = os.path.realpath(folder)

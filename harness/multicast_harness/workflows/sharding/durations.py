@@ -24,11 +24,14 @@ from multicast_harness.engine.runner.outcome import Outcome
 from multicast_harness.plan.types.model import Plan
 
 MAX_ENTRIES = 10_000
-"""Above this limit the longest entries are kept, since they matter most for balancing the shards."""
+"""The maximum number of entries in the durations file.
+
+Above this limit, the entries of the longest runs are kept, because they matter most for balancing the shards.
+"""
 _MARKER = "how many seconds runs took, for mcast run --shard"
 """A marker in every durations file, which ensures that no other file is overwritten."""
 _MAX_BYTES = 16 << 20
-"""Far more than ``MAX_ENTRIES`` entries need."""
+"""The maximum size of a durations file, in bytes. It is far more than ``MAX_ENTRIES`` entries need."""
 _LOCK_LIMIT_S = 5.0
 _POLL_INTERVAL_S = 0.01
 
@@ -75,7 +78,10 @@ class DurationRecorder:
             self._new[name] = total_duration_s(outcome)
 
     def close(self) -> str:
-        """Store the durations. Return an error message, or an empty string."""
+        """Write the collected run durations to the file.
+
+        Return an error message, or an empty string on success.
+        """
         return store(self._file, self._new)
 
 
@@ -95,7 +101,10 @@ def read(file: Path | None) -> Durations:
 
 
 def _entries(file: Path) -> dict[str, float]:
-    """Return the entries, or none if the file is missing. Raises _UnusableError if it is damaged."""
+    """Return the run durations in a file by run name, or an empty dictionary if the file is missing.
+
+    Raises _UnusableError if the file is damaged.
+    """
     content = _content(file)
     if not content.strip():
         return {}
@@ -107,7 +116,10 @@ def _entries(file: Path) -> dict[str, float]:
 
 
 def _content(file: Path) -> bytes:
-    """Return the contents of a file, or no bytes if it is missing. Raises _UnusableError."""
+    """Return the contents of a durations file, or empty bytes if the file is missing.
+
+    Raises _UnusableError if the file cannot be read.
+    """
     try:
         with file.open("rb") as stream:
             content = stream.read(_MAX_BYTES + 1)
@@ -148,7 +160,10 @@ def _enter(file: Path, new: Mapping[str, float]) -> str:
 
 
 def _longest(entries: dict[str, float], new: Mapping[str, float]) -> dict[str, float]:
-    """Limit the entries to the maximum, keeping new ones first and then the longest."""
+    """Reduce the recorded durations to at most ``MAX_ENTRIES`` entries.
+
+    Newly measured runs are kept first, followed by the longest runs.
+    """
     if len(entries) <= MAX_ENTRIES:
         return entries
     order = sorted(entries, key=lambda name: (name not in new, -entries[name], name))
@@ -156,7 +171,9 @@ def _longest(entries: dict[str, float], new: Mapping[str, float]) -> dict[str, f
 
 
 def _text(entries: Mapping[str, float]) -> str:
-    """Serialise the entries one per line and sorted by name, so that versions are easy to compare."""
+    """Serialise run durations as JSON with one run per line, sorted by name, so that the file is easy to
+    diff.
+    """
     data = {"what": _MARKER, "seconds": dict(sorted(entries.items()))}
     return json.dumps(data, indent=1, ensure_ascii=False) + "\n"
 
@@ -176,7 +193,10 @@ def _is_duration(value: object) -> bool:
 
 @contextmanager
 def _locked(folder: Path) -> Iterator[None]:
-    """Lock a folder against other writers of durations. On timeout, proceed without the lock."""
+    """Lock a folder so that no other process updates its durations file at the same time.
+
+    If the lock cannot be acquired before the timeout, proceed without it.
+    """
     folder.mkdir(parents=True, exist_ok=True)
     lock = None
     end_s = time.monotonic() + _LOCK_LIMIT_S

@@ -1,4 +1,7 @@
-"""This machine's part of a selection, and the record that is later merged with those of other shards."""
+"""The shard of the selected scenarios that this machine runs.
+
+The shard's results are recorded so that they can later be merged with the results of the other shards.
+"""
 
 from __future__ import annotations
 
@@ -22,15 +25,16 @@ class LocalShard:
         self.folder = parent / shard.folder
         self.own: frozenset[str] = frozenset()
         self.told = ""
-        """A sentence that states the size of this part and the source of the durations."""
+        """A message for the user that states the size of this shard and the source of the run durations."""
         self.recorder = Recorder(self.folder)
 
     def assign(
         self, selection: Mapping[str, tuple[Plan, str]], durations: Durations, *, records: bool = True
     ) -> None:
-        """Partition a selection and start the record. Raises HostError.
+        """Partition the selected runs into shards and start writing this shard's record.
 
-        ``selection`` maps each run's name to its plan and backend.
+        ``selection`` maps each run's name to its plan and backend. Raises HostError if the record cannot be
+        written.
         """
         expected_s = {name: durations.expected_s(name, *run) for name, run in selection.items()}
         parts = partition_by_duration(expected_s, self.shard.of)
@@ -62,7 +66,7 @@ class LocalShard:
 
 
 def _digest(file: Path) -> str:
-    """Identify the contents of a scenario file, whichever line endings the checkout uses."""
+    """Return a hash of a scenario file's contents that does not depend on its line endings."""
     try:
         content = file.read_bytes() if file.is_file() else b""
     except OSError:

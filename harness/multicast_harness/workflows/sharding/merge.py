@@ -22,16 +22,17 @@ from multicast_harness.workflows.sharding.record import Record, RunResult, Setti
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class MergedResults:
-    """The runs that were executed (``made``) and those that were not (``lost``).
+    """The merged results of all shards.
 
-    ``problems`` gives the reasons for lost runs, with suggested fixes.
+    ``made`` holds the runs that were executed, and ``lost`` holds the runs that were not. ``problems``
+    explains why runs were not executed, and suggests fixes.
     """
 
     made: tuple[RunResult, ...]
     lost: tuple[RunResult, ...]
     problems: tuple[str, ...]
     warnings: tuple[str, ...] = ()
-    """Earlier failures that no longer count. They do not affect the exit code."""
+    """Warnings about earlier failures that have been superseded. They do not affect the exit code."""
 
     @property
     def ran(self) -> tuple[RunResult, ...]:
@@ -40,14 +41,20 @@ class MergedResults:
 
     @property
     def exit_codes(self) -> tuple[ExitCode, ...]:
-        """The exit codes, the most severe of which is the overall result. A skipped run is not a pass."""
+        """The exit codes of the merged runs. The most severe code is the overall result.
+
+        A skipped run does not contribute a passing exit code.
+        """
         wrong = (ExitCode.BAD_INPUT,) if self.problems else ()
         runs = (run for run in self.ran if run.state != "skipped" or run.exit_code is not ExitCode.PASSED)
         return (*wrong, *(run.exit_code for run in runs))
 
 
 def merge(records: Iterable[Record]) -> MergedResults:
-    """Merge the shard records of one or more selections."""
+    """Merge shard records into one result.
+
+    The records may come from jobs that selected different scenarios.
+    """
     made: list[RunResult] = []
     lost: list[RunResult] = []
     problems: list[str] = []
@@ -89,7 +96,10 @@ def _warnings(last: Sequence[Record], replaced: Sequence[RunResult]) -> Iterator
 
 
 def _distinction(settings: Mapping[str, Settings], groups: Sequence[Sequence[Record]]) -> str:
-    """Return a prefix such as "with seed=2: " if other jobs ran these scenarios with other settings."""
+    """Return a message prefix that identifies a job's settings, such as "with seed=2: ".
+
+    The prefix is needed only if other CI jobs ran the same scenarios with different settings.
+    """
     for record in (record for group in groups for record in group):
         for name, others in record.settings.items():
             if different := [setting for setting in settings.get(name, ()) if setting not in others]:
@@ -98,7 +108,9 @@ def _distinction(settings: Mapping[str, Settings], groups: Sequence[Sequence[Rec
 
 
 def _lost(records: Sequence[Record]) -> dict[str, Shard | None]:
-    """Map each run that has no result to the shard it was assigned to, or to None if no shard took it."""
+    """Map each run that has no result to its assigned shard, or to None if it was not assigned to
+    any shard.
+    """
     present = {record.shard: record for record in records}
     known = {name for record in records for name in record.ran}
     found: dict[str, Shard | None] = {}
@@ -113,7 +125,7 @@ def _lost(records: Sequence[Record]) -> dict[str, Shard | None]:
 
 
 def _problems(records: Sequence[Record], lost: dict[str, Shard | None]) -> Iterator[str]:
-    """Yield a message with a suggested fix for each inconsistency."""
+    """Yield a message with a suggested fix for each inconsistency between the shard records."""
     if len({record.cut for record in records}) > 1:
         yield _partition_mismatch(records, [name for name, shard in lost.items() if shard is None])
     present = {record.shard for record in records}
@@ -133,7 +145,9 @@ def _problems(records: Sequence[Record], lost: dict[str, Shard | None]) -> Itera
 
 
 def _duplicate_shards(selection: Sequence[Record]) -> Iterator[str]:
-    """Yield a message for each shard that ran more than once, which may explain why others are missing."""
+    """Yield a message for each shard that ran more than once, which may explain why other shards
+    are missing.
+    """
     for shard, count in sorted(Counter(record.shard for record in selection).items()):
         if count > 1:
             yield f"shard {shard} ran {count} times; give each job a different shard number"

@@ -13,7 +13,10 @@ from collections.abc import Mapping
 from dataclasses import dataclass
 
 MAX_SHARDS = 1000
-"""More than the number of machines that CI services allow per job (GitHub 256, GitLab 200)."""
+"""The maximum number of shards.
+
+It exceeds the number of machines that CI services allow per job (GitHub 256, GitLab 200).
+"""
 
 ShardAssignment = tuple[tuple[str, ...], ...]
 """The run names in each shard."""

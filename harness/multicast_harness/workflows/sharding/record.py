@@ -27,17 +27,21 @@ from multicast_harness.workflows.sharding.partition import Shard, ShardAssignmen
 
 NAME = "shard.jsonl"
 PENDING = "shard.pending"
-"""Exists from the start of a job until its record begins, so that a job that fails early leaves a trace."""
+"""The name of the marker file for a shard job that has started but has not yet begun its record.
+
+The marker makes it possible to detect a job that fails early.
+"""
 Settings = tuple[str, ...]
-"""The conditions of a run that its name does not include, such as ``seed=1``."""
+"""The settings of a run that are not part of the run's name, such as ``seed=1``."""
 _STATES = ("passed", "skipped", "unverified", "inconclusive", "interrupted", "failed", "error")
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class RunResult:
-    """The result of one run.
+    """The result of one run in a shard record.
 
-    ``text`` is its report if it did not pass, and ``folder`` is its current location.
+    ``text`` holds the run's report if the run did not pass, and ``folder`` is the current location of the run
+    folder.
     """
 
     name: str
@@ -48,13 +52,19 @@ class RunResult:
     folder: Path | None = None
     settings: Settings = ()
     label: str = ""
-    """Distinguishes this run from others of the same name in a merged report."""
+    """A label that distinguishes this run from other runs with the same name in a merged report."""
     xfailed: bool = False
-    """Whether the run failed as pytest expected. Its state is "skipped", as in pytest's JUnit files."""
+    """Whether the run was an expected failure (pytest's xfail).
+
+    Such a run is stored with the state "skipped", as in pytest's JUnit files.
+    """
 
     @property
     def suffix(self) -> str:
-        """The label as it is appended to a name."""
+        """The run's label in parentheses, for appending to the run's name.
+
+        It is empty if there is no label.
+        """
         return f" ({self.label})" if self.label else ""
 
     @property
@@ -76,9 +86,14 @@ class Record:
     began: str
     ran: dict[str, RunResult]
     settings: Mapping[str, Settings] = field(default_factory=dict)
-    """The settings of every run in the partition, by name. Records of version 0.2.0 have none."""
+    """The settings of every run in all shards, keyed by run name.
+
+    The mapping is empty for shard records written by version 0.2.0.
+    """
     overwritten: tuple[str, ...] = ()
-    """Failed runs of the previous record in this folder that this job does not repeat."""
+    """The names of runs that failed in the overwritten shard record and that the current job does
+    not repeat.
+    """
     damaged_lines: tuple[int, ...] = ()
 
     @property
@@ -99,10 +114,13 @@ class Recorder:
         self.problem = ""
         """The reason why a run could not be recorded, or empty if all were recorded."""
         self.overwritten: tuple[str, ...] = ()
-        """Failed runs of the previous record that this job does not repeat."""
+        """The names of runs that failed in the previous shard record and that this job does not repeat."""
 
     def mark_pending(self) -> None:
-        """Withdraw the record of an earlier job, and mark this job as started. Raises HostError."""
+        """Invalidate the shard record of an earlier job, and mark the current job as started.
+
+        Raises HostError if the folder cannot be written.
+        """
         try:
             self._file.parent.mkdir(parents=True, exist_ok=True)
             with suppress(FileNotFoundError):
@@ -112,7 +130,7 @@ class Recorder:
             raise write_error(self._file, error) from error
 
     def cancel(self) -> None:
-        """Remove the trace of a job that succeeded without selecting any scenario."""
+        """Remove the pending marker of a job that succeeded without selecting any scenario."""
         with suppress(OSError):
             self._pending.unlink()
             self._pending.parent.rmdir()
@@ -120,7 +138,11 @@ class Recorder:
     def begin(
         self, shard: Shard, cut: ShardAssignment, settings: Mapping[str, Settings] | None = None
     ) -> None:
-        """Write the first line, unless another process of this shard has done so. Raises HostError."""
+        """Write the header line of the shard record, unless another process of this shard has already written
+        it.
+
+        Raises HostError if the record cannot be written.
+        """
         settings = settings or {}
         self.overwritten = self._unrepeated_failures(settings)
         head = {
@@ -164,7 +186,8 @@ class Recorder:
     ) -> None:
         """Record a finished run. An interrupted run is not recorded, because it is still outstanding.
 
-        ``exit_code`` and ``reason`` give the caller's verdict if it differs from the outcome's.
+        ``exit_code`` and ``reason`` override the result in ``outcome`` if the caller reached a different
+        verdict.
         """
         if outcome.interrupted:
             return
@@ -185,7 +208,9 @@ class Recorder:
         )
 
     def add_error(self, path: str, text: str) -> None:
-        """Record a scenario file that could not be loaded, whose variants are in no partition."""
+        """Record a scenario file that could not be loaded, and whose variants are therefore not
+        in any shard.
+        """
         reason = text.strip().partition("\n")[0]
         result = Result(name=path, title=path, backend="collection", state="error", reason=reason)
         self._append(f"{path}::collection", ExitCode.BAD_INPUT, result, real_s=0.0, folder="", text=text)
@@ -278,9 +303,10 @@ def _parse_run(data: dict[str, Any], parent: Path, settings: Mapping[str, Settin
 
 
 def _consistent(code: ExitCode, result: Result) -> tuple[ExitCode, Result]:
-    """Make the exit code and the state agree, so that a run passes only if both say so.
+    """Reconcile a run's exit code with its result state, so that the run passes only if both indicate a pass.
 
-    For example, all expectations of a run may hold although the backend to compare with was unavailable.
+    The two can disagree if, for example, all expectations passed but the second backend for a comparison was
+    unavailable.
     """
     _strings([result.name, result.title, result.backend, result.reason])
     if result.state not in _STATES:

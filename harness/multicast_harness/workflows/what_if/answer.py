@@ -1,4 +1,4 @@
-"""Predicts the outcome of every combination of values in a question."""
+"""Predict the outcome of every combination of setting values in a what-if analysis."""
 
 from __future__ import annotations
 
@@ -19,7 +19,9 @@ from multicast_harness.scenario.source.duration import text as seconds
 from multicast_harness.workflows.what_if.question import Question, Setting, VaryError
 
 _SHARE = re.compile(r"\(([0-9.e-]+%)\)$")
-"""Matches the worst percentage at the end of a verdict's ``got`` text, if there is one."""
+"""Matches the worst-case percentage at the end of a verdict's description of the observed result
+(``got``).
+"""
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -41,7 +43,10 @@ class Cell:
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class Row:
-    """The results for one combination. If it could not be predicted, ``refusal`` replaces the cells."""
+    """The what-if results for one combination of setting values.
+
+    If the combination could not be predicted, ``cells`` is empty and ``refusal`` gives the reason.
+    """
 
     setting: Setting
     expectations: tuple[Origin, ...] = ()
@@ -51,16 +56,19 @@ class Row:
 
 
 def answer(question: Question, setting: Setting) -> Row:
-    """Predict one combination locally. Raises KeyboardInterrupt."""
+    """Predict one combination of setting values locally.
+
+    Raises KeyboardInterrupt if the user interrupts it.
+    """
     axes = (replace(axis, values=(value,)) for axis, value in zip(question.axes, setting, strict=True))
     return next(answers(replace(question, axes=tuple(axes))))
 
 
 def answers(question: Question, *, jobs: int | None = None, by: Batch | None = None) -> Iterator[Row]:
-    """Yield a row for each combination, in order.
+    """Yield a result row for each combination of setting values, in order.
 
-    ``by`` runs the predictions. By default they run locally in at most ``jobs`` processes, or one per core if
-    ``jobs`` is None.
+    ``by`` is the batch executor for the predictions. By default, the predictions run locally in at most
+    ``jobs`` processes, or in one process per core if ``jobs`` is None.
     """
 
     def plan(number: int) -> Plan:
@@ -113,7 +121,11 @@ def _cell(verdict: Verdict) -> Cell:
 
 
 def _figure(verdict: Verdict) -> str:
-    """Summarise a verdict by its first wrong datagram and worst percentage, or else by its ``got`` text."""
+    """Return a short summary of a verdict for a table cell.
+
+    The summary describes the first datagram that was unexpectedly lost or delivered, and the worst
+    percentage. If there is no such datagram, the verdict's ``got`` text is used.
+    """
     share = _SHARE.search(verdict.got)
     if (first := verdict.first_wrong) is not None:
         moment = "" if " at " in first.what else f" at {seconds(round(first.at_s, 3))}"

@@ -1,11 +1,11 @@
 """Paths such as ``switches.*.querier``, which select locations in a scenario file.
 
 A path consists of keys separated by dots. A name that contains dots (``nodes.pve.example.org.mtu``) counts as
-one part. ``*`` matches every existing key or list item. A list item is selected by its zero-based index or by
-its ``name``. The prefix ``network`` is optional.
+one component. ``*`` matches every existing key or list item. A list item is selected by its zero-based index
+or by its ``name``. The prefix ``network`` is optional.
 
-Where a name is expected, a setting key applies to all entries, so ``nodes.count`` means ``nodes.*.count``. A
-path may refer to a setting that the file omits, but not to a switch that does not exist.
+If a setting appears where a name is expected, it applies to all entries, so ``nodes.count`` means
+``nodes.*.count``. A path may refer to a setting that the file omits, but not to a switch that does not exist.
 """
 
 from __future__ import annotations
@@ -20,7 +20,10 @@ ANY = "*"
 NETWORK = "network"
 TOPOLOGY = "topology"
 _FIXED = frozenset({"scenario", "source", "symptom", "about", "role", "expect", "variants"})
-"""Keys that cannot be varied. They do not affect the network, and ``expect`` defines the results."""
+"""The top-level scenario keys that ``--vary`` cannot change.
+
+These keys do not affect the network, and ``expect`` defines the columns of the results table.
+"""
 _MAX_LISTED = 8
 
 Loc = tuple[str | int, ...]
@@ -89,7 +92,10 @@ def _places(node: Node | None, loc: Loc, parts: tuple[str, ...]) -> Iterator[Loc
 
 
 def _first(node: Node | None, parts: tuple[str, ...]) -> tuple[str, tuple[str, ...]]:
-    """Split off the first part, joining several parts if they form an existing key with dots."""
+    """Split a dotted path into its first component and the rest.
+
+    Several components are joined if together they match an existing key that contains dots.
+    """
     if isinstance(node, Mapping):
         for end in range(len(parts), 1, -1):
             if node.get(key := ".".join(parts[:end])) is not None:
@@ -108,7 +114,9 @@ def _children(node: Node | None) -> dict[str | int, Node]:
 
 
 def _key(node: Node | None, part: str) -> str | int | None:
-    """Return the key or index of the child that a part selects, or None if there is none."""
+    """Return the key or index of the child node that a path component selects, or None if no
+    child matches.
+    """
     match node:
         case Mapping():
             return part if node.get(part) is not None else None

@@ -25,11 +25,14 @@ OPTION = "--vary"
 _EXAMPLE = "switches.*.querier=on,off"
 
 Setting = tuple[Value, ...]
-"""One value per axis, in axis order."""
+"""One combination of values, with one value for each ``--vary`` option in the order of the options."""
 
 
 class VaryError(HarnessError):
-    """Raised when options are invalid or do not fit the scenario. Has one message per error."""
+    """Raised when ``--vary`` options are invalid or do not match the scenario.
+
+    The exception holds one message per error.
+    """
 
     exit_code = ExitCode.BAD_INPUT
 
@@ -52,7 +55,10 @@ class Axis:
         return _place(self.text)
 
     def apply(self, tree: Mapping, value: Value) -> Mapping:
-        """Return the tree with a value set at every match of the path. Raises VaryError if none matches."""
+        """Return the scenario tree with a value set at every location that the option's path matches.
+
+        Raises VaryError if the path matches no location.
+        """
         try:
             found = self.path.places(tree)
         except paths.PathError as error:
@@ -66,26 +72,29 @@ class Axis:
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class Question:
-    """A variant, and the axes along which it is varied."""
+    """A what-if analysis: a scenario variant and the ``--vary`` options to apply to it."""
 
     variant: LoadedVariant
     axes: tuple[Axis, ...]
 
     @property
     def size(self) -> int:
-        """The number of combinations."""
+        """The number of combinations of the ``--vary`` values."""
         return math.prod(len(axis.values) for axis in self.axes)
 
     def settings(self) -> Iterator[Setting]:
-        """Iterate over all combinations. The last axis changes fastest."""
+        """Iterate over all combinations of the ``--vary`` values. The last option's value changes fastest."""
         return product(*(axis.values for axis in self.axes))
 
     def scenario(self, setting: Setting) -> LoadedVariant:
-        """Return the variant with these values. Raises VaryError with all schema errors."""
+        """Return the variant with one combination of values applied.
+
+        Raises VaryError listing all schema errors.
+        """
         return self._revised(tuple(zip(self.axes, setting, strict=True)))
 
     def plan(self, setting: Setting) -> Plan:
-        """Return the plan for these values. Raises VaryError with all errors."""
+        """Return the plan for one combination of values. Raises VaryError listing all errors."""
         scenario = self.scenario(setting)
         try:
             return build(scenario)
@@ -93,7 +102,10 @@ class Question:
             raise VaryError(self._messages(error.problems)) from error
 
     def validate(self) -> None:
-        """Validate each value independently of the other axes. Raises VaryError with all invalid values."""
+        """Validate each ``--vary`` value on its own, without applying the other options.
+
+        Raises VaryError listing all invalid values.
+        """
         messages: list[str] = []
         for axis in self.axes:
             for value in axis.values:

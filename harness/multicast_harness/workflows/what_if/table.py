@@ -1,4 +1,7 @@
-"""Formats the results as a table with a row per combination and a column per expectation. Does no I/O."""
+"""Format what-if results as a table, with a row per combination of values and a column per expectation.
+
+This module performs no I/O.
+"""
 
 from __future__ import annotations
 
@@ -25,7 +28,7 @@ _MAX_CELL_WIDTH = 40
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class ResultTable:
-    """A question and its result rows, which are incomplete if the run was interrupted."""
+    """A what-if analysis and its result rows. Some rows are missing if the analysis was interrupted."""
 
     question: Question
     rows: tuple[Row, ...]
@@ -38,17 +41,21 @@ class ResultTable:
 
     @property
     def expectations(self) -> tuple[Origin, ...]:
-        """The table columns. They are the same for all rows, except that rejected rows have none."""
+        """The expectations that form the table columns.
+
+        All rows have the same expectations, except that the row of a rejected combination has no
+        expectations.
+        """
         return next((row.expectations for row in self.rows if not row.refusal), ())
 
     @property
     def assumptions(self) -> tuple[Assumption, ...]:
-        """The assumptions of all rows, each once."""
+        """The assumptions of all rows in the what-if table, without duplicates."""
         return tuple(dict.fromkeys(assumption for row in self.rows for assumption in row.assumptions))
 
     @property
     def is_refused(self) -> bool:
-        """Whether every combination was rejected."""
+        """Whether every combination of values was rejected, so that no prediction was made."""
         return bool(self.rows) and all(row.refusal for row in self.rows)
 
 

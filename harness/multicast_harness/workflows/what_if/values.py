@@ -18,7 +18,7 @@ from multicast_harness.errors import ScenarioError
 from multicast_harness.scenario.source import Node, Scalar, parse
 
 MAX_VALUES = 10_000
-"""The maximum number of values per option. More than this is probably a typo."""
+"""The maximum number of values for one ``--vary`` option. A longer list is probably a typo."""
 
 _NUMBER = r"[0-9]+(?:\.[0-9]+)?"
 _RANGE = re.compile(
@@ -42,9 +42,10 @@ class Value:
 
 
 def read(text: str, place: Path) -> tuple[Value, ...]:
-    """Return the distinct values in their original order.
+    """Parse the value list of a ``--vary`` option, and return the distinct values in their original order.
 
-    ``place`` is the pseudo file name for the source positions of the nodes. Raises ValuesError.
+    ``place`` is the pseudo file name used in the source positions of the values. Raises ValuesError if the
+    list is invalid.
     """
     found: dict[str, Value] = {}
     for part in _split(text):

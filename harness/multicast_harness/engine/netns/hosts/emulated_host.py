@@ -1,10 +1,12 @@
 """A host whose IGMP and MLD are handled by the harness's state machines instead of the kernel.
 
-The node remains a real Linux stack, and its sockets join groups so that the kernel accepts the data. A rule
-on the netdev egress hook drops the kernel's own reports. It exempts frames that carry the mark of the state
-machines' packet socket, because PACKET_QDISC_BYPASS does not bypass that hook (measured on Linux 6.18). Each
-state machine receives the frames that arrive on the port, runs with scaled timers, and uses the merged source
-filter of the node's streams for each group.
+The node still runs a real Linux network stack, and its sockets join groups so that the kernel accepts the
+data. A rule on the netdev egress hook drops the kernel's own membership reports. The state machines send
+through a packet socket whose frames are marked and exempt from this rule. The mark is needed because
+PACKET_QDISC_BYPASS does not bypass the hook (measured on Linux 6.18).
+
+Each state machine receives the frames that arrive on the interface and runs with scaled timers. For each
+group, it uses the combined source filter of the node's streams.
 """
 
 from __future__ import annotations
@@ -29,14 +31,20 @@ from multicast_harness.net.wire.membership import Address
 from multicast_harness.plan.types.model import PlanHost
 
 _LINK_LIMIT_S, _LINK_POLL_S = 0.5, 0.001
-"""The timeout and retry interval for a link to come up. On Linux 6.18 it takes a few milliseconds."""
+"""The timeout and the retry interval, in seconds, for sending frames while a link is coming up.
+
+On Linux 6.18, a link takes a few milliseconds to come up.
+"""
 
 _NOT_SENT = (errno.ENETDOWN, errno.ENOBUFS)
 """The errors that a sender gets if its port is down or its link drops the frame."""
 
 
 class EmulatedHost:
-    """Drives one host's state machines. Must be created inside its namespace, before any group is joined."""
+    """Drives the IGMP and MLD state machines of one emulated host.
+
+    The object must be created inside the host's network namespace, before any group is joined.
+    """
 
     def __init__(self, host: PlanHost, loop: Loop, clock: Clock, seed: int) -> None:
         if not host.emulated:
@@ -59,14 +67,18 @@ class EmulatedHost:
         loop.watch(self._tap.fileno(), self._read)
 
     def want(self, number: int, group: Address, wanted: SourceFilter | None) -> None:
-        """Set the source filter of a numbered stream or tool for a group. None leaves the group."""
+        """Set a group's source filter for the stream or tool with the given number.
+
+        A filter of None leaves the group.
+        """
         together = self._wants.change(group, number, wanted)
         self._carry_out(self._machines[Dialect.of(group)].join(group, self._loop.now(), together))
 
     def rejoin(self) -> None:
-        """Report all memberships again after the interface has gone down and come back up.
+        """Send reports for all memberships after the interface has gone down and come back up.
 
-        The kernel signals the carrier before the link can transmit, so rejected frames are retried.
+        The kernel signals the carrier before the link can transmit, so frames that the kernel rejects are
+        sent again.
         """
         self._patient_until_s = self._loop.now() + _LINK_LIMIT_S
         for machine in self._machines.values():
@@ -95,7 +107,10 @@ class EmulatedHost:
             self._alarm.set(machine.next_deadline())
 
     def _send(self, frame: bytes) -> None:
-        """Send a frame after any that are pending. A down or silenced port drops it without an error."""
+        """Send a frame after any frames that are already queued.
+
+        If the port is down or a loss rule blocks the port, the frame is dropped without an error.
+        """
         self._waiting.append(frame)
         if len(self._waiting) == 1:
             self._send_waiting()
@@ -115,6 +130,6 @@ class EmulatedHost:
             self._waiting.popleft()
 
     def close(self) -> None:
-        """Close the tap."""
+        """Close the host's packet socket."""
         self._loop.unwatch(self._tap.fileno())
         self._tap.close()

@@ -1,8 +1,8 @@
 """Emulate the membership reports that Linux sends to the new switch after a bond failover.
 
-Only the real bonding driver can make the kernel send them (ip_mc_rejoin_groups, ipv6_mc_rejoin_groups). They
-are therefore built here from the memberships of the node's sockets, in the protocol version that the kernel
-uses, and sent through the node's own stack and firewall.
+Only the real bonding driver can make the kernel send these reports (ip_mc_rejoin_groups,
+ipv6_mc_rejoin_groups). This module therefore builds the reports from the memberships of the node's sockets,
+in the protocol version that the kernel uses, and sends them through the node's own stack and firewall.
 """
 
 from __future__ import annotations
@@ -25,10 +25,16 @@ _IGMP = Path("/proc/thread-self/net/igmp")
 
 
 class FailoverReporter:
-    """Sends the failover reports of one bonded node. Must be created and used inside its namespace."""
+    """Sends a bonded node's membership reports after a bond failover.
+
+    The object must be created and used inside the node's network namespace.
+    """
 
     def __init__(self, host: PlanHost, prefix_length: int, mld_version: int) -> None:
-        """Create the sender. ``mld_version`` is the node's MLD version, which the kernel does not expose."""
+        """Create the object that sends a node's membership reports after a bond failover.
+
+        ``mld_version`` is the node's MLD version, which the kernel does not expose.
+        """
         self._host = host
         self._prefix_length = prefix_length
         self._mld_version = mld_version
@@ -41,11 +47,16 @@ class FailoverReporter:
         }
 
     def want(self, number: int, group: Address, wanted: SourceFilter | None) -> None:
-        """Set the source filter of a numbered stream or tool for a group. None leaves the group."""
+        """Set a group's source filter for the stream or tool with the given number.
+
+        A filter of None leaves the group.
+        """
         self._wanted[group] = self._wants.change(group, number, wanted)
 
     def announce(self) -> None:
-        """Make the switches learn the node's new location, as a bond's gratuitous ARP does."""
+        """Send a broadcast so that the switches learn the node's new port, as a bond does with gratuitous
+        ARP.
+        """
         announce(self._host.interface)
 
     def send(self) -> None:
@@ -80,7 +91,10 @@ class FailoverReporter:
 
 
 def igmp_version(table: str, interface: str) -> int:
-    """Return an interface's IGMP version from /proc/net/igmp, or the newest if it is not listed."""
+    """Return an interface's IGMP version from the contents of /proc/net/igmp.
+
+    Return the newest IGMP version if the interface is not listed.
+    """
     for line in table.splitlines():
         words = line.replace(":", " ").split()
         if len(words) == 4 and words[1] == interface and words[3].startswith("V"):

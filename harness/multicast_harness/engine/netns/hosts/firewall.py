@@ -15,9 +15,9 @@ from multicast_harness.net.sockets.system_calls import memfd_create
 from multicast_harness.plan.types.model import FirewallCommand, Plan, PlanHost
 
 LIMIT_S = 10.0
-"""The time limit for one command. A command normally takes a few milliseconds."""
+"""The time limit, in seconds, for one firewall command. A command normally takes a few milliseconds."""
 PATH = "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin"
-"""The search path for the tools. An unprivileged user's PATH often lacks the sbin directories."""
+"""The search path for the firewall tools. An unprivileged user's PATH often lacks the sbin directories."""
 _PACKAGES = {
     "iptables": "iptables",
     "iptables-restore": "iptables",
@@ -28,7 +28,10 @@ _PACKAGES = {
 
 
 def check_tools(plan: Plan) -> None:
-    """Raise HostError, naming the package, if a tool that the plan's hosts need is not installed."""
+    """Raise HostError if a firewall tool that the plan's hosts need is not installed.
+
+    The error names the package that provides the tool.
+    """
     carriers = {command.tool: host.name for host in reversed(plan.hosts) for command in host.firewall}
     for tool, package in _PACKAGES.items():
         if tool in carriers and _find(tool) is None:

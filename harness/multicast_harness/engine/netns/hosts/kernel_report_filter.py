@@ -29,17 +29,20 @@ from multicast_harness.engine.netns.linux.nft import (
 from multicast_harness.net.protocols.dialect import Dialect
 
 OWN_MARK = 0x4D43
-"""The SO_MARK of the harness's packet sockets, which distinguishes their frames from the kernel's."""
+"""The SO_MARK value of the harness's packet sockets, which distinguishes their frames from frames that the
+kernel generates.
+"""
 
 
 _PROTOCOL_MATCHES: Mapping[Dialect, tuple[Rule, ...]] = {Dialect.IGMP: (IGMP,), Dialect.MLD: MLD}
 
 
 def mute_kernel(device: str, dialects: Iterable[Dialect]) -> None:
-    """Drop outgoing messages of these protocols on a device, unless they carry ``OWN_MARK``.
+    """Drop a device's outgoing IGMP or MLD messages, as selected by ``dialects``, unless they carry
+    ``OWN_MARK``.
 
-    The device must be in the current thread's namespace. The rules are permanent. Silencing the link is
-    independent of them and also affects marked frames.
+    The device must be in the current thread's namespace. The rules are permanent. They are independent of the
+    link's packet loss rules, which also apply to marked frames.
     """
     unmarked = (meta(Meta.NFT_META_MARK), compare(struct.pack("=I", OWN_MARK), Cmp.NFT_CMP_NEQ))
     _drop(

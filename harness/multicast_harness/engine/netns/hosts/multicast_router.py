@@ -30,11 +30,11 @@ from multicast_harness.plan.types.model import Plan, PlanHost
 from multicast_harness.plan.types.routing import Routing
 
 _READ_AT_ONCE = 256
-"""The maximum number of frames read from one interface before others are served."""
+"""The maximum number of frames to read from one interface before the other interfaces get a turn."""
 
 
 class MulticastRouters:
-    """Implements all multicast routes of a plan, with one socket for each interface that they use."""
+    """Forwards multicast along all routes of a plan, using one socket per router interface."""
 
     def __init__(self, plan: Plan, loop: Loop, enter: Callable[[str], AbstractContextManager[None]]) -> None:
         self._loop = loop
@@ -49,7 +49,9 @@ class MulticastRouters:
             self._watch(host.name)
 
     def newly_dropped(self) -> int:
-        """Return how many frames were dropped since the last call because they were not read in time."""
+        """Return the number of frames dropped since the last call because the router did not read them in
+        time.
+        """
         return sum(map(newly_dropped, self._sockets.values()))
 
     def _watch(self, name: str) -> None:

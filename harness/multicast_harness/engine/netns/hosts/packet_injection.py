@@ -1,7 +1,7 @@
 """Send forged frames from a host's port, bypassing its network stack.
 
 The plan specifies the packet, which is encoded here with scaled timer values. As with any packet socket, the
-host's own stack does not receive the frame. Silencing the port also blocks forged frames.
+host's own stack does not receive the frame. Packet loss rules on the port also apply to forged frames.
 """
 
 from __future__ import annotations
@@ -24,7 +24,10 @@ class Forger:
         self._socket.setsockopt(socket.SOL_SOCKET, socket.SO_MARK, OWN_MARK)
 
     def send(self, forgery: Forgery) -> None:
-        """Send one forged frame. A down or silenced port drops it without an error."""
+        """Send one forged frame.
+
+        If the port is down or a loss rule blocks the port, the frame is dropped without an error.
+        """
         frame = frame_of(forgery, self._speed)
         with suppress(OSError):
             self._socket.sendto(frame, (self._interface, 0))

@@ -27,14 +27,18 @@ from multicast_harness.net.wire.membership import Address
 from multicast_harness.plan.types.model import PeerKind, PlanHost
 
 WIRE_RESPONSE_S = {Dialect.IGMP: 0.1, Dialect.MLD: 0.02}
-"""The minimum response time in real seconds, set by the wire format (IGMP) or the hosts' kernels (MLD)."""
+"""The smallest Max Response Time that a query can use, in real seconds, for each protocol.
+
+For IGMP, the wire format sets the limit. For MLD, the hosts' kernels set the limit.
+"""
 
 
 def clamp_last_member_interval(config: QuerierConfig) -> QuerierConfig:
-    """Raise the last member query interval to the minimum response time that its queries can specify.
+    """Raise the last member query interval to the smallest response time that a query can specify.
 
-    A host's querier has no setting for this interval (1 s). Unlike for a switch, a speed that makes it too
-    short therefore cannot be rejected.
+    A host's querier uses a fixed interval of 1 s, which can become too short in an accelerated lab. The user
+    cannot configure this interval, so it is raised automatically. In contrast, an interval that is too short
+    on a switch is rejected.
     """
     least_s = WIRE_RESPONSE_S[config.dialect]
     return replace(config, last_member_interval_s=max(config.last_member_interval_s, least_s))
@@ -65,9 +69,10 @@ class RouterQuerier:
 
     @property
     def is_settled(self) -> bool:
-        """Whether the querier has sent a query or found another querier.
+        """Whether the querier has finished starting up, by either sending a query or detecting another
+        querier.
 
-        A querier that listens before its first query may never send one.
+        A querier that listens for other queriers before its first query may never send a query.
         """
         return self.has_queried or self._machine.is_silent
 
@@ -109,7 +114,9 @@ class RouterQuerier:
 
 
 class StackSender:
-    """Sends packets through the host's own stack, so that they loop back and pass its firewall."""
+    """Sends packets through a host's network stack, so that they are looped back and pass the host's
+    firewall.
+    """
 
     def __init__(self, dialect: Dialect, index: int) -> None:
         self._dialect = dialect

@@ -1,6 +1,7 @@
-"""Build a link as a real LACP bundle: a bond at each end, joined by one veth pair per member link.
+"""Build a lab link as a real LACP bundle, with a Linux bond at each end and one veth pair per member link.
 
-Each bond takes the name, index and address of the link end, so the rest of a lab treats it as a veth end.
+Each bond uses the interface name, index and address that a plain veth interface would have at that end of the
+link. The rest of the lab can therefore treat the bond like a veth interface.
 """
 
 from __future__ import annotations
@@ -16,11 +17,17 @@ from multicast_harness.engine.netns.linux.namespaces import inside
 from multicast_harness.engine.netns.linux.netlink import NetlinkSocket
 
 _FIRST_MEMBER_INDEX = 1_000_000
-"""Greater than the index of any port."""
+"""The first interface index that is assigned to the member interfaces of bonds.
+
+The value is greater than the interface index of any switch port, so the indexes cannot collide.
+"""
 
 
 class Bonds:
-    """The bundles among a fabric's links. ``namespace_of`` returns the namespace of a device."""
+    """Creates and manages the Linux bonds for the links of a lab that are LACP bundles.
+
+    ``namespace_of`` is a function that returns the network namespace of a device.
+    """
 
     def __init__(self, cables: Iterable[Cable], namespace_of: Callable[[str], int]) -> None:
         self._cables = tuple(cable for cable in cables if cable.members)
@@ -33,7 +40,10 @@ class Bonds:
         }
 
     def build(self, masters: Mapping[str, int]) -> None:
-        """Create the bonds and their members. ``masters`` has the index of each switch's bridge."""
+        """Create the bonds and their member interfaces.
+
+        ``masters`` maps each switch name to the interface index of the switch's bridge.
+        """
         for cable in self._cables:
             near, far = cable.near, cable.far
             pairs = zip(self._members[near.end], self._members[far.end], strict=True)
@@ -51,7 +61,10 @@ class Bonds:
                 self._request(plug.device, batch, cable)
 
     def follow(self, end: End, *, up: bool) -> None:
-        """Set the members of a bond up or down with it, so that the far end sees the change."""
+        """Bring a bond's member interfaces up or down together with the bond.
+
+        This lets the device at the other end of the link detect the change.
+        """
         if members := self._members.get(end):
             self._request(end[0], [messages.set_link(member.index, up=up) for member in members], end[1])
 

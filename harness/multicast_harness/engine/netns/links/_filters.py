@@ -1,8 +1,9 @@
-"""The ACLs, port isolation and bridge firewalls of lab switches, as nftables rules.
+"""Implements the ACLs, port isolation and bridge firewalls of lab switches as nftables rules.
 
-The filters of one port run on the netdev egress hook of the link end that sends the frame. For an ingress
-filter, that is the far end, because the packet sockets of emulated switches and Open vSwitch receive a frame
-before any hook of their own port. Filters between two ports run on the bridge's forward hook.
+A filter for a single port runs on the netdev egress hook of the interface that sends the frame. An ingress
+filter therefore runs at the other end of the port's link. This is necessary because the packet sockets of
+emulated switches and Open vSwitch receive a frame before any hook on the ingress port runs. A filter that
+matches both an ingress port and an egress port runs on the bridge's forward hook.
 """
 
 from __future__ import annotations
@@ -28,7 +29,10 @@ _TABLE = "filters"
 _PRIORITY = -10
 _SOURCE_MAC = (6, 6)
 _TYPE_MAC, _TYPE_IFNAME = 9, 41
-"""The data types with which nft(8) prints the keys of a set."""
+"""The nftables data type IDs for MAC addresses and interface names.
+
+nft(8) uses these IDs to print the keys of a set.
+"""
 _ACCEPT: Rule = (nft.verdict(nft.ACCEPT),)
 _TRANSPORT = {
     Field.SOURCE_PORT: (0, 2),
@@ -51,7 +55,10 @@ _LATER_FRAGMENT: Rule = (*_FRAGMENT_OFFSET, nft.compare(bytes(2), Cmp.NFT_CMP_NE
 
 
 def install_filters(plan: Plan, fabric: Fabric) -> None:
-    """Install the filters of all switches. Raises HostRefusedError if the kernel lacks a hook."""
+    """Install the packet filters of all lab switches as nftables rules.
+
+    Raises HostRefusedError if the kernel lacks a required netfilter hook.
+    """
     switches = {switch.name: switch for switch in plan.switches}
     on_port = {name for vxlan in plan.vxlans for name in vxlan.on_port}
     tables: dict[str, _Table] = {}
@@ -81,7 +88,10 @@ def install_filters(plan: Plan, fabric: Fabric) -> None:
 
 
 class _Table:
-    """The filter table of one family in one namespace. Each filter has a base chain, so all must accept."""
+    """The nftables table that holds the switch filters for one address family in one network namespace.
+
+    Each filter has a separate base chain, so a frame passes only if every filter accepts it.
+    """
 
     def __init__(self, namespace: int, family: int, dropped: Rule, needs: str) -> None:
         self._namespace = namespace
@@ -91,10 +101,13 @@ class _Table:
         self._messages = [nft.new_table(family, _TABLE)]
         self._sets: dict[frozenset[bytes], str] = {}
         self._chains: dict[int, str] = {}
-        """The chain that holds each rule list, keyed by the identity of the list, which ports share."""
+        """The name of the nftables chain for each list of filter rules, keyed by the list's ``id``.
+
+        Several ports can share one rule list, and then also share its chain.
+        """
 
     def add_link_filter(self, device: str, item: LinkFilter) -> None:
-        """Filter the frames that an interface sends."""
+        """Add an nftables filter for the frames that an interface sends."""
         source = nft.payload(_SOURCE_MAC, base=Base.LINK)
         selection: Rule = (source, self._lookup(item.only, _TYPE_MAC)) if item.only else ()
         if item.exempt:
@@ -102,14 +115,16 @@ class _Table:
         self._attach(selection, item.planned.rules, Hook.NETDEV_EGRESS, device)
 
     def add_forwarding_filter(self, item: SwitchFilter) -> None:
-        """Filter the frames that the bridge forwards between two sets of ports."""
+        """Add an nftables filter for the frames that the bridge forwards from a set of ingress ports to a set
+        of egress ports.
+        """
         selection: Rule = ()
         for key, ports in ((Meta.NFT_META_IIFNAME, item.ingress), (Meta.NFT_META_OIFNAME, item.egress)):
             selection += (nft.meta(key), self._lookup(frozenset(map(name_field, ports)), _TYPE_IFNAME))
         self._attach(selection, item.rules, Hook.FORWARD)
 
     def commit(self) -> None:
-        """Write the table to the kernel."""
+        """Install the nftables table and its rules in the kernel."""
         with inside(self._namespace):
             socket = NetlinkSocket(NETLINK_NETFILTER)
         try:
@@ -142,10 +157,12 @@ class _Table:
 
 
 def _encode(rule: FilterRule, dropped: Rule) -> Iterator[Rule]:
-    """Yield the kernel rules for a rule, one for each combination of its ranges.
+    """Translate a switch filter rule into nftables rules, one for each combination of the value ranges that
+    it matches.
 
-    Later IPv4 fragments have no ports. As in a switch ACL, a rule with ports permits them but never denies
-    them, so the first fragment decides whether a datagram is delivered.
+    Non-initial IPv4 fragments have no port numbers. As in a switch ACL, a rule that matches on port numbers
+    can permit such fragments but never denies them. The first fragment therefore determines whether a
+    datagram is delivered.
     """
     action = dropped if rule.drops else _ACCEPT
     if not rule.conditions:
@@ -164,7 +181,10 @@ def _encode(rule: FilterRule, dropped: Rule) -> Iterator[Rule]:
 
 
 def _comparisons(condition: RangeCondition, version: int) -> list[Rule]:
-    """Return the alternative matches that make up a condition."""
+    """Translate one condition of a filter rule into a list of nftables matches.
+
+    A packet satisfies the condition if it satisfies any match in the list.
+    """
     field = condition.field
     if field is Field.VERSION:
         return [matches.IPV4 if version == 4 else matches.IPV6]

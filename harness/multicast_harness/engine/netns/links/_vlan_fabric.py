@@ -1,7 +1,9 @@
-"""A fabric in which all VLANs of a Linux bridge share one kernel bridge, with real tags on its trunks.
+"""A lab network in which all VLANs of a Linux bridge share one kernel bridge, with real VLAN tags on its
+trunks.
 
-The plan has one switch and one link per VLAN. A trunk of such a bridge therefore ends in a *breakout*: a
-hidden bridge without snooping, which has the trunk on one side and the plan's untagged links on the other.
+The plan represents each VLAN as a separate switch with separate untagged links. Each trunk port of the kernel
+bridge is therefore connected to a *breakout* bridge. This is a hidden bridge without snooping, which converts
+between the tagged trunk and the plan's untagged links.
 
     br1.10:p5 ---- v10 +----------+ trunk          p5 +-----+
     br1.20:p5 ---- v20 | breakout |-------------------| br1 |
@@ -27,7 +29,10 @@ _BREAKOUT_MAC = "02:cb:00:00:00:01"
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class Lane:
-    """One VLAN of a port. ``switch`` is the name of that VLAN in the plan."""
+    """A bridge port's membership of one VLAN, either tagged or untagged.
+
+    ``switch`` is the name of the switch that represents this VLAN in the plan.
+    """
 
     switch: str
     vlan: int
@@ -36,20 +41,30 @@ class Lane:
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class VlanPort:
-    """A port of a bridge with VLANs. ``members`` is the size of a trunk's LACP bundle, or 0."""
+    """A port of a Linux bridge that carries VLANs.
+
+    ``members`` is the number of member links if the port is a trunk over an LACP bundle, and 0 otherwise.
+    """
 
     name: str
     mac: str
     mtu: int
     lanes: tuple[Lane, ...]
     is_trunk: bool
-    """Whether the port can send tagged frames, which applies to every port of a bridge that ignores tags."""
+    """Whether the port can send VLAN-tagged frames.
+
+    This is true for every port of a bridge that is not VLAN-aware.
+    """
     members: int = 0
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class VlanBridge:
-    """A bridge that replaces the switches in ``vlans``. Unless it is ``vlan_aware``, it ignores tags."""
+    """A Linux bridge that implements several VLANs, each of which is a separate switch in the plan.
+
+    ``vlans`` maps the names of these switches to their VLAN IDs. If ``vlan_aware`` is false, the bridge
+    ignores VLAN tags.
+    """
 
     name: str
     vlans: Mapping[str, int]
@@ -62,7 +77,9 @@ def _breakout(bridge: str, port: str) -> str:
 
 
 class VlanFabric(Fabric):
-    """A fabric in which some switches are merged into bridges with VLANs."""
+    """A lab network in which the plan's per-VLAN switches of each Linux bridge are merged into one kernel
+    bridge.
+    """
 
     def __init__(
         self,
@@ -76,9 +93,13 @@ class VlanFabric(Fabric):
         self._bridges = bridges
         self._bridge_names = {switch: bridge.name for bridge in bridges for switch in bridge.vlans}
         self._link_ends: dict[End, End] = {}
-        """Where the plan's link at each port really ends."""
+        """Maps each (switch, port) pair of the plan to the device and interface at which its link actually
+        ends in the lab.
+        """
         self._trunks: dict[End, tuple[End, ...]] = {}
-        """The breakout ports behind each trunk."""
+        """Maps each trunk port to the per-VLAN ports of the helper bridge that splits the trunk into untagged
+        links.
+        """
         for bridge in bridges:
             for port in bridge.ports:
                 trunk = bridge.name, port.name
@@ -109,7 +130,11 @@ class VlanFabric(Fabric):
         return replace(host, switch=switch, port=port)
 
     def _merge(self, switches: Sequence[SwitchSpec]) -> Iterator[SwitchSpec]:
-        """Yield the switches, with each bridge in place of its first VLAN."""
+        """Yield the switches to build, with the per-VLAN switches of each Linux bridge replaced by a single
+        bridge.
+
+        The bridge takes the position of its first VLAN in the sequence.
+        """
         seen: set[str] = set()
         for switch in switches:
             if (name := self._bridge(switch.name)) not in seen:
@@ -136,7 +161,10 @@ class VlanFabric(Fabric):
             )
 
     def _configure_ports(self) -> None:
-        """Assign the VLANs before any host is up, so that no frame can cross between them."""
+        """Assign the bridge ports to their VLANs.
+
+        This happens before any host is up, so that no frame can leak from one VLAN into another.
+        """
         for bridge in self._bridges:
             if bridge.vlan_aware:
                 lanes = [(port.name, lane) for port in bridge.ports for lane in port.lanes]
@@ -162,53 +190,62 @@ class VlanFabric(Fabric):
     # --- operations on a bridge -----------------------------------------------------------------------------
 
     def switch_fd(self, switch: str) -> int:
-        """Return the namespace of a switch, which all VLANs of a bridge share."""
+        """Return the file descriptor of a switch's network namespace.
+
+        All VLANs of a Linux bridge share one namespace.
+        """
         return super().switch_fd(self._bridge(switch))
 
     def port_index(self, switch: str, port: str) -> int:
-        """Return the interface index of a port, which all of its VLANs share."""
+        """Return the interface index of a switch port. The index is the same for all VLANs on the port."""
         return super().port_index(self._bridge(switch), port)
 
     def bridge_link(self, switch: str) -> bytes:
-        """Return the kernel's RTM_NEWLINK message for the bridge that contains a switch."""
+        """Return the kernel's RTM_NEWLINK message for the Linux bridge that implements the given switch."""
         return super().bridge_link(self._bridge(switch))
 
     def bridge_options(self, switch: str, options: Mapping[str, int]) -> None:
-        """Set options of the bridge that contains a switch."""
+        """Set options on the Linux bridge that implements the given switch."""
         super().bridge_options(self._bridge(switch), options)
 
     def port_options(self, switch: str, port: str, options: Mapping[str, int]) -> None:
-        """Set options of a port, for all of its VLANs."""
+        """Set options on a bridge port. The options apply to all VLANs on the port."""
         super().port_options(self._bridge(switch), port, options)
 
     def set_switch_address(self, switch: str, address: IPv4Address) -> None:
-        """Set the address of the bridge that contains a switch."""
+        """Set the IPv4 address of the Linux bridge that implements the given switch."""
         super().set_switch_address(self._bridge(switch), address)
 
     def set_switch_link_local(self, switch: str, address: IPv6Address | None) -> None:
-        """Set the link-local address of the bridge that contains a switch."""
+        """Set the IPv6 link-local address of the Linux bridge that implements the given switch."""
         super().set_switch_link_local(self._bridge(switch), address)
 
     def restart_bridge(self, switch: str) -> None:
-        """Restart the bridge that contains a switch."""
+        """Restart the Linux bridge that implements the given switch."""
         super().restart_bridge(self._bridge(switch))
 
     # --- operations on a link -------------------------------------------------------------------------------
 
     def link_interface(self, switch: str, port: str) -> tuple[int, str]:
-        """Return the namespace and name of the interface that has only this VLAN's frames."""
+        """Return the namespace descriptor and name of the interface that carries a port's traffic for a
+        single VLAN.
+
+        ``switch`` is the plan's name for that VLAN.
+        """
         return super().link_interface(*self._link_end(switch, port))
 
     def inner_end(self, device: str, port: str) -> tuple[int, str]:
-        """Return the namespace and name of the relay interface that faces this end of a cut link."""
+        """Return the namespace descriptor and name of the delay relay's interface that is connected to the
+        given port.
+        """
         return super().inner_end(*self._link_end(device, port))
 
     def is_up(self, switch: str, port: str) -> bool:
-        """Return whether a port is administratively up in this VLAN."""
+        """Return whether a port is administratively up in the VLAN that ``switch`` represents."""
         return super().is_up(*self._link_end(switch, port))
 
     def forwards(self, switch: str, port: str) -> bool:
-        """Return whether a port forwards this VLAN."""
+        """Return whether a port is forwarding traffic in the VLAN that ``switch`` represents."""
         ends = dict.fromkeys((self._link_end(switch, port), (self._bridge(switch), port)))
         return all(Fabric.forwards(self, *end) for end in ends)
 
@@ -217,7 +254,10 @@ class VlanFabric(Fabric):
         super().start_queues(*self._link_end(switch, port))
 
     def set_link(self, switch: str, port: str, *, up: bool) -> None:
-        """Set a port up or down in one VLAN. A trunk is up while any of its VLANs is."""
+        """Bring a port up or down in the VLAN that ``switch`` represents.
+
+        A trunk port stays up as long as at least one of its VLANs is up.
+        """
         super().set_link(*self._link_end(switch, port), up=up)
         for trunk, ends in self._trunks.items():
             carries = any(self._up[end] and self._up[self._peers.get(end, end)] for end in ends)

@@ -1,8 +1,8 @@
-"""Describe each link of a fabric as two interfaces, each with a device, name, index, MAC address and MTU.
+"""Describe each link of a lab as two interfaces, each with a device, name, index, MAC address and MTU.
 
 Every ``Wiring`` implementation uses this description, so they all build identical links. This module performs
-no I/O. A cut link is represented as two links that meet in the separate ``RELAY`` namespace, which
-``CutCables`` manages.
+no I/O. A link that passes through the delay relay is represented as two links that meet in the separate
+``RELAY`` namespace, which ``RelayedLinks`` manages.
 """
 
 from __future__ import annotations
@@ -16,11 +16,21 @@ from multicast_harness.engine.netns.linux.sockets import INTERFACE, INTERFACE_IN
 from multicast_harness.errors import LabError
 
 MAX_PORTS = 1023
-"""The kernel's limit on ports per bridge (BR_MAX_PORTS - 1). In tests, the 1024th port was rejected."""
+"""The kernel's limit on the number of ports per bridge (BR_MAX_PORTS - 1).
+
+In tests, the kernel rejected the 1024th port.
+"""
 RELAY = "(relay)"
-"""The device where the halves of cut links meet. The name cannot occur in a plan."""
+"""The device name of the userspace relay that sits in the middle of each link that can be delayed.
+
+No device in a plan can have this name.
+"""
 MAX_MTU = 65535
-"""The maximum veth MTU. Inner ends accept every frame, and the outer ends drop oversized frames as usual."""
+"""The maximum MTU of a veth interface.
+
+The delay relay's interfaces use this MTU so that they accept every frame. The interfaces of hosts and
+switches drop oversized frames as usual.
+"""
 
 _FIRST_PORT_INDEX = INTERFACE_INDEX + 1
 
@@ -38,13 +48,19 @@ class LinkEndpoint:
 
     @property
     def end(self) -> End:
-        """The name of this end in the fabric. A host's interface is always eth0, whatever its real name."""
+        """The (device, port) pair that identifies this link end in the lab.
+
+        A host's port is always identified as eth0, regardless of the interface's real name.
+        """
         return self.device, INTERFACE if self.up is None else self.veth.name
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class Cable:
-    """A link. ``near`` is on a switch or in the relay, and ``far`` is on a switch or a host."""
+    """A veth link between two interfaces.
+
+    ``near`` is on a switch or in the delay relay, and ``far`` is on a switch or a host.
+    """
 
     near: LinkEndpoint
     far: LinkEndpoint
@@ -60,7 +76,10 @@ class Cable:
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class InnerEnd:
-    """The relay interface that faces one end of a cut link, with the index of the other half's interface."""
+    """One of the delay relay's two interfaces for a relayed link, connected to a host or a switch port.
+
+    ``peer_index`` is the index of the relay's interface for the other half of the link.
+    """
 
     name: str
     index: int
@@ -68,7 +87,10 @@ class InnerEnd:
 
 
 class Cabling:
-    """All links of a fabric. Raises LabError if a port is used twice or a switch has too many ports."""
+    """Describes all links of a lab's network.
+
+    Raises LabError if a port is used twice or a switch has too many ports.
+    """
 
     def __init__(
         self, switches: Sequence[SwitchSpec], hosts: Sequence[HostSpec], links: Sequence[LinkSpec]
@@ -76,7 +98,10 @@ class Cabling:
         self.ports: Mapping[End, int] = _number_ports(switches, hosts, links)
         """The interface index of every switch port."""
         self.inner: dict[End, InnerEnd] = {}
-        """Keyed by the outer end that each one faces: (switch, port) or (host, "eth0")."""
+        """The delay relay's interfaces, keyed by the link end that each interface is connected to.
+
+        A key is either (switch, port) or (host, "eth0").
+        """
         pairs: list[tuple[LinkEndpoint, LinkEndpoint, HostSpec | LinkSpec]]
         pairs = [(self._port_of(host), _interface(host), host) for host in hosts]
         pairs += [(*self._ends(link), link) for link in links]

@@ -1,6 +1,7 @@
 """A base class for ``Wiring`` implementations whose network is kept alive only by file descriptors.
 
-Nothing has a name on the host. When the descriptors are closed, the kernel removes all devices in one batch.
+The network has no named objects on the host. When the descriptors are closed, the kernel removes all devices
+in one batch.
 """
 
 from __future__ import annotations
@@ -31,30 +32,44 @@ class DescriptorFabric:
         self._cut: RelayedLinks | None = None
 
     def switch_fd(self, switch: str) -> int:
-        """Return the descriptor of a switch's namespace. Raises KeyError if unknown."""
+        """Return the file descriptor of a switch's network namespace.
+
+        Raises KeyError if the switch is unknown.
+        """
         return self._switch_fds[switch]
 
     def host_fd(self, host: str) -> int:
-        """Return the descriptor of a host's namespace. Raises KeyError if unknown."""
+        """Return the file descriptor of a host's network namespace.
+
+        Raises KeyError if the host is unknown.
+        """
         return self._host_fds[host]
 
     def port_index(self, switch: str, port: str) -> int:
-        """Return the interface index of a port in its switch's namespace. Raises KeyError if unknown."""
+        """Return the interface index of a switch port. Raises KeyError if the port is unknown.
+
+        The index is valid in the switch's namespace.
+        """
         return self._cabling.ports[switch, port]
 
     def inner_end(self, device: str, port: str) -> tuple[int, str]:
-        """Return the namespace and name of the relay interface that faces this end of a cut link."""
+        """Return the namespace descriptor and name of the delay relay's interface that is connected to the
+        given port.
+        """
         if self._cut is None:
             raise KeyError(device)
         return self._cut.fd, self._cut.name((device, port))
 
     def carrier_follows(self, device: str, port: str, *, up: bool) -> None:
-        """Set the carrier at the far end of a cut link. An uncut link propagates it automatically."""
+        """Propagate a port's up or down state to the carrier at the far end of a relayed link.
+
+        A direct link needs no action, because the kernel propagates its carrier automatically.
+        """
         if self._cut is not None:
             self._cut.follow((device, port), up=up)
 
     def close(self) -> None:
-        """Release all resources in reverse order."""
+        """Release the network namespaces in reverse order of creation."""
         errors: list[str] = []
         for fds in (self._host_fds, self._switch_fds):
             for name, fd in reversed(fds.items()):
@@ -69,7 +84,11 @@ class DescriptorFabric:
             raise LabError("; ".join(errors))
 
     def _bridge_over_cables(self) -> None:
-        """Create a bridge over the link end of each bridged host. Both interfaces can join groups."""
+        """Create a Linux bridge on each host that is configured to have one, and attach the host's veth
+        interface as a bridge port.
+
+        Multicast groups can be joined on both the bridge and the port.
+        """
         for host in self._hosts:
             if not host.bridged:
                 continue

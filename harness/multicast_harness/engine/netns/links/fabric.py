@@ -1,8 +1,8 @@
-"""The fabric of a lab: access to its namespaces, bridges and links by name, and their configuration.
+"""Access to a lab's namespaces, bridges and links by name, and their configuration.
 
 A switch is a namespace with one bridge, ``br0``, whose ports are veth ends. A host is a namespace with
-``eth0``. A ``Wiring`` creates them, and the fabric configures them over netlink. For speed, snooping is
-enabled only after all ports exist and is disabled again before teardown (measured on Linux 6.18). The fabric
+``eth0``. A ``Wiring`` creates them, and ``Fabric`` configures them over netlink. For speed, snooping is
+enabled only after all ports exist and is disabled again before teardown (measured on Linux 6.18). This module
 is independent of multicast groups, scenarios and traffic.
 """
 
@@ -36,13 +36,16 @@ _SPARE_FDS = 64
 _NET_SETTINGS = Path("/proc/sys/net")
 _IPV4_SETTINGS = _NET_SETTINGS / "ipv4/conf"
 _QUEUE_LENGTH = 1000
-"""The kernel's default queue length for a veth end. A veth never queues frames, whatever the length."""
+"""The kernel's default transmit queue length for a veth interface.
+
+A veth interface never queues frames, regardless of this setting.
+"""
 
 
 class Fabric:
-    """Builds a network from specifications and gives access to its devices by name.
+    """Builds a lab network from switch, host and link specifications, and gives access to devices by name.
 
-    Call ``build`` and ``close``, or use it as a context manager.
+    Call ``build`` and ``close``, or use the object as a context manager.
     """
 
     def __init__(
@@ -63,7 +66,7 @@ class Fabric:
         self._plugged = {(host.switch, host.port): host.name for host in hosts}
         self._bundled = [host.switch for host in hosts if host.members]
         self._bundled += [link.a[0] for link in links if link.members]
-        """The switches that have one end of an LACP bundle."""
+        """The names of the switches that terminate a link that is an LACP bundle."""
         self._queue_lengths = count(_QUEUE_LENGTH + 1)
         self._sockets: dict[str, NetlinkSocket] = {}
         """A netlink socket in each switch's namespace."""
@@ -112,10 +115,17 @@ class Fabric:
             raise
 
     def _configure_ports(self) -> None:
-        """Configure the switch ports before the hosts come up. Only subclasses need this step."""
+        """Configure the switch ports before the hosts come up.
+
+        This is a hook for subclasses. The default implementation does nothing.
+        """
 
     def _wait_for_lacp(self, limit_s: float) -> None:
-        """Wait until both ends use every member link. A bond reports a carrier before then."""
+        """Wait until LACP negotiation has finished on every member link of every bond.
+
+        Checking the carrier is not enough, because a bond reports a carrier before all its member links are
+        in use.
+        """
         deadline_s = time.monotonic() + limit_s
         for switch in dict.fromkeys(self._bundled):
             while any(map(_layers.is_negotiating, self._sockets[switch].dump(link_states.get_links()))):
@@ -124,7 +134,7 @@ class Fabric:
                 time.sleep(_LACP_TICK_S)
 
     def close(self) -> None:
-        """Release all resources in reverse order. Safe to call more than once.
+        """Release all resources in reverse order of creation. This method may be called more than once.
 
         Every step is attempted, and any failures are then raised together as one LabError.
         """
@@ -148,31 +158,47 @@ class Fabric:
     # --- namespace access ---------------------------------------------------------------------------------
 
     def switch_fd(self, switch: str) -> int:
-        """Return a switch's namespace descriptor for use with ``inside``. Raises KeyError if unknown."""
+        """Return the file descriptor of a switch's network namespace, which can be passed to ``inside``.
+
+        Raises KeyError if the switch is unknown.
+        """
         return self._wiring.switch_fd(switch)
 
     def host_fd(self, host: str) -> int:
-        """Return a host's namespace descriptor for use with ``inside``. Raises KeyError if unknown."""
+        """Return the file descriptor of a host's network namespace, which can be passed to ``inside``.
+
+        Raises KeyError if the host is unknown.
+        """
         return self._wiring.host_fd(host)
 
     def host_index(self, host: str) -> int:
-        """Return the index of a host's interface in its namespace. Raises KeyError if unknown."""
+        """Return the index of a host's interface in the host's namespace.
+
+        Raises KeyError if the host is unknown.
+        """
         return self._hosts[host].index
 
     def port_index(self, switch: str, port: str) -> int:
-        """Return the interface index of a port in its switch's namespace. Raises KeyError if unknown."""
+        """Return the interface index of a switch port. Raises KeyError if the port is unknown.
+
+        The index is valid in the switch's namespace.
+        """
         return self._wiring.port_index(switch, port)
 
     def link_interface(self, switch: str, port: str) -> tuple[int, str]:
-        """Return the namespace and name of the interface at which a switch port's link ends."""
+        """Return the namespace descriptor and name of the interface that connects a switch port
+        to its link.
+        """
         return self._wiring.switch_fd(switch), port
 
     def inner_end(self, device: str, port: str) -> tuple[int, str]:
-        """Return the namespace and name of the relay interface that faces this end of a cut link."""
+        """Return the namespace descriptor and name of the delay relay's interface that is connected to the
+        given port.
+        """
         return self._wiring.inner_end(device, port)
 
     def is_up(self, switch: str, port: str) -> bool:
-        """Return whether a port is administratively up. Raises KeyError if unknown."""
+        """Return whether a switch port is administratively up. Raises KeyError if the port is unknown."""
         return self._up[switch, port]
 
     # --- state queries ------------------------------------------------------------------------------------
@@ -191,7 +217,8 @@ class Fabric:
     def wait_ready(self, limit_s: float = READY_LIMIT_S) -> None:
         """Wait until every port whose link is administratively up at both ends is forwarding.
 
-        On timeout, raises LabError with the number of forwarding ports and the state of the first other port.
+        On timeout, raises LabError with the number of forwarding ports and the state of the first port that
+        is not forwarding.
         """
         wanted: dict[str, list[str]] = {name: [] for name in self._switches}
         for end, up in self._up.items():
@@ -239,9 +266,9 @@ class Fabric:
         self._sockets[switch].request((message,), f"set the options of port {port} of {switch}")
 
     def set_switch_address(self, switch: str, address: IPv4Address) -> None:
-        """Set or replace the /32 address of a switch's bridge, which is the source of its queries.
+        """Set or replace the /32 address of a switch's bridge. Raises RefusedError.
 
-        Raises RefusedError.
+        The bridge uses this address as the source of its IGMP queries.
         """
         before = self._addresses.get(switch)
         if before == address:
@@ -285,7 +312,10 @@ class Fabric:
         self._sockets[switch].request(batch, f"restart {switch}")
 
     def set_link(self, switch: str, port: str, *, up: bool) -> None:
-        """Set a switch port administratively up or down. The carrier at the other end follows."""
+        """Set a switch port administratively up or down.
+
+        The interface at the other end of the link gains or loses its carrier accordingly.
+        """
         message = messages.set_link(self.port_index(switch, port), up=up)
         self._sockets[switch].request((message,), f"set {port} of {switch} {'up' if up else 'down'}")
         self._up[switch, port] = up
@@ -305,10 +335,10 @@ class Fabric:
             self._host_request(host, (messages.set_link(index, queue_length=length),))
 
     def set_host_link(self, host: str, *, up: bool) -> None:
-        """Set a host's interface up or down.
+        """Bring a host's interface up or down.
 
-        Going down removes its neighbours, routes and IPv6 addresses, but not its IPv4 address. The routes and
-        IPv6 addresses are restored when it comes up.
+        When the interface goes down, the kernel removes its neighbour entries, routes and IPv6 addresses, but
+        not its IPv4 address. The routes and IPv6 addresses are restored when the interface comes up.
         """
         spec = self._hosts[host]
         batch: list[bytes | bytearray] = [messages.set_link(spec.index, up=up)]
@@ -321,7 +351,10 @@ class Fabric:
         self._wiring.carrier_follows(host, INTERFACE, up=up)
 
     def renew_addresses(self, host: str) -> None:
-        """Remove and re-add a host's IPv6 addresses, which makes it leave and rejoin their groups."""
+        """Remove and re-add a host's IPv6 addresses.
+
+        This makes the host leave and rejoin the multicast groups that belong to those addresses.
+        """
         inet6 = self._hosts[host].inet6
         if inet6 is not None:
             index = self._hosts[host].index
@@ -329,7 +362,7 @@ class Fabric:
             self._host_request(host, (*gone, *host_ipv6.addresses(index, inet6)))
 
     def set_neighbours(self, host: str, neighbours: Iterable[tuple[Address, str]]) -> None:
-        """Give a host permanent neighbour entries (address, MAC)."""
+        """Add permanent entries to a host's neighbour table, given as (IP address, MAC address) pairs."""
         index = self._hosts[host].index
         batch = [messages.neighbour(index, address, mac) for address, mac in neighbours]
         self._host_request(host, batch)
@@ -371,7 +404,10 @@ def _configure(host: HostSpec) -> None:
 
 
 def _forward(host: HostSpec) -> None:
-    """Enable unicast forwarding, and proxy ARP for the addresses behind the other interfaces."""
+    """Enable unicast forwarding and proxy ARP on a router interface.
+
+    Proxy ARP answers for the addresses that are reachable through the router's other interfaces.
+    """
     for name, value in (
         (f"ipv4/conf/{host.interface}/rp_filter", 0),
         (f"ipv4/conf/{host.interface}/proxy_arp", 1),

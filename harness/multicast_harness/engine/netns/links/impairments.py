@@ -1,4 +1,7 @@
-"""Apply link impairments in a lab. Packet loss uses nftables rules, and everything else uses the relay."""
+"""Apply link impairments in a lab.
+
+Packet loss is implemented with nftables rules. All other impairments are implemented by a userspace relay.
+"""
 
 from __future__ import annotations
 
@@ -27,7 +30,7 @@ class ImpairedLinks:
         install_filters(plan, fabric)
 
     def set(self, impaired: ImpairedEnd) -> None:
-        """Replace the impairments for frames that leave a link end."""
+        """Replace the egress impairments of a link end."""
         self._losses_of(impaired.end).set(impaired.impairments)
         self._relay.impair(impaired.end, impaired.impairments)
 
@@ -41,11 +44,16 @@ class ImpairedLinks:
         return self._losses[end]
 
     def _is_unnoticed(self, end: End) -> bool:
-        """Return whether losses must be hidden from the sender, as Open vSwitch requires (see ``Losses``)."""
+        """Return whether frame drops at one end of a link must be hidden from the sending program.
+
+        Open vSwitch must not see a send error when a frame is dropped. See ``Losses``.
+        """
         return self._switches.get(end.device) is DataPlane.OPENVSWITCH
 
     def _try_losses(self, plan: Plan) -> None:
-        """Briefly install the first loss rules, so that an unsupported kernel fails before the run."""
+        """Install the plan's first packet loss rules temporarily, so that missing kernel support is detected
+        before the run.
+        """
         later = (impaired for action in plan.actions for impaired in action.impaired)
         tried: set[bool] = set()
         for impaired in (*plan.impaired, *later):
@@ -57,15 +65,19 @@ class ImpairedLinks:
                 losses.set(())
 
     def last_due_s(self) -> float | None:
-        """Return the departure time of the last frame queued on any link, or None if there is none."""
+        """Return the departure time of the last frame queued on any link, or None if no frame is queued."""
         return self._relay.last_due_s()
 
     def newly_dropped(self) -> int:
-        """Return how many frames the relay has dropped because of host load since the last call."""
+        """Return the number of frames that the link relay has dropped since the last call because of host
+        load.
+
+        The relay is the userspace code that forwards frames on impaired links.
+        """
         return self._relay.newly_dropped()
 
     def close(self) -> None:
-        """Close all sockets. The owner of the namespaces removes the rest."""
+        """Close all sockets. The remaining resources are removed together with the network namespaces."""
         self._relay.close()
         for losses in self._losses.values():
             losses.close()

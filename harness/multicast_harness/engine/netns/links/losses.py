@@ -1,12 +1,13 @@
 """Packet loss on a link, implemented in the kernel by rules on the sender's netdev egress hook.
 
 Random loss uses the kernel's random numbers, which cannot be seeded. Two runs therefore lose different
-frames, and expectations about them need tolerances. The hook runs before the AF_PACKET taps of the interface,
-so a capture there does not show the lost frames.
+frames, and expectations about the loss need tolerances. The hook runs before the AF_PACKET taps of the
+interface, so a capture on that interface does not show the lost frames.
 
 A drop at this hook is reported to a sender on a packet socket (ENOBUFS), but not to a sender on a UDP or raw
 IP socket. A real link never reports losses, and Open vSwitch reacts to the error by discarding the frames
-queued behind the lost one. Its frames are therefore dropped in a way that it cannot detect.
+queued behind the lost frame. Frames from Open vSwitch are therefore dropped in a way that its daemon cannot
+detect.
 
 Incoming frames are not affected. Delayed frames are handled by ``Relay``.
 """
@@ -49,7 +50,10 @@ _A_MILLION = 1_000_000
 _DESTINATION_MAC = 0
 _CHAIN = "egress"
 _LOOPBACK_INDEX = 1
-"""The index of ``lo``. It is down in a switch's namespace, so the kernel discards frames sent to it."""
+"""The interface index of the loopback interface, ``lo``.
+
+In a switch's namespace the loopback interface is down, so the kernel discards frames that are sent to it.
+"""
 _DROPPED: Rule = (verdict(DROP),)
 _SILENTLY_DROPPED: Rule = send_by(_LOOPBACK_INDEX)
 
@@ -68,14 +72,19 @@ _KINDS: dict[FrameKind, tuple[Rule, ...]] = {
 
 
 def drop_action(*, unnoticed: bool) -> tuple[Rule, str]:
-    """Return the action that drops a frame at the egress hook, and the kernel support that it needs."""
+    """Return the nftables action that drops a frame at the egress hook, and the kernel feature that the
+    action requires.
+
+    If ``unnoticed`` is true, the sender does not get an error for the dropped frame.
+    """
     return (_SILENTLY_DROPPED, FORWARDING) if unnoticed else (_DROPPED, EGRESS_HOOK)
 
 
 def loss_rules(impairment: Impairment, lost: Rule = _DROPPED) -> tuple[Rule, ...]:
-    """Return the rules that implement an impairment's packet loss, using ``lost`` as their action.
+    """Return the nftables rules that implement the packet loss of a link impairment.
 
-    The result is empty if the impairment causes no loss.
+    ``lost`` is the action that the rules apply to a lost packet. The result is empty if the impairment causes
+    no loss.
     """
     if not impairment.loss or impairment.cable is not None:  # the relay handles bond member links
         return ()
@@ -95,10 +104,10 @@ def _compare_number(number: int, op: Cmp) -> Expression:
 
 
 class Losses:
-    """The egress loss rules of one interface, in the namespace given by a file descriptor.
+    """The nftables rules that drop outgoing frames on one interface to simulate packet loss.
 
-    With ``unnoticed``, drops are hidden even from senders on packet sockets. This requires ``lo`` to be down
-    in the namespace.
+    The interface's namespace is given by a file descriptor. With ``unnoticed``, drops are hidden even from
+    senders that use packet sockets. That option requires ``lo`` to be down in the namespace.
     """
 
     def __init__(self, namespace: int, device: str, *, unnoticed: bool = False) -> None:
@@ -110,7 +119,9 @@ class Losses:
             self._socket = NetlinkSocket(NETLINK_NETFILTER)
 
     def set(self, impairments: Iterable[Impairment]) -> None:
-        """Replace the loss rules with those for the given impairments, in one transaction."""
+        """Replace the interface's packet loss rules in one transaction, so that they match the given
+        impairments.
+        """
         rules = [rule for impairment in impairments for rule in loss_rules(impairment, self._lost)]
         messages = [del_table(NFPROTO_NETDEV, self._table)] if self._is_there else []
         if rules:

@@ -1,9 +1,10 @@
-"""The relay for cut links, which forwards frames between the two inner ends after their delay.
+"""A userspace relay in the middle of a link, which delays frames and forwards them between the link's two
+halves.
 
-It uses packet sockets in the ``CutCables`` namespace, served by the lab's event loop. A frame's delay is
-measured from the kernel's receive timestamp, so reading it late adds no delay. Frames are sent in order of
-their departure times, which ``LinkQueue`` computes. They keep the kernel's offload header (PACKET_VNET_HDR,
-packet(7)) so that offloaded checksums remain valid.
+The relay uses packet sockets in the ``RelayedLinks`` namespace, served by the lab's event loop. A frame's
+delay is measured from the kernel's receive timestamp, so reading the frame late adds no delay. Frames are
+sent in order of their departure times, which ``LinkQueue`` computes. They keep the kernel's offload header
+(PACKET_VNET_HDR, packet(7)) so that offloaded checksums remain valid.
 """
 
 from __future__ import annotations
@@ -35,11 +36,16 @@ PACKET_VNET_HDR, _PACKET_QDISC_BYPASS = 15, 20  # linux/if_packet.h
 VNET_HEADER = 10  # struct virtio_net_hdr
 _LARGEST = VNET_HEADER + MAX_FRAME
 _READ_AT_ONCE = 256
-"""The maximum number of frames read from one end before due frames are sent."""
+"""The maximum number of frames that the relay reads from one interface before it sends the frames that are
+due.
+"""
 
 
 class _Inner:
-    """The socket on one inner end, which exchanges frames with the outer end that it faces."""
+    """A packet socket on one of the delay relay's interfaces.
+
+    The socket exchanges frames with the host or switch port that is connected to that interface.
+    """
 
     def __init__(self, namespace: int, device: str) -> None:
         with inside(namespace):
@@ -59,7 +65,7 @@ class _Inner:
 
 
 class Relay:
-    """Forwards frames on all cut links of a lab until ``close`` is called."""
+    """Delays and forwards frames on all relayed links of a lab until ``close`` is called."""
 
     def __init__(
         self, cables: Iterable[tuple[End, End]], fabric: Fabric, loop: Loop, *, speed: float, seed: int
@@ -79,16 +85,21 @@ class Relay:
             self._inner += ends
 
     def impair(self, end: End, impairments: tuple[Impairment, ...]) -> None:
-        """Replace the impairments for frames that leave a link end. Does nothing for an uncut link."""
+        """Replace the egress impairments of a link end.
+
+        Do nothing if the link does not pass through the relay.
+        """
         if (queue := self._queues.get(end)) is not None:
             queue.impair(impairments)
 
     def last_due_s(self) -> float | None:
-        """Return the departure time of the last queued frame, or None if there is none."""
+        """Return the departure time of the last queued frame, or None if no frame is queued."""
         return max(self._due)[0] if self._due else None
 
     def newly_dropped(self) -> int:
-        """Return how many frames were dropped since the last call because they were not read in time."""
+        """Return the number of frames dropped since the last call because the relay did not read them in
+        time.
+        """
         return sum(newly_dropped(inner.socket) for inner in self._inner)
 
     def _watch(self, source: _Inner, sink: _Inner, queue: LinkQueue) -> None:

@@ -1,8 +1,8 @@
-"""Links that are split into two veth pairs ("cut links"), so that a relay can delay their frames.
+"""Links that are split into two veth pairs, so that a relay between the pairs can delay their frames.
 
-A cut link behaves like a direct link. The inner end that faces a device is up only while the device at the
-far end is administratively up, so carrier changes propagate as usual. ``Cabling`` defines the halves and
-``Relay`` forwards the frames.
+A relayed link behaves like a direct link. The relay interface that is connected to a device is up only while
+the device at the far end of the link is administratively up, so carrier changes propagate as usual.
+``Cabling`` defines the two halves and ``Relay`` forwards the frames.
 """
 
 from __future__ import annotations
@@ -18,7 +18,10 @@ from multicast_harness.engine.netns.linux.netlink import NetlinkSocket
 
 
 class RelayedLinks:
-    """The relay namespace and the inner link ends in it. Owns the namespace descriptor until ``close``."""
+    """The network namespace of the delay relay, and the relay's interfaces in that namespace.
+
+    The object owns the namespace descriptor until ``close`` is called.
+    """
 
     def __init__(self, namespace: int, inner: Mapping[End, InnerEnd]) -> None:
         self.fd = namespace
@@ -27,11 +30,17 @@ class RelayedLinks:
             self._socket = NetlinkSocket()
 
     def name(self, outer: End) -> str:
-        """Return the name of the inner end that faces an outer end. Raises KeyError for an uncut link."""
+        """Return the name of the relay interface that is connected to the given host or switch port.
+
+        Raises KeyError if the port's link does not pass through the relay.
+        """
         return self._inner[outer].name
 
     def follow(self, outer: End, *, up: bool) -> None:
-        """Set the carrier of the far end. Does nothing for an uncut link."""
+        """Propagate a port's up or down state to the carrier at the far end of its link.
+
+        Do nothing if the link does not pass through the relay.
+        """
         if (inner := self._inner.get(outer)) is not None:
             self._socket.request(
                 (messages.set_link(inner.peer_index, up=up),), f"set the carrier at the far end of {outer}"

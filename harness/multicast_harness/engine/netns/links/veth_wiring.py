@@ -1,8 +1,8 @@
 """The built-in ``Wiring``, which creates namespaces, bridges and links with batched netlink requests.
 
-It is fast because all veth pairs of a switch are created in one request, links are never deleted explicitly,
-and all namespaces are released together (measured on Linux 6.18). It is independent of addresses, multicast
-groups, scenarios and traffic.
+This implementation is fast because all veth pairs of a switch are created in one request, links are never
+deleted explicitly, and all namespaces are released together (measured on Linux 6.18). The module is
+independent of addresses, multicast groups, scenarios and traffic.
 """
 
 from __future__ import annotations
@@ -29,7 +29,7 @@ from multicast_harness.engine.netns.linux.sockets import INTERFACE_INDEX
 
 
 class VethWiring(DescriptorFabric):
-    """Builds a network from specifications using veth pairs. See ``Wiring``."""
+    """Builds a lab's network from switch, host and link specifications, using veth pairs."""
 
     def build(self) -> None:
         """Create all namespaces, bridges and links."""
@@ -46,7 +46,10 @@ class VethWiring(DescriptorFabric):
             self._bridge_over_cables()
 
     def carrier_follows(self, device: str, port: str, *, up: bool) -> None:
-        """Set the carrier at the far end of a cut link or a bundle."""
+        """Propagate a port's up or down state to the carrier at the far end of its link.
+
+        This is needed for links that pass through the delay relay and for LACP bundles.
+        """
         super().carrier_follows(device, port, up=up)
         self._bonds.follow((device, port), up=up)
 
@@ -70,7 +73,10 @@ class VethWiring(DescriptorFabric):
             return stack.enter_context(NetlinkSocket())
 
     def _create_links(self, sockets: Mapping[str, NetlinkSocket]) -> None:
-        """Create each switch's links in one request, then attach the far ends that are switch ports."""
+        """Create each switch's links in one netlink request.
+
+        Where the far end of a link is a port of another switch, that port is then attached to its bridge.
+        """
         masters = {switch.name: INTERFACE_INDEX if switch.bridged else 0 for switch in self._switches}
         fds = self._host_fds | self._switch_fds
         made: dict[str, list[Cable]] = {device: [] for device in sockets}

@@ -18,18 +18,21 @@ BRIDGE = "br0"
 """The name of the bridge in every switch."""
 
 HOST_BRIDGE_PORT = "port0", 600
-"""The name and index of a host's link end if the host's interface is a bridge on top of it."""
+"""The name and interface index of a host's veth interface when the veth is a port of a bridge on
+that host.
+"""
 
 End = tuple[str, str]
-"""(switch, port)."""
+"""One end of a link, identified by a switch name and a port name."""
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class SwitchSpec:
-    """The specification of a switch. ``options`` are ``BRIDGE_OPTIONS``, applied once all ports exist.
+    """The specification of a switch.
 
-    Without ``link_local``, the switch forwards IPv6 but cannot originate it. If ``bridged`` is False, the
-    ports are created without a bridge and a userspace program forwards between them.
+    ``options`` contains settings from ``BRIDGE_OPTIONS``, which are applied once all ports exist. Without a
+    ``link_local`` address, the switch forwards IPv6 packets but cannot send its own. If ``bridged`` is False,
+    the ports are created without a bridge and a userspace program forwards between them.
     """
 
     name: str
@@ -46,9 +49,9 @@ class HostSpec:
 
     ``mtu`` applies to both ends of the link unless ``port_mtu`` overrides it for the switch port, which
     silently drops oversized frames. If ``up`` is False, the switch port starts administratively down and the
-    host has no carrier. ``igmp_version`` forces a version, and None follows the querier. ``ipv6`` enables the
-    host's automatic IPv6 activity: link-local addresses, MLD and solicitations. ``inet6`` specifies its IPv6
-    addresses, if any.
+    host has no carrier. ``igmp_version`` forces an IGMP version. If it is None, the host uses the querier's
+    version. ``ipv6`` enables the host's automatic IPv6 activity: link-local addresses, MLD and solicitations.
+    ``inet6`` specifies the host's IPv6 addresses, if any.
     """
 
     name: str
@@ -67,20 +70,31 @@ class HostSpec:
     ipv6: bool = False
     inet6: HostIPv6 | None = None
     cut: bool = False
-    """Whether the link is cut in the middle, where a relay forwards its frames."""
+    """Whether the host's link is split in two, with a relay in the middle that forwards and can delay its
+    frames.
+    """
     interface: str = "eth0"
     index: int = 1000
     node: str = ""
-    """The host whose namespace this one shares as an additional interface. That host must be listed first."""
+    """For an additional interface of a multihomed node, the name of the host whose network namespace contains
+    the interface.
+
+    That host must be listed before this specification.
+    """
     routes: tuple[IPv4Address | IPv6Address, ...] = ()
-    """The addresses that its node reaches through this interface. An additional interface has no subnet."""
+    """The destination addresses that the node routes through this interface.
+
+    Explicit routes are needed because an additional interface has no subnet.
+    """
     strict_reverse_path: bool = False
     bridged: bool = False
-    """Whether its interface is a bridge with the link end as the only port (``HOST_BRIDGE_PORT``)."""
+    """Whether the host's interface is a bridge whose only port is the host's veth interface
+    (``HOST_BRIDGE_PORT``).
+    """
     forwards: bool = False
-    """Whether its node is a router, whose kernel forwards unicast between its interfaces."""
+    """Whether the node is a router, whose kernel forwards unicast between the node's interfaces."""
     members: int = 0
-    """The number of member links if the link is an LACP bundle (see ``LinkSpec``)."""
+    """The number of member links if the host's link is an LACP bundle (see ``LinkSpec``)."""
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -103,35 +117,58 @@ class LinkSpec:
 
 
 class Wiring(Protocol):
-    """The namespaces, bridges and links of one lab. Used from one thread, whose namespace it preserves.
+    """Creates and owns the namespaces, bridges and links of one lab.
+
+    The object is used from one thread, and its methods leave that thread in its original network namespace.
 
     A switch's namespace has been prepared with ``quiet_namespace`` and contains its ports under their names.
     Unless a userspace program forwards between them, the ports belong to ``BRIDGE``, which is up, has
-    snooping disabled and has the index ``INTERFACE_INDEX``. A host's namespace contains its interface, which
-    is down and has no address.
+    snooping disabled and has the index ``INTERFACE_INDEX``. A host's namespace contains the host's interface,
+    which is down and has no address.
     """
 
     def build(self) -> None:
-        """Create the network. Raises HostError or LabError, leaving partial results for ``close``."""
+        """Create the lab's network. Raises HostError or LabError.
+
+        After a failure, call ``close`` to remove the parts that were already created.
+        """
 
     def switch_fd(self, switch: str) -> int:
-        """Return the descriptor of a switch's namespace. Raises KeyError if unknown."""
+        """Return the file descriptor of a switch's network namespace.
+
+        Raises KeyError if the switch is unknown.
+        """
 
     def host_fd(self, host: str) -> int:
-        """Return the descriptor of a host's namespace. Raises KeyError if unknown."""
+        """Return the file descriptor of a host's network namespace.
+
+        Raises KeyError if the host is unknown.
+        """
 
     def port_index(self, switch: str, port: str) -> int:
-        """Return the interface index of a port in its switch's namespace. Raises KeyError if unknown."""
+        """Return the interface index of a switch port. Raises KeyError if the port is unknown.
+
+        The index is valid in the switch's namespace.
+        """
 
     def inner_end(self, device: str, port: str) -> tuple[int, str]:
-        """Return the namespace and name of the relay interface that faces this end of a cut link."""
+        """Return the namespace descriptor and the name of the relay interface that faces a port.
+
+        The relay sits in the middle of a link and can delay frames.
+        """
 
     def carrier_follows(self, device: str, port: str, *, up: bool) -> None:
-        """Handle a link end being set up or down. For a cut link, update the far end's carrier."""
+        """Handle a port being set up or down.
+
+        If the port's link is relayed, update the carrier at the far end.
+        """
 
     def close(self) -> None:
         """Release all resources. Safe to call more than once. Raises one LabError for all failures."""
 
 
 MakeWiring = Callable[[Sequence[SwitchSpec], Sequence[HostSpec], Sequence[LinkSpec]], Wiring]
-"""Creates a ``Wiring`` from specifications without building it. Raises LabError if they are invalid."""
+"""A function that creates a ``Wiring`` object from specifications, without building the network yet.
+
+The function raises LabError if the specifications are invalid.
+"""

@@ -63,7 +63,10 @@ VLAN_OPTIONS = {
     "mcast_startup_query_interval": (14, "=Q"),
     "mcast_querier": (15, "=B"),
 }
-"""The attribute and format of each option of ``bridge vlan global set``. The querier is applied last."""
+"""The netlink attribute number and struct format of each ``bridge vlan global set`` option.
+
+The querier option is applied last.
+"""
 
 
 def _attribute(kind: int, *parts: bytes) -> bytes:
@@ -90,9 +93,10 @@ _LACP = _link_info(
 
 
 def filter_vlans(bridge: int) -> tuple[bytes, ...]:
-    """Return the messages that remove the default VLAN from a bridge's ports and enable VLAN filtering.
+    """Return the netlink messages that remove the default VLAN from a bridge's ports and enable VLAN
+    filtering.
 
-    The kernel changes the default VLAN only while filtering is off, which takes a separate message.
+    Two messages are needed because the kernel changes the default VLAN only while filtering is off.
     """
     return _message(_RTM_NEWLINK, bridge, _NO_DEFAULT_VLAN), _message(_RTM_NEWLINK, bridge, _FILTERING)
 
@@ -112,7 +116,9 @@ def add_own_vlan(bridge: int, vlan: int) -> bytes:
 
 
 def vlan_snooping(bridge: int, *, on: bool) -> bytes:
-    """Return the message that sets ``mcast_vlan_snooping``."""
+    """Return the netlink message that enables or disables per-VLAN snooping (``mcast_vlan_snooping``) on a
+    bridge.
+    """
     value = struct.pack("=II", _MCAST_VLAN_SNOOPING if on else 0, _MCAST_VLAN_SNOOPING)
     return _message(_RTM_NEWLINK, bridge, _link_info(b"bridge", _attribute(_IFLA_BR_MULTI_BOOLOPT, value)))
 
@@ -123,7 +129,7 @@ def _vlan_message(kind: int, flags: int, index: int, body: bytes) -> bytes:
 
 
 def vlan_options(bridge: int, vlan: int, options: Mapping[str, int]) -> bytes:
-    """Return the message that sets ``VLAN_OPTIONS`` of one VLAN."""
+    """Return the netlink message that sets the multicast options (``VLAN_OPTIONS``) of one bridge VLAN."""
     fields = [_attribute(_GOPTS_ID, struct.pack("=H", vlan))]
     for name, value in options.items():
         kind, layout = VLAN_OPTIONS[name]
@@ -132,7 +138,9 @@ def vlan_options(bridge: int, vlan: int, options: Mapping[str, int]) -> bytes:
 
 
 def vlan_router_port(port: int, vlan: int, router: int) -> bytes:
-    """Return the message that sets ``mcast_router`` of a port in one VLAN."""
+    """Return the netlink message that sets a bridge port's multicast router mode (``mcast_router``) in one
+    VLAN.
+    """
     info = _attribute(_ENTRY_INFO, struct.pack("=HH", _ONLY_OPTIONS, vlan))
     body = _attribute(_VLANDB_ENTRY, info, _attribute(_ENTRY_MCAST_ROUTER, bytes((router,))))
     return _vlan_message(_RTM_NEWVLAN, NLM_F_ACK, port, body)
@@ -160,7 +168,10 @@ def new_bond(index: int, name: bytes, mac: bytes, mtu: int) -> bytes:
 
 
 def is_negotiating(message: bytes) -> bool:
-    """Return whether an RTM_NEWLINK message describes a bond member that one of its ends does not use yet."""
+    """Return whether an RTM_NEWLINK message describes a bond member that is still negotiating LACP.
+
+    Negotiation is incomplete until both ends use the member link.
+    """
     info = _nested(_nested(message[HEADER.size + _LINK.size :]).get(_IFLA_LINKINFO, b""))
     if info.get(_IFLA_INFO_SLAVE_KIND) != b"bond\0":
         return False
@@ -185,7 +196,9 @@ def has_bonding() -> bool:
 
 @cache
 def _can_create(link_info: bytes) -> bool:
-    """Try to create a device in a temporary namespace."""
+    """Return whether the kernel can create a given type of network device, by trying in a temporary
+    namespace.
+    """
     namespace = create_namespace()
     try:
         with inside(namespace), NetlinkSocket() as socket:

@@ -21,7 +21,10 @@ CONTAINER = (
     "docker run --cap-add NET_ADMIN --cap-add SYS_ADMIN --security-opt apparmor=unconfined "
     "--security-opt systempaths=unconfined, or podman run --security-opt unmask=ALL"
 )
-"""By default, Docker and Podman containers lack the required privileges and a writable /proc/sys."""
+"""The suggested fix for running labs in a container.
+
+By default, Docker and Podman containers lack the required privileges and a writable /proc/sys.
+"""
 
 _MEMORY = "free some memory, or use a smaller lab"
 _PRIVILEGES = "run as root; mcast doctor shows which privilege is missing"
@@ -39,7 +42,10 @@ _BY_ERRNO = {
 
 
 def hint_for_errno(number: int | None, needs: str = ANOTHER_KERNEL) -> str:
-    """Return the suggested fix for an errno. The fallback, ``needs``, names the required kernel feature."""
+    """Return the suggested fix for an errno.
+
+    If no fix is known for the errno, return ``needs``, which names the required kernel feature.
+    """
     return _BY_ERRNO.get(number or 0, needs)
 
 

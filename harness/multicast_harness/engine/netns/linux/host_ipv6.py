@@ -26,19 +26,21 @@ from multicast_harness.engine.netns.linux.messages import (
 
 MLDV1_REPORT_INTERVAL_MS = 10_000
 MLDV2_REPORT_INTERVAL_MS = 1_000
-"""The kernel's defaults of mldv1_ and mldv2_unsolicited_report_interval."""
+"""The kernel's default MLDv2 unsolicited report interval, in milliseconds
+(``mldv2_unsolicited_report_interval``).
+"""
 
 _SETTINGS = "/proc/sys/net/ipv6/conf"
 _IFA_F_NODAD = 0x02
 _NO_ADDRESS = 1
-"""IN6_ADDR_GEN_MODE_NONE"""
+"""The ``addr_gen_mode`` value that disables automatic IPv6 link-local addresses (IN6_ADDR_GEN_MODE_NONE)."""
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class HostIPv6:
-    """The IPv6 configuration of a host's eth0.
+    """The IPv6 configuration of a host's eth0 interface.
 
-    An ``mld_version`` of 0 follows the querier. ``quiet`` disables router solicitations.
+    If ``mld_version`` is 0, the host uses the querier's MLD version. ``quiet`` disables router solicitations.
     """
 
     link_local: IPv6Address
@@ -51,7 +53,10 @@ class HostIPv6:
 
 
 def write_settings(interface: str, host: HostIPv6) -> None:
-    """Write the sysctls of an interface in the current namespace, before it is up. Raises OSError."""
+    """Write the IPv6 sysctls of an interface in the current namespace. Raises OSError.
+
+    Call this function before the interface is brought up.
+    """
     settings = {
         "mldv1_unsolicited_report_interval": host.mldv1_ms,
         "mldv2_unsolicited_report_interval": host.mldv2_ms,
@@ -65,9 +70,9 @@ def write_settings(interface: str, host: HostIPv6) -> None:
 
 
 def enable_on(interface: str) -> None:
-    """Enable IPv6 on one interface in a namespace where it is off by default, without adding an address.
+    """Enable IPv6 on one interface, without adding an address. Raises OSError.
 
-    Raises OSError.
+    This function is for namespaces in which IPv6 is disabled by default.
     """
     for name, value in (("router_solicitations", 0), ("addr_gen_mode", _NO_ADDRESS), ("disable_ipv6", 0)):
         _write(f"{_SETTINGS}/{interface}/{name}", value)
@@ -96,13 +101,16 @@ def _template(index: int, prefix_length: int, *, gone: bool) -> Template:
 
 
 def address(index: int, interface: IPv6Interface, *, gone: bool = False) -> bytearray:
-    """Return the message that adds an immediately usable IPv6 address to a link, or removes it."""
+    """Return the netlink message that adds an IPv6 address to an interface or removes the address.
+
+    An added address is usable immediately.
+    """
     template = _template(index, interface.network.prefixlen, gone=gone)
     return template.stamp(address=interface.ip.packed)
 
 
 def addresses(index: int, host: HostIPv6, *, gone: bool = False) -> tuple[bytearray, ...]:
-    """Return the messages that add or remove a host's addresses."""
+    """Return the netlink messages that add or remove a host's IPv6 addresses."""
     return (
         address(index, IPv6Interface((host.link_local, 64)), gone=gone),
         address(index, IPv6Interface((host.address, host.prefix_length)), gone=gone),

@@ -14,7 +14,10 @@ from importlib.util import find_spec, module_from_spec
 
 
 def allow() -> None:
-    """Make ``import pyroute2.netlink`` load only that. Does nothing if pyroute2 is loaded or missing."""
+    """Allow ``pyroute2.netlink`` to be imported without loading the rest of pyroute2.
+
+    Do nothing if pyroute2 is already loaded or is not installed.
+    """
     if (
         "pyroute2" in sys.modules
         or (spec := find_spec("pyroute2")) is None

@@ -70,7 +70,7 @@ def get_links() -> bytes:
 
 
 def get_link(index: int) -> bytes:
-    """Return the request for one link. The response is a single message."""
+    """Return the netlink request for the state of one interface. The response is a single message."""
     message = ifinfmsg()
     message["index"] = index
     return encode(message, RTM_GETLINK, NLM_F_REQUEST)
@@ -79,7 +79,8 @@ def get_link(index: int) -> bytes:
 def link_state(message: bytes) -> LinkState:
     """Decode an RTM_NEWLINK message.
 
-    This avoids pyroute2, which takes 0.3 ms per message, because bring-up may poll a thousand links.
+    The function does not use pyroute2, which takes 0.3 ms per message, because starting a lab may involve
+    polling a thousand interfaces.
     """
     index = int(_LINK_BODY.unpack_from(message, HEADER.size)[2])
     name, oper, port = "", 0, None

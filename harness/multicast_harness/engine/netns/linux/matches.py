@@ -1,8 +1,8 @@
 """The nftables match conditions shared by the rules of emulated switches and of lossy links.
 
-A condition is the beginning of a rule, to which a verdict is appended. It is valid in the bridge and netdev
-families. Unless documented otherwise, a condition for one network layer assumes that an earlier condition or
-rule has already excluded packets of other layers.
+A condition is the beginning of a rule, to which a verdict is appended. Conditions are valid in the bridge and
+netdev families. Unless documented otherwise, an IPv4 or IPv6 condition assumes that an earlier condition or
+rule has already excluded packets of other protocols.
 """
 
 from __future__ import annotations
@@ -29,10 +29,16 @@ LAST_HOP: tuple[Rule, Rule] = (
     (*IPV4, payload((8, 1)), compare(b"\x01")),
     (*IPV6, payload((7, 1)), compare(b"\x01")),
 )
-"""Alternatives that match a TTL or hop limit of 1. Valid for any packet."""
+"""Two nftables conditions, one for IPv4 and one for IPv6, that match a TTL or hop limit of 1.
+
+Both conditions check the network protocol themselves, so they can be applied to any packet.
+"""
 
 IGMP: Rule = (*IPV4, payload(IPV4_PROTOCOL), compare(_IPPROTO_IGMP))
-"""Matches all IGMP regardless of destination. Valid for any packet."""
+"""An nftables condition that matches every IGMP packet, regardless of its destination.
+
+The condition checks the network protocol itself, so it can be applied to any packet.
+"""
 
 # The kernel walks the extension headers to find the transport header, so a message matches with or without
 # the hop-by-hop header that carries the router alert (RFC 3810 section 5).
@@ -42,19 +48,25 @@ MLD: tuple[Rule, Rule] = (
     (*_ICMPV6, _TYPE, compare(b"\x82", Cmp.NFT_CMP_GTE), compare(b"\x84", Cmp.NFT_CMP_LTE)),
     (*_ICMPV6, _TYPE, compare(b"\x8f")),
 )
-"""Alternatives that match ICMPv6 types 130 to 132 and type 143. Valid for any packet."""
+"""Two nftables conditions that together match all MLD messages: ICMPv6 types 130 to 132, and type 143.
+
+Both conditions check the network protocol themselves, so they can be applied to any packet.
+"""
 
 NOT_TO_IPV4_GROUP: Rule = (*_IPV4_GROUPS, compare(b"\xe0\x00\x00\x00", Cmp.NFT_CMP_NEQ))
 NOT_TO_IPV6_GROUP: Rule = (payload((24, 1)), compare(b"\xff", Cmp.NFT_CMP_NEQ))
 
 TO_IPV4_LINK: Rule = (payload((16, 3)), compare(b"\xe0\x00\x00"))
-"""224.0.0.0/24"""
+"""An nftables condition that matches IPv4 packets sent to the link-local multicast range 224.0.0.0/24."""
 TO_IPV6_NODES: Rule = (payload(IPV6_DESTINATION), compare(ALL_NODES.packed))
-"""ff02::1"""
+"""An nftables condition that matches IPv6 packets sent to the all-nodes address ff02::1."""
 TO_IPV6_LINK: tuple[Rule, ...] = tuple(
     (payload((24, 2)), mask(b"\xff\x0f"), compare(bytes((0xFF, scope)))) for scope in range(3)
 )
-"""Alternatives that match the scopes up to and including link-local (RFC 4291 section 2.7)."""
+"""The nftables conditions that match IPv6 multicast with link-local or narrower scope (RFC 4291 section 2.7).
+
+There is one condition for each scope.
+"""
 
 # The same conditions, based on the group's MAC address (RFC 1112 section 6.4, RFC 2464 section 7).
 TO_IPV4_LINK_MAC: Rule = (payload((0, 5), base=Base.LINK), compare(b"\x01\x00\x5e\x00\x00"))

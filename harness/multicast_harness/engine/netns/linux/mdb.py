@@ -55,22 +55,23 @@ _ETH_P_IPV6 = b"\x86\xdd"
 
 
 class RouterKind(IntEnum):
-    """The router type of a port (MDB_RTR_TYPE_*)."""
+    """The multicast router mode of a bridge port (MDB_RTR_TYPE_*)."""
 
     DISABLED = 0
     LEARNED = 1
-    """Learned from a query, and subject to ageing."""
+    """The router port was learned from a query and can age out."""
     PERMANENT = 2
     TEMPORARY = 3
-    """Configured by the administrator for a limited time."""
+    """The administrator has configured the port as a router port for a limited time."""
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class Member:
-    """A group or (group, source) entry on a port, given as an ifindex. ``present`` is False on deletion.
+    """A multicast database entry for a group, or a group and source, on a bridge port.
 
-    ``include`` means that the group is in INCLUDE mode, so sources without an entry are not forwarded.
-    ``blocked`` means that this source is not forwarded. Neither is ever set with IGMPv2 or MLDv1.
+    ``port`` is an interface index, and ``present`` is False if the entry was deleted. ``include`` means that
+    the group is in INCLUDE mode, so sources without an entry are not forwarded. ``blocked`` means that this
+    source is not forwarded. Neither flag is ever set with IGMPv2 or MLDv1.
     """
 
     present: bool
@@ -86,9 +87,10 @@ class Member:
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class RouterPort:
-    """A port, given as an ifindex, that leads to a multicast router.
+    """A bridge port that leads to a multicast router. The port is identified by its interface index.
 
-    Notifications do not include ``kind`` (None) or ``dialects`` (empty).
+    Netlink notifications omit some details, so ``kind`` is None and ``dialects`` is empty for a port that was
+    parsed from a notification.
     """
 
     present: bool
@@ -111,7 +113,10 @@ class Mdb:
 
 
 def read_lines(socket: NetlinkSocket) -> Iterator[Member | RouterPort]:
-    """Yield every database entry in the same form as notifications. Raises RefusedError."""
+    """Yield every entry of the bridge multicast database. Raises RefusedError.
+
+    The entries have the same types as the entries that are parsed from netlink notifications.
+    """
     request = HEADER.pack(HEADER.size + _BODY.size, RTM_GETMDB, NLM_F_REQUEST | NLM_F_DUMP, 0, 0)
     for message in socket.dump(request + _BODY.pack(_AF_BRIDGE, 0)):
         yield from parse(message)
@@ -155,7 +160,10 @@ class MemberTable:
         self._sources: dict[tuple[Address, int], dict[Address, bool]] = {}
 
     def take(self, line: Member) -> SourceFilter | None:
-        """Apply an entry and return the port's new filter for the group, or None if it is not a member."""
+        """Apply a multicast database entry and return the port's new source filter for the group.
+
+        Return None if the port is not a member of the group.
+        """
         entry = (line.group, line.port)
         if line.source is not None:
             sources = self._sources.setdefault(entry, {})
@@ -179,9 +187,10 @@ class MemberTable:
 
 
 def parse(message: bytes) -> Iterator[Member | RouterPort]:
-    """Yield the entries of an RTM_NEWMDB or RTM_DELMDB message, including its header. Ignore other types.
+    """Yield the multicast database entries in an RTM_NEWMDB or RTM_DELMDB message.
 
-    RTM_GETMDB is also accepted. Unlike other dumps, an MDB dump uses that type for its responses.
+    ``message`` must include the netlink header. RTM_GETMDB is also accepted because, unlike other dumps, an
+    MDB dump uses that type for its responses. Messages of other types are ignored.
     """
     kind = HEADER.unpack_from(message)[1]
     if kind not in {RTM_NEWMDB, RTM_DELMDB, RTM_GETMDB}:

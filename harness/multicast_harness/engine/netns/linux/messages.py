@@ -46,12 +46,14 @@ _RT_TABLE_MAIN = 254
 _RTPROT_STATIC = 4
 _RTN_UNICAST = 1
 _RT_SCOPE_UNIVERSE, _RT_SCOPE_LINK = 0, 253
-"""From linux/rtnetlink.h. A directly connected address has link scope."""
+"""The route scopes from linux/rtnetlink.h. A directly connected address has link scope."""
 _U32 = struct.Struct("=I")
 
 IGMPV2_REPORT_INTERVAL_MS = 10_000
 IGMPV3_REPORT_INTERVAL_MS = 1_000
-"""The kernel's defaults of igmpv2_ and igmpv3_unsolicited_report_interval."""
+"""The kernel's default IGMPv3 unsolicited report interval, in milliseconds
+(``igmpv3_unsolicited_report_interval``).
+"""
 
 BRIDGE_OPTIONS: Final[Mapping[str, str]] = {
     "ageing_time": "IFLA_BR_AGEING_TIME",
@@ -73,7 +75,10 @@ BRIDGE_OPTIONS: Final[Mapping[str, str]] = {
     "mcast_igmp_version": "IFLA_BR_MCAST_IGMP_VERSION",
     "mcast_mld_version": "IFLA_BR_MCAST_MLD_VERSION",
 }
-"""Keyed by the option names of ``ip link ... type bridge``. Intervals are in hundredths of a second."""
+"""Maps the option names of ``ip link ... type bridge`` to their netlink attribute names.
+
+The values of interval options are in hundredths of a second.
+"""
 
 PORT_OPTIONS: Final[Mapping[str, str]] = {
     "fastleave": "IFLA_BRPORT_FAST_LEAVE",
@@ -85,33 +90,40 @@ PORT_OPTIONS: Final[Mapping[str, str]] = {
     "bcast_flood": "IFLA_BRPORT_BCAST_FLOOD",
     "isolated": "IFLA_BRPORT_ISOLATED",
 }
-"""Keyed by the option names of ``bridge link set``."""
+"""Maps the port option names of ``bridge link set`` to their netlink attribute names."""
 
 Attributes = list[tuple[str, Any]]
 
 
 class SettingsLink(nlmsg):  # type: ignore[misc]  # pyroute2 is untyped
-    """A link message that *sets* per-family configuration. pyroute2 only supports the dump format.
+    """A netlink link message that sets an interface's configuration for an address family.
 
-    It does not subclass ``ifinfmsg`` because pyroute2 caches a compiled attribute map on the class, which a
-    subclass would inherit.
+    pyroute2 supports only the format that the kernel uses in dumps. This class does not derive from
+    ``ifinfmsg``, because pyroute2 caches a compiled attribute map on the class, and a subclass would inherit
+    that map.
     """
 
     fields = ifinfmsg.fields
     nla_map = ((26, "IFLA_AF_SPEC", "af_spec"),)
 
     class af_spec(nla):  # type: ignore[misc]  # noqa: N801  pyroute2 finds it by this name
-        """IFLA_AF_SPEC of a link of any kind: one nest per address family."""
+        """The IFLA_AF_SPEC attribute of a link, which contains one nested attribute per address family."""
 
         nla_map = ((socket.AF_INET, "AF_INET", "inet"), (socket.AF_INET6, "AF_INET6", "inet6"))
 
         class inet(nla):  # type: ignore[misc]  # noqa: N801
-            """IFLA_INET_CONF, a nest of 32-bit values numbered as IPV4_DEVCONF_* of linux/ip.h."""
+            """The IPv4 settings of a link.
+
+            IFLA_INET_CONF contains nested 32-bit values, numbered like the IPV4_DEVCONF_* constants in
+            linux/ip.h.
+            """
 
             nla_map = ((1, "IFLA_INET_CONF", "devconf"),)
 
             class devconf(nla):  # type: ignore[misc]  # noqa: N801
-                """The IGMP host settings, which can be changed this way without writing to /proc."""
+                """The netlink attributes for an interface's IGMP host settings, which avoid the need to write
+                to /proc.
+                """
 
                 nla_map = (
                     (17, "FORCE_IGMP_VERSION", "uint32"),
@@ -126,10 +138,10 @@ class SettingsLink(nlmsg):  # type: ignore[misc]  # pyroute2 is untyped
 
 
 class Template:
-    """A message that is encoded once. ``stamp`` returns copies with different field values.
+    """A netlink message that is encoded once, and then copied with different field values by ``stamp``.
 
-    ``sentinels`` maps each field to its bytes in ``image``, which must occur there exactly once. A
-    replacement value must have the same length as its sentinel.
+    ``image`` is the encoded message. ``sentinels`` maps each field to its placeholder bytes, which must occur
+    exactly once in ``image``. A replacement value must have the same length as its placeholder.
     """
 
     def __init__(self, image: bytes, sentinels: Mapping[str, bytes]) -> None:
@@ -172,7 +184,7 @@ def encode(message: nlmsg, kind: int, flags: int) -> bytes:
 
 
 def encode_new(message: nlmsg, kind: int) -> bytes:
-    """Encode a request that creates an object and fails if it already exists."""
+    """Encode a netlink request that creates an object. The request fails if the object already exists."""
     return encode(message, kind, _NEW)
 
 
@@ -192,7 +204,10 @@ def _link(index: int, attrs: Attributes, flags: int = _CHANGE, *, up: bool | Non
 
 
 def name_field(name: str) -> bytes:
-    """Return an interface name padded with NUL to 16 bytes. Raises ValueError if it is too long."""
+    """Return an interface name padded with NUL bytes to 16 bytes.
+
+    Raises ValueError if the name is too long.
+    """
     field = name.encode("ascii").ljust(16, b"\0")
     if len(field) != 16 or field[-1]:
         raise ValueError(f"interface name {name!r} is longer than 15 characters")
@@ -218,7 +233,9 @@ def _options(options: Mapping[str, int], known: Mapping[str, str]) -> Attributes
 
 
 def new_bridge(index: int, name: str, mac: str, mtu: int, options: Mapping[str, int]) -> bytes:
-    """Return the message that creates a bridge with the given BRIDGE_OPTIONS and sets it up."""
+    """Return the netlink message that creates a bridge with the given BRIDGE_OPTIONS and brings the bridge
+    up.
+    """
     data = {"attrs": _options(options, BRIDGE_OPTIONS)}
     attrs: Attributes = [
         ("IFLA_IFNAME", name),
@@ -262,7 +279,7 @@ def bridge_options(index: int, options: Mapping[str, int]) -> tuple[bytes, ...]:
 
 
 def port_options(index: int, options: Mapping[str, int]) -> bytes:
-    """Return the message that sets PORT_OPTIONS of a bridge's port."""
+    """Return the netlink message that sets options (``PORT_OPTIONS``) on a bridge port."""
     data = {"attrs": _options(options, PORT_OPTIONS)}
     info = {"attrs": [("IFLA_INFO_SLAVE_KIND", "bridge"), ("IFLA_INFO_SLAVE_DATA", data)]}
     return _link(index, [("IFLA_LINKINFO", info)])
@@ -301,7 +318,10 @@ class VethEnd:
 
 
 _ONE_QUEUE = ("IFLA_NUM_TX_QUEUES", 1), ("IFLA_NUM_RX_QUEUES", 1)
-"""By default, the kernel creates one queue per CPU, each with sysfs files, and then uses only one."""
+"""The netlink attributes that give a veth interface a single transmit queue and a single receive queue.
+
+By default, the kernel creates one queue per CPU, each with sysfs files, and then uses only one queue.
+"""
 _VETH_NAMES = ("sentinel-name-a", "sentinel-name-b")
 
 
@@ -341,9 +361,10 @@ _VETH = _veth_template()
 
 
 def new_veth(port: VethEnd, master: int, peer: VethEnd, peer_namespace: int, *, up: bool) -> bytearray:
-    """Return the message that creates a veth pair, with ``port`` in a local bridge and ``peer`` elsewhere.
+    """Return the netlink message that creates a veth pair, with ``port`` in a local bridge and ``peer`` in
+    another namespace.
 
-    The peer is created down, because the kernel refuses to set it up before both ends exist (ENOTCONN).
+    The peer is initially down, because the kernel refuses to bring it up before both ends exist (ENOTCONN).
     """
     pack = _U32.pack
     return _VETH.stamp(
@@ -365,7 +386,9 @@ def new_veth(port: VethEnd, master: int, peer: VethEnd, peer_namespace: int, *, 
 
 
 def neighbour(index: int, ip: Address, mac: str) -> bytes:
-    """Return the message that makes a permanent ARP or neighbour discovery entry (replacing any)."""
+    """Return the netlink message that adds a permanent ARP or neighbour discovery entry, replacing any
+    existing entry.
+    """
     message = ndmsg()
     message["family"] = socket.AF_INET if ip.version == 4 else socket.AF_INET6
     message["ifindex"] = index
@@ -389,11 +412,11 @@ def route(index: int, to: Address) -> bytes:
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class HostSettings:
-    """The settings of a host's interface. A ``force_igmp_version`` of 0 makes the kernel follow the querier.
+    """The kernel settings of a host's interface.
 
-    If ``ipv6`` is False, the interface gets no link-local address and therefore sends no MLD or
-    solicitations. ``ipv6`` must be None if the MTU is too small for IPv6, because the kernel then rejects
-    every IPv6 setting.
+    If ``force_igmp_version`` is 0, the kernel uses the querier's IGMP version. If ``ipv6`` is False, the
+    interface gets no link-local address and therefore sends no MLD messages or solicitations. ``ipv6`` must
+    be None if the MTU is too small for IPv6, because the kernel then rejects every IPv6 setting.
     """
 
     igmpv2_report_interval_ms: int = IGMPV2_REPORT_INTERVAL_MS
@@ -424,7 +447,9 @@ def _settings_template(index: int, *, ipv6: bool | None) -> Template:
 
 
 def host_settings(index: int, settings: HostSettings) -> bytearray:
-    """Return the message that sets a host's IGMP settings, and IPv6 link-local addresses on or off."""
+    """Return the netlink message that applies a host's IGMP settings and enables or disables IPv6 link-local
+    addresses.
+    """
     return _settings_template(index, ipv6=settings.ipv6).stamp(
         version=_U32.pack(settings.force_igmp_version),
         v2=_U32.pack(settings.igmpv2_report_interval_ms),
@@ -445,12 +470,15 @@ def _address_template(index: int, prefix_length: int, *, gone: bool) -> Template
 
 
 def address(index: int, interface: IPv4Interface, *, gone: bool = False) -> bytearray:
-    """Return the message that adds an IPv4 address and prefix length to a link, or removes it."""
+    """Return the netlink message that adds an IPv4 address to an interface or removes the address.
+
+    The address includes its prefix length.
+    """
     packed = interface.ip.packed
     return _address_template(index, interface.network.prefixlen, gone=gone).stamp(local=packed, here=packed)
 
 
 @cache
 def link_up(index: int) -> bytes:
-    """Return the cached message that sets a link up."""
+    """Return the netlink message that brings an interface up. The message is cached."""
     return set_link(index, up=True)

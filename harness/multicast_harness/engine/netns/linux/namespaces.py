@@ -20,7 +20,11 @@ from multicast_harness.net.sockets import system_calls
 from multicast_harness.net.sockets.system_calls import CLONE_NEWNET, unshare
 
 PREFERRED_FD_LIMIT = 65536
-"""Enough for the largest bridge (1023 ports), including the namespace, sockets and taps of every host."""
+"""The preferred limit on open file descriptors for a lab process.
+
+The limit is enough for the largest bridge (1023 ports), including the namespace, sockets and taps of every
+host.
+"""
 
 _NO_IPV6 = Path("/proc/sys/net/ipv6/conf/default/disable_ipv6")
 _BRIDGE_NETFILTER = Path("/proc/sys/net/bridge")
@@ -52,10 +56,11 @@ def create_namespace() -> int:
 
 @contextmanager
 def creating_namespaces() -> Iterator[Callable[[], int]]:
-    """Provide a function that creates a namespace, *leaves the thread in it* and returns its descriptor.
+    """Provide a function that creates a network namespace and returns its file descriptor.
 
-    Use this to create many namespaces, because a socket can be opened in each without switching back and
-    forth. The original namespace is restored when the block exits. The function raises HostError.
+    The function leaves the calling thread in the new namespace, and raises HostError on failure. Use this
+    context manager to create many namespaces, because a socket can be opened in each namespace without
+    switching back and forth. The original namespace is restored when the block exits.
     """
 
     def create() -> int:
@@ -92,9 +97,10 @@ def inside(fd: int) -> Iterator[None]:
 
 @contextmanager
 def switching_namespaces() -> Iterator[Callable[[int], None]]:
-    """Provide a function that moves the thread into a given namespace *and leaves it there*.
+    """Provide a function that moves the calling thread into a given network namespace.
 
-    Use this to visit many namespaces in sequence. The original namespace is restored when the block exits.
+    The thread stays in that namespace after the function returns. Use this context manager to visit many
+    namespaces in sequence. The original namespace is restored when the block exits.
     """
     home = current_namespace()
     try:
@@ -115,9 +121,9 @@ def quiet_namespace() -> None:
 
 
 def raise_fd_limit(needed: int = 0) -> int:
-    """Raise this process's soft limit of open files as far as allowed and return it.
+    """Raise this process's soft limit on open files as far as allowed, and return the new limit.
 
-    Raises HostError when the limit stays under ``needed``.
+    Raises HostError if the limit is still lower than ``needed``.
     """
     soft, hard = resource.getrlimit(resource.RLIMIT_NOFILE)
     if hard == resource.RLIM_INFINITY:

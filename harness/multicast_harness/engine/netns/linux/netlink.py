@@ -32,10 +32,15 @@ NLM_F_CREATE = 0x400
 NLM_F_APPEND = 0x800
 
 HEADER = struct.Struct("=IHHII")
-"""nlmsghdr: length with header, type, flags, sequence, port id."""
+"""The layout of the netlink message header (``struct nlmsghdr``): total length, type, flags, sequence number
+and port ID.
+"""
 
 MAX_BATCH_MESSAGES = 64
-"""Acknowledgements of one batch must fit the default receive buffer (208 KiB, about 1 KiB each)."""
+"""The maximum number of netlink requests that are sent in one batch.
+
+The acknowledgements of a batch, about 1 KiB each, must fit in the default receive buffer of 208 KiB.
+"""
 MAX_BATCH_BYTES = 64 * 1024
 NOTIFICATION_BUFFER = 8 << 20
 
@@ -59,11 +64,18 @@ _DUMP_TRIES = 16
 _RECEIVE_BYTES = 1 << 18
 
 RequestDescription = str | Sequence[str]
-"""A description of a batch for error messages: either one phrase, or one phrase per message."""
+"""A description of a batch of netlink requests, for use in error messages.
+
+The description is either one phrase for the whole batch, or one phrase per request.
+"""
 
 
 class RefusedError(HostRefusedError):
-    """The kernel rejected message ``index`` of a batch with ``errno``. An index of None means the batch."""
+    """Raised when the kernel rejects a netlink request with the error ``errno``.
+
+    ``index`` is the position of the rejected message in its batch, or None if the kernel rejected the whole
+    batch.
+    """
 
     def __init__(self, text: str, number: int, index: int | None = None, needs: str = ANOTHER_KERNEL) -> None:
         self.errno = number
@@ -76,7 +88,10 @@ class NotificationsLostError(LabError):
 
 
 def attributes(data: bytes, start: int, end: int) -> Iterator[tuple[int, int, int]]:
-    """Yield (type without flags, start of payload, end of payload) of the attributes in data[start:end]."""
+    """Yield the netlink attributes in ``data[start:end]``.
+
+    Each item contains the attribute type without its flag bits, and the start and end offsets of the payload.
+    """
     while start + 4 <= end:
         length, kind = struct.unpack_from("=HH", data, start)
         if length < 4:
@@ -86,7 +101,11 @@ def attributes(data: bytes, start: int, end: int) -> Iterator[tuple[int, int, in
 
 
 def split(data: bytes) -> Iterator[tuple[int, int, int, bytes]]:
-    """Yield (type, flags, sequence, message with its header) of each message in a received datagram."""
+    """Split a received datagram into netlink messages.
+
+    Each item contains the message's type, flags and sequence number, and the complete message including its
+    header.
+    """
     start = 0
     while start + HEADER.size <= len(data):
         length, kind, flags, sequence, _ = HEADER.unpack_from(data, start)
@@ -147,7 +166,8 @@ class NetlinkSocket:
         """Send nftables messages as one atomic nfnetlink batch.
 
         The messages do not need NLM_F_ACK, because errors are always reported. Raises RefusedError for the
-        first rejected message, with the required kernel feature ``needs`` as the suggested fix.
+        first rejected message. ``needs`` names the required kernel feature, and appears in the error as the
+        suggested fix.
         """
         begin, end = _batch_frame(_NFNL_BATCH_BEGIN), _batch_frame(_NFNL_BATCH_END)
         first = self._send((begin, *messages, end))
@@ -160,7 +180,10 @@ class NetlinkSocket:
             raise _refusal(number, text, index if known else None, len(messages), what, needs)
 
     def portions(self, messages: Sequence[bytes]) -> list[Sequence[bytes]]:
-        """Split messages, in order, into the fewest transactions that fit the send buffer."""
+        """Split netlink messages into as few transactions as possible, each of which fits the send buffer.
+
+        The order of the messages is preserved.
+        """
         frames = 2 * len(_batch_frame(_NFNL_BATCH_BEGIN))
         room = self._room_for(frames + sum(map(len, messages)))
         found: list[Sequence[bytes]] = []
@@ -205,7 +228,10 @@ class NetlinkSocket:
         )
 
     def subscribe(self, *groups: int) -> None:
-        """Subscribe to notification groups (RTNLGRP_*). Use a dedicated socket for this."""
+        """Subscribe to netlink notification groups (RTNLGRP_*).
+
+        Use a dedicated socket for notifications.
+        """
         try:
             self._socket.setsockopt(socket.SOL_SOCKET, _SO_RCVBUFFORCE, NOTIFICATION_BUFFER)
         except PermissionError:
@@ -218,10 +244,10 @@ class NetlinkSocket:
             self._socket.setsockopt(_SOL_NETLINK, _NETLINK_ADD_MEMBERSHIP, group)
 
     def receive(self) -> tuple[bytes, ...]:
-        """Return all pending notifications, including their headers.
+        """Return all pending netlink notifications, including their headers.
 
-        Raises NotificationsLostError if the kernel dropped any. The queued notifications are then discarded
-        too, because a new dump supersedes them.
+        Raises NotificationsLostError if the kernel dropped any notifications. The queued notifications are
+        then discarded too, because a new dump supersedes them.
         """
         try:
             return tuple(message for _, _, _, message in self._queued())
@@ -232,7 +258,10 @@ class NetlinkSocket:
             raise NotificationsLostError("netlink: notifications were lost; dump the state again") from error
 
     def _discard_queued(self) -> None:
-        """Empty the receive queue. The kernel keeps dropping notifications until it is empty."""
+        """Empty the socket's receive queue after an overflow.
+
+        The kernel keeps dropping notifications until the queue is empty.
+        """
         while True:
             try:
                 self._socket.recv(1, socket.MSG_DONTWAIT)
@@ -243,7 +272,10 @@ class NetlinkSocket:
                     raise
 
     def _room_for(self, size: int) -> int:
-        """Return the maximum send size, after trying to grow the buffer to ``size`` if necessary."""
+        """Return the maximum number of bytes that the netlink socket can send at once.
+
+        If the send buffer is smaller than ``size``, first try to enlarge the buffer.
+        """
         room = self._socket.getsockopt(socket.SOL_SOCKET, socket.SO_SNDBUF) - _SEND_OVERHEAD
         if room >= size:
             return room

@@ -19,25 +19,28 @@ from multicast_harness.engine.netns.linux.netlink import NLM_F_APPEND, NLM_F_CRE
 
 NFPROTO_NETDEV = 5
 NFPROTO_BRIDGE = 7
-"""Families of tables (linux/netfilter.h)."""
+"""The number of the nftables bridge table family (linux/netfilter.h)."""
 DROP = 0
 ACCEPT = 1
 _GOTO = -4
 _SUBSYSTEM = 10
-"""NFNL_SUBSYS_NFTABLES of linux/netfilter/nfnetlink.h."""
+"""The nfnetlink subsystem number of nftables (NFNL_SUBSYS_NFTABLES in linux/netfilter/nfnetlink.h)."""
 _HEADER = struct.Struct("=IHHIIBBH")
 """The message header: struct nlmsghdr followed by struct nfgenmsg."""
 _ATTRIBUTE = struct.Struct("=HH")
 _LIST_ELEM = 1
 _VERDICT = 2
-"""NFTA_LIST_ELEM and NFTA_DATA_VERDICT."""
+"""The netlink attribute number of an nftables verdict (NFTA_DATA_VERDICT)."""
 _BYTEORDER_HTON = 1
 _NG_RANDOM = 1
 _LOOKUP_INVERTED = 1
 _LIMIT_INVERTED = 1
 _HOUR_S = 3600
 _ELEMENTS_A_MESSAGE = 1000
-"""An attribute holds at most 65535 octets, and an element with a long key takes 60."""
+"""The maximum number of nftables set elements in one netlink message.
+
+An attribute holds at most 65535 octets, and an element with a long key takes 60 octets.
+"""
 
 Value = int | str | bytes | None
 Expression = bytes
@@ -56,7 +59,9 @@ class _Message(IntEnum):
 
 
 class Regs(IntEnum):
-    """The 16-octet registers, and the 4-octet registers that alias the same memory."""
+    """The nftables registers: the 16-octet registers, and the 4-octet registers that alias the
+    same memory.
+    """
 
     NFT_REG_VERDICT = 0
     NFT_REG_1 = 1
@@ -77,7 +82,7 @@ class Cmp(IntEnum):
 
 
 class Meta(IntEnum):
-    """Keys for packet metadata."""
+    """The keys of the nftables ``meta`` expression, which loads packet metadata."""
 
     NFT_META_LEN = 0
     NFT_META_PROTOCOL = 1
@@ -89,7 +94,10 @@ class Meta(IntEnum):
 
 
 class Hook(IntEnum):
-    """The hooks that call a chain. Each family numbers its hooks separately."""
+    """The netfilter hooks to which a chain can be attached.
+
+    Each address family numbers its hooks separately.
+    """
 
     PREROUTING = 0
     FORWARD = 2
@@ -98,7 +106,10 @@ class Hook(IntEnum):
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class SetKind:
-    """A set definition. ``key_type`` and ``byte_order`` only affect how nft(8) prints the keys."""
+    """The definition of an nftables set.
+
+    ``key_type`` and ``byte_order`` affect only how nft(8) prints the keys.
+    """
 
     name: str
     key_length: int
@@ -118,7 +129,11 @@ class Base(IntEnum):
 
 
 def attribute(number: int, value: int | str | bytes) -> bytes:
-    """Encode an attribute from a 32-bit integer (in network order), a string, or bytes such as a nest."""
+    """Encode a netlink attribute.
+
+    The value is a 32-bit integer, which is encoded in network byte order, a string, or raw bytes such as
+    nested attributes.
+    """
     if isinstance(value, int):
         value = struct.pack(">I", value & 0xFFFFFFFF)
     elif isinstance(value, str):
@@ -135,7 +150,10 @@ def attributes(*values: Value) -> bytes:
 
 
 def expression(name: str, *values: Value) -> Expression:
-    """Encode an expression from its name and its attributes in numerical order."""
+    """Encode an nftables expression from its name and its attribute values.
+
+    The values must be given in the order of their attribute numbers.
+    """
     return attribute(_LIST_ELEM, attributes(name, attributes(*values)))
 
 
@@ -145,18 +163,25 @@ def value(data: bytes) -> bytes:
 
 
 def meta(key: Meta) -> Expression:
-    """Load packet metadata, such as the protocol, length or interface."""
+    """Return an nftables expression that loads packet metadata, such as the protocol, length or interface."""
     return expression("meta", Regs.NFT_REG_1, key)
 
 
 def payload(field: tuple[int, int], register: Regs = Regs.NFT_REG_1, base: Base = Base.NETWORK) -> Expression:
-    """Load the packet octets at (offset, length), relative to the header ``base``."""
+    """Return an nftables expression that loads a field of the packet into a register.
+
+    ``field`` is an (offset, length) pair in octets. The offset is relative to the header that ``base``
+    selects.
+    """
     offset, length = field
     return expression("payload", register, base, offset, length)
 
 
 def compare(data: bytes, op: Cmp = Cmp.NFT_CMP_EQ) -> Expression:
-    """Match if register 1 compares as specified with ``data``, which is in network byte order."""
+    """Return an nftables expression that compares register 1 with ``data`` using the operator ``op``.
+
+    ``data`` must be in network byte order.
+    """
     return expression("cmp", Regs.NFT_REG_1, op, value(data))
 
 
@@ -167,23 +192,35 @@ def mask(data: bytes) -> Expression:
 
 
 def to_network_order() -> Expression:
-    """Convert register 1 to network byte order, for comparing a result of ``meta`` or ``random_below``."""
+    """Return an nftables expression that converts register 1 to network byte order.
+
+    The conversion is needed before a result of ``meta`` or ``random_below`` is compared.
+    """
     return expression("byteorder", Regs.NFT_REG_1, Regs.NFT_REG_1, _BYTEORDER_HTON, 4, 4)
 
 
 def random_below(limit: int) -> Expression:
-    """Load a random number from 0 to ``limit`` (exclusive). The kernel's generator cannot be seeded."""
+    """Return an nftables expression that loads a random number from 0 to ``limit`` (exclusive).
+
+    The kernel's random number generator cannot be seeded.
+    """
     return expression("numgen", Regs.NFT_REG_1, limit, _NG_RANDOM, 0)
 
 
 def in_set(name: str, *, inverted: bool = False) -> Expression:
-    """Match if the key starting at register 1 is in a set of the same table, or is not if ``inverted``."""
+    """Return an nftables expression that matches if the named set contains the key that starts at register 1.
+
+    The set must be in the same table as the rule. With ``inverted``, the expression matches if the set does
+    not contain the key.
+    """
     flags = _LOOKUP_INVERTED if inverted else None
     return expression("lookup", name, Regs.NFT_REG_1, None, None, flags)
 
 
 def faster_than(rate_per_s: float, burst: int) -> Expression:
-    """Match packets that exceed a rate, after allowing a burst of ``burst`` packets."""
+    """Return an nftables expression that matches packets above a rate limit, after allowing a burst of
+    ``burst`` packets.
+    """
     whole = rate_per_s == int(rate_per_s)
     rate, unit_s = (round(rate_per_s), 1) if whole else (round(rate_per_s * _HOUR_S), _HOUR_S)
     long = struct.Struct(">Q").pack
@@ -191,14 +228,15 @@ def faster_than(rate_per_s: float, burst: int) -> Expression:
 
 
 def verdict(code: int) -> Expression:
-    """End the chain with the verdict DROP or ACCEPT."""
+    """Return an nftables expression that ends the chain with the verdict DROP or ACCEPT."""
     return expression("immediate", Regs.NFT_REG_VERDICT, attribute(_VERDICT, attributes(code)))
 
 
 def send_by(device: int) -> Rule:
-    """End the chain by forwarding the packet to another device (ifindex). The sender sees success.
+    """Return nftables expressions that end the chain by forwarding the packet to another interface.
 
-    This is only valid on hooks of the netdev family.
+    ``device`` is the interface index. The sender's system call still succeeds. These expressions are valid
+    only on hooks of the netdev family.
     """
     return (
         expression("immediate", Regs.NFT_REG_1, value(struct.pack("=I", device))),
@@ -207,7 +245,10 @@ def send_by(device: int) -> Rule:
 
 
 def go_to(chain: str) -> Expression:
-    """Continue in another chain without returning. Packets that match no rule get the hook's policy."""
+    """Return an nftables ``goto`` expression, which continues in another chain without returning.
+
+    The hook's default policy applies to packets that match no rule in that chain.
+    """
     return expression("immediate", Regs.NFT_REG_VERDICT, attribute(_VERDICT, attributes(_GOTO, chain)))
 
 
@@ -221,12 +262,18 @@ def message(kind: int, family: int, body: bytes, flags: int = 0) -> bytes:
 
 
 def new_table(family: int, name: str) -> bytes:
-    """Return the message that creates a table. It fails with EEXIST if the table exists."""
+    """Return the netlink message that creates an nftables table.
+
+    The kernel rejects the message with EEXIST if the table already exists.
+    """
     return message(_Message.NEW_TABLE, family, attributes(name), NLM_F_CREATE | NLM_F_EXCL)
 
 
 def del_table(family: int, name: str) -> bytes:
-    """Return the message that deletes a table and its contents. It fails with ENOENT if there is none."""
+    """Return the netlink message that deletes an nftables table and its contents.
+
+    The kernel rejects the message with ENOENT if the table does not exist.
+    """
     return message(_Message.DEL_TABLE, family, attributes(name))
 
 
@@ -238,7 +285,10 @@ def new_chain(
     priority: int = 0,
     device: str | None = None,
 ) -> bytes:
-    """Return the message that creates a chain. With ``hook``, it is a base chain with an accept policy."""
+    """Return the netlink message that creates an nftables chain.
+
+    If ``hook`` is given, the chain is a base chain with an accept policy.
+    """
     called: tuple[Value, ...] = ()
     if hook is not None:
         called = (attributes(hook, priority, device), ACCEPT, None, "filter")
@@ -267,7 +317,10 @@ def new_set(family: int, table: str, number: int, kind: SetKind) -> bytes:
 
 
 class Elements:
-    """Builds messages that add or delete elements of one set, by copying a pre-encoded element."""
+    """Builds the netlink messages that add or delete elements of one nftables set.
+
+    Each element is produced by copying a pre-encoded template.
+    """
 
     def __init__(self, family: int, table: str, kind: SetKind, *, add: bool) -> None:
         key = bytes(kind.key_length)
@@ -278,7 +331,10 @@ class Elements:
         self._element = element[: len(element) - len(key) - len(self._padding)]
 
     def messages(self, keys: Sequence[bytes]) -> list[bytes]:
-        """Return the messages for the given keys, or an empty list if there are no keys."""
+        """Return the netlink messages that add or delete the set elements with the given keys.
+
+        The list is empty if there are no keys.
+        """
         found = []
         between = self._padding + self._element
         for first in range(0, len(keys), _ELEMENTS_A_MESSAGE):

@@ -1,4 +1,4 @@
-"""IPv4 and IPv6 sockets for lab hosts: senders, receivers, group memberships and taps.
+"""IPv4 and IPv6 sockets for lab hosts: senders, receivers, group memberships and packet capture sockets.
 
 Every function operates in the current thread's network namespace and propagates OSError from the kernel.
 """
@@ -19,12 +19,14 @@ from multicast_harness.net.wire.membership import Address
 from multicast_harness.plan.types.model import PlanHost
 
 INTERFACE = "eth0"
-"""The name of a host's interface, unless its node has several."""
+"""The name of a lab host's network interface. A node with several interfaces uses other names."""
 INTERFACE_INDEX = 1000
-"""The index of a host's interface. Further interfaces of a node count down from it.
+"""The interface index of a host's first interface.
 
-Low indexes are avoided because kernel modules may add devices (sit0, tunl0, ...) to a new namespace, numbered
-from 2.
+A node's additional interfaces use successively lower indexes.
+
+Low indexes are avoided because kernel modules may add devices (sit0, tunl0, ...) to a new namespace, and
+those devices are numbered from 2.
 """
 MAX_SOURCES_PER_SOCKET = {4: 10, 6: 64}
 """The default number of source filters per socket: net.ipv4.igmp_max_msf and net.ipv6.mld_max_msf.
@@ -44,9 +46,9 @@ def index_of(host: PlanHost) -> int:
 
 
 def open_sender(version: int, hops: int, index: int, port: int = 0) -> socket.socket:
-    """Open a socket that sends multicast through an interface with a TTL of ``hops`` and no loopback.
+    """Open a socket that sends multicast through an interface, with a TTL of ``hops`` and loopback disabled.
 
-    Other sockets may share the source ``port``. A port of 0 selects any port.
+    Other sockets may share the source ``port``. If ``port`` is 0, the kernel selects a port.
     """
     sock = socket.socket(_FAMILIES[version], socket.SOCK_DGRAM | socket.SOCK_NONBLOCK)
     if port:
@@ -68,9 +70,10 @@ def open_raw_sender(version: int, index: int) -> socket.socket:
 
 
 def open_receiver(address: Address, port: int, index: int) -> socket.socket:
-    """Open a socket bound to a group or local address, without joining any group.
+    """Open a UDP socket that is bound to a group address or a local address, without joining any group.
 
-    Other sockets may also bind a group address or 0.0.0.0, just as corosync lets mcfirst run alongside it.
+    If the address is a group address or 0.0.0.0, other sockets may bind the same address and port. corosync
+    allows this too, so that mcfirst can run alongside it.
     """
     sock = socket.socket(_FAMILIES[address.version], socket.SOCK_DGRAM | socket.SOCK_NONBLOCK)
     grow_buffer(sock)
@@ -91,7 +94,11 @@ def change_membership(
     joined: bool,
     sources: Iterable[Address] | None,
 ) -> None:
-    """Join or leave a group for the given sources, or any source if None. ``via`` has the host's address."""
+    """Join or leave a multicast group on a socket.
+
+    The membership applies to the given ``sources``, or to any source if ``sources`` is None. ``via`` selects
+    the interface and must contain the host's address.
+    """
     if sources is None:
         groups.change_membership(sock, group, InterfaceSelector(index=via.index), joined=joined)
         return
@@ -111,10 +118,12 @@ def allow_memberships(count: int) -> None:
 
 
 def announce(interface: str) -> None:
-    """Broadcast one datagram so that the switches learn a host's MAC address before it receives traffic.
+    """Broadcast one datagram so that the switches learn a host's MAC address before the host receives
+    traffic.
 
-    Neighbour entries in a lab are permanent, so there is no address resolution to learn from. Without this,
-    unicast to a host that has never transmitted would be flooded to every port.
+    Neighbour entries in a lab are permanent, so there is no address resolution traffic from which the
+    switches could learn. Without the broadcast, unicast to a host that has never transmitted would be flooded
+    to every port.
     """
     with socket.socket(socket.AF_INET, socket.SOCK_DGRAM) as sock:
         sock.setsockopt(socket.SOL_SOCKET, socket.SO_BROADCAST, 1)
@@ -138,16 +147,17 @@ def overflows() -> int:
 
 
 def frames_received(interfaces: Iterable[str]) -> int:
-    """Return how many frames these interfaces in the current namespace have received."""
+    """Return the number of frames that the given interfaces in the current namespace have received."""
     lines = Path("/proc/thread-self/net/dev").read_text(encoding="ascii").splitlines()[2:]
     counts = {name.strip(): row.split() for name, _, row in (line.partition(":") for line in lines)}
     return sum(int(counts[name][1]) for name in interfaces)
 
 
 def open_tap(version: int, interface: str) -> socket.socket:
-    """Open a socket that captures all incoming multicast datagrams of an IP version on an interface.
+    """Open a packet socket that captures an interface's incoming IPv4 or IPv6 multicast datagrams.
 
-    Group membership is irrelevant. Captured packets start at the IP header and are truncated to 128 bytes.
+    Datagrams are captured whether or not the host has joined their group. Captured packets start at the IP
+    header and are truncated to 128 bytes.
     """
     ethertype, program = _TAPS[version]
     sock = socket.socket(socket.AF_PACKET, socket.SOCK_DGRAM | socket.SOCK_NONBLOCK, 0)
@@ -158,7 +168,7 @@ def open_tap(version: int, interface: str) -> socket.socket:
 
 
 def payload_at(packet: bytes, version: int) -> int:
-    """Return the offset of the UDP payload in a packet read from a tap."""
+    """Return the offset of the UDP payload in an IP packet that was read from a packet capture socket."""
     if version == 4:
         return (packet[0] & 0x0F) * 4 + _UDP_HEADER
     fragment = _FRAGMENT_HEADER if packet[6] == ipv6.PROTOCOL_FRAGMENT else 0

@@ -25,7 +25,10 @@ CAP_SYS_ADMIN = 21
 _NEEDED = 1 << CAP_NET_ADMIN | 1 << CAP_NET_RAW | 1 << CAP_SYS_ADMIN
 
 Read = Callable[[str], str | None]
-"""Returns a file's text, or None if it is missing. Tests substitute it to simulate other hosts."""
+"""A function that returns a file's text, or None if the file is missing.
+
+Tests substitute their own function to simulate other hosts.
+"""
 
 
 _TRIAL = """\
@@ -53,10 +56,11 @@ def has_capabilities(read: Read = read_text) -> bool:
 
 
 def isolate() -> None:
-    """Leave the host's network namespace, using a user namespace if this process lacks capabilities.
+    """Move this process out of the host's network namespace.
 
-    Afterwards, labs can be built and even a bug in them cannot affect the host's interfaces. Raises HostError
-    with a suggested fix if the host does not allow it.
+    A user namespace is used if the process lacks the required capabilities. Afterwards the process can build
+    labs, and even a bug in a lab cannot affect the host's interfaces. Raises HostError with a suggested fix
+    if the host does not allow the isolation.
     """
     if not has_capabilities():
         enter_user_namespace()
@@ -86,9 +90,10 @@ def check_isolation() -> None:
 
 
 def _can_reenter_namespace() -> bool:
-    """Return whether this process may re-enter its network namespace.
+    """Return whether this process is permitted to re-enter its current network namespace.
 
-    Root in a user namespace may not if the network namespace belongs to another user namespace.
+    Even root in a user namespace lacks this permission if the network namespace belongs to another user
+    namespace.
     """
     home = current_namespace()
     try:

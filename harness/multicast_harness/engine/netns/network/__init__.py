@@ -1,1 +1,1 @@
-"""Assembly of a lab's devices from a plan, and the limits of this backend."""
+"""Assembly of a lab's devices from a plan, and the limits of the ``netns`` backend."""

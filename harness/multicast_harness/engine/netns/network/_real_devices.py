@@ -1,6 +1,7 @@
-"""Decide which VLAN bridges and LACP bundles of a plan a lab builds as kernel devices, and report the choice.
+"""Decide which VLAN-aware bridges and LACP bundles a lab builds as kernel devices, and report the decision.
 
-Everything else is emulated: each VLAN is a separate bridge, and a bundle is a single link.
+The remaining bridges and bundles are emulated: each VLAN becomes a separate bridge, and each bundle becomes a
+single link.
 """
 
 from __future__ import annotations
@@ -25,26 +26,37 @@ _LINK_CHANGES = frozenset({ActionKind.LINK_DOWN, ActionKind.LINK_UP})
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class _Bundle:
-    """An LACP bundle between two devices, with the ends of the planned link in each of its VLANs."""
+    """An LACP bundle between two devices.
+
+    The plan represents a bundle as one link per VLAN, and ``ends`` contains the ends of those links.
+    """
 
     name: str
     members: int
     ends: frozenset[End]
     trunk: End | None
-    """The port of a real VLAN bridge at which the bundle carries tags."""
+    """The trunk port on which the bundle carries tagged frames, if the bundle ends at a VLAN-aware kernel
+    bridge.
+    """
 
 
 class RealDevices:
-    """The choice for one plan. ``possible`` is false if the lab's wiring cannot build such devices."""
+    """Decides which VLAN-aware bridges and LACP bundles of a plan are built as kernel devices instead of
+    being emulated.
+
+    ``possible`` is False if the lab's wiring implementation cannot build these kernel devices.
+    """
 
     def __init__(self, plan: Plan, *, possible: bool = True) -> None:
         self._plan = plan
         self._possible = possible
         self._bridge_reasons: dict[str, str] = {}
-        """Why each bridge is emulated, or an empty string if it is real."""
+        """The reason why each VLAN-aware bridge is emulated, or an empty string if the bridge is built as a
+        kernel device.
+        """
         self._bundle_reasons: dict[str, str] = {}
         self.vlans: dict[str, tuple[PlanSwitch, ...]] = {}
-        """The VLANs of each real bridge."""
+        """The VLANs of each bridge that is built as a VLAN-aware kernel bridge, keyed by bridge name."""
         self._members: dict[End, int] = {}
         groups: dict[str, list[PlanSwitch]] = {}
         for switch in plan.switches:
@@ -62,11 +74,14 @@ class RealDevices:
                 )
 
     def members(self, switch: str, port: str) -> int:
-        """Return the number of member links if the planned link at a port is a real bundle, or 0."""
+        """Return the number of member links in the LACP bundle on a switch port.
+
+        Return 0 if the port's link is not built as a kernel bond.
+        """
         return self._members.get((switch, port), 0)
 
     def bridges(self) -> Iterator[VlanBridge]:
-        """Yield the specification of each real bridge."""
+        """Yield the specification of each bridge that is built as a VLAN-aware kernel bridge."""
         for name, vlans in self.vlans.items():
             lanes: dict[str, list[Lane]] = {}
             ports: dict[str, Port] = {}
@@ -93,7 +108,9 @@ class RealDevices:
             )
 
     def remarks(self) -> Iterator[str]:
-        """Yield the sentences that tell the user which devices were real and which were emulated."""
+        """Yield messages for the user that state which bridges and LACP bundles are kernel devices and which
+        are emulated.
+        """
         for kind, real, reasons in (
             ("Linux bridges with VLANs", "kernel bridges with 802.1Q tags", self._bridge_reasons),
             ("LACP bundles", "kernel bonds", self._bundle_reasons),
@@ -116,7 +133,10 @@ class RealDevices:
         return ""
 
     def _fits_one_bridge(self, vlans: Sequence[PlanSwitch]) -> bool:
-        """Return whether the VLANs agree on the bridge-wide settings at all times, and restart together."""
+        """Return whether one kernel bridge can implement all the given VLANs.
+
+        The VLANs must have the same bridge-wide settings at all times, and must restart together.
+        """
         current = {switch.name: dict(switch.behaviour) for switch in vlans}
         actions = (action for action in self._plan.actions if action.target in current)
         for _, together in groupby(actions, key=lambda action: action.at_s):
@@ -132,7 +152,7 @@ class RealDevices:
         return _agree(vlans, current)
 
     def _splits_a_port(self, vlans: Sequence[PlanSwitch]) -> bool:
-        """Return whether the links of a port are ever up in only some of its VLANs."""
+        """Return whether a bridge port is ever up in some of its VLANs while it is down in others."""
         up = {(switch.name, port.name): True for switch in vlans for port in switch.ports}
         up |= {
             end: False for link in self._plan.links if not link.up for end in (link.a, link.b) if end in up
@@ -150,7 +170,11 @@ class RealDevices:
     # --- bundles --------------------------------------------------------------------------------------------
 
     def _bundles(self) -> Iterator[_Bundle]:
-        """Yield each LACP bundle once, although it has two ends and one planned link per VLAN."""
+        """Yield each LACP bundle in the plan.
+
+        A bundle is yielded only once, although it has two ends and the plan contains a separate link for each
+        of its VLANs.
+        """
         chassis = {switch.name: switch.chassis for switch in self._plan.switches}
         links: dict[frozenset[End], list[tuple[PlanSwitch, Port]]] = {}
         for switch in self._plan.switches:
@@ -194,7 +218,9 @@ class RealDevices:
         return ""
 
     def _is_plain_link(self, bundle: _Bundle) -> bool:
-        """Return whether a bundle is one planned link, between hosts and switches that use a bridge."""
+        """Return whether an LACP bundle corresponds to a single link in the plan, and connects only hosts or
+        bridge-based switches.
+        """
         plan = self._plan
         unbridged = {switch.name for switch in plan.switches if switch.data_plane is DataPlane.OPENVSWITCH}
         unbridged |= {name for vxlan in plan.vxlans for name in (vxlan.name, *vxlan.on_port)}
@@ -207,7 +233,11 @@ def _is_trunk(vlans: Sequence[PlanSwitch], name: str) -> bool:
 
 
 def _agree(vlans: Sequence[PlanSwitch], current: Mapping[str, Mapping[Dialect, SnoopingConfig]]) -> bool:
-    """Return whether the settings that the kernel has only for the bridge or for a port are consistent."""
+    """Return whether the VLANs of a bridge have the same values for the settings that the kernel cannot set
+    per VLAN.
+
+    The kernel stores these settings per bridge or per port.
+    """
     values: dict[object, set[object]] = {}
     for switch in vlans:
         for dialect, behaviour in current[switch.name].items():

@@ -1,7 +1,7 @@
-"""The devices of a lab: the fabric of namespaces and links, and the drivers on its switches and hosts.
+"""The devices of a lab: its network namespaces and links, and the drivers on its switches and hosts.
 
-This is the only place that maps device names to file descriptors and knows which switches are emulated and
-which are kernel bridges. All other code accesses devices through it.
+This is the only module that maps device names to file descriptors and knows which switches are emulated and
+which are kernel bridges. All other code accesses devices through this module.
 """
 
 from __future__ import annotations
@@ -64,17 +64,26 @@ from multicast_harness.plan.types.tools import PlanTool
 from multicast_harness.scenario.profiles import DataPlane
 
 _STACK_SOCKET = -1
-"""Used instead of a stream number for groups that the network stack joins itself."""
+"""A placeholder stream number for the groups that a host's network stack joins automatically."""
 _FIRST_QUERY_TIMEOUT_S = 0.1
-"""The time limit for a Linux bridge's first query, which is sent on the next kernel tick."""
+"""The time, in seconds, to wait for a Linux bridge's first query.
+
+The bridge sends that query on the next kernel tick.
+"""
 _CARRIER_TIMEOUT_S = 0.2
 """The time limit for the kernel to detect a carrier on a busy host (measured: 0.5 ms on an idle host)."""
 _POLL_INTERVAL_S = 0.0005
-"""The polling interval for the carrier. Sleeping leaves the CPU free for the kernel to detect it."""
+"""The interval, in seconds, for polling a port's carrier state.
+
+Sleeping between polls leaves the CPU free for the kernel to detect the carrier.
+"""
 _CLOCK_MONOTONIC_COARSE = 6
 """CLOCK_MONOTONIC_COARSE from linux/time.h, which advances once per kernel tick."""
 _TICKS_UNTIL_FIRED = 2
-"""A tick may be imminent, so a timer set for the next tick is only certain to have fired after two."""
+"""The number of kernel ticks to wait until a timer that was set for the next tick has certainly fired.
+
+Two ticks are needed because a tick may be imminent when the timer is set.
+"""
 
 
 class SwitchDriver(Protocol):
@@ -86,19 +95,26 @@ class SwitchDriver(Protocol):
         """Start the switch."""
 
     def knows(self, group: Address, port: str, sources: tuple[Address, ...] = ()) -> bool:
-        """Return whether a port is a member of a group for these sources, or does not need to be one."""
+        """Return whether a switch port is ready to receive a group from the given sources.
+
+        A port is ready if it is a member of the group, or if no membership is required, for example because
+        snooping is off.
+        """
 
     def configure(self, behaviour: SnoopingConfig) -> None:
-        """Apply new settings, which are given in scenario seconds."""
+        """Apply new snooping settings to the switch. Times in the settings are in scenario seconds."""
 
     def port_changed(self, port: str, *, up: bool) -> None:
         """Handle a port going down or coming up."""
 
     def restart(self) -> None:
-        """Clear all tables and restart."""
+        """Clear all of the switch's tables and restart the switch."""
 
     def keep_reports_from_nodes(self, kept: bool) -> None:
-        """Stop forwarding reports to nodes, or restore the configured behaviour."""
+        """Stop or resume forwarding membership reports to nodes.
+
+        When forwarding resumes, the switch follows its configured behaviour.
+        """
 
     def topology_changed(self) -> None:
         """Handle a spanning tree topology change."""
@@ -111,7 +127,10 @@ class SwitchDriver(Protocol):
 
 
 class Devices:
-    """Builds, controls and removes every part of a lab except its traffic."""
+    """Builds, controls and removes the switches, hosts and links of a lab.
+
+    Test traffic is handled elsewhere.
+    """
 
     def __init__(
         self, plan: Plan, loop: Loop, clock: Clock, emit: Emit, wiring: MakeWiring = VethWiring
@@ -143,7 +162,7 @@ class Devices:
     def build(self) -> None:
         """Create the namespaces and links, wait until the ports forward, and attach the device drivers.
 
-        Host firewalls are then set up with the real firewall tools. They add no rules to switches.
+        Host firewalls are then set up with the real firewall tools. These tools add no rules to the switches.
         """
         self._fabric.build()
         for text in self._real.remarks():
@@ -164,7 +183,11 @@ class Devices:
         self._snoop()
 
     def _bring_up_standby_links(self) -> None:
-        """Bring up the standby links of bonds. They would form loops before the bonds have their rules."""
+        """Bring up the standby links of bonds.
+
+        This must happen after the bonds' filter rules are installed, because the links would otherwise form
+        loops.
+        """
         links = [link for link in self._plan.links if link.up and link.blocked]
         for link in links:
             self._fabric.set_link(*link.a, up=True)
@@ -188,7 +211,11 @@ class Devices:
             self._loop.poll(tick_s)
 
     def _create_host_helpers(self) -> None:
-        """Create the per-host helpers: queriers, emulated stacks, forgers and failover reporters."""
+        """Create the helper objects that send packets on behalf of each host.
+
+        The helpers are queriers, emulated IGMP and MLD stacks, senders of forged frames, and senders of
+        membership reports after a bond failover.
+        """
         forging = {action.target for action in self._plan.actions if action.kind is ActionKind.FORGE}
         behind_bonds = {
             name for switch in self._plan.switches if switch.is_bond for name in self._behind(switch.name)
@@ -236,7 +263,9 @@ class Devices:
         return EmulatedBridgeVlan(switch, namespace, self._loop, self._clock, self._emit)
 
     def _bring_up_open_vswitches(self) -> None:
-        """Start all Open vSwitch daemons together, and disable checksum offload on hosts as they require."""
+        """Start all Open vSwitch daemons together, and disable checksum offload on the hosts, as Open vSwitch
+        requires.
+        """
         drivers = [driver for driver in self._switches.values() if isinstance(driver, OpenVSwitch)]
         bring_up([(driver.vswitchd, driver.settings()) for driver in drivers])
         for host in self._plan.hosts if drivers else ():
@@ -249,9 +278,11 @@ class Devices:
         return tuple(process for driver in drivers for process in driver.vswitchd.processes)
 
     def start(self, names: frozenset[str] | None = None) -> None:
-        """Start the given switches (default: all) and the initial queriers attached to them.
+        """Start the given switches, and the initially enabled queriers on the hosts attached to those
+        switches.
 
-        The start order ensures that every switch receives the first query.
+        By default, all switches are started. The start order ensures that every switch receives the first
+        query.
         """
         if names is None:
             names = frozenset(switch.name for switch in self._plan.switches)
@@ -268,14 +299,14 @@ class Devices:
                 self._queriers[querier].start()
 
     def announce_over_vxlans(self) -> None:
-        """Send one broadcast from each host behind a VXLAN, so that the hypervisors learn its location."""
+        """Send one broadcast from each host on a VXLAN, so that the hypervisors learn where each host is."""
         behind = (host for host in self._plan.hosts if host.switch not in self._plan.carriers)
         for host in behind if self._vxlans else ():
             with self.enter_host(host.name):
                 announce(host.interface)
 
     def close(self) -> None:
-        """Remove everything in reverse order of creation."""
+        """Remove all of the lab's devices in reverse order of creation."""
         if self._routers is not None:
             self._routers.close()
         for owned in (self._queriers, self._emulated, self._forgers, self._bonded):
@@ -306,7 +337,9 @@ class Devices:
         return inside(self._fabric.switch_fd(name))
 
     def link_interface(self, switch: str, port: str) -> tuple[int, str]:
-        """Return the namespace and name of the interface that has a port's frames in one VLAN."""
+        """Return the namespace descriptor and the name of the interface that carries a switch port's frames
+        for one VLAN.
+        """
         return self._fabric.link_interface(switch, port)
 
     def switch(self, name: str) -> SwitchDriver:
@@ -351,7 +384,9 @@ class Devices:
     # --- settling -----------------------------------------------------------------------------------------
 
     def queriers_settled(self) -> bool:
-        """Return whether every initially enabled host querier has sent a query or yielded to another."""
+        """Return whether every initially enabled querier on a host has sent a query or lost the querier
+        election.
+        """
         up = (self._queriers[key] for key in self._at_start() if self._plan.host(key[1]).up)
         return all(querier.is_settled for querier in up)
 
@@ -361,7 +396,7 @@ class Devices:
         return f"the first query from {', '.join(dict.fromkeys(silent))}"
 
     def _at_start(self) -> tuple[tuple[Dialect, str], ...]:
-        """Return the host queriers that are initially enabled."""
+        """Return the queriers on hosts that are enabled at the start, as (protocol, host name) pairs."""
         return tuple(
             (dialect, host.name)
             for dialect in Dialect
@@ -370,12 +405,18 @@ class Devices:
         )
 
     def keep_reports_from_nodes(self, kept: bool) -> None:
-        """Stop forwarding reports to nodes, or restore each switch's configured behaviour."""
+        """Stop or resume forwarding membership reports to nodes on all switches.
+
+        When forwarding resumes, each switch follows its configured behaviour.
+        """
         for switch in self._switches.values():
             switch.keep_reports_from_nodes(kept)
 
     def join_own_groups(self) -> None:
-        """Make hosts report their stacks' own groups again, since the first reports preceded snooping."""
+        """Make hosts send new reports for the groups that their network stacks join automatically.
+
+        The original reports were sent before snooping was enabled.
+        """
         mld = (switch.behaviour.get(Dialect.MLD) for switch in self._plan.switches)
         if not any(config is not None and config.snooping for config in mld):
             return
@@ -388,11 +429,11 @@ class Devices:
                 emulated.want(_STACK_SOCKET, group, ANY_SOURCE)
 
     def last_due_s(self) -> float | None:
-        """Return the departure time of the last frame queued on any link, or None if there is none."""
+        """Return the departure time of the last frame queued on any link, or None if no frame is queued."""
         return None if self._cables is None else self._cables.last_due_s()
 
     def catch_up(self) -> None:
-        """Wait until all frames sent so far have passed through every userspace switch."""
+        """Wait until all frames sent so far have passed through every Open vSwitch daemon."""
         drivers = [driver for driver in self._switches.values() if isinstance(driver, OpenVSwitch)]
         for _ in drivers:
             for driver in drivers:
@@ -401,7 +442,10 @@ class Devices:
             driver.report_lost()
 
     def report_drops(self) -> None:
-        """Emit records for frames that switches, routers or the relay dropped because of host load."""
+        """Emit records for frames that were dropped because the test host was overloaded.
+
+        The records cover the switches, the routers, and the relay that forwards frames on impaired links.
+        """
         for switch in self._switches.values():
             switch.report_drops()
         for reader_name, reader in (("the relay", self._cables), ("a router", self._routers)):
@@ -448,7 +492,9 @@ class Devices:
         self._forgers[host].send(forgery)
 
     def change_membership(self, node: str, stream: PlanStream, *, joined: bool) -> None:
-        """Propagate a node's join or leave to its emulated stack and, if it has one, its VXLAN endpoint."""
+        """Notify a node's emulated network stack and VXLAN endpoint, if present, that the node has joined or
+        left a group.
+        """
         driver = self._switches.get(stream.name)
         if isinstance(driver, VxlanSwitch) and self._vxlans[stream.name].stream == stream.number:
             driver.set_member(node, joined=joined)
@@ -460,23 +506,31 @@ class Devices:
         self.want(node, stream.number, stream.group, wanted)
 
     def want(self, node: str, number: int, group: Address, wanted: SourceFilter | None) -> None:
-        """Pass a stream's or tool's source filter to the helpers that report for a node. None leaves."""
+        """Update the source filter with which a stream or probe tool on a node listens to a group.
+
+        The filter is passed to the node's emulated network stack and to the helper that resends membership
+        reports after a bond failover, if the node has either. A filter of None leaves the group.
+        """
         if (bonded := self._bonded.get(node)) is not None:
             bonded.want(number, group, wanted)
         if (host := self._emulated.get(node)) is not None:
             host.want(number, group, wanted)
 
     def sources_of(self, node: str, stream: PlanStream) -> tuple[Address, ...]:
-        """Return the addresses of a stream's other senders, which are the sources that a node joins."""
+        """Return the source addresses that a node requests in a source-specific join of a stream.
+
+        These are the addresses of all the stream's senders except the node itself.
+        """
         return tuple(
             self._plan.host(name).address_for(stream.group) for name in stream.senders if name != node
         )
 
     def set_cable(self, ends: Iterable[End], *, up: bool) -> None:
-        """Set a link's switch ports down or up. An attached host loses or regains its carrier.
+        """Bring the switch ports of a link up or down. An attached host regains or loses its carrier.
 
-        A switch is notified of a port coming up only once the port forwards. The kernel drops frames that are
-        sent before it has detected the carrier, which would include the switch's initial query on that port.
+        A switch is notified that a port has come up only once the port forwards. The kernel drops frames that
+        are sent before it has detected the carrier, so an earlier notification would lose the switch's
+        initial query on that port.
         """
         ports = [end for end in ends if end.device in self._switches]
         for end in ports:
@@ -489,7 +543,10 @@ class Devices:
             self._switches[end.device].port_changed(end.port, up=up)
 
     def _wait_until_forwarding(self, ports: Iterable[End]) -> None:
-        """Block until these ports forward. Events that fall due meanwhile are delayed and reported late."""
+        """Block until the given switch ports are forwarding.
+
+        Events that become due during the wait run late, and their delay is reported.
+        """
         limit_s = self._loop.now() + _CARRIER_TIMEOUT_S
         while self._loop.now() < limit_s:
             if all(self._fabric.forwards(end.device, end.port) for end in ports):
@@ -497,7 +554,7 @@ class Devices:
             time.sleep(_POLL_INTERVAL_S)
 
     def impair(self, ends: Iterable[ImpairedEnd]) -> None:
-        """Replace the impairments for frames that leave these link ends."""
+        """Replace the egress impairments of the given link ends."""
         if self._cables is not None:
             for impaired in ends:
                 self._cables.set(impaired)
@@ -507,10 +564,11 @@ class Devices:
         self._switches[switch].topology_changed()
 
     def restart_host(self, name: str) -> None:
-        """Set a host's interface down and up again. The host sends no leave and reports its groups again.
+        """Bring a host's interface down and up again.
 
-        Its switch sees the link go down and up, unless the port is already down. The switch port is toggled
-        too, because a kernel bridge does not notice a carrier loss that ends immediately.
+        The host sends no leave messages, and afterwards sends new membership reports for its groups. The
+        host's switch sees the link go down and up, unless the port is already down. The switch port is
+        toggled too, because a kernel bridge does not notice a very brief loss of carrier.
         """
         host = self._plan.host(name)
         cables = (*((link.a, link.b) for link in self._plan.links_of_bond(name)), ((host.switch, host.port),))
@@ -528,7 +586,9 @@ class Devices:
             emulated.rejoin()
 
     def change_over(self, bond: str, ports: Iterable[str]) -> None:
-        """Make the links at these ports the active links of a bond, and announce the nodes behind it."""
+        """Fail over a bond to the member links on the given ports, and make the switches learn the new
+        location of the nodes behind the bond.
+        """
         driver, carrying = self._switches[bond], tuple(ports)
         if isinstance(driver, BondDriver):
             driver.carry(carrying)
@@ -537,7 +597,11 @@ class Devices:
                 self._bonded[node].announce()
 
     def _behind(self, bond: str) -> tuple[str, ...]:
-        """Return the node that owns a bond, or the nodes attached to its bridge in the bond's VLAN."""
+        """Return the nodes whose traffic passes through a bond.
+
+        The result is the node that owns the bond or, if a bridge owns the bond, the nodes that are attached
+        to that bridge in the bond's VLAN.
+        """
         owner = self._plan.switch(bond).ports[0].peer
         return tuple(host.name for host in self._plan.hosts if owner in {host.name, host.switch})
 
@@ -586,7 +650,11 @@ class Devices:
         self._add_neighbours(name, [(address_of(other, tool), other) for other in others])
 
     def _add_neighbours(self, name: str, neighbours: list[tuple[Address, PlanHost]]) -> None:
-        """Add each neighbour on the interface that routes to it, with the MAC address of the next hop."""
+        """Add permanent neighbour entries to a host.
+
+        Each entry is added on the interface through which the neighbour is reached, and uses the MAC address
+        of the next hop.
+        """
         host = self._plan.host(name)
         by: dict[str, list[tuple[Address, str]]] = {}
         for address, other in neighbours:

@@ -1,8 +1,9 @@
-"""Detect plans that this backend cannot run, such as those with too short timers or too much traffic.
+"""Detect plans that the netns backend cannot run, for example because timers are too short or there is too
+much traffic.
 
-The checks run before anything is built. Timers are checked after scaling by ``speed``. Each minimum comes
-from clamping in the kernel bridge, the resolution of the wire format, the kernel's timer wheel, or the speed
-of a single event loop. Values without a cited source were measured on Linux 6.18.
+The checks run before anything is built. Timers are checked after scaling by ``speed``. Each minimum timer
+value comes from clamping in the kernel bridge, the resolution of the wire format, the kernel's timer wheel,
+or the speed of a single event loop. Values without a cited source were measured on Linux 6.18.
 """
 
 from __future__ import annotations
@@ -27,27 +28,51 @@ from multicast_harness.plan.types.tools import Made
 from multicast_harness.scenario.profiles import DataPlane, load
 
 BRIDGE_QUERY_FLOOR_S = 1.0
-"""The kernel's bridge silently clamps query and startup query interval to at least one second."""
+"""The minimum query interval and startup query interval of a Linux bridge, in seconds.
+
+The kernel silently raises smaller values to this minimum.
+"""
 WIRE_RESPONSE_FLOOR_S = WIRE_RESPONSE_S[Dialect.IGMP]
-"""Max response times are encoded in tenths of a second (RFC 2236 section 2.2). 0 means a version 1 query."""
+"""The smallest Max Response Time, in seconds, that an IGMP query can specify.
+
+The field is encoded in tenths of a second (RFC 2236 section 2.2), and the value 0 denotes a version 1 query.
+"""
 MLD_RESPONSE_FLOOR_S = WIRE_RESPONSE_S[Dialect.MLD]
-"""MLD encodes milliseconds (RFC 2710 section 3.4), but a host's response needs five ticks at HZ=250."""
+"""The smallest Maximum Response Delay, in seconds, that a lab supports in an MLD query.
+
+MLD encodes the delay in milliseconds (RFC 2710 section 3.4), but a host needs five kernel ticks at HZ=250 to
+respond.
+"""
 UNSOLICITED_FLOOR_S = 0.008
-"""The minimum interval between repeated reports, which is two kernel ticks at HZ=250."""
+"""The minimum interval, in seconds, between a host's unsolicited membership reports.
+
+The value is two kernel ticks at HZ=250.
+"""
 TIMER_FLOOR_S = 0.05
-"""An event loop on a busy host is a few milliseconds late, and a timer should be ten times as long."""
+"""The minimum real duration, in seconds, of a timer that runs on the lab's event loop.
+
+An event loop on a busy host runs a few milliseconds late, and a timer should be ten times as long as that
+delay.
+"""
 _AGEING = {
     DataPlane.LINUX_BRIDGE: (0.1, "kernel timers can expire late by up to an eighth of their interval"),
     DataPlane.OPENVSWITCH: (0.1, "the Open vSwitch clock is advanced in steps of 10 ms"),
     DataPlane.EMULATED: (TIMER_FLOOR_S, "limited by the accuracy of the lab's event loop"),
 }
-"""The minimum membership interval for each data plane, with the reason."""
+"""The shortest membership interval that each type of switch supports, with the reason for the limit."""
 MAX_DELIVERIES_PER_SECOND = 150_000
-"""The number of deliveries that one event loop can receive and record per second on a slow core."""
+"""The number of datagram deliveries that one event loop can receive and record per second on a slow core."""
 MAX_HOSTS = 5000
-"""The maximum number of namespaces that one host can be expected to support."""
+"""The maximum number of hosts in a lab.
+
+Each lab host needs a network namespace, and one machine cannot be expected to support more namespaces than
+this.
+"""
 MAX_BRIDGE_PORTS = 1023
-"""BR_MAX_PORTS - 1: the kernel refuses the 1024th port (EXFULL)."""
+"""The maximum number of ports on a Linux bridge (BR_MAX_PORTS - 1).
+
+The kernel rejects the 1024th port with EXFULL.
+"""
 _FIXED_BRIDGE_SETTINGS = (
     *("lookup", "checks", "any_source_in_ssm", "most_groups_per_port", "above_most_groups"),
     *("floods_link_groups", "newest_version"),
@@ -58,7 +83,10 @@ _FIXED_BRIDGE_SETTINGS = (
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class TimerLimit:
-    """A timer of the plan in scenario seconds, and the minimum real duration that this backend supports."""
+    """A protocol timer in a plan, together with the shortest duration that the backend supports for it.
+
+    The timer's value is in scenario seconds, and the minimum is in real seconds.
+    """
 
     owner: str
     name: str
@@ -70,7 +98,7 @@ class TimerLimit:
 
 
 def refusals(plan: Plan) -> tuple[str, ...]:
-    """Return a message for each part of the plan that this backend cannot run."""
+    """Return an error message for each feature of the plan that the netns backend cannot run."""
     too_short = (
         _timer_refusal(timer, plan.speed)
         for timer in _timers(plan)
@@ -162,7 +190,10 @@ def _switch_timers(plan: Plan, switch: PlanSwitch, *, leaves: bool) -> Iterator[
 
 
 def _behaviours(plan: Plan, switch: PlanSwitch) -> tuple[SnoopingConfig, ...]:
-    """Return a switch's initial and later settings. If the protocols share settings, return only IGMP's."""
+    """Return a switch's initial snooping settings and the settings that timeline steps apply later.
+
+    If the switch shares its settings between IGMP and MLD, return only the IGMP settings.
+    """
     own = (action.behaviour for action in plan.actions if action.target == switch.name)
     return tuple(
         behaviour
@@ -173,12 +204,12 @@ def _behaviours(plan: Plan, switch: PlanSwitch) -> tuple[SnoopingConfig, ...]:
 
 
 def _of(dialect: Dialect) -> str:
-    """Return the protocol prefix for a timer's name."""
+    """Return the prefix that marks a timer's name as belonging to MLD. The prefix is empty for IGMP."""
     return "MLD " if dialect is Dialect.MLD else ""
 
 
 def _settings_path(dialect: Dialect) -> tuple[str, ...]:
-    """Return the key path of a switch's settings for a protocol."""
+    """Return the key path under which a scenario file stores a switch's IGMP or MLD settings."""
     return ("mld",) if dialect is Dialect.MLD else ()
 
 
@@ -261,7 +292,10 @@ def _load(plan: Plan) -> Iterator[str]:
 
 
 def _hold_times(plan: Plan) -> Iterator[str]:
-    """Yield messages for forged PIM hellos whose scaled hold time is not a whole number of seconds."""
+    """Yield an error message for each forged PIM hello whose hold time cannot be represented.
+
+    After scaling by the lab's speed, the hold time must be a whole number of seconds.
+    """
     for action in plan.actions:
         if action.forgery is None or not isinstance(hello := action.forgery.message, Hello):
             continue
@@ -305,7 +339,7 @@ def _unsupported(plan: Plan) -> Iterator[str]:
 
 
 def _unsupported_bridge_settings(name: str, behaviours: tuple[SnoopingConfig, ...]) -> Iterator[str]:
-    """Yield a message if settings that the kernel bridge cannot change differ from its defaults."""
+    """Yield an error message if the plan changes a snooping setting that is fixed in the Linux bridge."""
     shipped = load(DataPlane.LINUX_BRIDGE.value)
     changed = [
         key

@@ -1,4 +1,7 @@
-"""Translate a plan's devices and links to fabric specifications, with timers scaled to real time."""
+"""Translate a plan's devices and links to the specifications from which a lab's network is built.
+
+Timers are scaled to real time.
+"""
 
 from __future__ import annotations
 
@@ -18,9 +21,11 @@ from multicast_harness.scenario.profiles import DataPlane
 
 
 def fabric_of(plan: Plan, wiring: MakeWiring, real: RealDevices | None = None) -> Fabric:
-    """Return the fabric for a plan without building it. Raises LabError for an impossible network.
+    """Return the ``Fabric`` object that manages a plan's namespaces, bridges and links, without building the
+    network yet.
 
-    ``real`` selects the VLAN bridges and LACP bundles that are kernel devices. By default, there are none.
+    ``real`` selects the VLAN-aware bridges and LACP bundles that are built as kernel devices. By default, all
+    such bridges and bundles are emulated. Raises LabError if the planned network is impossible.
     """
     real = real or RealDevices(plan, possible=False)
     routes = Routes(plan.hosts, plan.switches, plan.links)

@@ -1,8 +1,9 @@
 """Detect plans whose delays are too short, or whose frame rates are too high, for the link relay.
 
-Measured on Linux 6.18 with one event loop on a slow core: an undelayed frame takes 30 microseconds longer
-than on an uncut link. A delayed frame is up to a millisecond late, because epoll rounds timeouts up to
-milliseconds. An otherwise idle loop relays 30,000 frames per second without loss.
+The limits were measured on Linux 6.18 with one event loop on a slow core. An undelayed frame takes 30
+microseconds longer through the relay than on a direct link. A delayed frame is up to a millisecond late,
+because epoll rounds timeouts up to milliseconds. An otherwise idle loop relays 30,000 frames per second
+without loss.
 """
 
 from __future__ import annotations
@@ -14,13 +15,19 @@ from multicast_harness.plan.types.impairment import Impairment
 from multicast_harness.plan.types.model import Cast, End, Plan, PlanStream
 
 DELAY_FLOOR_S = 0.005
-"""The minimum delay, which is five times the relay's maximum lateness."""
+"""The shortest link delay, in real seconds, that the relay supports.
+
+The value is five times the maximum time by which the relay can send a frame late.
+"""
 MAX_FRAMES_PER_SECOND = 10_000
-"""The frame rate that one event loop can relay in addition to its other work."""
+"""The number of frames per second that one event loop can relay on impaired links, besides its other work."""
 
 
 def _short_delays(plan: Plan) -> Iterator[tuple[str, Impairment]]:
-    """Yield each link and impairment whose delay is below the minimum at the plan's speed."""
+    """Yield the link delays that are too short for the relay after they are scaled by the plan's speed.
+
+    Each item contains a description of the link and the impairment that specifies the delay.
+    """
     names = {end: describe_link((cable,)) for cable in plan.relayed for end in cable}
     changed = (impaired for action in plan.actions for impaired in action.impaired)
     for impaired in (*plan.impaired, *changed):
@@ -30,7 +37,10 @@ def _short_delays(plan: Plan) -> Iterator[tuple[str, Impairment]]:
 
 
 def refusals(plan: Plan) -> Iterator[str]:
-    """Yield a message for each part of the plan that the relay cannot handle."""
+    """Yield a message for each part of the plan that the link relay cannot handle.
+
+    The relay is the userspace code that forwards frames on impaired links.
+    """
     messages: dict[str, None] = {}
     for cable, impairment in _short_delays(plan):
         fastest = impairment.delay_s / DELAY_FLOOR_S
@@ -53,14 +63,20 @@ def refusals(plan: Plan) -> Iterator[str]:
 
 
 def _frames(plan: Plan, cable: tuple[End, End]) -> float:
-    """Return a link's maximum frames per real second. Any stream may cross a link between switches."""
+    """Return the maximum number of frames that can cross a link per real second.
+
+    Every stream is assumed to cross a link between two switches.
+    """
     hosts = {host.name for host in plan.hosts}
     host = next((end.device for end in cable if end.device in hosts), None)
     return sum(_copies(stream, host) * plan.speed / stream.period_s for stream in plan.streams)
 
 
 def _copies(stream: PlanStream, host: str | None) -> int:
-    """Return how many datagrams per period may cross a host's link, or any link if ``host`` is None."""
+    """Return how many of a stream's datagrams may cross a host's link in each sending interval.
+
+    If ``host`` is None, the result applies to any link.
+    """
     senders, receivers = len(stream.senders), len(stream.receivers)
     if stream.cast is Cast.MULTICAST:
         return senders

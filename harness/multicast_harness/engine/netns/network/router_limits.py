@@ -1,7 +1,7 @@
 """Detect plans that route more multicast than a lab's event loop can forward alongside its other work.
 
-Measured on Linux 6.18 with one loop on a slow core: 10,000 datagrams per second are forwarded without loss
-while the same loop also sends and receives them.
+On Linux 6.18 and a slow core, one event loop was measured to forward 10,000 datagrams per second without
+loss, while also sending and receiving those datagrams.
 """
 
 from __future__ import annotations

@@ -1,8 +1,8 @@
-"""The control server of a persistent lab. It handles one request per connection on the lab's event loop.
+"""The control server of a persistent lab, which handles one request per connection on the lab's event loop.
 
-The server listens on the lab's address in the user's network namespace and in every lab namespace that has
-been entered, so commands also work from a node's shell. It only accepts connections from the lab's owner.
-``LabDaemon`` implements the requests.
+The server listens on the lab's socket address in the user's network namespace. It also listens in every lab
+namespace that the user has entered, so commands work from a node's shell too. The server accepts connections
+only from the lab's owner. ``LabDaemon`` implements the requests.
 """
 
 from __future__ import annotations
@@ -20,12 +20,18 @@ from multicast_harness.net.sockets.loop import Loop
 
 _BACKLOG = 16
 _SEND_TIMEOUT_S = 1.0
-"""The timeout for a client to read its response. The lab must get back to serving its network."""
+"""The time, in seconds, that a client is given to read its response.
+
+The limit is short because the lab cannot serve its network while it waits.
+"""
 _MAX_REQUEST_BYTES = 1 << 20
 
 Answer = tuple[Message, tuple[int, ...]]
 RequestHandlers = Mapping[str, Callable[[Message], Answer]]
-"""Handlers by request type. Each takes the request and returns the response and any descriptors."""
+"""The handler function for each type of control request.
+
+Each handler takes the request, and returns the response and any file descriptors to send with it.
+"""
 
 
 class ControlServer:
@@ -48,7 +54,7 @@ class ControlServer:
         self._loop.watch(address.fileno(), lambda: self._accept(address))
 
     def close(self) -> None:
-        """Close all sockets, except those of clients that are waiting for this process to exit."""
+        """Close all sockets, except the connections of clients that are waiting for this process to exit."""
         for sock in (*self._listening, *(sock for sock, _ in self._asking.values())):
             self._loop.unwatch(sock.fileno())
             sock.close()

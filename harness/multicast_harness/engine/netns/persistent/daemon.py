@@ -1,7 +1,8 @@
 """Handle user commands in a persistent lab, using the same mechanisms as a normal run.
 
-A change is added to the timeline as a step. The scenario is then planned again, and the resulting actions are
-executed immediately or when they are due. The network itself is never rebuilt.
+Each change that the user requests is added to the scenario's timeline as a step. The plan is then rebuilt
+from the scenario, and the resulting actions are executed immediately or when they are due. The network itself
+is never rebuilt.
 """
 
 from __future__ import annotations
@@ -34,7 +35,7 @@ from multicast_harness.plan.types.model import Action, Plan
 
 
 class LabDaemon:
-    """Serves user requests for a running lab. ``close`` terminates the programs that users run in it."""
+    """Serves user requests for a running lab. ``close`` terminates the programs that users run in the lab."""
 
     def __init__(
         self,
@@ -57,7 +58,7 @@ class LabDaemon:
         self._began_s = time.monotonic()
         self._scenario = keep.scenario
         self._carried_out = 0
-        """The number of the plan's actions that have been executed."""
+        """The number of timeline actions that the lab has executed so far."""
         self._streams = LiveTraffic(plan, traffic, deliveries, devices.members_of, loop, clock)
         self._rooms = Sandboxes(hosts_file(plan))
         self._entered: set[str] = set()
@@ -76,7 +77,7 @@ class LabDaemon:
         )
 
     def open(self) -> None:
-        """Start accepting connections, and schedule the scenario's remaining actions."""
+        """Start accepting control connections, and schedule the scenario's remaining timeline actions."""
         now_s = self._clock.now()
         if not self._scenario.at_rest:
             self._carried_out = sum(action.at_s <= now_s for action in self._plan.actions)
@@ -124,7 +125,10 @@ class LabDaemon:
         return {"device": device, "kinds": list(kinds)}, tuple(kinds.values())
 
     def _capture_point(self, request: Message) -> Answer:
-        """Return the namespaces and port for a capture, which does not enter the device's whole sandbox."""
+        """Return the namespaces and the port name that a client needs for a packet capture.
+
+        A capture does not need to enter all the namespaces of the device's sandbox.
+        """
         name, _, port = request["place"].partition(":")
         device, network = self._resolve_device(name)
         ports = self._devices.ports_of(device)
@@ -147,7 +151,10 @@ class LabDaemon:
     # --- changes ------------------------------------------------------------------------------------------
 
     def _change(self, request: Message) -> Answer:
-        """Execute steps at the current time. Reply with the executed and pending actions and any warnings."""
+        """Handle a request to execute timeline steps at the current time.
+
+        The response lists the actions that were executed, the actions that are pending, and any warnings.
+        """
         now_s = math.ceil(self._clock.now() * 1000) / 1000  # the precision used in the timeline
         scenario = self._scenario.with_steps(request["steps"], now_s, self._plan)
         plan = replace(scenario.plan(), speed=self._built.speed, seed=self._built.seed)
@@ -165,7 +172,7 @@ class LabDaemon:
         }, ()
 
     def _check(self, plan: Plan) -> None:
-        """Raise StepError if the lab was not built to support a change."""
+        """Raise StepError if the running lab cannot support the plan that results from a requested change."""
         if problems := refusals(plan):
             raise StepError("\n".join(dict.fromkeys(problems)))
         if missing := set(plan.relayed) - set(self._built.relayed):
@@ -184,7 +191,10 @@ class LabDaemon:
             )
 
     def _follow(self, plan: Plan, now_s: float) -> list[Action]:
-        """Switch to a new plan. Execute and return the actions that are due, and schedule the others."""
+        """Switch the lab to a new plan.
+
+        The actions that are already due are executed and returned. The remaining actions are scheduled.
+        """
         self._plan = plan
         timeline = Timeline(plan, self._devices, self._traffic, self._emit)
         due = [action for action in plan.actions[self._carried_out :] if action.at_s <= now_s]
@@ -206,7 +216,10 @@ class LabDaemon:
                 print(error, flush=True)  # noqa: T201  into the lab's log
 
     def _control_streams(self, request: Message) -> Answer:
-        """Start or stop the named streams (default: all), and reply with their state and deliveries."""
+        """Handle a request to start or stop the named streams, or all streams if the request names none.
+
+        The response contains the state and the recent deliveries of the streams.
+        """
         acts: dict[str, Callable[[list[str]], None]] = {
             "start": self._streams.start,
             "stop": self._streams.stop,

@@ -1,4 +1,6 @@
-"""Start and stop streams on demand in a persistent lab, and track who received their latest datagrams."""
+"""Start and stop streams on demand in a persistent lab, and track which hosts received their latest
+datagrams.
+"""
 
 from __future__ import annotations
 
@@ -16,12 +18,18 @@ from multicast_harness.net.wire.membership import Address
 from multicast_harness.plan.types.model import Cast, Plan, PlanStream
 
 _HISTORY_LENGTH = 10
-"""The number of recent datagrams that are evaluated for each sender."""
+"""The number of recent datagrams per sender that are used to determine which hosts receive a stream."""
 _IN_TRANSIT_S = 0.2
-"""Real seconds during which a datagram may still be in transit. Arrivals are flushed ten times a second."""
+"""The time, in real seconds, for which a sent datagram may still be in transit or unreported.
+
+Arrivals are reported ten times a second.
+"""
 
 RecentDatagrams = dict[tuple[int, str], dict[int, tuple[float, set[str]]]]
-"""The recent datagrams of each (stream, sender), mapping sequence number to timestamp and receivers."""
+"""The recent datagrams of each sender, keyed by (stream number, sender).
+
+Each value maps a sequence number to the datagram's timestamp and the set of its receivers.
+"""
 
 
 class Deliveries:
@@ -36,7 +44,7 @@ class Deliveries:
         self._heard: RecentDatagrams = {}
 
     def tee(self, emit: Emit) -> Emit:
-        """Wrap ``emit`` so that the records passing through it are also tracked."""
+        """Wrap the ``emit`` callback so that each emitted record also updates the delivery history."""
 
         def both(record: Record) -> None:
             match record:
@@ -67,9 +75,11 @@ class Deliveries:
             self._heard.pop((stream.number, sender), None)
 
     def row(self, stream: PlanStream, sender: str, now_s: float) -> str:
-        """Return one character per receiver that summarises its recent deliveries from a sender.
+        """Return a string that summarises the recent deliveries from a sender, with one character per
+        receiver.
 
-        ``#`` means all datagrams, ``+`` some and ``.`` none. A space means that there is nothing to evaluate.
+        ``#`` means that all datagrams arrived, ``+`` that some arrived, and ``.`` that no datagram arrived. A
+        space means that there is nothing to evaluate.
         """
         sent = self._heard.get((stream.number, sender), {})
         over = [hosts for at_s, hosts in sent.values() if at_s <= now_s - self._on_the_way_s]
@@ -104,11 +114,18 @@ class LiveTraffic:
         self._next = {stream.number: stream.sequence_at(plan.duration_s) for stream in plan.streams}
         """The next sequence number of each stream."""
         self._runs: dict[int, object] = {}
-        """The running streams, each with a token that identifies its current run."""
+        """The streams that are currently being sent.
+
+        Each stream number maps to a token object that identifies the current transmission. Restarting a
+        stream replaces its token.
+        """
 
     @property
     def names(self) -> tuple[str, ...]:
-        """The unique names of all streams. A stream with several parts is listed once."""
+        """The distinct names of all streams.
+
+        Several streams in a plan can share a name, which is then listed only once.
+        """
         return tuple(dict.fromkeys(stream.name for stream in self._streams))
 
     def start(self, names: Iterable[str]) -> None:

@@ -4,8 +4,9 @@ A sandbox combines one of the lab's network namespaces with its own host name an
 the scenario's names. /run, /dev/shm and corosync's state directory are empty and private, and /proc and /sys
 reflect the sandbox. All other files are shared with the host.
 
-All sandboxes share one PID namespace. Its init process, the warden, creates the sandboxes. The warden exits
-when the lab's process exits for any reason, and the kernel then kills every program in the namespace.
+All sandboxes share one PID namespace, whose init process (called the warden in this module) creates the
+sandboxes. The init process exits when the lab's process exits for any reason, and the kernel then kills every
+program in the namespace.
 """
 
 from __future__ import annotations
@@ -37,19 +38,23 @@ SANDBOX_HINT = (
 
 
 class Sandboxes:
-    """The sandboxes of a lab. Each is created when it is first entered."""
+    """The sandboxes in which user programs run on a lab's devices.
+
+    Each device's sandbox is created when it is first entered.
+    """
 
     def __init__(self, hosts: str) -> None:
-        """Initialise with ``hosts``, the content of /etc/hosts in every sandbox."""
+        """Initialise the sandbox manager. ``hosts`` is the content of /etc/hosts in every sandbox."""
         self._hosts = hosts
         self._warden: socket.socket | None = None
         self._processes = -1
         self._made: dict[str, dict[str, int]] = {}
 
     def enter(self, device: str, network: int) -> dict[str, int]:
-        """Return the namespace descriptors of a device's sandbox, by kind. The caller must not close them.
+        """Return the namespace file descriptors of a device's sandbox, keyed by namespace type.
 
-        Raises HostError if the kernel cannot provide the namespaces.
+        The caller must not close the descriptors. Raises HostError if the kernel cannot provide the
+        namespaces.
         """
         if self._warden is None:
             self._warden, self._processes = _start_warden(self._hosts)
@@ -80,7 +85,10 @@ def hosts_file(plan: Plan) -> str:
 
 
 def _start_warden(hosts: str) -> tuple[socket.socket, int]:
-    """Start the warden. Return its control socket and a descriptor of its PID namespace."""
+    """Start the init process that creates the sandboxes.
+
+    Return its control socket and a descriptor of its PID namespace.
+    """
     here, there = socket.socketpair(socket.AF_UNIX, socket.SOCK_SEQPACKET)
     # Unsharing a PID namespace affects all future children, so do it in a short-lived child process.
     between = os.fork()
@@ -105,7 +113,10 @@ def _start_warden(hosts: str) -> tuple[socket.socket, int]:
 
 
 def _receive(warden: socket.socket, count: int) -> list[int]:
-    """Return the descriptors in the warden's response. Raises HostError if it reports a failure."""
+    """Return the file descriptors that the sandboxes' init process sends in its response.
+
+    Raises HostError if the process reports a failure.
+    """
     try:
         response, descriptors, _, _ = socket.recv_fds(warden, _MESSAGE_SIZE, count)
     except TimeoutError:
@@ -125,7 +136,10 @@ def _failure(error: OSError) -> bytes:
 
 
 def _run_warden(control: socket.socket, hosts: str) -> NoReturn:
-    """Create sandboxes on request until the lab's process exits, without keeping its descriptors open."""
+    """Run the sandboxes' init process, which creates sandboxes on request until the lab's process exits.
+
+    The process closes the file descriptors that it inherited from the lab.
+    """
     try:
         gc.disable()  # finalisers of inherited objects must not close reused descriptors
         for number in (signal.SIGINT, signal.SIGTERM, signal.SIGHUP):
@@ -156,7 +170,10 @@ def _close_all_but(kept: int) -> None:
 
 
 def _run_builder(control: socket.socket, name: str, hosts: str, network: int) -> NoReturn:
-    """Create one sandbox and send its namespace descriptors, which keep it alive without a process."""
+    """Create one sandbox and send its namespace descriptors over the control socket.
+
+    The descriptors keep the namespaces alive even when no process is running in the sandbox.
+    """
     try:
         kernel.setns(network, kernel.CLONE_NEWNET)
         kernel.unshare(kernel.CLONE_NEWNS | kernel.CLONE_NEWUTS)

@@ -7,9 +7,10 @@ from dataclasses import dataclass
 
 
 def to_microseconds(seconds: float) -> float:
-    """Round a time difference with nanosecond precision to microseconds.
+    """Round a time difference in seconds to the nearest microsecond.
 
-    Rounding to nanoseconds first makes ties round the same way regardless of when the lab started.
+    The value is first rounded to nanoseconds, so that ties are rounded the same way regardless of when the
+    lab started.
     """
     return (round(seconds * 1e9) + 500) // 1000 / 1e6
 

@@ -1,7 +1,7 @@
 """Write the records of a lab switch or router in a format common to all implementations.
 
-Events are passed in as protocol effects, whether they come from the harness's state machines, the kernel or a
-daemon. Timestamps are those of the event loop.
+Events are passed in using the types that the protocol state machines produce, even if they come from the
+kernel or a daemon. Timestamps are taken from the event loop's clock.
 """
 
 from __future__ import annotations
@@ -14,7 +14,9 @@ from multicast_harness.net.sockets.packet import Tap
 
 
 class LabJournal(Journal):
-    """The journal of one device, which also records frames that the host dropped before they reached it."""
+    """Writes the records of one lab device, including records of frames that the test host dropped before
+    they reached the device.
+    """
 
     __slots__ = ("_clock",)
 
@@ -23,10 +25,10 @@ class LabJournal(Journal):
         self._clock = clock
 
     def report_drops(self, tap: Tap) -> None:
-        """Record how many frames a tap has dropped since the last call, if any."""
+        """Record the number of frames that a capture socket has dropped since the last call, if any."""
         if lost := tap.drops():
             self.lost(lost)
 
     def lost(self, count: int) -> None:
-        """Record that the host dropped frames on their way to the device."""
+        """Record that the test host dropped frames before they reached the lab device."""
         self._emit(HostDisturbance(at_s=self._clock.now(), what="socket", count=count, host=self._device))

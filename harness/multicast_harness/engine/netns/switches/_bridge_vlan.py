@@ -1,7 +1,8 @@
 """The driver for one VLAN of a kernel bridge that carries several VLANs (see ``VlanFabric``).
 
-Without ``mcast_vlan_snooping``, the drivers of all VLANs apply the same bridge-wide settings and read the
-same querier and router ports. With it, each driver uses the settings and the state of its own VLAN.
+If ``mcast_vlan_snooping`` is off, the drivers of all VLANs apply the same bridge-wide settings and read the
+same querier and router ports. If the option is on, each driver uses the settings and the state of its own
+VLAN.
 """
 
 from __future__ import annotations
@@ -28,7 +29,11 @@ _SOURCE_MAC = slice(6, 12)
 
 
 class KernelBridgeVlan(KernelBridge):
-    """Configures and monitors ``switch``. ``siblings`` are all VLANs of its bridge, in plan order."""
+    """Configures and monitors one VLAN of a VLAN-aware kernel bridge.
+
+    ``switch`` represents the VLAN in the plan. ``siblings`` contains all VLANs of the same bridge, in plan
+    order.
+    """
 
     def __init__(
         self,
@@ -48,7 +53,9 @@ class KernelBridgeVlan(KernelBridge):
             for vlan in (sibling.vlan or 0,)
             for port in sibling.ports
         }
-        """The VLAN of a frame, by its port and tag."""
+        """Maps a captured frame's port name and VLAN tag (0 if untagged) to the VLAN that the frame belongs
+        to.
+        """
         self._tap.report_tags()
 
     @property
@@ -87,7 +94,10 @@ class KernelBridgeVlan(KernelBridge):
         return _parse_querier_state(state, self._own_addresses())
 
     def _control_frames(self) -> Iterator[Frame]:
-        """Yield the frames of this VLAN. A query in another VLAN only updates the shared state."""
+        """Yield the captured IGMP and MLD frames that belong to this driver's VLAN.
+
+        A query in another VLAN is not yielded, and only updates the state that the VLANs share.
+        """
         for frame in self._tap.frames():
             vlan = self._vlan_of.get((frame.port, frame.vlan))
             if vlan == self._switch.vlan or self._is_own_query(frame):
@@ -99,6 +109,8 @@ class KernelBridgeVlan(KernelBridge):
                     self._follow_query(cause, frame.at_s)
 
     def _is_own_query(self, frame: Frame) -> bool:
-        """Return whether a frame is the copy of a query that the bridge sends to its own device."""
+        """Return whether a captured frame is one of the bridge's own queries, as delivered locally to the
+        bridge interface.
+        """
         tag = self._vlan if self._has_own_state else 0
         return frame.port == BRIDGE and frame.vlan == tag and frame.data[_SOURCE_MAC] == self._bridge_mac

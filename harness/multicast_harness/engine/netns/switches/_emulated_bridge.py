@@ -9,20 +9,24 @@ from multicast_harness.net.sockets.loop import Loop
 from multicast_harness.plan.types.model import PlanSwitch
 
 _MAX_POLLS = 64
-"""Limits the rounds in which pending frames are served. A query crosses at least one switch per round."""
+"""The maximum number of event loop polls for processing pending frames before the emulated bridge starts.
+
+Each poll moves a query through at least one switch.
+"""
 
 
 class EmulatedBridgeVlan(EmulatedSwitch):
-    """One VLAN of the bridge. Starting any VLAN starts all of them."""
+    """One VLAN of an emulated Linux bridge. Starting any VLAN starts all VLANs of that bridge."""
 
     def __init__(self, switch: PlanSwitch, namespace: int, loop: Loop, clock: Clock, emit: Emit) -> None:
         super().__init__(switch, namespace, loop, clock, emit)
         self._is_started = False
 
     def start(self) -> None:
-        """Process the queries of the switches that started earlier, and then start the bridge.
+        """Start the emulated bridge after processing the queries from switches that started earlier.
 
-        Otherwise the first queries of several bridges would cross and silence all of their queriers.
+        Without this order, several bridges would send their first queries simultaneously, and each bridge
+        would stop its querier on receiving another bridge's query.
         """
         if self._is_started:
             return

@@ -1,9 +1,9 @@
-"""A bond in a lab, implemented as a non-snooping bridge between a node and its member links.
+"""A bond in a lab, implemented as a non-snooping bridge between a node and the bond's member links.
 
-As with the kernel's bonding driver, a standby link keeps its carrier, so its switch continues to flood
-traffic to it. One rule in the bridge family drops that traffic before the bridge can learn an address from
-it, and another keeps the node's traffic off the link. Both rules stay in effect when the link goes down and
-comes back up.
+As with the kernel's bonding driver, a standby link keeps its carrier, so the switch at the far end continues
+to flood traffic to that link. One nftables rule in the bridge family drops this traffic before the bridge can
+learn an address from it. A second rule keeps the node's traffic off the standby link. Both rules stay in
+effect when the link goes down and comes back up.
 """
 
 from __future__ import annotations
@@ -36,7 +36,10 @@ _CHAINS = (("in", Hook.PREROUTING, Meta.NFT_META_IIFNAME), ("out", Hook.FORWARD,
 
 
 class BondDriver(PassthroughSwitch):
-    """The driver for one bond. It forwards all traffic, and only its set of active links can be changed."""
+    """The driver for one bond in a lab.
+
+    The bond forwards all traffic. The only setting that can change is the set of active member links.
+    """
 
     def __init__(self, bond: PlanSwitch, namespace: int, carrying: Iterable[str]) -> None:
         self.name = bond.name
@@ -48,7 +51,7 @@ class BondDriver(PassthroughSwitch):
         self._socket.transaction((*made, *self._rules(carrying)), self.name, needs=error_hints.DATA_PLANE)
 
     def carry(self, cables: Iterable[str]) -> None:
-        """Make these the only active member links."""
+        """Make the given member links the only active links of the bond."""
         flushed = [flush_chain(NFPROTO_BRIDGE, _TABLE, name) for name, _, _ in _CHAINS]
         self._socket.transaction((*flushed, *self._rules(cables)), f"change the active links of {self.name}")
 

@@ -4,9 +4,9 @@
 registered groups and router ports determine which multicast traffic leaves each port, using the rules from
 ``rules_of``. The control plane makes all decisions and programs these sets.
 
-IGMP, and MLD if the switch supports it, is trapped after a tap on the port has seen it but before it reaches
-the bridge. ARP, unicast, broadcast and link-local groups are always forwarded, as is IPv6 on a switch without
-MLD support.
+IGMP frames are trapped: a capture socket on the port receives them, and they are dropped before they reach
+the bridge. The same applies to MLD if the switch supports MLD. ARP, unicast, broadcast and link-local groups
+are always forwarded, as is IPv6 on a switch without MLD support.
 """
 
 from __future__ import annotations
@@ -57,7 +57,7 @@ TRAP = "trap"
 STORM = "storm"
 EGRESS_ACL = "egress_acl"
 Uses = dict[SetKey, int]
-"""The reference count of each set key, or the change in that count."""
+"""Maps each nftables set key to its reference count, or to a change in that count."""
 
 _TRAP_PRIORITY = -300
 _SETS = {kind.name: kind for layer in LAYERS.values() for kind in sets_of(layer)}
@@ -76,7 +76,10 @@ def _rule(chain: str, rule: Rule) -> bytes:
 
 @cache
 def _installation(dialects: tuple[Dialect, ...]) -> tuple[bytes, ...]:
-    """Return the messages that set up a new switch. Its layer chains start empty and forward everything."""
+    """Return the netlink messages that create the nftables table of a new switch.
+
+    The IPv4 and IPv6 chains are initially empty, so the switch forwards all traffic.
+    """
     layers = [LAYERS[dialect] for dialect in dialects]
     sets = [kind for layer in layers for kind in sets_of(layer)]
     messages = [
@@ -95,7 +98,7 @@ def _installation(dialects: tuple[Dialect, ...]) -> tuple[bytes, ...]:
 
 @cache
 def _rules(dialect: Dialect, mode: LayerForwarding) -> tuple[bytes, ...]:
-    """Return the messages that replace the rules for a protocol's network layer."""
+    """Return the netlink messages that replace the forwarding rules for IPv4 (IGMP) or IPv6 (MLD)."""
     layer = LAYERS[dialect]
     flush = flush_chain(NFPROTO_BRIDGE, TABLE, layer.chain)
     return (flush, *(_rule(layer.chain, rule) for rule in rules_of(layer, mode)))
@@ -107,9 +110,10 @@ def _elements(set_name: str, *, add: bool) -> Elements:
 
 
 class DataPlane:
-    """The forwarding engine of one switch, in the namespace given by a file descriptor.
+    """The forwarding engine of one emulated switch, whose namespace is given by a file descriptor.
 
-    It tracks the state that it has written, so repeating a change is harmless and costs nothing.
+    The object remembers the state that it has written to the kernel, so repeating a change is harmless and
+    costs nothing.
     """
 
     def __init__(self, namespace: int) -> None:
@@ -120,13 +124,15 @@ class DataPlane:
         self._routers: dict[tuple[Dialect, str], None] = {}
         self._controls_storms = False
         self._uses: Uses = {}
-        """The number of entries that reference each key installed in the kernel."""
+        """For each nftables set key that is installed in the kernel, the number of snooping entries that need
+        the key.
+        """
 
     def install(self, dialects: tuple[Dialect, ...] = (Dialect.IGMP,)) -> None:
-        """Create the table, sets, traps and chains in one transaction.
+        """Create the switch's nftables table, sets, chains and trap rules in one transaction.
 
-        Messages of the given protocols are trapped in every mode. All other traffic is forwarded until
-        ``set_mode`` is called.
+        The trap rules keep messages of the given protocols (IGMP, MLD) away from the bridge in every
+        forwarding mode. All other traffic is forwarded until ``set_mode`` is called.
         """
         self._socket.transaction(
             _installation(dialects), "install the switch data plane", needs=error_hints.DATA_PLANE
@@ -140,9 +146,10 @@ class DataPlane:
         unregistered: Unregistered,
         settings: ForwardingSettings = PLAIN_FORWARDING,
     ) -> None:
-        """Replace the rules for an installed protocol, and update its sets if the new mode requires it.
+        """Replace the forwarding rules for IGMP or MLD, and update the nftables sets if the new mode requires
+        different keys.
 
-        Raises RefusedError.
+        The protocol must have been passed to ``install``. Raises RefusedError.
         """
         mode = LayerForwarding(snooping=snooping, unregistered=unregistered, settings=settings)
         before, layer = self._modes[dialect], LAYERS[dialect]
@@ -157,9 +164,10 @@ class DataPlane:
         self._note(change)
 
     def control_storms(self, limits: Iterable[PortLimit], *, speed: float = 1.0) -> None:
-        """Replace the ingress rate limits for multicast. The limits are given in scenario time.
+        """Replace the storm control limits on incoming multicast. Raises RefusedError.
 
-        Trapped frames do not count towards a limit. Raises RefusedError.
+        The limits are rates in scenario time. IGMP and MLD frames that are trapped to the control plane do
+        not count towards a limit.
         """
         messages = [] if self._controls_storms else [_STORM_CHAIN]
         messages.append(flush_chain(NFPROTO_BRIDGE, TABLE, STORM))
@@ -172,7 +180,8 @@ class DataPlane:
         members: Mapping[Entry, SourceFilter | None] | None = None,
         routers: Mapping[tuple[Dialect, str], bool] | None = None,
     ) -> None:
-        """Update the given table entries and leave all others unchanged.
+        """Update the given memberships and router ports in the data plane, and leave all other entries
+        unchanged.
 
         ``members`` maps (group, port) to the source filter for that port, or to None to remove the
         membership. ``routers`` maps (dialect, port) to whether the port is a router port for that protocol.
@@ -195,7 +204,9 @@ class DataPlane:
             self._routers.pop(line, None)
 
     def _change_of_members(self, wanted: Mapping[Entry, SourceFilter | None]) -> Uses:
-        """Return the change in each key's reference count that results from these memberships."""
+        """Return how the given membership changes would alter the reference count of each
+        nftables set key.
+        """
         change: Uses = {}
         for entry, sources in wanted.items():
             known = self._members.get(entry)
@@ -209,10 +220,11 @@ class DataPlane:
         return change
 
     def _write(self, change: Uses, rules: Sequence[bytes] = ()) -> None:
-        """Write set changes and new rules to the kernel in one transaction.
+        """Write changes to the nftables sets, and any new rules, to the kernel in one transaction.
 
-        If that exceeds the kernel's size limit, it is split into several transactions. They are ordered so
-        that traffic which is forwarded both before and after the change is never dropped in between.
+        A transaction that exceeds the kernel's size limit is split into several transactions. These are
+        ordered so that traffic which is forwarded both before and after the change is never dropped in
+        between.
         """
         more, less = self._messages(change)
         portions = self._socket.portions((*more, *rules, *less))
@@ -222,9 +234,11 @@ class DataPlane:
             self._socket.transaction(portion, "update the switch forwarding tables")
 
     def _messages(self, change: Uses) -> tuple[list[bytes], list[bytes]]:
-        """Return the set updates as two lists: those that admit more traffic and those that admit less.
+        """Return the netlink messages that update the nftables sets, as two lists.
 
-        A group is registered after its members are added, and unregistered before they are removed.
+        The messages in the first list allow additional traffic, and the messages in the second list restrict
+        traffic. A group is registered after its members are added, and unregistered before its members are
+        removed.
         """
         more: dict[tuple[str, bool], list[bytes]] = {}
         fewer: dict[tuple[str, bool], list[bytes]] = {}
@@ -259,7 +273,7 @@ class DataPlane:
 
 
 def _key_format(settings: ForwardingSettings) -> tuple[Lookup, bool]:
-    """Return the settings that determine the format of the set keys."""
+    """Return the forwarding settings that determine the format of the keys in the nftables sets."""
     return settings.lookup, settings.source_filtering
 
 
@@ -269,7 +283,10 @@ def _count(uses: Uses, keys: Iterable[SetKey], number: int) -> None:
 
 
 def _non_empty(sources: SourceFilter | None) -> SourceFilter | None:
-    """Return the filter, or None if it passes no source (a non-member, RFC 9776 section 4.2.13)."""
+    """Return the source filter, or None if the filter accepts no sources.
+
+    A filter that accepts no sources is equivalent to not being a member (RFC 9776 section 4.2.13).
+    """
     if sources is None or sources.sources or sources.mode is FilterMode.EXCLUDE:
         return sources
     return None

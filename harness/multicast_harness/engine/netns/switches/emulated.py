@@ -1,10 +1,10 @@
 """An emulated vendor switch: snooping state machines controlling a kernel bridge through nftables.
 
-The design mirrors a hardware switch. A tap receives every IGMP frame that arrives on a port, while the data
-plane drops it. The state machine processes the frames, and the table changes for each batch are written to
-the data plane in one transaction. Relayed and generated frames are then sent on the ports. A switch without
-an MLD state machine forwards MLD like any other IPv6 traffic. The state machines run in real time, with their
-timers scaled by the lab's speed.
+The design mirrors a hardware switch. A capture socket receives every IGMP frame that arrives on a port, while
+the data plane drops the frame. The state machine processes the frames, and the table changes for each batch
+of frames are written to the data plane in one transaction. Relayed and generated frames are then sent on the
+ports. A switch without an MLD state machine forwards MLD like any other IPv6 traffic. The state machines run
+in real time, with their timers scaled by the lab's speed.
 """
 
 from __future__ import annotations
@@ -42,7 +42,7 @@ class EmulatedSwitch(SnoopingDriver):
         """The protocols whose forwarding rules have changed since the last data plane update."""
         self._started_s = 0.0
         self._latest_s = 0.0
-        """The latest timestamp passed to the state machines."""
+        """The most recent timestamp that was passed to the switch's snooping state machines."""
         # Install the trap before any switch starts sending, or this switch would flood their messages.
         self._data_plane.install(tuple(self._planes))
         with inside(namespace):
@@ -98,7 +98,10 @@ class EmulatedSwitch(SnoopingDriver):
         self._data_plane.control_storms(limits, speed=self._speed)
 
     def _send(self, sends: Iterable[Send]) -> None:
-        """Apply pending changes to the data plane, the tables in one transaction, and then send."""
+        """Apply pending changes to the data plane, and then send the given frames.
+
+        All table changes are applied in one transaction.
+        """
         for dialect in self._modes:
             tables = self._planes[dialect].tables
             self._data_plane.set_mode(
@@ -118,11 +121,16 @@ class EmulatedSwitch(SnoopingDriver):
     # --- teardown -----------------------------------------------------------------------------------------
 
     def report_drops(self) -> None:
-        """Record how many IGMP and MLD frames the tap has dropped since the last call."""
+        """Record the number of IGMP and MLD frames that the switch's capture socket dropped since the last
+        call.
+        """
         self._lab_journal.report_drops(self._tap)
 
     def close(self) -> None:
-        """Close the tap and the data plane's socket. The owner of the namespace removes the rest."""
+        """Close the switch's capture socket and the netlink socket of its data plane.
+
+        The remaining resources are removed together with the network namespace.
+        """
         self._loop.unwatch(self._tap.fileno())
         self._tap.close()
         self._data_plane.close()

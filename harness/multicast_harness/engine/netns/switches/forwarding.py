@@ -38,41 +38,57 @@ from multicast_harness.net.wire.ethernet import MAC_LENGTH, multicast_mac
 from multicast_harness.net.wire.membership import Address
 
 Entry = tuple[Address, str]
-"""(group, port name)."""
+"""The key of a snooping table entry: the group address and the port name."""
 SetKey = tuple[str, bytes]
-"""A set's name and one of its keys."""
+"""An nftables set element, identified by the set's name and the element's key."""
 
 _TYPE_IPV4, _TYPE_IPV6, _TYPE_MAC, _TYPE_IFNAME = 7, 8, 9, 41
 _TYPE_BITS = 6
-"""nft(8) encodes the type of a concatenation as the types of its parts, with six bits each."""
+"""The number of bits that nft(8) uses for the type of each field in a concatenated set key."""
 _PACKET_MULTICAST = b"\x02"
 """PACKET_MULTICAST from linux/if_packet.h. Broadcasts have a separate packet type."""
 _HOST_ENDIAN, _BIG_ENDIAN = 1, 2
 _NAME_LENGTH = 16
 _MAC_FIELD = 8
-"""Each part of a concatenation is padded to a whole number of four-octet registers."""
+"""The size, in octets, of a MAC address in a concatenated nftables set key.
+
+Each field of such a key is padded to a whole number of four-octet registers.
+"""
 
 
 class SetName(Enum):
-    """The kinds of set. The value is the set's name in the table, with the suffix 6 for IPv6."""
+    """The nftables sets that hold a switch's forwarding state.
+
+    Each value is the set's name in the table. The IPv6 sets add the suffix 6.
+    """
 
     MEMBERS = "members"
-    """port . group: the port receives the group from all sources except the excluded ones."""
+    """The set of (port, group) pairs for ports that receive the group from every source that is
+    not excluded.
+    """
     SOURCES = "sources"
-    """port . group . source: the port receives the group from this source."""
+    """The set of (port, group, source) tuples for ports that receive the group from a specific source."""
     REFUSED = "refused"
-    """port . group . source: this source is excluded on the port."""
+    """The set of (port, group, source) tuples for sources that are excluded on a port."""
     GROUPS = "groups"
-    """The registered groups, which are those with at least one member."""
+    """The name of the nftables set that contains the registered groups.
+
+    A group is registered if it has at least one member.
+    """
     MEMBER_MACS = "member_macs"
-    """port . MAC address: like ``MEMBERS``, for a switch that forwards by MAC address."""
+    """The set of (port, multicast MAC address) pairs for member ports, used by a switch that forwards by MAC
+    address.
+    """
     GROUP_MACS = "group_macs"
     ROUTERS = "routers"
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class LayerForwarding:
-    """The forwarding mode of one network layer. Without ``snooping``, all multicast is flooded."""
+    """A switch's forwarding mode for either IPv4 or IPv6 multicast.
+
+    Without ``snooping``, all multicast is flooded.
+    """
 
     snooping: bool = False
     unregistered: Unregistered = Unregistered.FLOOD
@@ -81,11 +97,12 @@ class LayerForwarding:
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class Layer:
-    """One network layer: the offsets of its addresses and the traffic that is never pruned.
+    """The properties of IPv4 or IPv6 that are needed to build a switch's nftables rules.
 
-    ``always`` matches the groups that are flooded regardless of the tables, and ``always_by_mac`` is its
-    equivalent for a switch that forwards by MAC address. ``link_groups`` matches link-local groups.
-    ``not_to_group`` and ``not_to_group_mac`` match packets that are not multicast.
+    The properties include the offsets of the addresses in the header, and conditions for the traffic that
+    snooping never restricts. ``always`` matches the groups that are flooded regardless of the snooping
+    tables, and ``always_by_mac`` is the equivalent for a switch that forwards by MAC address. ``link_groups``
+    matches link-local groups. ``not_to_group`` and ``not_to_group_mac`` match packets that are not multicast.
     """
 
     dialect: Dialect
@@ -104,12 +121,12 @@ class Layer:
     not_to_group_mac: Rule
 
     def name(self, kind: SetName) -> str:
-        """Return the name of one of this layer's sets."""
+        """Return the name of the given nftables set for this IP version."""
         return f"{kind.value}{self.suffix}"
 
     @property
     def chain(self) -> str:
-        """The name of the chain that filters this layer's packets."""
+        """The name of the nftables chain that filters the packets of this IP version."""
         return f"{self.dialect.value}_acl"
 
 
@@ -153,7 +170,7 @@ _IPV4, _IPV6 = LAYERS[Dialect.IGMP], LAYERS[Dialect.MLD]
 
 
 def layer_of(group: Address) -> Layer:
-    """Return the network layer of a group."""
+    """Return the IPv4 or IPv6 description that matches a group's address."""
     return _IPV4 if group.version == 4 else _IPV6
 
 
@@ -168,7 +185,7 @@ def _concatenation(*types: int) -> int:
 
 
 def sets_of(layer: Layer) -> tuple[SetKind, ...]:
-    """Return the sets of a layer, one for each ``SetName``."""
+    """Return the definitions of the nftables sets for IPv4 or IPv6, with one set for each ``SetName``."""
     name, address, size = _TYPE_IFNAME, layer.address_type, layer.address_length
     keys = {
         SetName.MEMBERS: (_NAME_LENGTH + size, _concatenation(name, address), 0),
@@ -186,7 +203,10 @@ def sets_of(layer: Layer) -> tuple[SetKind, ...]:
 
 
 class _Names:
-    """A layer's set names as attributes. This is faster when hundreds of ports join at once."""
+    """The precomputed nftables set names for one IP version, stored as attributes.
+
+    Attribute access is faster than building the names, which matters when hundreds of ports join at once.
+    """
 
     def __init__(self, layer: Layer) -> None:
         self.members = layer.name(SetName.MEMBERS)
@@ -201,7 +221,10 @@ _NAMES_V4, _NAMES_V6 = _Names(_IPV4), _Names(_IPV6)
 
 
 def keys_of(entry: Entry, sources: SourceFilter, mode: LayerForwarding) -> Iterator[SetKey]:
-    """Yield the set keys that make a port receive a group from the sources that a filter passes."""
+    """Yield the nftables set keys that implement a port's membership of a group.
+
+    With these keys installed, the port receives the group from the sources that the source filter accepts.
+    """
     group, port = entry
     names, name = (_NAMES_V4 if group.version == 4 else _NAMES_V6), name_field(port)
     if mode.settings.lookup is Lookup.MAC:
@@ -226,7 +249,10 @@ def keys_of(entry: Entry, sources: SourceFilter, mode: LayerForwarding) -> Itera
 
 
 def rules_of(layer: Layer, mode: LayerForwarding) -> tuple[Rule, ...]:
-    """Return the rules of a layer's chain. The first match wins, and unmatched packets are accepted."""
+    """Return the nftables rules of the IPv4 or IPv6 forwarding chain.
+
+    The first matching rule applies, and packets that match no rule are accepted.
+    """
     spared = tuple(_out_of(port) for port in sorted(mode.settings.no_unregistered_ports))
     by_mac = mode.settings.lookup is Lookup.MAC
     always = layer.always_by_mac if by_mac else layer.always
@@ -281,11 +307,12 @@ def _group(layer: Layer, register: Regs = Regs.NFT_REG_1, *, by_mac: bool) -> Ex
 
 
 def _receivers(layer: Layer, mode: LayerForwarding, *not_to_routers: Rule) -> tuple[Rule, ...]:
-    """Return the rules for member and router ports, with ``not_to_routers`` before the router rule.
+    """Return the nftables rules that forward multicast to member ports and router ports.
 
-    A router port receives every registered group (RFC 4541 section 2.1.2 (1)), even from a source that the
-    hosts behind it exclude. With source filtering, the router rule therefore comes first. Otherwise the
-    member rule comes first because it is the most likely to match.
+    The ``not_to_routers`` rules are placed before the router port rule. A router port receives every
+    registered group (RFC 4541 section 2.1.2 (1)), even from a source that the hosts behind the port exclude.
+    With source filtering, the router port rule therefore comes first. Otherwise the member rule comes first
+    because it is the most likely to match.
     """
     by_mac = mode.settings.lookup is Lookup.MAC
     routers = (meta(Meta.NFT_META_OIFNAME), in_set(layer.name(SetName.ROUTERS)), verdict(ACCEPT))

@@ -27,7 +27,10 @@ _POLL_S = 0.002
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class Answer:
-    """The response to the request with this ID. Exactly one of ``result`` and ``error`` is not None."""
+    """A JSON-RPC response. ``request`` is the ID of the request that it answers.
+
+    Exactly one of ``result`` and ``error`` is not None.
+    """
 
     request: int
     result: Any
@@ -38,7 +41,10 @@ class JsonRpc:
     """A connection to one daemon. ``name`` identifies the daemon in error messages."""
 
     def __init__(self, path: Path, name: str, limit_s: float) -> None:
-        """Connect as soon as the daemon is listening. Raises LabError after ``limit_s``."""
+        """Connect to the daemon's socket as soon as the daemon is listening.
+
+        Raises LabError if no connection is established within ``limit_s`` seconds.
+        """
         self._name = name
         self._numbers = count(1)
         self._characters = codecs.getincrementaldecoder("utf-8")()
@@ -118,7 +124,10 @@ class JsonRpc:
             self._take(message)
 
     def _take(self, message: dict[str, Any]) -> None:
-        """Store a response, or reply to an echo keepalive, which is the only request that daemons send."""
+        """Handle a JSON-RPC message from the daemon.
+
+        A response is stored. An echo keepalive, which is the only request that the daemons send, is answered.
+        """
         if message.get("method") == "echo":
             self._send({"result": message["params"], "error": None, "id": message["id"]})
         elif "result" in message:

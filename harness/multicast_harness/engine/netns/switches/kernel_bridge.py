@@ -1,8 +1,8 @@
 """The native Linux bridge with the kernel's snooping and querier, configured and monitored over netlink.
 
-A Proxmox vmbr is such a bridge. Its settings are those of ``ip link ... type bridge``. Its tables are tracked
-through kernel notifications, and the current querier is read from the kernel after every query. IGMP and MLD
-share all settings except the version.
+A Proxmox vmbr is such a bridge. The bridge settings are the options of ``ip link ... type bridge``. The
+bridge's tables are tracked through kernel notifications, and the current querier is read from the kernel
+after every query. IGMP and MLD share all settings except the version.
 """
 
 from __future__ import annotations
@@ -54,22 +54,41 @@ from multicast_harness.net.wire.membership import Address
 from multicast_harness.plan.types.model import PeerKind, PlanSwitch
 
 _HUNDREDTHS = 100
-"""The kernel takes these intervals in USER_HZ, hundredths of a second."""
+"""The number of timer units per second in the bridge's settings.
+
+The kernel expects intervals in USER_HZ, which is hundredths of a second.
+"""
 _ROUTER_PORT_PERMANENT, _ROUTER_PORT_LEARNED = 2, 1
 _READ = Cause(kind=CauseKind.READ_FROM_LINUX_BRIDGE)
 _REPORTS_OF_A_JOIN = 2
-"""The Robustness Variable (RFC 9776 section 8.1) of a Linux host."""
+"""The number of unsolicited reports that a Linux host sends when it joins a group.
+
+This is the host's Robustness Variable (RFC 9776 section 8.1).
+"""
 _RECHECK_DELAY_S = 0.01
 _POLL_FRACTION = 1 / 64
-"""The polling interval as a fraction of the querier timeout, which can expire up to an eighth late."""
+"""The interval for polling the bridge's querier state, as a fraction of the querier timeout.
+
+The kernel's timer for that timeout can expire late by up to an eighth of its length.
+"""
 _LINK_BODY = 16
 # linux/if_link.h: the attributes of a bridge's RTM_NEWLINK message that identify the querier.
 _QUERIER_PATH = (18, 2, 47)
-"""IFLA_LINKINFO, IFLA_INFO_DATA, IFLA_BR_MCAST_QUERIER_STATE"""
+"""The path of nested netlink attributes that leads to a bridge's querier state.
+
+The attributes are IFLA_LINKINFO, IFLA_INFO_DATA and IFLA_BR_MCAST_QUERIER_STATE.
+"""
 _QUERIER_ADDRESSES = {Dialect.IGMP: 1, Dialect.MLD: 5}
-"""BRIDGE_QUERIER_IP_ADDRESS, BRIDGE_QUERIER_IPV6_ADDRESS"""
+"""The netlink attribute that holds the querier's address for each protocol.
+
+The attributes are BRIDGE_QUERIER_IP_ADDRESS and BRIDGE_QUERIER_IPV6_ADDRESS.
+"""
 _OTHER_TIMERS = {Dialect.IGMP: 3, Dialect.MLD: 7}
-"""BRIDGE_QUERIER_IP_OTHER_TIMER, BRIDGE_QUERIER_IPV6_OTHER_TIMER: present while another device is querier."""
+"""The netlink attribute that holds the other querier's timer for each protocol.
+
+The attributes are BRIDGE_QUERIER_IP_OTHER_TIMER and BRIDGE_QUERIER_IPV6_OTHER_TIMER. They are present only
+while another device is the querier.
+"""
 
 
 def bridge_options(
@@ -115,7 +134,7 @@ class KernelBridge:
     """Configures and monitors one kernel bridge from its creation until ``close``."""
 
     _vlan = 0
-    """The VLAN of this switch's entries in the kernel's table."""
+    """The VLAN ID under which the kernel's multicast database stores this switch's entries."""
 
     def __init__(self, switch: PlanSwitch, fabric: Fabric, loop: Loop, clock: Clock, emit: Emit) -> None:
         self.name = switch.name
@@ -143,11 +162,17 @@ class KernelBridge:
 
     @property
     def _dialects(self) -> tuple[Dialect, ...]:
-        """The protocols that are recorded. The kernel itself always handles both."""
+        """The protocols whose snooping state is recorded for this bridge.
+
+        The kernel itself always handles both IGMP and MLD.
+        """
         return (Dialect.IGMP,) if self._mld is None else tuple(Dialect)
 
     def listen(self) -> None:
-        """Enable snooping with the querier off, because other switches may query before this one starts."""
+        """Enable snooping but leave the bridge's querier off.
+
+        Snooping is enabled early because other switches may send queries before this bridge is started.
+        """
         options = bridge_options(self._behaviour, self._clock.speed, self._mld)
         self._set_options({**options, "mcast_querier": 0})
 
@@ -158,14 +183,18 @@ class KernelBridge:
         self.configure(self._behaviour)
 
     def has_begun(self) -> bool:
-        """Return whether the bridge has no querier, or has sent or received a query.
+        """Return whether the bridge has sent or received its first query, or has no querier to wait for.
 
         The kernel sends its first query on the next tick.
         """
         return self._behaviour.effective_querier() is None or self._queried_s > 0
 
     def knows(self, group: Address, port: str, sources: tuple[Address, ...] = ()) -> bool:
-        """Return whether a port is a member of a group for these sources, or does not need to be one."""
+        """Return whether a bridge port is ready to receive a group from the given sources.
+
+        A port is ready if it is a member of the group. No membership is required if snooping is off or the
+        group is always flooded.
+        """
         if not self._behaviour.snooping or never_pruned(group):
             return True
         known = self._members.get((group, port))
@@ -211,7 +240,8 @@ class KernelBridge:
         self._fabric.port_options(self.name, port, options)
 
     def _enter_static_groups(self) -> None:
-        """Add the configured static groups as permanent entries, and remove those no longer configured.
+        """Add the configured static groups as permanent entries, and remove static entries that are no longer
+        configured.
 
         A learned entry must be deleted first, because an existing entry cannot be made permanent.
         """
@@ -235,21 +265,28 @@ class KernelBridge:
         )
 
     def keep_reports_from_nodes(self, kept: bool) -> None:
-        """Stop or resume flooding to nodes. The bridge still learns from their reports."""
+        """Stop or resume flooding multicast, including membership reports, to the ports of nodes.
+
+        The bridge still learns memberships from the reports that the nodes send.
+        """
         spared = self._behaviour.no_unregistered_ports
         for port in self._switch.ports:
             if port.peer_kind is PeerKind.NODE and port.name not in spared:
                 self._fabric.port_options(self.name, port.name, {"mcast_flood": int(not kept)})
 
     def reported(self, group: Address, port: str) -> bool:
-        """Return whether all unsolicited reports of a join have been received."""
+        """Return whether the bridge has received all the unsolicited reports that a host sends when joining a
+        group on a port.
+        """
         return self._reports.get((group, port), 0) >= _REPORTS_OF_A_JOIN
 
     def port_changed(self, port: str, *, up: bool) -> None:
         """Do nothing, because the kernel detects port changes itself."""
 
     def topology_changed(self) -> None:
-        """Do nothing. The bridge only queries on changes of its own spanning tree, which is disabled."""
+        """Do nothing. A Linux bridge sends queries only after changes in its own spanning tree, which is
+        disabled in a lab.
+        """
 
     def restart(self) -> None:
         """Clear all learned state. The bridge must be set down for the kernel to forget the querier."""
@@ -275,7 +312,9 @@ class KernelBridge:
                 self._note_member((line.group, port), self._table.take(line))
 
     def _read_everything(self) -> None:
-        """Read the whole table from the kernel after notifications were lost."""
+        """Read the bridge's whole multicast database from the kernel after netlink notifications
+        were lost.
+        """
         self._table = MemberTable()
         found: dict[tuple[Address, str], SourceFilter | None] = dict.fromkeys(self._members)
         for line in read_lines(self._asking):
@@ -286,7 +325,10 @@ class KernelBridge:
         self._note_routers()
 
     def _note_member(self, entry: tuple[Address, str], known: SourceFilter | None) -> None:
-        """Update and record a port's source filter for a group. None removes the membership."""
+        """Update and record a bridge port's source filter for a group.
+
+        A filter of None removes the membership.
+        """
         group, port = entry
         if never_pruned(group) or known == self._members.get(entry):
             return
@@ -308,7 +350,11 @@ class KernelBridge:
         )
 
     def _note_routers(self) -> None:
-        """Read the router ports. The kernel sends no notification when a port gains a second protocol."""
+        """Read the bridge's router ports from the kernel and record any changes.
+
+        Polling is needed because the kernel sends no notification when an IGMP router port also becomes an
+        MLD router port, or vice versa.
+        """
         found: dict[tuple[Dialect, str], None] = {}
         for line in self._router_ports():
             if (port := self._ports.get(line.port)) is not None:
@@ -325,7 +371,11 @@ class KernelBridge:
         return read_mdb(self._asking).routers
 
     def _control_frames(self) -> Iterable[Frame]:
-        """Return the captured frames. A frame on a member link is captured again on its bond."""
+        """Return the IGMP and MLD frames that were captured on the bridge's interfaces.
+
+        Frames captured on a bond's member links are skipped, because the same frames are also captured on the
+        bond.
+        """
         return (frame for frame in self._tap.frames() if frame.port in self._interfaces)
 
     def _read_frames(self) -> None:
@@ -343,7 +393,9 @@ class KernelBridge:
                 self._follow_query(Cause(kind=CauseKind.QUERY, address=str(seen.source)), frame.at_s)
 
     def _follow_query(self, cause: Cause, at_s: float) -> None:
-        """Read the state that a query may have changed, now and when the querier times out."""
+        """Poll the bridge's querier state after a query, both immediately and when the querier is due to time
+        out.
+        """
         look = partial(self._poll_state, cause)
         look()
         # The tap may have been read before the bridge processed the frame.
@@ -351,7 +403,10 @@ class KernelBridge:
         self._poll_for_querier_expiry(at_s)
 
     def _poll_for_querier_expiry(self, queried_s: float) -> None:
-        """Poll for the expiry of the querier, which the kernel does not announce and may process late."""
+        """Poll the bridge to detect when its current querier expires.
+
+        The kernel sends no notification for the expiry, and may process the expiry late.
+        """
         interval_s = self._behaviour.other_querier_interval_s / self._clock.speed
         self._queried_s = queried_s
 
@@ -364,7 +419,7 @@ class KernelBridge:
             self._loop.call_at(queried_s + interval_s, look_again)
 
     def _poll_state(self, cause: Cause) -> None:
-        """Read the state for which the kernel sends no notifications."""
+        """Poll the parts of the bridge's multicast state for which the kernel sends no notifications."""
         self._read_querier(cause)
         if self._mld is not None:
             self._note_routers()
@@ -391,7 +446,9 @@ class KernelBridge:
         return {querier.dialect: querier.address for querier in queriers if querier is not None}
 
     def report_drops(self) -> None:
-        """Record how many IGMP and MLD frames the tap has dropped since the last call."""
+        """Record the number of IGMP and MLD frames that the bridge's capture socket dropped since the last
+        call.
+        """
         self._journal.report_drops(self._tap)
 
     def close(self) -> None:
@@ -405,9 +462,9 @@ class KernelBridge:
 def queriers_in(message: bytes, own: Mapping[Dialect, Address] | None = None) -> dict[Dialect, Address]:
     """Return the queriers listed in a bridge's RTM_NEWLINK message, including the bridge itself.
 
-    Until the bridge has sent its first query, the kernel reports its address as unspecified. If ``own`` is
-    given, that address is replaced with the bridge's own address, or omitted for a protocol in which the
-    bridge cannot query.
+    Until the bridge has sent its first query, the kernel reports the unspecified address for the bridge's
+    querier. If ``own`` is given, the unspecified address is replaced with the bridge's own address, or is
+    omitted for a protocol in which the bridge cannot send queries.
     """
     start, end = HEADER.size + _LINK_BODY, len(message)
     for wanted in _QUERIER_PATH:

@@ -1,10 +1,10 @@
 """A native Open vSwitch with its own snooping, configured through OVSDB and monitored by polling.
 
-The tables come from ``ovs-appctl mdb/show``, which is requested each time the daemon's clock is advanced and
-after every IGMP message. A port in the group ``querier`` is a router port. The daemon's clock is advanced to
-match the lab's speed, so entries age in scenario seconds, accurate to about one second plus one polling
-interval. Open vSwitch has no querier and no election. The recorded querier is the one that the other devices
-have elected, inferred from the observed queries.
+The tables come from ``ovs-appctl mdb/show``, which is run each time the daemon's clock is advanced and after
+every IGMP message. A port that the output lists with the group name ``querier`` is a router port. The
+daemon's clock is advanced to match the lab's speed, so entries age in scenario seconds, accurate to about one
+second plus one polling interval. Open vSwitch has no querier and takes no part in the querier election. The
+records show the querier that the other devices have elected, which is inferred from the observed queries.
 """
 
 from __future__ import annotations
@@ -36,7 +36,10 @@ from multicast_harness.plan.types.model import PlanSwitch
 CLOCK_STEP_S = 0.01
 """The interval for advancing the daemon's clock and reading its tables, in real seconds."""
 POLL_INTERVAL_S = 0.1
-"""The polling interval at speed 1, where the daemon's clock needs no adjustment."""
+"""The interval, in seconds, for polling the Open vSwitch tables when the lab runs in real time.
+
+At that speed, the daemon's clock needs no adjustment.
+"""
 DEFAULT_TABLE_SIZE = 2048
 _ROUTERS = "querier"
 """The text that mdb/show prints instead of a group for a router port."""
@@ -48,9 +51,9 @@ _CONFIGURED = Cause(kind=CauseKind.CONFIGURED)
 
 
 def bridge_settings(switch: PlanSwitch, behaviour: SnoopingConfig) -> BridgeSettings:
-    """Convert snooping settings to the columns described in ovs-vswitchd.conf.db(5).
+    """Convert snooping settings to the Open vSwitch database columns described in ovs-vswitchd.conf.db(5).
 
-    Open vSwitch can only represent a static router port as a port that receives all multicast and all
+    Open vSwitch can represent a static router port only as a port that receives all multicast and all
     reports.
     """
     strict = behaviour.unregistered is not Unregistered.FLOOD
@@ -109,14 +112,24 @@ class OpenVSwitch:
             for dialect in self._dialects
         }
         self._asked: dict[int, tuple[str, float]] = {}
-        """The outstanding requests, each with its method and the time it was sent."""
+        """The unanswered requests to the Open vSwitch daemon, keyed by request ID.
+
+        Each value contains the method and the time at which the request was sent.
+        """
         self._turned_s = 0.0
         self._same_until_s = 0.0
-        """At speed 1, the tables of an idle switch change only at whole seconds of the monotonic clock."""
+        """The time until which the Open vSwitch tables are assumed to be unchanged and need not be polled.
+
+        At speed 1, the tables of an idle switch change only at whole seconds of the monotonic clock.
+        """
         self._closed = False
         self._namespace = namespace
         self._missed = 0
-        """The number of missed frames accounted for, initially those from before the daemon started."""
+        """The number of frames missed by the Open vSwitch daemon that are already accounted for and need not
+        be reported.
+
+        The initial value is the number of frames that arrived before the daemon started.
+        """
         with inside(namespace):
             self._tap = Tap(program=CONTROL_FRAMES)
 
@@ -125,7 +138,9 @@ class OpenVSwitch:
         return bridge_settings(self._switch, self._behaviour)
 
     def start(self) -> None:
-        """Start running the daemon's clock at the lab's speed and monitoring its tables."""
+        """Start advancing the Open vSwitch daemon's clock at the lab's speed, and start monitoring its
+        tables.
+        """
         self._turned_s = self._loop.now()
         self._missed = self._unread_frames()
         self._loop.watch(self.vswitchd.control.fileno(), self._read_answers)
@@ -135,9 +150,11 @@ class OpenVSwitch:
         self._advance_clock()
 
     def knows(self, group: Address, port: str, sources: tuple[Address, ...] = ()) -> bool:  # noqa: ARG002
-        """Return whether a port is a member of a group, or does not need to be. Sources are ignored.
+        """Return whether a switch port is ready to receive a group.
 
-        A router port receives everything and learns no members.
+        A port is ready if it is a member of the group or a router port, which receives all groups and learns
+        no members. No membership is required if snooping is off or the group is always flooded. ``sources``
+        is ignored.
         """
         if not self._behaviour.snooping or never_pruned(group):
             return True
@@ -170,7 +187,9 @@ class OpenVSwitch:
         """Do nothing, because the daemon does not take part in the scenario's spanning tree."""
 
     def keep_reports_from_nodes(self, kept: bool) -> None:
-        """Do nothing, because with snooping on, reports are only sent to router ports."""
+        """Do nothing, because a snooping Open vSwitch already forwards membership reports only to router
+        ports.
+        """
 
     def restart(self) -> None:
         """Flush all learned group and MAC address entries."""
@@ -181,15 +200,19 @@ class OpenVSwitch:
         self._request_tables()
 
     def catch_up(self) -> None:
-        """Wait for enough iterations of the daemon's main loop to forward all pending frames.
+        """Wait until the Open vSwitch daemon has forwarded all pending frames.
 
-        The daemon processes up to 32 frames per port between two responses.
+        The method sends a series of requests to force iterations of the daemon's main loop. The daemon
+        processes up to 32 frames per port between two responses.
         """
         for _ in range(_ROUNDS):
             self.vswitchd.control.call("version", limit_s=LIMIT_S)
 
     def report_lost(self) -> None:
-        """Record how many frames the daemon dropped by not reading in time. Call after ``catch_up``."""
+        """Record how many frames the Open vSwitch daemon lost because it did not read them in time.
+
+        Call this method after ``catch_up``.
+        """
         if (lost := self._unread_frames() - self._missed) > 0:
             self._journal.lost(lost)
             self._missed += lost
@@ -223,7 +246,7 @@ class OpenVSwitch:
         )
 
     def _request_tables(self) -> None:
-        """Request the tables, unless snooping is off."""
+        """Request the snooping tables from the Open vSwitch daemon, unless snooping is disabled."""
         self._same_until_s = 0.0  # the response may predate the change that we expect
         if self._behaviour.snooping:
             self._ask("mdb/show", BRIDGE)
@@ -245,7 +268,9 @@ class OpenVSwitch:
                 self._follow(now, _READ)
 
     def _follow(self, now: dict[tuple[str, Address | None], None], cause: Cause) -> None:
-        """Record the table entries that were removed or added."""
+        """Compare the current Open vSwitch snooping table with the previous table, and record the removed and
+        added entries.
+        """
         gone = [line for line in self._known if line not in now]
         come = [line for line in now if line not in self._known]
         self._known = now
@@ -259,7 +284,10 @@ class OpenVSwitch:
             self._note_queriers(dialect, election.forget_all(cause))
 
     def _note_queriers(self, dialect: Dialect, effects: list[Effect]) -> None:
-        """Record the querier that the other devices elected. The switch itself ignores the election."""
+        """Record the querier that the other devices have elected.
+
+        Open vSwitch itself ignores the querier election.
+        """
         for effect in effects:
             if isinstance(effect, TableChange):
                 self._journal.changed(dialect, effect, self._loop.now())
@@ -302,7 +330,9 @@ class OpenVSwitch:
         self._request_tables()
 
     def report_drops(self) -> None:
-        """Record how many IGMP and MLD frames the tap has dropped since the last call."""
+        """Record the number of IGMP and MLD frames that the switch's capture socket dropped since the last
+        call.
+        """
         self._journal.report_drops(self._tap)
 
     def close(self) -> None:

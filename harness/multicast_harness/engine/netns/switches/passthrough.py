@@ -16,7 +16,10 @@ class PassthroughSwitch:
         """Do nothing, because the device forwards as soon as it is created."""
 
     def knows(self, group: Address, port: str, sources: tuple[Address, ...] = ()) -> bool:
-        """Return True, because every port receives every group."""
+        """Return whether a port is ready to receive a group.
+
+        The result is always True, because the device forwards every group to every port.
+        """
         del group, port, sources
         return True
 
@@ -30,7 +33,10 @@ class PassthroughSwitch:
         """Do nothing, because the device has no tables."""
 
     def keep_reports_from_nodes(self, kept: bool) -> None:
-        """Do nothing, because the switches block the reports."""
+        """Ignore a request to stop or resume forwarding membership reports to nodes.
+
+        Only snooping switches filter membership reports.
+        """
 
     def topology_changed(self) -> None:
         """Do nothing, because the device is not part of the spanning tree."""
@@ -39,5 +45,8 @@ class PassthroughSwitch:
         """Do nothing, because the device reads no frames in userspace."""
 
     def close(self) -> None:
-        """Close the socket. The objects that it created remain until the namespace is destroyed."""
+        """Close the netlink socket.
+
+        The kernel objects that were created through the socket remain until the namespace is destroyed.
+        """
         self._socket.close()

@@ -1,14 +1,14 @@
 """Manage a private ovsdb-server and ovs-vswitchd in the namespace of one Open vSwitch.
 
-Each switch has its own pair of daemons, so that its ports keep their names and, as for other switch types,
+Each switch has its own pair of daemons, so that the ports keep their names and, as for other switch types,
 one namespace represents one switch. The userspace datapath has the type ``dummy``, which differs from
-``netdev`` only in its local port. That port needs no tap device, so it also works in a user namespace. The
-dummy datapath also allows advancing the daemon's clock (``time/warp``), which accelerates all ageing,
-including timers that Open vSwitch has no setting for.
+``netdev`` only in its local port. That port needs no tap device, so the datapath also works in a user
+namespace. The dummy datapath also allows advancing the daemon's clock (``time/warp``), which accelerates all
+ageing, including timers that Open vSwitch has no setting for.
 
-Nothing outlives the parent process. The kernel kills the daemons when it exits (PR_SET_PDEATHSIG), and their
-files, which are in an anonymous directory, are removed as soon as all connections are established. This
-module contains no multicast logic.
+Nothing outlives the parent process. The kernel kills the daemons when the parent exits (PR_SET_PDEATHSIG).
+The daemons' files are in an anonymous directory, and are removed as soon as all connections are established.
+This module contains no multicast logic.
 """
 
 from __future__ import annotations
@@ -33,7 +33,10 @@ from multicast_harness.plan.types.model import Plan
 from multicast_harness.scenario.profiles import DataPlane
 
 LIMIT_S = 10.0
-"""The time limit for each startup step. On an idle host, all steps together take a tenth of a second."""
+"""The time limit, in seconds, for each step in starting Open vSwitch.
+
+On an idle host, all steps together take a tenth of a second.
+"""
 PATH = "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin"
 TOOLS = {
     "ovs-vswitchd": "openvswitch-switch",
@@ -45,7 +48,7 @@ TOOLS = {
 VERSION_HINT = (
     "use another version of Open vSwitch (3.1 is known to work), or set emulated: on for the switch"
 )
-"""The suggested fix if the installed daemons do not behave as a lab requires."""
+"""The suggested fix that is shown if the installed Open vSwitch daemons do not behave as a lab requires."""
 _QUIET = ("-vconsole:warn", "-vsyslog:off", "-vfile:off")
 _DATABASE = "Open_vSwitch"
 
@@ -63,7 +66,10 @@ def missing() -> tuple[str, str] | None:
 
 
 def check_tools(plan: Plan) -> None:
-    """Raise HostError, naming the package, if a switch of the plan needs a program that is not installed."""
+    """Raise HostError if the plan uses Open vSwitch and a required program is not installed.
+
+    The error names the package that provides the program.
+    """
     genuine = [switch.name for switch in plan.switches if switch.data_plane is DataPlane.OPENVSWITCH]
     lacking = missing() if genuine else None
     if lacking is not None:
@@ -147,9 +153,10 @@ class Vswitchd:
         self._transact(*self._new_bridge(settings))
 
     def await_ready(self) -> None:
-        """Wait until ovs-vswitchd has applied the database and every port is in its datapath.
+        """Wait until ovs-vswitchd has applied its configuration and added every port to its datapath.
 
-        On failure, raises LabError with the awaited condition and the daemons' error output.
+        On failure, raise a LabError that contains the condition that was not met and the daemons' error
+        output.
         """
         self._control = self._connect("vs.ctl", "ovs-vswitchd")
         self._await_configured()
@@ -267,7 +274,10 @@ class Vswitchd:
                 raise HostRefusedError(msg, VERSION_HINT)
 
     def _await_configured(self) -> None:
-        """Wait until ovs-vswitchd has applied all changes. The server blocks (RFC 7047 section 5.2.6)."""
+        """Wait until ovs-vswitchd has applied all configuration changes.
+
+        This uses OVSDB's ``wait`` operation, which blocks in the server (RFC 7047 section 5.2.6).
+        """
         if self._database is None:
             return
         wait: Row = {
@@ -289,7 +299,9 @@ class Vswitchd:
 
 
 def _nothing() -> None:
-    """Do nothing. This is the cleanup function while there are no files to remove."""
+    """Do nothing. This function is the placeholder for the cleanup callback while there are no files to
+    remove.
+    """
 
 
 def bring_up(switches: Sequence[tuple[Vswitchd, BridgeSettings]]) -> None:

@@ -1,9 +1,10 @@
 """A VXLAN in a lab, using one kernel VXLAN device per hypervisor.
 
-The overlay switch is a namespace without a main bridge. Each of its ports is bridged to a VXLAN device that
-was created from a hypervisor's namespace. Such a device keeps using that namespace for its underlay traffic
-wherever it is placed (``link-netns`` in ip-link(8)). Its packets therefore leave through the hypervisor's
-interface, and when it is set up, the hypervisor's stack joins and reports the group there.
+The overlay switch is a namespace without a main bridge. Each port of the switch is bridged to a VXLAN device
+that was created from a hypervisor's namespace. Such a device keeps using the hypervisor's namespace for its
+underlay traffic, wherever the device is placed (``link-netns`` in ip-link(8)). The device's packets therefore
+leave through the hypervisor's interface. When the device is brought up, the hypervisor's stack joins and
+reports the group on that interface.
 """
 
 from __future__ import annotations
@@ -18,11 +19,16 @@ from multicast_harness.plan.types.model import PlanSwitch, PlanVxlan
 from multicast_harness.plan.types.overlays import PORT
 
 _FIRST_INDEX = 100
-"""The first index for the bridge and VXLAN device of each port. They stay below the ports' indexes."""
+"""The first interface index for the bridge and the VXLAN device that are created for each overlay port.
+
+These indexes stay below the indexes of the ports themselves.
+"""
 
 
 class VxlanSwitch(PassthroughSwitch):
-    """All endpoints of one VXLAN, presented as a lab switch. It has no tables and does not snoop."""
+    """The lab switch that represents all tunnel endpoints of one VXLAN. The switch has no tables and does not
+    snoop.
+    """
 
     def __init__(
         self,
@@ -32,10 +38,10 @@ class VxlanSwitch(PassthroughSwitch):
         interface_of: Callable[[str, PlanVxlan], tuple[int, int]],
         port_index: Callable[[str, str], int],
     ) -> None:
-        """Create the endpoints.
+        """Create the VXLAN's tunnel endpoints.
 
-        ``interface_of`` returns a host's namespace and the index of the interface on which the VXLAN joins
-        its group.
+        The callback ``interface_of`` returns a host's namespace and the index of the interface on which the
+        VXLAN joins its multicast group.
         """
         self.name = switch.name
         self._devices: dict[str, int] = {}
@@ -58,7 +64,10 @@ class VxlanSwitch(PassthroughSwitch):
             self._devices[host] = device
 
     def set_member(self, host: str, *, joined: bool) -> None:
-        """Set a hypervisor's endpoint up or down, which joins or leaves the group. Raises RefusedError."""
+        """Bring a hypervisor's VXLAN device up or down, which joins or leaves the underlay multicast group.
+
+        Raises RefusedError.
+        """
         message = messages.set_link(self._devices[host], up=joined)
         self._socket.request((message,), f"update the VXLAN endpoint of {self.name} on {host}")
 

@@ -14,13 +14,13 @@ _libc = ctypes.CDLL(None, use_errno=True)
 
 
 class _Part(ctypes.Structure):
-    """struct iovec"""
+    """The C ``struct iovec``, which describes one receive buffer."""
 
     _fields_ = (("base", ctypes.c_void_p), ("length", ctypes.c_size_t))
 
 
 class _Header(ctypes.Structure):
-    """struct msghdr"""
+    """The C ``struct msghdr``, which describes the buffers for one datagram."""
 
     _fields_ = (
         ("name", ctypes.c_void_p),
@@ -34,7 +34,9 @@ class _Header(ctypes.Structure):
 
 
 class _Message(ctypes.Structure):
-    """struct mmsghdr"""
+    """The C ``struct mmsghdr``, which holds one datagram's message header and received length for
+    recvmmsg(2).
+    """
 
     _fields_ = (("header", _Header), ("length", ctypes.c_uint))
 

@@ -21,11 +21,18 @@ from multicast_harness.net.wire.membership import Address
 _FAILED = 1
 _INTERRUPTS = 2
 _OVERFLOW_CHECK_PERIOD = 10
-"""The namespace's overflow counter is read from a file, so it is only checked once in this many calls."""
+"""The number of checks for dropped datagrams between two reads of the namespace's UDP buffer overflow
+counter.
+
+Reading the counter requires file access, so most checks skip the counter.
+"""
 
 
 class BuiltinProbe:
-    """One built-in program, run by ``open``, ``start`` and ``interrupt``. ``close`` is safe in any state."""
+    """Runs one built-in probe program on a lab host.
+
+    Control the program with ``open``, ``start`` and ``interrupt``. ``close`` is safe to call in any state.
+    """
 
     def __init__(
         self,
@@ -71,7 +78,10 @@ class BuiltinProbe:
                 grow_buffer(sock)
 
     def start(self) -> None:
-        """Start the program if its sockets are open. It exits with an error if it cannot join its group."""
+        """Start the probe program if its sockets are open.
+
+        The program exits with an error if it cannot join its multicast group.
+        """
         if self._driver is None:
             return
         try:
@@ -87,12 +97,17 @@ class BuiltinProbe:
             self._driver.interrupt()
 
     def end(self) -> None:
-        """Force the program to exit. After one interrupt, it may still be notifying its peers."""
+        """Force the probe program to exit by interrupting it repeatedly.
+
+        After a single interrupt, the program may still be notifying its peers.
+        """
         for _ in range(_INTERRUPTS):
             self.interrupt()
 
     def newly_dropped(self) -> int:
-        """Return how many datagrams were dropped since the last call because they were not read in time."""
+        """Return the number of datagrams dropped since the last call because the program did not read them in
+        time.
+        """
         if self._driver is None:
             return 0
         sockets = self._driver.sockets

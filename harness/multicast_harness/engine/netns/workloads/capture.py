@@ -12,7 +12,10 @@ from multicast_harness.net.wire.pcap import PcapWriter
 
 
 class Capture:
-    """Writes every frame on a port to a file. Must be created inside the switch's namespace."""
+    """Writes every frame on a switch port to a pcap file.
+
+    The object must be created inside the switch's network namespace.
+    """
 
     def __init__(self, port: str, path: Path, loop: Loop) -> None:
         self._loop = loop

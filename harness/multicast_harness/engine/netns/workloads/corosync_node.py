@@ -90,7 +90,10 @@ class Application:
         self._library.cpg_dispatch(self._handle, _ALL)
 
     def send(self, size: int) -> None:
-        """Send a message to the group. If corosync rejects it, it is lost (a real application would wait)."""
+        """Send a message to the closed process group.
+
+        If corosync rejects the message, the message is lost, whereas a real application would wait.
+        """
         self.sent += 1
         data = self.sent.to_bytes(_NUMBER_BYTES, "little").ljust(size, b"\0")
         part = _Part(base=data, length=len(data))
@@ -157,7 +160,10 @@ def _make_private(config: str) -> None:
 
 
 def _loop_back() -> None:
-    """Bring up the loopback interface (netdevice(7)). A lone node sends the token to its own address."""
+    """Bring up the loopback interface (netdevice(7)).
+
+    A corosync node that is alone in its ring needs the interface to send the token to its own address.
+    """
     with socket.socket(socket.AF_INET, socket.SOCK_DGRAM) as sock:
         fcntl.ioctl(sock, _SIOCSIFFLAGS, struct.pack("16sH14x", b"lo", _IFF_UP))
 
@@ -168,7 +174,10 @@ def _interrupt(number: int, frame: FrameType | None) -> None:
 
 
 def _work(program: subprocess.Popen[bytes], application: Application, period_s: float, size: int) -> int:
-    """Connect, then send and receive until corosync exits. Return its exit status."""
+    """Connect to corosync, then send and receive messages until corosync exits.
+
+    Return corosync's exit status.
+    """
     until_s = time.monotonic() + _START_TIMEOUT_S
     while not application.connect():
         if program.poll() is not None or time.monotonic() > until_s:

@@ -1,11 +1,11 @@
-"""Perform the initial joins and wait until the switches have learned them, before the scenario starts.
+"""Make hosts join their initial groups before the scenario starts, and wait until the switches learn them.
 
-The wait is based on observed state. It ends when every snooping switch knows its directly attached members,
-to the extent that the plan predicts it will.
+The wait is based on the observed switch tables. It ends when every snooping switch has learned its directly
+attached members, except for members that the plan predicts the switch will never learn.
 
-While nodes join, kernel bridges do not forward reports to them. Bridges flood version 3 reports to every
+While the nodes join, kernel bridges do not forward reports to nodes. Bridges flood version 3 reports to every
 port, so many simultaneous joins would overflow the host's queues. A flooded version 2 report suppresses the
-reports of other members (RFC 2236 section 3), which the bridge would then never learn.
+reports of other members (RFC 2236 section 3), and the bridge would then never learn those members.
 """
 
 from __future__ import annotations
@@ -32,15 +32,22 @@ from multicast_harness.plan.types.model import Cast, PeerKind, Plan, PlanHost, P
 
 _LIMIT_S = 10.0
 _MIN_REPORT_WAIT_S = 0.1
-"""The maximum time that an unimpeded report takes from a host to its switch on a busy system."""
+"""The minimum time, in seconds, to wait for a membership report to reach the host's switch.
+
+On a busy system, a report that is not blocked or delayed by an impairment takes at most this long.
+"""
 _MAX_FLOODED_JOINS = 30
-"""More joins than this, flooded to as many ports, overflow the kernel's per-CPU queue of 1000 frames."""
+"""The maximum number of simultaneous group joins for which a bridge can safely flood the membership reports.
+
+With more joins, each report is flooded to as many ports as there are joining hosts, which overflows the
+kernel's per-CPU queue of 1000 frames.
+"""
 
 Join = tuple[PlanHost, PlanStream]
 
 
 class InitialJoins:
-    """Performs all initial joins of a plan."""
+    """Makes the hosts join the multicast groups of which they are members when the scenario starts."""
 
     def __init__(
         self, plan: Plan, devices: Devices, traffic: Traffic, loop: Loop, clock: Clock, emit: Emit
@@ -61,13 +68,15 @@ class InitialJoins:
 
     @cached_property
     def patience_s(self) -> float:
-        """How long hosts may take to report, in real seconds."""
+        """The time, in real seconds, to wait for hosts to send their membership reports."""
         response_s = longest_response_s(self._plan) / self._clock.speed
         certain = all(self._is_certain(*join) for join in self._joins)
         return response_s if certain else max(response_s, _MIN_REPORT_WAIT_S)
 
     def join_vxlans(self) -> None:
-        """Join the VXLAN underlay groups on the hypervisors and wait until the switches learn them."""
+        """Make the hypervisors join their VXLAN underlay groups, and wait until the switches learn the
+        memberships.
+        """
         numbers = {vxlan.stream for vxlan in self._plan.vxlans}
         joins = [(host, stream) for host, stream in self._joins if stream.number in numbers]
         for host, stream in joins:
@@ -77,7 +86,10 @@ class InitialJoins:
         )
 
     def join_all(self) -> None:
-        """Join all groups and wait until the switches learn them. Raises LabError."""
+        """Make all hosts join their initial groups, and wait until the switches learn the memberships.
+
+        Raises LabError.
+        """
         self._devices.keep_reports_from_nodes(True)
         self._loop.worst_late_s = 0.0
         self._devices.join_own_groups()
@@ -113,7 +125,10 @@ class InitialJoins:
         self._loop.wait_for(all_done, _LIMIT_S + self.patience_s, missing)
 
     def _wait_for_uncertain_joins(self, joins: list[Join]) -> None:
-        """Wait up to ``patience_s`` for joins with an uncertain outcome, then continue without them."""
+        """Wait up to ``patience_s`` for joins that the switches may or may not learn.
+
+        After that time, continue even if some of these joins have not been learned.
+        """
         waiting = [(host, stream) for host, stream in joins if host.up]
 
         def all_done() -> bool:
@@ -145,18 +160,19 @@ class InitialJoins:
         return learning_certainty(switch, host, stream, self._groups)
 
     def _is_certain(self, host: PlanHost, stream: PlanStream) -> bool:
-        """Return whether the plan determines, for every switch, if it will learn a membership."""
+        """Return whether the plan alone determines which switches will learn a host's group membership."""
         return not any(
             self._learning(switch, host, stream) is LearningCertainty.POSSIBLE
             for switch in self._plan.switches
         )
 
     def _is_known(self, host: PlanHost, stream: PlanStream) -> bool:
-        """Return whether all switches that must learn a join have done so.
+        """Return whether every switch that is expected to learn a host's group membership has learned it.
 
-        The host's own switch must learn it. If that switch does not snoop, it forwards the report, so its
-        neighbours must learn the join too, and so on. Switches that the plan predicts will never learn it are
-        excluded. For a source-specific join, every source must have been learned.
+        The host's own switch must learn the membership. If that switch does not snoop, it forwards the
+        report, so the neighbouring switches must learn the membership too, and so on. A switch is excluded if
+        the plan predicts that it will never learn the membership. For a source-specific join, every source
+        must have been learned.
         """
         waiting, seen = [(host.switch, host.port)], {host.switch}
         sources = self._devices.sources_of(host.name, stream) if stream.source_specific else ()
@@ -176,19 +192,24 @@ class InitialJoins:
         return True
 
     def _is_joined(self, switch: PlanSwitch, port: Port) -> bool:
-        """Return whether a port's link to another switch is initially active."""
+        """Return whether a switch port is connected to another switch by a link that is active when the
+        scenario starts.
+        """
         end = (switch.name, port.name)
         return any(link.carries for link in self._plan.links if end in (link.a, link.b))
 
     def _is_reported(self, host: PlanHost, stream: PlanStream) -> bool:
-        """Return whether all reports of a join that a kernel bridge would flood have been sent."""
+        """Return whether a host has sent all the unsolicited membership reports for a group join.
+
+        The lab waits for these reports because a Linux bridge would flood them.
+        """
         if self._learning(self._plan.switch(host.switch), host, stream) is LearningCertainty.NEVER:
             return True
         driver = self._devices.switch(host.switch)
         return not isinstance(driver, KernelBridge) or driver.reported(stream.group, host.port)
 
     def _old_versions_asked(self) -> bool:
-        """Return whether any host may be using an older protocol version that has no group records."""
+        """Return whether any host may be using a protocol version older than IGMPv3 or MLDv2."""
         versions = [pair for host in self._plan.hosts for pair in host.forced_version.items()]
         machines = (machine for host in self._plan.hosts for machine in host.emulated.values())
         versions += ((machine.dialect, machine.newest_version) for machine in machines)

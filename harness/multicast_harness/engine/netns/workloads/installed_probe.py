@@ -1,7 +1,8 @@
 """Run an installed probe tool as a separate process on a lab host.
 
-The only source of information is the program's output, which reveals just the total number of requests, at
-exit. The program is stopped with SIGINT, as a user would stop it, and is killed if it does not exit.
+The only source of information is the program's output, which reports the total number of requests only when
+the program exits. The program is stopped with SIGINT, as a user would stop it, and is killed if it does not
+exit.
 """
 
 from __future__ import annotations
@@ -25,7 +26,10 @@ EXIT_TIMEOUT_S = 3.0
 
 
 class InstalledProbe:
-    """One installed program, controlled by ``start`` and ``interrupt``. ``close`` is safe in any state."""
+    """Runs one installed probe program as a process on a lab host.
+
+    Control the program with ``start`` and ``interrupt``. ``close`` is safe to call in any state.
+    """
 
     def __init__(
         self,
@@ -107,7 +111,7 @@ class InstalledProbe:
             )
 
     def unbound(self) -> str:
-        """Describe the awaited port binding, for use in a timeout message."""
+        """Describe which server and port the lab is waiting for, for use in a timeout message."""
         return f"{self._argv[0]} on {self._hosted.host} to bind port {self._port}"
 
     # --- output handling ----------------------------------------------------------------------------------
@@ -128,11 +132,17 @@ class InstalledProbe:
 
     @staticmethod
     def newly_dropped() -> int:
-        """Return 0. Drops on the program's sockets are its own behaviour and appear in its statistics."""
+        """Return 0, because socket drops in an installed program are not attributed to the test host.
+
+        Such drops are part of the program's own behaviour and appear in its statistics.
+        """
         return 0
 
 
 def _sockets(name: str) -> list[str]:
-    """Return the namespace's UDP socket table without its header, or nothing if the file is missing."""
+    """Return the lines of the current namespace's UDP socket table in /proc, without the header.
+
+    Return an empty list if the file is missing.
+    """
     path = Path("/proc/thread-self/net") / name
     return path.read_text(encoding="ascii").splitlines()[1:] if path.exists() else []

@@ -36,7 +36,10 @@ def check_tools(plan: Plan) -> None:
 
 
 def _output_of(argv: tuple[str, ...]) -> str:
-    """Return a program's output, or "" if it fails to run or times out. The lab reports that later."""
+    """Run a program and return its output.
+
+    Return an empty string if the program fails to run or times out. The lab reports such a failure later.
+    """
     path = find(argv[0])
     if path is None:
         return ""

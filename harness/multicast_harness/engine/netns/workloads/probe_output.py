@@ -1,7 +1,8 @@
 """Convert the output of an installed probe tool to the events that the built-in program would emit.
 
 The parsers handle individual lines. Information that a tool does not print is derived from earlier lines: the
-first reply, the number of duplicates, and the source that mcfirst received from. This module performs no I/O.
+first reply, the number of duplicates, and the source of the datagrams that mcfirst received. This module
+performs no I/O.
 """
 
 from __future__ import annotations
@@ -35,12 +36,15 @@ from multicast_harness.net.wire.membership import Address
 from multicast_harness.plan.types.tools import PlanTool
 
 _NOT_PRINTED = 0
-"""The size that is recorded for a reply if the tool does not print it."""
+"""The placeholder that is recorded as a reply's size if the probe tool does not print the size."""
 
 
 @dataclass(slots=True)
 class _Seen:
-    """The state derived from the output so far for one peer and cast."""
+    """The statistics that are derived from a probe tool's output for one peer.
+
+    Unicast and multicast replies are tracked separately.
+    """
 
     duplicates: int = 0
     first: int | None = None
@@ -56,7 +60,9 @@ class ToolOutput:
         self._to_all = Cast.BROADCAST if Cast.BROADCAST in tool.casts else Cast.MULTICAST
         self._seen: dict[tuple[Address, Cast], _Seen] = {}
         self._joined: Address | None = None
-        """The joined source, or the group for an any-source join."""
+        """The address that the probe tool joined: the source for a source-specific join, or the group for an
+        any-source join.
+        """
 
     def feed(self, line: str) -> Iterator[Event]:
         """Yield the events for one line of standard output."""

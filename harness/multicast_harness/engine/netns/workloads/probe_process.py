@@ -26,7 +26,11 @@ _MAX_LINE_BYTES = 1 << 16
 _OUTPUT_FLAGS = 1  # index into the result of tcgetattr
 
 Line = Callable[[str, bool], None]
-"""A callback that receives a line without its line feed, and whether it came from standard error."""
+"""A callback for each line of a program's output.
+
+The arguments are the line without its line feed, and a flag that is true if the line came from standard
+error.
+"""
 
 
 def find(program: str) -> str | None:
@@ -143,7 +147,7 @@ class ToolProcess:
             pidfd_send_signal(self._pidfd, number)
 
     def _ended(self) -> None:
-        """Read the remaining output, which is complete once the process has exited, and report the exit."""
+        """Read the remaining output of a process that has exited, and then report its exit status."""
         for output in self._outputs:
             output.read()
         self._on_end(self._collect())

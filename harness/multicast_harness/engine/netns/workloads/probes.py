@@ -29,15 +29,24 @@ _BIND_TIMEOUT_S = 5.0
 """How long an installed server may take to open its port on a busy host."""
 _KILL_TIMEOUT_S = 1.0
 _LISTENER_GRACE_S = 1.5
-"""How long after the end of the scenario mcfirst may take to notice that its time limit has expired."""
+"""The time, in seconds, that mcfirst is given to exit by itself after the scenario has ended.
+
+mcfirst may need this time to notice that its time limit has expired.
+"""
 _SLACK_REAL_S = 0.005
-"""Extra timing tolerance, in real seconds, for combining a reply with earlier ones in one record."""
+"""The extra timing tolerance, in real seconds, for treating a probe reply as part of a regular series.
+
+The replies in a regular series are stored in a single record.
+"""
 
 Part = BuiltinProbe | InstalledProbe
 
 
 class Probes:
-    """All probe tools of a lab. Nothing is opened before ``open``, and ``close`` is safe in any state."""
+    """Runs all probe tools of a lab.
+
+    No socket or process is created until ``open`` is called, and ``close`` is safe to call in any state.
+    """
 
     def __init__(self, plan: Plan, loop: Loop, clock: Clock, emit: Emit, devices: Devices) -> None:
         self._plan = plan
@@ -54,9 +63,10 @@ class Probes:
     # --- phases -------------------------------------------------------------------------------------------
 
     def open(self) -> None:
-        """Announce the participating hosts to the switches, and start the installed servers.
+        """Prepare the probe tools before the scenario starts. Raises LabError or HostError.
 
-        Raises LabError or HostError.
+        Each participating host sends a broadcast so that the switches learn its MAC address. Third-party
+        servers, such as an installed ssmpingd, are then started.
         """
         for tool, records in zip(self._plan.tools, self._records, strict=True):
             for name in tool.parties:
@@ -96,17 +106,21 @@ class Probes:
 
     @staticmethod
     def _begin(parts: Iterable[Part]) -> None:
-        """Start programs, opening all their sockets before any of them sends."""
+        """Open the sockets of all given programs, and then start the programs.
+
+        This order ensures that every socket is open before any program sends a datagram.
+        """
         for part in parts:
             part.open()
         for part in parts:
             part.start()
 
     def finish(self) -> None:
-        """Stop the programs that are still running at the end of the scenario, and wait for their output.
+        """Stop the probe programs that are still running at the end of the scenario, and wait for their
+        output.
 
-        Listeners are given time to exit by themselves. They have a time limit, and print no summary if they
-        are interrupted.
+        Programs that only listen, such as mcfirst, are given time to exit by themselves. Such programs have
+        their own time limit, and print no summary if they are interrupted.
         """
         listeners = [part for hosted, part in self._parts if hosted.role is ProgramRole.LISTENER]
         self._loop.wait_until(lambda: _have_ended(listeners), self._loop.now() + _LISTENER_GRACE_S)
@@ -124,7 +138,9 @@ class Probes:
             records.flush()
 
     def report_drops(self) -> None:
-        """Record how many datagrams were dropped since the last call because they were not read in time."""
+        """Record the number of datagrams dropped since the last call because probe programs read them too
+        late.
+        """
         for hosted, part in self._parts:
             if lost := part.newly_dropped():
                 self._emit(

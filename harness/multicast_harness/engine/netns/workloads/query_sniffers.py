@@ -1,4 +1,4 @@
-"""Record the queries that reach the hosts for which the plan counts them.
+"""Record the IGMP and MLD queries that reach hosts covered by a ``queries`` expectation.
 
 A packet socket captures the queries before the host's firewall, including any that the kernel would ignore. A
 host's own queries are not captured.

@@ -48,12 +48,19 @@ from multicast_harness.plan.workloads.shared_sockets import find_socket_sharing_
 _SO_MEMINFO = 55
 _SENDS_BETWEEN_READS = 8
 _SMALL_SENDS_BETWEEN_READS, _SMALL_BYTES = 32, 1500
-"""This many small multicast datagrams fit comfortably into the default 208 KB socket buffer."""
+"""The maximum number and size, in bytes, of the small datagrams that are sent between two reads of the
+receiving sockets.
+
+This many small multicast datagrams fit comfortably into the default 208 KB socket buffer.
+"""
 _READ_BYTES = 128
-"""The number of bytes read from each datagram, enough for the IP, UDP and probe headers."""
+"""The number of bytes to read from each datagram.
+
+This is enough for the IP header, the UDP header, and the payload header that identifies the datagram.
+"""
 
 Enter = Callable[[str], AbstractContextManager[None]]
-"""Enters a host's network namespace."""
+"""A function that returns a context manager for entering the network namespace of the named host."""
 
 
 class MembershipChanged(Protocol):
@@ -64,11 +71,12 @@ class MembershipChanged(Protocol):
 
 
 ReceiverKey = tuple[str, Address, int, frozenset[int]]
-"""The key of a receiving socket: host, address, port, and the streams it accepts (empty means any).
+"""The key of a receiving socket: the host, the address, the port, and the accepted streams.
 
-Streams that share a group and port each have their own socket, as separate programs would. Each socket joins
-with its own sources, receives the group's traffic, and keeps only its own datagrams. If a host limits the
-memberships per socket, all groups of a stream share one socket bound to the wildcard address.
+An empty set of streams means that the socket accepts any stream. Streams that share a group and port each
+have their own socket, as separate programs would. Each socket joins with its own sources, receives the
+group's traffic, and keeps only the datagrams of its own stream. If a host limits the memberships per socket,
+all groups of a stream share one socket bound to the wildcard address.
 """
 _WILDCARD_ADDRESS = IPv4Address(0)
 
@@ -85,7 +93,7 @@ class _Arrival:
 
 @dataclass(slots=True)
 class _SentBatch:
-    """The datagrams that one sender has sent in one stream since the last flush."""
+    """The datagrams that one sender has sent in one stream since records were last emitted."""
 
     first: int
     count: int
@@ -95,7 +103,10 @@ class _SentBatch:
 
 
 class Traffic:
-    """The stream sockets of all lab hosts. ``open`` creates them and ``close`` closes them."""
+    """The sockets on which the lab's hosts send and receive streams.
+
+    ``open`` creates the sockets, and ``close`` closes them.
+    """
 
     def __init__(
         self, plan: Plan, loop: Loop, clock: Clock, emit: Emit, enter: Enter, changed: MembershipChanged
@@ -111,26 +122,29 @@ class Traffic:
         self._numbers = {name: number for number, name in self._by_number.items()}
         self._streams = {stream.number: stream for stream in plan.streams}
         self._senders: dict[tuple[str, int, int], socket.socket] = {}
-        """Keyed by host, IP version and TTL."""
+        """The sockets that send stream datagrams, keyed by host, IP version and TTL."""
         self._receivers: dict[ReceiverKey, socket.socket] = {}
         self._taps: dict[tuple[str, int], socket.socket] = {}
-        """Keyed by host and IP version."""
+        """The packet sockets that detect flooded datagrams, keyed by host and IP version."""
         self._indexes: dict[str, int] = {}
         """The interface index of each host."""
         self._joined: dict[str, set[int]] = {host.name: set() for host in plan.hosts}
-        """The streams that each host has asked to join."""
+        """The streams whose multicast groups each host has attempted to join, keyed by host name."""
         self._refused: set[tuple[str, int]] = set()
         """The (host, stream) pairs whose join the kernel rejected."""
         self._together = find_socket_sharing_streams(plan.streams)
         self._of_vxlans = frozenset(vxlan.stream for vxlan in plan.vxlans)
-        """The streams whose membership is held by a kernel VXLAN device instead of a socket."""
+        """The streams whose multicast group is joined by a kernel VXLAN device instead of a socket."""
         self._arrivals: dict[Key, _Arrival] = {}
         self._outgoing: dict[tuple[int, str], _SentBatch] = {}
         self._drops: dict[str, int] = {}
         self._payloads: dict[int, bytearray] = {}
         self._addresses: dict[tuple[int, str], tuple[Target, ...]] = {}
         self._source_port = EPHEMERAL_PORT if targets_bond_member(plan.impaired_ever) else 0
-        """If a bond hashes on the source port, use the same port as the model."""
+        """The UDP source port of stream datagrams, or 0 to let the kernel choose a port.
+
+        If a bond hashes on the source port, the lab must use the same port as the model backend.
+        """
         self._reader = BatchReader(_READ_BYTES)
         self.delivered = 0
 
@@ -227,7 +241,10 @@ class Traffic:
         self._emit(Membership(at_s=at_s, node=node, stream=stream.number, joined=joined, error=error))
 
     def _holds_for_another(self, node: str, stream: PlanStream) -> bool:
-        """Return whether the socket is also in the group for another stream. It can only join once."""
+        """Return whether another stream needs a node's socket to be a member of the given stream's group.
+
+        A socket can join each group only once, so such streams share the membership.
+        """
         if stream.source_specific:
             return False  # each source is joined separately
         own = self._receiver_key(self._hosts[node], stream)[3]
@@ -235,7 +252,11 @@ class Traffic:
         return any(other.group == stream.group and not self.is_refused(node, other) for other in others)
 
     def _set_socket_membership(self, node: str, stream: PlanStream, *, joined: bool) -> str:
-        """Join or leave on the node's socket. Return the error name if its limit is reached, else ""."""
+        """Join or leave a stream's group on the node's socket.
+
+        Return the name of the error if the socket has reached its membership limit. Otherwise, return an
+        empty string.
+        """
         host = self._hosts[node]
         senders = (self._hosts[name].address_for(stream.group) for name in stream.senders)
         sources = senders if stream.source_specific else None
@@ -277,7 +298,10 @@ class Traffic:
         self._schedule(stream, sequence + 1)
 
     def send_one(self, stream: PlanStream, name: str, sequence: int, due_s: float) -> None:
-        """Send one sender's datagram: one to the group, or one to each other receiver."""
+        """Send a stream datagram from one sender.
+
+        Multicast is sent once to the group. Unicast is sent separately to each of the other receivers.
+        """
         payload = self._payloads.setdefault(stream.number, bytearray(stream.size))
         probe.pack_into(payload, stream.number, self._numbers[name], sequence)
         sock = self._senders[name, stream.group.version, stream.ttl]
@@ -373,7 +397,10 @@ class Traffic:
         )
 
     def report_drops(self) -> None:
-        """Record how many datagrams were dropped since the last call because they were not read in time."""
+        """Record the number of datagrams that the sockets dropped since the last call.
+
+        A socket drops datagrams if the lab does not read them in time.
+        """
         for (host, *_), sock in self._receivers.items():
             drops = struct.unpack_from("9I", sock.getsockopt(socket.SOL_SOCKET, _SO_MEMINFO, 36))[8]
             self._report_drops(f"{host}/{sock.fileno()}", host, drops)

@@ -1,1 +1,1 @@
-"""The device model, line coverage and helpers that all configuration parsers share."""
+"""Code that all configuration parsers share: the device model, per-line status tracking and helpers."""

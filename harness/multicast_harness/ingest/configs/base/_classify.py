@@ -1,6 +1,7 @@
-"""Decides the status of the switch configuration lines that no parser has claimed.
+"""Assign a status to the switch configuration lines that no parser has handled.
 
-The decision comes from ``_line_rules``. A line that matches no rule stays "not understood".
+The status is determined by the rules in ``_line_rules``. A line that matches no rule keeps the status "not
+understood".
 """
 
 from __future__ import annotations
@@ -28,13 +29,13 @@ _GLOBAL = re.compile(
     r"(?:ip igmp|ipv6 mld|igmp|set igmp|switchport|monitor session|interface \S+$|vlan [\d,-]+$)",
     re.IGNORECASE,
 )
-"""A command that leaves the current block when it is typed, whatever its indentation is."""
+"""Matches a command that exits the current configuration block, regardless of its indentation."""
 _REMARK = re.compile(r"(?:access-list \S+ |(?:seq(?:uence)? |rule )?\d+ )?(?:remark|comment|description) ")
 _SEVERITY = list(Impact)
 
 
 def classify(ledger: LineCoverage) -> None:
-    """Apply the rules to every line that has no status yet."""
+    """Apply the classification rules to every configuration line that has no coverage status yet."""
     definitions: dict[str, list[Line]] = {}
     authenticates_ports = False
     for line in ledger.lines:
@@ -64,7 +65,7 @@ def classify(ledger: LineCoverage) -> None:
 
 
 def rule_for(clause: Clause) -> Rule | None:
-    """Return the rule for a statement, or None if no rule covers it."""
+    """Return the classification rule for a configuration statement, or None if no rule matches."""
     text = _NEGATION.sub("", clause.text)
     inherited = _match(_NEGATION.sub("", clause.context[0])) if clause.context else None
     if inherited is not None and not _GLOBAL.match(text):
@@ -81,7 +82,7 @@ def _match(text: str) -> Rule | None:
 
 
 def _defined_names(clause: Clause) -> tuple[str, ...]:
-    """Return the names of the definition that a statement belongs to."""
+    """Return the names of the access list, policy or other named object that a statement helps to define."""
     head = clause.context[0] if clause.context else clause.text
     match = DEFINITION.match(head)
     if match is None or (clause.context and _GLOBAL.match(clause.text)):
@@ -90,7 +91,11 @@ def _defined_names(clause: Clause) -> tuple[str, ...]:
 
 
 def _follow_references(ledger: LineCoverage, definitions: Mapping[str, Sequence[Line]]) -> None:
-    """Give each definition the impact and the interfaces of the statements that refer to it."""
+    """Make each named configuration object inherit the impact and affected interfaces of the statements that
+    refer to it.
+
+    Named objects include access lists and policies.
+    """
     for name, lines in definitions.items():
         for line in lines if BUILT_IN.search(name) else ():
             ledger.assess(line, Impact.ON_CHANGE, "built-in policies are not modelled")

@@ -1,9 +1,9 @@
-"""Rules for the switch configuration statements that no parser uses.
+"""Rules that classify the switch configuration statements that no parser uses.
 
-A statement is irrelevant only if a rule in this file marks it so. The first matching rule applies. Patterns
-match at the start of a statement, without its ``no``, ``undo`` or ``default`` prefix, and must end at a word
-boundary. The statements inside a block inherit the rule of the line that opens the block. Junos statements
-are matched as complete ``set`` paths.
+A statement is considered irrelevant only if a rule in this file declares it irrelevant. The first matching
+rule applies. Patterns match at the start of a statement, without its ``no``, ``undo`` or ``default`` prefix,
+and must end at a word boundary. The statements inside a block inherit the rule of the line that opens the
+block. Junos statements are matched as complete ``set`` paths.
 """
 
 from __future__ import annotations
@@ -24,14 +24,19 @@ class Impact(Enum):
     ROUTING = auto()
     """The statement affects only traffic between subnets."""
     ON_CHANGE = auto()
-    """The statement does not filter traffic on a working network, but changing it can take a link down."""
+    """The statement does not filter traffic on a working network, but changing the statement can take a link
+    down.
+    """
     UNMODELLED = auto()
-    """The statement can drop traffic, and the model does not represent it."""
+    """The statement can cause traffic to be dropped, and the simulation does not model this effect."""
 
 
 @dataclass(frozen=True)
 class Rule:
-    """A family of statements with their impact. ``reason`` is shown next to a matching line."""
+    """A group of related configuration statements and their possible impact on cluster traffic.
+
+    ``reason`` is displayed next to each matching line.
+    """
 
     impact: Impact
     reason: str
@@ -40,7 +45,7 @@ class Rule:
 
     @cached_property
     def pattern(self) -> re.Pattern[str]:
-        """Return all patterns as one regular expression."""
+        """Return all of the rule's patterns combined into one regular expression."""
         return re.compile(rf"(?:{'|'.join(self.patterns)})(?![\w-])", re.IGNORECASE)
 
 
@@ -64,7 +69,11 @@ PORT_AUTHENTICATION = _unmodelled(
     r"mac-authentication|protocols dot1x|port-access(?! port-security)",
 )
 AUTHENTICATION_SERVERS = re.compile(r"aaa|radius|domain|access ", re.IGNORECASE)
-"""Statements that decide whether a port forwards, but only on a switch that uses port authentication."""
+"""Matches AAA and RADIUS statements.
+
+These statements determine whether a port forwards traffic, but only on a switch that uses port
+authentication.
+"""
 
 RULES = (
     _rule(
@@ -260,13 +269,19 @@ DEFINITION = re.compile(
     r' "?(?P<name>[^\s"]+)"?(?: name (?P<alias>\S+))?',
     re.IGNORECASE,
 )
-"""A named object, such as an access list, that has no effect until another statement refers to it."""
+"""Matches the definition of a named object, such as an access list.
+
+Such an object has no effect until another statement refers to it.
+"""
 
 REFERENCE = re.compile(
     r"access|acl|filter|polic|class|match|group|profile|map|list|apply|boundary|traffic|template|permit|deny",
     re.IGNORECASE,
 )
-"""A statement that may refer to a definition. Without this test, "vlan 10" would refer to access list 10."""
+"""Matches a statement that may refer to a named object, such as an access list.
+
+Without this check, "vlan 10" would be taken as a reference to access list 10.
+"""
 
 BUILT_IN = re.compile(r"copp|cpp|control-plane|^default", re.IGNORECASE)
-"""The name of a definition that a platform applies without any statement that refers to it."""
+"""Matches the names of built-in policies, which a switch applies even if no statement refers to them."""

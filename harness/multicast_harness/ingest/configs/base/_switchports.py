@@ -1,4 +1,6 @@
-"""The ports of a switch with the defaults of its platform applied, in the terms of a scenario file."""
+"""Applies platform defaults to the ports of a parsed switch, and expresses the port settings as a scenario
+file would.
+"""
 
 from __future__ import annotations
 
@@ -11,21 +13,25 @@ DEFAULT_VLAN = 1
 _NATIVE_IS_OPTIONAL = frozenset(
     {"junos", "junos-els", "procurve", "fastiron", "netiron", "dell-os9", "routeros"}
 )
-"""Platforms on which a trunk has no untagged VLAN unless one is configured."""
+"""The platforms on which a trunk port has no native (untagged) VLAN by default."""
 _NATIVE_IS_ALLOWED = frozenset({"routeros", "dell-os10", "junos", "cisco-sg"})
-"""Platforms on which a trunk carries its untagged VLAN even if the VLAN list omits it."""
+"""The platforms on which a trunk port carries its native VLAN even if the list of allowed VLANs omits that
+VLAN.
+"""
 _ACCESS_BY_DEFAULT = frozenset({"cisco-nxos", "arista-eos"})
-"""Platforms on which trunk settings have no effect until the mode is set."""
+"""The platforms on which a port's trunk settings have no effect until the port is explicitly set to trunk
+mode.
+"""
 _PEER_LINK_CARRIES_ALL = frozenset({"dell-os9", "dell-os10", "huawei"})
 _ACCESS_MODES = frozenset({"access", "private-vlan", "dot1q-tunnel"})
 
 
 def switchports(device: Device) -> dict[str, Port]:
-    """Return copies of the physical ports and LAGs of a switch, in which nothing depends on the platform.
+    """Return copies of a switch's physical ports and LAGs, with the platform's defaults applied.
 
-    ``mode`` is access, trunk, routed, monitor or member. An access port has a ``vlan``. A trunk has
-    ``allowed`` (all, none or a list) and ``native``, which is None if every VLAN is tagged. ``mtu`` is the
-    size of the largest IP packet.
+    In each copy, ``mode`` is access, trunk, routed, monitor or member. An access port has a ``vlan``. A trunk
+    has ``allowed`` (all, none or a list) and ``native``, which is None if every VLAN is tagged. ``mtu`` is
+    the size of the largest IP packet.
     """
     found = {name: _resolve(device, port) for name, port in (*device.ports.items(), *device.lags.items())}
     for routed in device.routed.values():
@@ -65,7 +71,9 @@ def _resolve(device: Device, written: Port) -> Port:
 
 
 def _fill_unconfigured(device: Device, port: Port) -> None:
-    """Give a port without VLAN settings those that follow from its role."""
+    """Derive the VLAN settings of a switch port from the port's role, if the configuration specifies no VLAN
+    settings.
+    """
     is_transparent = any(
         port.name in bridge.ports and not bridge.vlan_aware for bridge in device.bridges.values()
     )

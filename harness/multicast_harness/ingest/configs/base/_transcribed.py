@@ -1,6 +1,6 @@
-"""The port-level features that a draft writes to the scenario and that the plan implements.
+"""Lists the switch port features that are copied into a draft scenario and simulated.
 
-The lines of any other feature are stored in the ``Device``, but they remain assumptions.
+Other features are stored in the parsed ``Device``, but their configuration lines are reported as assumptions.
 """
 
 from __future__ import annotations
@@ -9,18 +9,21 @@ from enum import Enum, auto
 
 
 class PortFeature(Enum):
-    """A feature whose lines count as used once it is listed in ``TRANSCRIBED``."""
+    """A switch port feature that the configuration parsers recognise.
+
+    The feature's configuration lines are marked as used only if the feature is listed in ``TRANSCRIBED``.
+    """
 
     SUSPENDED_VLAN = auto()
     VLAN_DATABASE = auto()
-    """The VTP mode, which decides whether the file lists all VLANs."""
+    """The VTP mode, which determines whether the switch configuration lists all VLANs."""
     LACP_MODE = auto()
     MLAG = auto()
     PROTECTED = auto()
     PRIVATE_VLAN = auto()
     MONITOR = auto()
     STORM_PACKETS = auto()
-    """A storm control level of zero or in packets per second."""
+    """A storm control threshold that is either zero or specified in packets per second."""
     STORM_BANDWIDTH = auto()
     """A storm control level in bits per second, or as a percentage of a known port speed."""
     IGMP_FILTER = auto()
@@ -29,4 +32,8 @@ class PortFeature(Enum):
 
 
 TRANSCRIBED: frozenset[PortFeature] = frozenset(PortFeature) - {PortFeature.STORM_BANDWIDTH}
-"""A scenario limits packets per second, so a limit on bandwidth would depend on the size of the packets."""
+"""The switch port features that are copied into a draft scenario.
+
+Bandwidth-based storm control is excluded. A scenario specifies limits in packets per second, and converting a
+bandwidth limit would require the packet size.
+"""

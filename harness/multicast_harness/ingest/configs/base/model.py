@@ -15,12 +15,15 @@ from multicast_harness.ingest.configs.base.line_coverage import vlan_subject
 Value = bool | int | float | str
 Settings = dict[str, Value]
 _Lines = dict[str, int]
-"""The source line of each setting, keyed by the name that the setting has in a scenario file."""
+"""Maps each setting to the number of the configuration line that defines the setting.
+
+The keys are the setting names that scenario files use.
+"""
 STANDARD_MTU = 1500
 
 
 class State(StrEnum):
-    """Whether a feature is enabled, and whether that is explicit or the default."""
+    """Whether a feature is enabled, and whether the setting is explicit or a platform default."""
 
     ENABLED = "enabled"
     DISABLED = "disabled"
@@ -28,7 +31,7 @@ class State(StrEnum):
     DEFAULT_DISABLED = "default-disabled"
     UNKNOWN = "unknown"
     BY_BRIDGE = "by-bridge"
-    """The state differs between the bridges of the device."""
+    """The feature is not in the same state on all bridges of the device."""
     WITHOUT_EFFECT = "enabled-without-effect"
     """The querier is enabled but sends no queries because snooping is off."""
 
@@ -41,14 +44,17 @@ class State(StrEnum):
 
     @property
     def as_default(self) -> State:
-        """The state inherited from this one where there is no explicit setting."""
+        """The state that a VLAN or other scope inherits from this state if the scope has no explicit setting.
+
+        For example, "enabled" is inherited as "default-enabled".
+        """
         if self.is_on is None:
             return self
         return State.DEFAULT_ENABLED if self.is_on else State.DEFAULT_DISABLED
 
 
 def state(on: bool) -> State:
-    """Return the state for an explicit setting."""
+    """Return the ``State`` of a feature that is explicitly enabled or disabled."""
     return State.ENABLED if on else State.DISABLED
 
 
@@ -67,7 +73,10 @@ class Feature:
 
 @dataclass(slots=True, kw_only=True)
 class Vlan:
-    """A declared VLAN. ``tagged`` and ``untagged`` are the ports that its definition lists."""
+    """A VLAN that a configuration declares.
+
+    ``tagged`` and ``untagged`` are the ports listed in the VLAN definition.
+    """
 
     number: int
     name: str = ""
@@ -81,7 +90,10 @@ class Vlan:
     primary: int | None = None
     """The primary VLAN of an isolated or community VLAN."""
     lines: _Lines = field(default_factory=dict, compare=False)
-    """The lines of ``vlan`` (the declaration), ``state``, ``private``, ``tagged`` and ``untagged``."""
+    """The configuration line number of each VLAN setting.
+
+    The keys are ``vlan`` (the VLAN's declaration), ``state``, ``private``, ``tagged`` and ``untagged``.
+    """
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -131,42 +143,55 @@ class RoutedInterface:
     ip_mtu: int | None = None
     pim: str = ""
     runs_igmp: bool = False
-    """Whether IGMP is enabled independently of PIM, on platforms where that starts a querier."""
+    """Whether IGMP is enabled on the interface independently of PIM. Applies to platforms on which enabling
+    IGMP starts a querier.
+    """
     has_ipv6: bool = False
     runs_mld: bool = False
-    """Whether MLD is enabled, either explicitly or through IPv6 PIM."""
+    """Whether MLD is enabled on the interface, either explicitly or through IPv6 PIM."""
     settings: Settings = field(default_factory=dict)
     """The IGMP settings."""
     description: str = ""
     acl_in: str = ""
     acl_out: str = ""
     lines: _Lines = field(default_factory=dict, compare=False)
-    """The lines of ``port`` (the declaration), ``mode``, ``state``, ``acl_in`` and ``acl_out``."""
+    """The configuration line number of each setting of the routed interface.
+
+    The keys are ``port`` (the interface's declaration), ``mode``, ``state``, ``acl_in`` and ``acl_out``.
+    """
 
     @property
     def subject(self) -> str:
-        """The name under which the ledger records this interface's lines."""
+        """The name under which ``LineCoverage`` records the configuration lines of this interface."""
         return self.name if self.vlan is None else vlan_subject(self.vlan)
 
     @property
     def is_igmp_querier(self) -> bool:
-        """Whether it is an IGMP querier: it is up, has an address, runs PIM or IGMP, and IGMP is not off."""
+        """Whether the interface acts as an IGMP querier.
+
+        The interface must be up, have an address and run PIM or IGMP, and IGMP must not be explicitly
+        disabled.
+        """
         has_address = self.address != "none" and not self.is_down
         runs = bool(self.pim) or self.runs_igmp
         return runs and has_address and self.settings.get("igmp") is not False
 
     @property
     def is_mld_querier(self) -> bool:
-        """Whether it is an MLD querier. MLD queries use the link-local address as their source."""
+        """Whether the interface acts as an MLD querier.
+
+        MLD queries use the link-local address as their source.
+        """
         return self.runs_mld and self.has_ipv6 and not self.is_down
 
 
 @dataclass(slots=True, kw_only=True)
 class Port:
-    """A switch port, or a LAG with its ``members``.
+    """A switch port, or a LAG with its member ports.
 
-    ``mode`` is access, trunk, member (of ``lag``), routed, monitor (a SPAN destination), or default if no
-    mode is configured. The fields hold what the file says; ``_switchports`` applies the platform's defaults.
+    ``mode`` is access, trunk, member (of the LAG named by ``lag``), routed, monitor (a SPAN destination), or
+    default if no mode is configured. The fields contain only the values that the configuration specifies. The
+    ``_switchports`` module applies the platform's defaults.
     """
 
     name: str
@@ -174,7 +199,10 @@ class Port:
     vlan: int | None = None
     native: int | None = None
     allowed: str = ""
-    """The allowed VLANs, such as ``2,3`` or ``all``. Empty if they are not configured."""
+    """The VLANs allowed on the port, such as ``2,3`` or ``all``.
+
+    The field is empty if no list is configured.
+    """
     mtu: int | None = None
     is_down: bool = False
     lag: str = ""
@@ -195,18 +223,23 @@ class Port:
     protected: bool = False
     """Whether the port exchanges no traffic with the other protected ports of the switch."""
     promiscuous: bool = False
-    """Whether it is a promiscuous port of the primary private VLAN ``vlan``."""
+    """Whether the port is a promiscuous port of a private VLAN. If so, ``vlan`` is the primary VLAN."""
     acl_in: str = ""
     acl_out: str = ""
-    """Keys of ``Device.acls``."""
+    """The names of the port's ingress and egress access lists, which are keys of ``Device.acls``."""
     storm_control: StormLimit | None = None
     speed: int | None = None
-    """The speed in Mbit/s, if the configuration or the name of the port gives it."""
+    """The port speed in Mbit/s, or None if neither the configuration nor the port name indicates
+    the speed.
+    """
     refused_groups: tuple[str, ...] = ()
-    """The prefixes of the groups whose IGMP reports the port ignores."""
+    """The multicast address prefixes for which the port ignores IGMP reports."""
     lines: _Lines = field(default_factory=dict, compare=False)
-    """The lines of ``port`` (the declaration), ``mode``, ``vlan``, ``native``, ``vlans``, ``state``, ``mtu``,
-    ``members`` and ``lacp``, and of the fields from ``mlag`` to ``refused_groups``."""
+    """The configuration line number of each port setting.
+
+    The keys are ``port`` (the port's declaration), ``mode``, ``vlan``, ``native``, ``vlans``, ``state``,
+    ``mtu``, ``members``, ``lacp``, and the names of the fields from ``mlag`` to ``refused_groups``.
+    """
 
 
 @dataclass(slots=True, kw_only=True)
@@ -237,7 +270,9 @@ class VlanInterface:
 
 @dataclass(slots=True, kw_only=True)
 class Tunnel:
-    """A VXLAN tunnel. Without a ``remote``, flooded traffic is sent to ``group``."""
+    """A VXLAN tunnel. If no ``remote`` endpoint is set, flooded traffic is sent to the multicast
+    ``group``.
+    """
 
     name: str
     vni: int | None = None
@@ -249,13 +284,16 @@ class Tunnel:
 
 @dataclass(slots=True, kw_only=True)
 class Ring:
-    """A cluster network. ``group`` is empty if the transport does not use multicast."""
+    """One network (ring) of a corosync cluster.
+
+    ``group`` is empty if the transport does not use multicast.
+    """
 
     number: int = 0
     net: str = ""
     group: str = ""
     is_derived: bool = False
-    """Whether the group is derived from the cluster name."""
+    """Whether the multicast group address is derived from the cluster name."""
     port: int | None = None
     ttl: int | None = None
 
@@ -305,7 +343,7 @@ class Groups:
     querier: Feature = field(default_factory=Feature)
     static_groups: list[StaticGroup] = field(default_factory=list)
     named: set[int] = field(default_factory=set)
-    """The VLANs that the configuration refers to, whether or not it declares them."""
+    """The VLANs that the configuration refers to, including VLANs that are never declared."""
 
 
 @dataclass(slots=True, kw_only=True)
@@ -317,9 +355,9 @@ class Device(Groups):
     release: str = ""
     product: str = ""
     mtu: int | None = None
-    """The default MTU for ports that do not set one."""
+    """The default MTU for ports that have no MTU setting."""
     header: int = 0
-    """The number of bytes that a port MTU includes in addition to the IP packet."""
+    """The number of framing bytes that this device's port MTU values include in addition to the IP packet."""
     packet: int = STANDARD_MTU
     """The largest IP packet that ports forward if no MTU is configured."""
     vlans: dict[int, Vlan] = field(default_factory=dict)
@@ -332,26 +370,37 @@ class Device(Groups):
     tunnels: dict[str, Tunnel] = field(default_factory=dict)
     cluster: Cluster | None = None
     acls: dict[str, tuple[AclEntry, ...]] = field(default_factory=dict)
-    """The applied access lists that can be represented exactly. The first match wins, with a final deny."""
+    """The access lists that are applied on the device and that the model can represent exactly, keyed by
+    name.
+
+    In each list, the first matching entry applies, and packets that match no entry are denied.
+    """
     lists_vlans: bool | None = None
-    """True if only the VLANs in ``vlans`` exist, False if using a VLAN creates it, and None if unknown."""
+    """Whether a VLAN exists only if the configuration declares it (see ``vlans``).
+
+    False means that using a VLAN creates the VLAN, and None means that the behaviour is unknown.
+    """
     mlag_domain: str = ""
     """The identifier that the two switches of an MLAG, vPC, VLT or VSX pair share."""
     stack_members: set[int] = field(default_factory=set)
     lines: _Lines = field(default_factory=dict, compare=False)
-    """The lines of ``mtu``, ``mlag_domain`` and ``lists_vlans``."""
+    """The configuration line numbers of the device-wide settings ``mtu``, ``mlag_domain`` and
+    ``lists_vlans``.
+    """
 
     def __post_init__(self) -> None:
         """Share the set of referenced VLANs between IGMP and MLD."""
         self.mld.named = self.named
 
     def vlan(self, number: int) -> Vlan:
-        """Return a VLAN, declaring it if necessary."""
+        """Return the VLAN with the given number, adding it to the device if it does not exist yet."""
         self.named.add(number)
         return self.vlans.setdefault(number, Vlan(number=number))
 
     def has_vlan(self, number: int) -> bool | None:
-        """Return whether a VLAN that a port uses exists, or None if the configuration does not show it."""
+        """Return whether a VLAN exists on the switch, or None if the configuration is not sufficient to
+        decide.
+        """
         if number == 1 or number in self.vlans:
             return True
         return None if self.lists_vlans is None else not self.lists_vlans
@@ -361,7 +410,10 @@ class Device(Groups):
         return self.ports.setdefault(name, Port(name=name))
 
     def max_packet_size(self, port: Port | None = None) -> int:
-        """Return the size of the largest packet that a port forwards, or the default if no port is given."""
+        """Return the size of the largest IP packet that a port forwards.
+
+        If no port is given, return the device's default.
+        """
         own = (
             None if port is None else port.mtu or (self.lags[port.lag].mtu if port.lag in self.lags else None)
         )

@@ -11,19 +11,27 @@ from multicast_harness.ingest.configs.base.line_coverage import LineCoverage
 from multicast_harness.ingest.configs.base.model import STANDARD_MTU, Device
 
 FRAME_HEADER = 18
-"""The bytes of header and checksum in an MTU that is given as a frame size (IEEE 802.3 clause 3)."""
+"""The size of the Ethernet header and checksum, in bytes (IEEE 802.3 clause 3).
+
+An MTU that is configured as a frame size includes these bytes.
+"""
 _PROMPT = r"(?:[\w(][\w. ()/:@-]{0,60}#|\[[~*]?[\w./-]{1,60}\]|<[\w.-]{1,60}>)?"
 _MAX_MATCHES = 50
-"""The maximum number of matches counted per pattern. Further matches add no evidence."""
+"""The maximum number of matches counted per pattern during platform detection.
+
+Further matches add no evidence.
+"""
 
 
 @dataclass(frozen=True, kw_only=True)
 class Platform:
-    """A family of configurations. ``profile`` names its switch profile and is empty for hosts.
+    """A supported configuration format, with the patterns that detect the format and the function that parses
+    it.
 
-    ``marks`` are patterns for the start of lines that are specific to the platform. The first pattern is
-    conclusive and has by far the highest weight. ``read`` fills in a device. ``names_vlans`` is true if
-    commands refer to VLANs by name. See ``Device`` for ``header`` and ``packet``.
+    ``profile`` is the name of the switch profile, and is empty for host formats. ``marks`` contains patterns
+    that match the start of platform-specific lines. A match of the first pattern identifies the platform
+    conclusively, so that pattern has by far the highest weight. The function ``read`` populates a ``Device``.
+    ``names_vlans`` is true if commands refer to VLANs by name. See ``Device`` for ``header`` and ``packet``.
     """
 
     name: str
@@ -42,7 +50,7 @@ class Platform:
         )
 
     def match_score(self, text: str) -> int:
-        """Return a score for how closely a text matches this platform, or 0 if nothing matches."""
+        """Return a score for how closely the input matches this platform, or 0 if no pattern matches."""
         found = 0
         for weight, pattern in zip((_CONCLUSIVE_WEIGHT, 3, 1), self._patterns, strict=False):
             matches = pattern.finditer(text)

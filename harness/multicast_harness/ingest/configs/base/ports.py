@@ -1,6 +1,7 @@
 """Port lists in VLAN definitions, such as ``1/1/1 to 1/1/4``, ``13-14,19,Trk1-Trk4`` and ``0/8,13-16``.
 
-On platforms where VLANs list their ports, the VLANs of a port are derived from all VLAN definitions.
+On some platforms, each VLAN definition lists its member ports. The VLANs of a port are then derived from all
+VLAN definitions.
 """
 
 from __future__ import annotations
@@ -14,7 +15,7 @@ from multicast_harness.ingest.configs.base.vlan_ranges import format_ranges
 _NUMBERED = re.compile(r"(?P<before>(?:.{0,60}\D)?)(?P<number>\d{1,5})")
 _LAG = re.compile(r"lag|trk|port-channel", re.IGNORECASE)
 _MAX_PORTS = 200
-"""The maximum number of ports in a range. No slot has more."""
+"""The maximum number of ports in a port range. No switch slot has more ports than this."""
 
 
 def expand_port_range(first: str, last: str) -> list[str] | None:
@@ -29,9 +30,9 @@ def expand_port_range(first: str, last: str) -> list[str] | None:
 
 
 def parse_port_list(text: str) -> list[str] | None:
-    """Expand a port list with commas and dashes. Return None if it is invalid.
+    """Expand a comma-separated list of ports and port ranges. Return None if the list is invalid.
 
-    A bare number inherits the slot of the preceding port.
+    A port number without a slot prefix inherits the slot of the preceding port.
     """
     found: list[str] = []
     slot = ""

@@ -1,7 +1,7 @@
-"""Collects the status of each line until all files of a host are parsed.
+"""Tracks the provisional coverage status of each configuration line until all files of a host are parsed.
 
-One line can contain several settings, a template can repeat it, and its relevance can depend on lines that
-follow. The most severe status of a line determines its entry in the ledger.
+A line can contain several settings, can be repeated by a template, and can depend on later lines for its
+relevance. The most severe status of each line is finally recorded in ``LineCoverage``.
 """
 
 from __future__ import annotations
@@ -16,7 +16,7 @@ from multicast_harness.ingest.outputs.base.text import Line
 
 UNKNOWN_TEXT = "this text is not part of a known host configuration"
 OTHER_HOST = "this line belongs to another host"
-"""The start of the note on lines that are pasted together with the files of a different host."""
+"""The prefix of the note that marks pasted lines as belonging to a different host."""
 UNKNOWN_COMMAND = "the effect of this command is not evaluated"
 _REASONS = tuple(
     (re.compile(pattern, re.IGNORECASE), reason)
@@ -47,27 +47,31 @@ _DEFAULT_REASON = "this setting is not modelled and could affect cluster traffic
 
 @dataclass(slots=True, kw_only=True)
 class Decision:
-    """The status of one line, and the interfaces that it configures."""
+    """The provisional status of one configuration line, and the interfaces that the line configures."""
 
     line: Line
     fate: LineStatus = LineStatus.WITHOUT_INFLUENCE
     note: str = ""
     interfaces: dict[str, None] = field(default_factory=dict)
     is_host_wide: bool = False
-    """Whether the line can also affect interfaces that it does not name."""
+    """Whether the configuration line can also affect interfaces that the line does not name."""
     impact: Impact = Impact.NONE
-    """The effect of changing a line that has no influence on a working network."""
+    """The possible impact on traffic of changing a configuration line that has no influence on a working
+    network.
+    """
     conditions: list[tuple[Callable[[], bool], str]] = field(default_factory=list)
 
     def add(self, fate: LineStatus, note: str = "") -> None:
-        """Record the status of one part of the line."""
+        """Record the status of one setting in the configuration line. The most severe status is kept."""
         if fate is not self.fate and worst_status((fate, self.fate)) is fate:
             self.fate, self.note = fate, note
         elif fate is self.fate:
             self.note = self.note or note
 
     def matters_on_change(self, reason: str) -> LineStatus:
-        """Record that the line is harmless on a working network, but that changing it may not be."""
+        """Record that the configuration line is harmless on a working network, but that a change to it may
+        disrupt traffic.
+        """
         self.impact = Impact.ON_CHANGE
         self.add(LineStatus.WITHOUT_INFLUENCE, reason)
         return LineStatus.WITHOUT_INFLUENCE
@@ -79,11 +83,14 @@ class Decision:
             self.add(LineStatus.WITHOUT_INFLUENCE, _ROUTING_REASON)
 
     def doubt_if(self, condition: Callable[[], bool], reason: str) -> None:
-        """Mark the line as not understood if ``condition`` holds once all files are parsed."""
+        """Register a condition under which the configuration line is marked as not understood.
+
+        The condition is evaluated after all files have been parsed.
+        """
         self.conditions.append((condition, reason))
 
     def write(self, ledger: LineCoverage) -> None:
-        """Enter the decision in the ledger."""
+        """Record the final status of the configuration line in the given ``LineCoverage``."""
         for condition, reason in self.conditions:
             if condition():
                 self.add(LineStatus.NOT_UNDERSTOOD, reason)
@@ -101,10 +108,13 @@ class Decision:
 
 
 def used_if(is_stored: bool) -> LineStatus:
-    """Return the status of a setting that matters: it is either stored or not understood."""
+    """Return the line status for a relevant setting: "used" if it was stored, otherwise "not understood"."""
     return LineStatus.USED if is_stored else LineStatus.NOT_UNDERSTOOD
 
 
 def harmless_if(is_harmless: object) -> LineStatus:
-    """Return the status of a setting that is not stored: it is harmless only if a rule matched."""
+    """Return the line status for a setting that the parser does not store.
+
+    The status is "without influence" if ``is_harmless`` is true, and "not understood" otherwise.
+    """
     return LineStatus.WITHOUT_INFLUENCE if is_harmless else LineStatus.NOT_UNDERSTOOD

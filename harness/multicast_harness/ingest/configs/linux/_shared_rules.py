@@ -1,6 +1,7 @@
-"""Rules for the settings that all host configuration formats share: bonds, spanning tree, routes and MACs.
+"""Rules for the settings that all host configuration formats share.
 
-A setting is without influence only if both adding and removing it leave cluster traffic unchanged.
+These settings concern bonds, spanning tree, routes and MAC addresses. A setting is classified as having no
+influence only if both adding and removing the setting leave cluster traffic unchanged.
 """
 
 from __future__ import annotations
@@ -22,25 +23,31 @@ _HARMLESS_BOND = re.compile(
     r"|(?:arpinterval(?:sec)?|arpvalidate|failovermac(?:policy)?|all(?:slaves|members)active"
     r"|lacpbypassallow)=(?:0|no|off|none|false)"
 )
-"""Unicast announcements, priorities, defaults, and failover delays of at most half a second."""
+"""Matches the bond options that do not affect cluster traffic.
+
+These are unicast announcements, priorities, default values, and failover delays of at most half a second.
+"""
 _STP_PARAMETER = re.compile(
     r"fd|(?:forward)?delay(?:sec)?|hello(?:time)?(?:sec)?|maxage(?:sec)?|priority|bridgeprio|(?:path)?costs?"
     r"|portprio(?:s|rity|rities)?"
 )
 _AGEING = frozenset({"ageing", "ageingtime", "agingtime", "ageingtimesec", "gcint"})
-"""A bridge floods frames for addresses that have aged out, so they still arrive."""
+"""The names of the bridge options for MAC address ageing, which do not affect delivery.
+
+A bridge floods frames for addresses that have aged out, so the frames still arrive.
+"""
 _MULTICAST = {4: ip_network("224.0.0.0/4"), 6: ip_network("ff00::/8")}
 
 
 def bond_option(link: Link, name: str, value: str) -> LineStatus:
-    """Store a bond option under any of its spellings, and return its status."""
+    """Store a bond option, accepting any spelling of its name, and return the coverage status of the line."""
     if parse_bond_setting(link.bond, name, value):
         return LineStatus.USED
     return harmless_if(_HARMLESS_BOND.fullmatch(f"{_letters(name)}={value.lower()}"))
 
 
 def bridge_option(host: Host, link: Link, name: str, value: str) -> LineStatus:
-    """Return the status of a bridge or port option that concerns neither multicast nor VLANs."""
+    """Return the coverage status of a bridge or port option that is unrelated to multicast and VLANs."""
     name = _letters(name)
     if name in {"stp", "stpstate"}:
         link.bridge["stp"] = parse_boolean(value) is not False
@@ -51,7 +58,10 @@ def bridge_option(host: Host, link: Link, name: str, value: str) -> LineStatus:
 
 
 def route(host: Host, destination: str) -> LineStatus:
-    """Return the status of a static route. It matters if it covers multicast or a directly attached host."""
+    """Return the coverage status of a line that adds a static route.
+
+    A route is relevant if its destination includes multicast addresses or a directly attached host.
+    """
     try:
         network = ip_network("0.0.0.0/0" if destination == "default" else destination, strict=False)
     except ValueError:
@@ -68,14 +78,18 @@ def route(host: Host, destination: str) -> LineStatus:
 
 
 def mac_address(host: Host) -> LineStatus:
-    """Return the status of a MAC address, which can select the hardware that a configuration applies to."""
+    """Return the coverage status of a line that specifies a MAC address.
+
+    A MAC address can select the hardware that a configuration applies to.
+    """
     return host.decision.matters_on_change("MAC addresses and hardware matching are not modelled")
 
 
 def parse_vlan_list(link: Link, value: str) -> bool:
-    """Store NetworkManager's VLAN list, such as ``10-20, 1 pvid untagged``.
+    """Parse a NetworkManager VLAN list, such as ``10-20, 1 pvid untagged``, and store it for an interface.
 
-    Return False if a VLAN is untagged in only one direction, which cannot be stored.
+    Return False if a VLAN is untagged in only one direction, because the device model cannot represent that
+    case.
     """
     entries = [part.split() for part in re.split("[,;]", value) if part.strip()]
     for vlan, *flags in entries:

@@ -22,18 +22,21 @@ _TIME = re.compile(r"(?P<number>\d{1,6}(?:\.\d+)?) ?(?P<unit>m?s|m?sec|)")
 
 
 def bond_mode(text: str) -> str:
-    """Return the name of a bonding mode. 802.3ad becomes ``lacp``, the name used for switches."""
+    """Return the name of a bonding mode.
+
+    The mode 802.3ad is returned as ``lacp``, which is the name that the switch parsers use.
+    """
     text = text.lower()
     mode = _MODES[int(text)] if text in {"0", "1", "2", "3", "4", "5", "6"} else text
     return "lacp" if mode == "802.3ad" else mode
 
 
 def parse_bond_setting(settings: Settings, name: str, value: str) -> bool:
-    """Store a bond setting, whose name may use hyphens or underscores. Return False if it is unknown.
+    """Store a bond setting. Return False if the setting is unknown.
 
-    ``resend_igmp`` is the number of times that reports are resent after a failover. ``miimon`` is the link
-    monitoring interval in milliseconds, which netplan calls ``mii-monitor-interval`` and networkd calls
-    ``MIIMonitorSec``.
+    The setting's name may use hyphens or underscores. ``resend_igmp`` is the number of times that reports are
+    resent after a failover. ``miimon`` is the link monitoring interval in milliseconds, which netplan calls
+    ``mii-monitor-interval`` and networkd calls ``MIIMonitorSec``.
     """
     name, value = name.replace("-", "_"), value if name == "primary" else value.lower()
     match name:

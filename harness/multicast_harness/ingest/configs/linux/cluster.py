@@ -1,7 +1,7 @@
-"""Parser for corosync.conf(5) and cman's cluster.conf that records a status for every line.
+"""Parser for corosync.conf(5) and for cman's cluster.conf.
 
-It builds on the parsers in ``scenario.cluster_config``. A line that corosync or cman would reject is marked
-as not understood, and the remaining lines are still used.
+The parser builds on ``scenario.cluster_config`` and records a status for every line. A line that corosync or
+cman would reject is marked as not understood, and the remaining lines are still used.
 """
 
 from __future__ import annotations
@@ -27,9 +27,12 @@ from multicast_harness.scenario.cluster_config.sections import Section, parse
 _FILE = Path("cluster")
 _RING = re.compile(r"^ring(?P<number>[0-7])_addr$")
 _OLD = frozenset({"compatibility"})
-"""Top-level keys in corosync 1 files. They have no effect on the model."""
+"""Top-level keys that appear in the configuration files of corosync 1 and have no effect on the model."""
 _DECLARATION = re.compile(r"<\?xml[^>]{0,200}>")
-"""Matches the XML declaration, which is valid only at the very start and irrelevant after decoding."""
+"""Matches the XML declaration of a cluster.conf file.
+
+The declaration is valid only at the very start of a file, and is irrelevant once the text has been decoded.
+"""
 _TIMERS = (
     "token|token_coefficient|token_retransmit|token_retransmits_before_loss_const|hold|consensus|join|merge"
     "|fail_recv_const|seqno_unchanged_const|miss_count_const|window_size|max_messages"
@@ -41,16 +44,23 @@ _USED = re.compile(
     r"|quorum\.(?:expected_votes|two_node|device\.model))=.*"
     r"|totem\.version=2|quorum\.provider=corosync_votequorum"
 )
-"""The settings of corosync.conf that the cluster model uses, as ``section.key=value``."""
+"""Matches the corosync.conf settings that the cluster model uses, written as ``section.key=value``."""
 _HARMLESS = re.compile(r"(?:(?:logging|uidgid)\..*|totem\.(?:config_version|token_warning)|compatibility)=.*")
-"""Logging, access to the local daemon, and the file's version."""
+"""Matches the corosync.conf settings that do not affect cluster traffic.
+
+These are logging, access to the local daemon, and the version of the file.
+"""
 _ON_CHANGE = re.compile(
     r"(?:totem\.(?:secauth|crypto_\w+|keyfile|threads|clear_node_high_bit)|(?:service|aisexec|amf|system)\..*)=.*"
     r"|quorum\.device\.heuristics\.exec_.*"
     r"|totem\.(?:link_mode=passive|interface\.knet_transport=udp)"
     r"|quorum\.(?:last_man_standing|auto_tie_breaker|allow_downscale)=0"
 )
-"""Encryption, process settings, heuristics and defaults. A change can keep a node out of the cluster."""
+"""Matches the corosync.conf settings that matter only when they are changed.
+
+These are encryption, process settings, quorum heuristics and default values. A change can prevent a node from
+joining the cluster.
+"""
 _USED_SECTIONS = frozenset({"totem", "interface", "member", "nodelist", "node", "quorum", "device"})
 _ATTRIBUTES = {
     "cluster": re.compile("name|config_version|alias"),
@@ -61,14 +71,23 @@ _ATTRIBUTES = {
     "clusternode": re.compile("name|nodeid|votes"),
     "altname": re.compile("name"),
 }
-"""The elements of cluster.conf that are used, each with the attributes that are stored or harmless."""
+"""Maps each cluster.conf element that the parser uses to a pattern for the element's known attributes.
+
+A known attribute is either stored or has no effect on cluster traffic.
+"""
 _HARMLESS_ELEMENTS = frozenset(
     {"fence", "unfence", "fencedevices", "fence_daemon", "fence_xvmd", "logging", "rm", "dlm", "gfs_controld"}
 )
-"""Fencing, logging and the services on top of the membership layer, with all elements inside them."""
+"""The cluster.conf elements that do not affect cluster traffic, including everything nested in them.
+
+They configure fencing, logging and the services on top of the membership layer.
+"""
 _COMMENT = re.compile(r"<!--.*?(?:-->|\Z)", re.DOTALL)
 _CLUSTER_SUBJECT = "cluster configuration"
-"""These lines concern no interface. The planner reports those that it ignores."""
+"""The name recorded instead of an interface name for the lines of a cluster configuration.
+
+Cluster settings apply to no particular interface. The planner reports the cluster settings that it ignores.
+"""
 _NOT_MODELLED = "this cluster setting is not modelled"
 
 
@@ -183,7 +202,10 @@ def _rings(root: Section) -> Iterator[Ring]:
 
 
 def _invalid_groups(root: Section) -> Iterator[Problem]:
-    """Yield a problem for each ``mcastaddr`` that is not a multicast address, such as a masked value."""
+    """Yield a problem for each ``mcastaddr`` value that is not a multicast address.
+
+    An example is an address that was masked to anonymise the file.
+    """
     for section in (interface for totem in root.named("totem") for interface in totem.named("interface")):
         for entry in section.entries:
             if entry.key == "mcastaddr" and not is_group(entry.value):
@@ -192,7 +214,10 @@ def _invalid_groups(root: Section) -> Iterator[Problem]:
 
 
 def _with_groups(config: ClusterConfig, rings: list[Ring], version: int = 4) -> list[Ring]:
-    """Set the multicast group of each ring, deriving it from the cluster name if none is configured."""
+    """Set the multicast group of each corosync ring.
+
+    If a ring has no configured group, the group is derived from the cluster name.
+    """
     rings = rings or [Ring()]
     for ring in rings:
         if not config.transport.needs_multicast:
@@ -208,7 +233,10 @@ def _with_groups(config: ClusterConfig, rings: list[Ring], version: int = 4) -> 
 
 
 def _without_title(ledger: LineCoverage, lines: Sequence[Line]) -> Sequence[Line]:
-    """Return the lines of the XML document, and account for any title or comment that was added above it."""
+    """Return the lines of the XML document without any title or comment pasted above the document.
+
+    The removed lines are given a coverage status.
+    """
     start = next((index for index, line in enumerate(lines) if line.text.lstrip().startswith("<")), 0)
     for line in lines[:start]:
         if line.text.lstrip().startswith("#"):
@@ -261,7 +289,7 @@ def read_cman(host: Host, lines: Sequence[Line]) -> None:
 
 
 def _element_fates(root: Element) -> Iterator[tuple[int, LineStatus]]:
-    """Yield the line number and the status of each element."""
+    """Yield the line number and the coverage status of each XML element in cluster.conf."""
     waiting = [(root, False)]
     for element, is_inside_harmless in waiting:
         is_harmless = is_inside_harmless or element.name in _HARMLESS_ELEMENTS
@@ -274,7 +302,10 @@ def _element_fates(root: Element) -> Iterator[tuple[int, LineStatus]]:
 
 
 def _element_lines(ledger: LineCoverage, lines: Sequence[Line], root: Element) -> None:
-    """Record the status of each line. A continuation of a start tag has the status of the tag's line."""
+    """Record the coverage status of each line of cluster.conf.
+
+    If a start tag spans several lines, all of them get the status of the first line.
+    """
     fates: dict[int, LineStatus] = {}
     for number, fate in _element_fates(root):
         fates[number] = worst_status((fate, fates.get(number, fate)))

@@ -32,12 +32,16 @@ _HARMLESS = re.compile(
     r"|ethtool (?:-[GCL] [\w.-]+(?: [\w-]+ \w+)+|-s [\w.-]+ wol \w+"
     r"|(?:-K|--offload) [\w.-]+(?: (?:tso|gso|gro|lro|ufo|sg|tx|rx) (?:on|off))+))"
 )
-"""Pauses, messages, DNS, unicast forwarding, and tuning of a network card's queues and offloads."""
+"""Matches the shell commands that do not affect cluster traffic.
+
+These commands pause, print messages, configure DNS or unicast forwarding, or tune a network card's queues and
+offloads.
+"""
 _CONDITIONAL = re.compile(
     r"(?:^|[;&|(] ?)(?:\[|test|if|while|false)\s|\|\|(?! ?(?:\S*/)?(?:true|:|exit 0)(?!\w))"
 )
 _BARE_WORDS = frozenset({"up", "down", "nomaster"})
-"""Words of ``ip link set`` and ``ifconfig`` that take no value."""
+"""The keywords of ``ip link set`` and ``ifconfig`` that take no value."""
 _QUIET = re.compile(r"[0-9&]*>{1,2} ?/dev/null|2>&1")
 _TEE = re.compile(r"\| ?(?:sudo )?(?:/usr)?(?:/bin/)?tee (?:-a )?")
 _SEPARATOR = re.compile(r"[;&|]+")
@@ -51,7 +55,10 @@ _MAX_LENGTH = 4000
 
 
 def parse_command_line(host: Host, command: str, interface: str) -> LineStatus:
-    """Parse a command line that runs for an interface, and return the worst status of its commands."""
+    """Parse a shell command line from an interface's configuration.
+
+    Return the most severe coverage status among the commands on the line.
+    """
     if len(command) > _MAX_LENGTH:
         return _unknown(host)
     text = _TEE.sub("> ", _QUIET.sub("", command))
@@ -85,13 +92,15 @@ def _command(host: Host, words: Sequence[str]) -> LineStatus:
 
 
 def _unknown(host: Host) -> LineStatus:
-    """Return the status of an unknown command, which can affect any interface."""
+    """Return "not understood" for an unknown shell command, and record that it may affect any interface."""
     host.decision.is_host_wide = True
     return LineStatus.NOT_UNDERSTOOD
 
 
 def _on_interface(host: Host, name: str) -> LineStatus:
-    """Return the status of an unknown command that affects only the named interface."""
+    """Return "not understood" for an unknown shell command, and record that it affects only the named
+    interface.
+    """
     host.decision.interfaces[name] = None
     return LineStatus.NOT_UNDERSTOOD
 
@@ -174,7 +183,10 @@ def _ip(host: Host, words: Sequence[str]) -> LineStatus:
 
 
 def _link_add(host: Host, words: Sequence[str]) -> LineStatus:
-    """Parse ``[link OVER] [name|dev] NAME type KIND ...`` for a bridge, VLAN or VXLAN interface."""
+    """Parse the arguments of ``ip link add`` for a bridge, VLAN or VXLAN interface.
+
+    The syntax is ``[link OVER] [name|dev] NAME type KIND ...``.
+    """
     if "type" not in words[:-1]:
         return _unknown(host)
     at = words.index("type")
@@ -211,7 +223,10 @@ def _without_options(words: Sequence[str]) -> list[str]:
 
 
 def _link_set(host: Host, words: Sequence[str]) -> LineStatus:
-    """Parse ``[dev] NAME`` followed by key-value pairs. Bridge settings come after ``type bridge``."""
+    """Parse the arguments of ``ip link set``: ``[dev] NAME`` followed by key-value pairs.
+
+    Bridge settings come after ``type bridge``.
+    """
     rest = list(words[1:] if words[0] == "dev" else words)
     if not rest:
         return _unknown(host)
@@ -298,7 +313,7 @@ def _vlan_global(host: Host, vlan: int, pairs: Sequence[str]) -> bool:
 
 
 def _vlan_add(host: Host, words: Sequence[str]) -> bool:
-    """Parse ``vid V dev P [pvid] [untagged]``."""
+    """Parse the arguments of ``bridge vlan add``: ``vid V dev P [pvid] [untagged]``."""
     pairs = dict(pairwise(words))
     vid, name = pairs.get("vid", ""), pairs.get("dev", "")
     if not vid or not name or "self" in words:

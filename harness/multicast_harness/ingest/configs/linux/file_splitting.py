@@ -1,7 +1,8 @@
-"""Splits a text into host files, each with its kind and the host named by a prompt or heading.
+"""Splits pasted input into host configuration files, and identifies the format and host of each file.
 
-A file starts after ``cat FILE`` at a prompt, after a heading with its name (``==> FILE <==``, ``#
-/etc/systemd/...``), or at a line that is characteristic of its kind.
+The host name is taken from a prompt or heading. A file starts after ``cat FILE`` at a prompt, after a heading
+with the file name (``==> FILE <==``, ``# /etc/systemd/...``), or at a line that is characteristic of a file
+format.
 """
 
 from __future__ import annotations
@@ -34,7 +35,10 @@ _READ_ONLY = re.compile(
     r"|nmcli(?: [cd]\w*)?|(?:ip|bridge)(?: -\S+)* \w+(?: (?:show|list)\b[^;&|>]*)?)"
     r"(?: ?\| ?(?:grep|less|more|head|tail)\b[^;&|>]*)*"
 )
-"""Commands that only display something. Any other command at a prompt may have changed the host."""
+"""Matches read-only shell commands.
+
+Any other command at a prompt may have changed the host's configuration.
+"""
 _WRITTEN = "EOF"
 """The delimiter of a here-document in a script that writes files."""
 _BY_NAME = (
@@ -66,7 +70,10 @@ _BY_LINE = (
 
 @dataclass(slots=True, kw_only=True)
 class Part:
-    """Consecutive lines of one kind from one host. ``kind`` is empty if it is unknown."""
+    """Consecutive input lines from one host in one file format.
+
+    ``kind`` is the format, or empty if the format is unknown.
+    """
 
     kind: str
     host: str
@@ -74,7 +81,10 @@ class Part:
 
 
 def split_host_files(ledger: LineCoverage, kind: str) -> Iterator[Part]:
-    """Yield the parts of a text, omitting prompts and headings. ``kind`` is the kind of the first part."""
+    """Split the input into host configuration files, omitting prompts and headings.
+
+    ``kind`` is the format of the first file.
+    """
     part = Part(kind=kind, host="")
     for line in ledger.lines:
         named = _named(line.text, part)
@@ -97,7 +107,7 @@ def split_host_files(ledger: LineCoverage, kind: str) -> Iterator[Part]:
 
 
 def _named(text: str, part: Part) -> tuple[str, str] | None:
-    """Return the kind and host that a prompt or heading announces, or None for any other line."""
+    """Return the file format and host name that a prompt or heading indicates, or None for any other line."""
     if not text or text[0].isspace() or len(text) > 400:
         return None
     typed = parse_prompt(text)

@@ -1,4 +1,4 @@
-"""Dispatch Linux host and cluster files to their parsers. One text may contain several files of a host."""
+"""Dispatch Linux host and cluster files to their parsers. The input may contain several files of a host."""
 
 from __future__ import annotations
 
@@ -31,9 +31,9 @@ _CLUSTER_KINDS = frozenset({"corosync", "cman"})
 
 
 def _read(kind: str, ledger: LineCoverage, device: Device) -> None:
-    """Parse all files in a text.
+    """Parse all host configuration files in the input.
 
-    Files of the same kind are parsed together, as they may extend each other.
+    Files in the same format are parsed together, because they may extend each other.
     """
     host = Host(device=device, ledger=ledger)
     lines: dict[str, list[Line]] = {}
@@ -63,7 +63,9 @@ def _unknown_output(ledger: LineCoverage, lines: Sequence[Line]) -> None:
 
 
 def cluster_text(ledger: LineCoverage) -> str:
-    """Return the cluster configuration file in a text, padded with blank lines to keep its line numbers."""
+    """Extract the cluster configuration file from the input, padded with blank lines to keep its line
+    numbers.
+    """
     for part in split_host_files(ledger, ""):
         if part.kind in _CLUSTER_KINDS and part.lines:
             return "\n" * (part.lines[0].number - 1) + "\n".join(line.text for line in part.lines)

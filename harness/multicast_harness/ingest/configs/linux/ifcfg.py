@@ -1,10 +1,10 @@
 """Parser for the ``ifcfg-NAME`` files of Red Hat's initscripts and NetworkManager, and of SUSE's wicked.
 
-Each file configures one interface. Red Hat stores the interface name in ``DEVICE``. SUSE has it only in the
-file name, so a text with several files needs each file name above its contents. On Red Hat, ``BRIDGE`` names
-the bridge that a port belongs to. On SUSE, it marks the interface as a bridge. The keys are documented in
-initscripts' sysconfig.txt, nm-settings-ifcfg-rh(5) and ifcfg(5). The files are parsed as text and never
-executed.
+Each file configures one interface. Red Hat stores the interface name in ``DEVICE``. On SUSE, the interface
+name appears only in the file name, so input that combines several files needs each file name above that
+file's contents. On Red Hat, ``BRIDGE`` names the bridge that a port belongs to. On SUSE, ``BRIDGE`` marks the
+interface as a bridge. The keys are documented in initscripts' sysconfig.txt, nm-settings-ifcfg-rh(5) and
+ifcfg(5). The files are parsed as text and never executed.
 """
 
 from __future__ import annotations
@@ -41,7 +41,7 @@ _LISTS_MEMBERS = re.compile(r"BRIDGE_PORTS|BONDING_SLAVE|BOND_IFACES")
 _REFERENCE = re.compile(r"(?:TEAM_)?MASTER(?:_UUID)?|BRIDGE(?:_UUID)?|PHYSDEV")
 _TEAM = re.compile(r"runner\W+name\W+(?P<runner>\w+)")
 _RUNNERS = {"activebackup": "active-backup", "loadbalance": "balance-xor", "roundrobin": "balance-rr"}
-"""Maps teamd runners to bonding modes."""
+"""Maps the runner names of teamd to the equivalent kernel bonding modes."""
 _VLAN_INTERFACE = re.compile(r"^(?P<over>.+)\.(?P<vlan>\d{1,4})$|^vlan(?P<named>\d{1,4})$", re.IGNORECASE)
 _KINDS = {
     "bridge": Kind.BRIDGE,
@@ -61,7 +61,10 @@ _HARMLESS = re.compile(
     r"|REORDER_HDR=yes|[GM]VRP=no|VLAN_PROTOCOL=(?:ieee)?802[.-]1q|ETHTOOL_OPTS=autoneg on",
     re.IGNORECASE,
 )
-"""DNS, the default route, DHCP identifiers, labels, user permissions, and default values."""
+"""Matches the ifcfg settings that do not affect cluster traffic.
+
+These are DNS, the default route, DHCP identifiers, labels, user permissions, and default values.
+"""
 _PLAIN_TYPES = frozenset({"ethernet", "ovs", "ovsport", "ovsintport", "teamport"})
 _STARTED = frozenset({"auto", "boot", "on", "onboot", "hotplug", "ifplugd", "nfsroot"})
 _RED_HAT_KEYS = frozenset({"DEVICE", "ONBOOT", "TYPE", "UUID"})
@@ -72,7 +75,9 @@ _SUBSTITUTION = re.compile(r"`|\$(?!DEVICE\b)")
 
 @dataclass(slots=True, kw_only=True)
 class _File:
-    """One ifcfg file: the interface name from its heading, its settings, and their lines."""
+    """The contents of one ifcfg file: the interface name from the heading, the settings, and the line of each
+    setting.
+    """
 
     name: str = ""
     settings: dict[str, str] = field(default_factory=dict)
@@ -85,7 +90,7 @@ class _File:
 
 
 def read(host: Host, lines: Sequence[Line]) -> None:
-    """Parse all ifcfg files in a text. The files may refer to each other by UUID."""
+    """Parse all ifcfg files in the input. The files may refer to each other by UUID."""
     files = tuple(_files(host, lines))
     names = {file.settings["UUID"]: file.interface for file in files if "UUID" in file.settings}
     references = {
@@ -96,7 +101,7 @@ def read(host: Host, lines: Sequence[Line]) -> None:
 
 
 def _files(host: Host, lines: Sequence[Line]) -> Iterator[_File]:
-    """Split the lines into files.
+    """Split the lines of concatenated ifcfg files into the individual files.
 
     A new file starts after a file name, or where a key is repeated after a blank line.
     """
@@ -127,7 +132,10 @@ def _files(host: Host, lines: Sequence[Line]) -> Iterator[_File]:
 
 
 def _name_above(host: Host, line: Line) -> str:
-    """Return the interface name from the heading above a file, or else from the name of the input file."""
+    """Return the interface name from the heading line that precedes the contents of an ifcfg file.
+
+    If there is no such heading, the interface name is taken from the name of the input file.
+    """
     above = host.ledger.lines[line.number - 2].text if line.number > 1 else ""
     found = _NAME.search(above) or (_NAME.search(host.ledger.source) if line.number == 1 else None)
     return found["name"] if found else ""
@@ -183,7 +191,10 @@ class _Reader:
         return _KINDS.get((says.get("TYPE") or says.get("DEVICETYPE", "")).lower())
 
     def _vlan(self, link: Link) -> None:
-        """Derive the VLAN ID and the parent from the interface name. Explicit settings override them."""
+        """Derive the VLAN ID and the parent interface from an interface name.
+
+        Explicit settings take precedence.
+        """
         named = _VLAN_INTERFACE.match(link.name)
         if named is not None:
             link.vlan, link.over = int(named["vlan"] or named["named"]), named["over"] or ""
@@ -211,7 +222,11 @@ class _Reader:
         return LineStatus.USED
 
     def _identity(self, link: Link, key: str, value: str) -> LineStatus | None:
-        """Return the status of a key that identifies or starts the interface, or None for other keys."""
+        """Return the coverage status of an ifcfg key that identifies the interface or controls its
+        activation.
+
+        Return None for all other keys.
+        """
         match key:
             case "DEVICE" | "NAME" | "UUID":
                 is_needed = key == "DEVICE" or value in self._references or value == link.name
@@ -251,7 +266,11 @@ class _Reader:
                 return LineStatus.NOT_UNDERSTOOD
 
     def _address(self, link: Link, key: str, value: str) -> bool:
-        """Parse an address. ``IPADDR1`` includes its prefix or takes it from ``NETMASK1`` or ``PREFIX1``."""
+        """Parse an IP address setting.
+
+        The prefix length of ``IPADDR1`` is either part of the value or taken from ``NETMASK1`` or
+        ``PREFIX1``.
+        """
         if (found := _ADDRESS.fullmatch(key)) is None:
             if key.startswith("IPV6ADDR"):
                 link.addresses.extend(address(text) for text in value.split())
@@ -261,7 +280,11 @@ class _Reader:
         return True
 
     def _member(self, link: Link, key: str, value: str) -> bool:
-        """Parse a bridge or bond membership, which may be set in the file of the master or of the member."""
+        """Parse a setting that makes an interface a member of a bridge or bond.
+
+        The setting may appear in the ifcfg file of the bridge or bond, or in the file of the member
+        interface.
+        """
         if key in {"BRIDGE", "OVS_BRIDGE"} and parse_boolean(value) is None:
             self._host.join(value, link.name, Kind.BRIDGE)
             if key == "OVS_BRIDGE":

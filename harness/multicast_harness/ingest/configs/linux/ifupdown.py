@@ -72,7 +72,7 @@ def _option(host: Host, stanza: Stanza, line: Line, key: str, value: str) -> Non
 
 
 def _begin(host: Host, line: Line, key: str, value: str) -> Stanza | None:
-    """Parse a top-level line. Return the stanza that it starts, if any."""
+    """Parse a top-level line of an interfaces file. Return the stanza that the line starts, or None."""
     words = value.partition("#")[0].split()
     if key in {"source", "source-directory"}:
         host.decide(
@@ -125,7 +125,8 @@ def _interface(host: Host, words: Sequence[str]) -> Stanza:
 def _mark_not_started(host: Host, declared: Mapping[str, Link], classes: Mapping[str, set[str]]) -> None:
     """Store ``autostart: False`` for the configured interfaces that are not brought up at boot.
 
-    Starting an interface also starts those below it. Hotplug events exist only for hardware.
+    An interface counts as started if an interface on top of it is started. Hotplug activation applies only to
+    physical interfaces.
     """
     waiting = [
         link
@@ -143,7 +144,10 @@ def _mark_not_started(host: Host, declared: Mapping[str, Link], classes: Mapping
 
 
 def _name_vlans(host: Host) -> None:
-    """Identify VLAN interfaces, including bridge ports, by their names, as ifupdown and ifupdown2 do."""
+    """Recognise VLAN interfaces by their names, as ifupdown and ifupdown2 do.
+
+    Bridge ports are checked too.
+    """
     members = [name for link in host.links.values() for name in link.members]
     for name in dict.fromkeys((*host.links, *members)):
         found = host.links.get(name)

@@ -31,7 +31,10 @@ _HARMLESS = re.compile(
     r"|(?:gro|lro|gso|tso|ufo|tx|rx)-offload|offload-(?:gro|lro|gso|tso|ufo|tx|rx|sg)|ethernet-wol"
     r"|bridge-(?:waitport|maxwait|vlan-stats|always-up)|(?:bridge|ovs)-ports-condone-regex"
 )
-"""DNS, the default route, DHCP identifiers, offloads, counters, and waits during boot."""
+"""Matches the ifupdown options that do not affect cluster traffic.
+
+These are DNS, the default route, DHCP identifiers, offloads, counters, and boot delays.
+"""
 _DEFAULT_VALUE = re.compile(
     r"(?:bridge-)?vlan-protocol=802\.1q|link-down=no|scope=global"
     r"|bridge-(?:learning|unicast-flood|broadcast-flood|allow-untagged)=(?:on|yes)"
@@ -57,7 +60,10 @@ _BRIDGE = {
     "hashel": "hash_elasticity",
     "mcstats": "stats",
 }
-"""Maps ifupdown2's bridge options, without the ``bridge-`` prefix, to settings. Times are in seconds."""
+"""Maps ifupdown2's bridge options to the names of the corresponding bridge settings.
+
+The option names are listed without the ``bridge-`` prefix. Options that specify times use seconds.
+"""
 _PORT = {"portmcrouter": "router", "portmcfl": "fast_leave", "multicast-flood": "flood"}
 _VXLAN = {
     "vxlan-local-tunnelip": "local",
@@ -69,12 +75,18 @@ _VXLAN = {
 
 
 _MAX_LENGTH = 4000
-"""The maximum length in characters of a tunnel's remote endpoint list, enough for a few hundred."""
+"""The maximum length, in characters, of a tunnel's list of remote endpoints.
+
+The limit allows a few hundred endpoints.
+"""
 
 
 @dataclass(slots=True, kw_only=True)
 class Stanza:
-    """An ``iface`` or ``vlan`` stanza. ``bare`` is an address whose netmask may still follow."""
+    """An ``iface`` or ``vlan`` stanza in /etc/network/interfaces.
+
+    ``bare`` holds an address without a prefix length, whose netmask may follow on a later line.
+    """
 
     link: Link
     vlan: int | None = None
@@ -84,18 +96,23 @@ class Stanza:
 
 
 def can_affect_traffic(key: str) -> bool:
-    """Return whether an option can affect cluster traffic. Unknown options can."""
+    """Return whether an ifupdown option can affect cluster traffic.
+
+    Unknown options are assumed to affect it.
+    """
     return not _HARMLESS.fullmatch(_plain(key))
 
 
 def is_multicast_option(key: str) -> bool:
-    """Return whether an option is a bridge multicast setting, which bridge-utils-interfaces(5) lacks."""
+    """Return whether an option is a bridge multicast setting. bridge-utils-interfaces(5) defines no such
+    options.
+    """
     name = _plain(key).removeprefix("bridge-")
     return _plain(key).startswith("bridge-") and (name in _BRIDGE or name in _PORT)
 
 
 def parse_option(host: Host, stanza: Stanza, key: str, value: str) -> LineStatus:
-    """Parse an option and return the status of its line."""
+    """Parse one option line of an interface stanza, and return the line's coverage status."""
     name, link = _plain(key), stanza.link
     if stanza.vlan is not None:
         return used_if(name == "bridge-igmp-querier-src" and _querier_source(host, f"{stanza.vlan}={value}"))
@@ -158,7 +175,10 @@ def _address(host: Host, stanza: Stanza, value: str) -> bool:
 
 
 def _netmask(host: Host, stanza: Stanza, value: str) -> bool:
-    """Apply a netmask to the preceding address, or to the next address if the netmask comes first."""
+    """Apply a ``netmask`` option to the address that precedes it in the stanza.
+
+    If no address precedes the option, the netmask applies to the next address.
+    """
     del host
     if stanza.bare:
         stanza.link.addresses[-1] = address(stanza.bare, value)
@@ -255,7 +275,7 @@ def _querier_sources(host: Host, stanza: Stanza, value: str) -> bool:
 
 
 def _querier_source(host: Host, value: str) -> bool:
-    """Parse ``VLAN=ADDRESS ...``, the source address of any queries sent in each VLAN."""
+    """Parse a list of ``VLAN=ADDRESS`` pairs, which set the source address for queries in each VLAN."""
     found = [(parse_unsigned(vlan), source) for vlan, source in _pairs(value)]
     for vlan, source in found:
         if vlan is not None:
@@ -300,7 +320,10 @@ def _tunnel(link: Link) -> Tunnel:
 
 
 def _of_tunnel(link: Link, name: str, value: str) -> bool:
-    """Store a tunnel option. Remote endpoints accumulate, whether on one line or on several."""
+    """Store a VXLAN tunnel option.
+
+    Remote endpoints accumulate, so they may be listed on one line or on several lines.
+    """
     tunnel = _tunnel(link)
     before = [tunnel.remote] if name == "remote" and tunnel.remote else []
     if len(tunnel.remote) > _MAX_LENGTH:

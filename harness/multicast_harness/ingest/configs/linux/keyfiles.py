@@ -1,4 +1,4 @@
-"""Parser for one or more NetworkManager keyfiles (nm-settings-keyfile(5)) in a text.
+"""Parser for input that contains one or more NetworkManager keyfiles (nm-settings-keyfile(5)).
 
 Each file starts with ``[connection]``. A port refers to its bridge or bond with ``master`` or ``controller``,
 either by interface name or by connection UUID.
@@ -56,11 +56,14 @@ _HARMLESS = re.compile(
     r"|(?:802-3-)?ethernet\.(?:accept-all-mac-addresses=-1|duplex=full)|bridge-port\.hairpin-mode=(?:no|false)"
     r"|vlan\.flags=1|(?:vlan\.|bridge\.vlan-)protocol=802\.1Q|[\w.-]+="
 )
-"""DNS, DHCP identifiers, the default route, proxies, offloads, default values and empty values."""
+"""Matches the NetworkManager settings that do not affect cluster traffic.
+
+These are DNS, DHCP identifiers, the default route, proxies, offloads, default values and empty values.
+"""
 
 
 def read(host: Host, lines: Sequence[Line]) -> None:
-    """Parse all keyfiles in a text."""
+    """Parse all NetworkManager keyfiles in the input."""
     read_files(host, _files(sections(host.ledger, lines)))
 
 
@@ -118,7 +121,7 @@ def _last(file: Sequence[Section], key: str) -> str:
 
 
 def _names(files: Iterable[Sequence[Section]]) -> Iterator[tuple[str, str]]:
-    """Yield pairs that map each connection name and UUID to its interface."""
+    """Yield a (connection name, interface name) pair and a (UUID, interface name) pair for each keyfile."""
     for file in files:
         yield _last(file, "id"), _name(file)
         yield _last(file, "uuid"), _name(file)

@@ -47,11 +47,11 @@ class Kind(Enum):
 
 @dataclass(slots=True, kw_only=True)
 class Link:
-    """A host interface. ``members`` are the ports of a bridge or the members of a bond.
+    """A network interface of a Linux host. ``members`` are the ports of a bridge or the members of a bond.
 
-    ``is_declared`` is true if the input includes the interface's own definition, so that missing settings
-    have their defaults. ``bridge``, ``port`` and ``bond`` hold its settings as a bridge, a bridge port and a
-    bond.
+    ``is_declared`` is true if the input includes the interface's own definition, in which case missing
+    settings have their default values. ``bridge``, ``port`` and ``bond`` hold the interface's bridge, bridge
+    port and bond settings.
     """
 
     name: str
@@ -59,10 +59,10 @@ class Link:
     software: str = ""
     is_declared: bool = False
     tells_members: bool = False
-    """Whether ``members`` is known to be complete, even if it is empty."""
+    """Whether the list of member interfaces (``members``) is known to be complete, even if it is empty."""
     addresses: list[str] = field(default_factory=list)
     tells_addresses: bool = False
-    """Whether ``addresses`` is known to be complete, even if it is empty."""
+    """Whether the interface's address list (``addresses``) is known to be complete, even if it is empty."""
     mtu: int | None = None
     vrf: str = ""
     members: dict[str, None] = field(default_factory=dict)
@@ -70,14 +70,17 @@ class Link:
     port: Settings = field(default_factory=dict)
     bond: Settings = field(default_factory=dict)
     is_primary: bool = False
-    """Whether the interface's own file makes it the primary member of its bond."""
+    """Whether the interface's own configuration file declares it the primary member of a bond."""
     multicast: Settings = field(default_factory=dict)
     """The ``multicast`` and ``allmulticast`` flags of the interface."""
     options: Settings = field(default_factory=dict)
     """Other settings of the interface itself, such as ``autostart``."""
     vlan_aware: bool = False
     hands_vlans_down: bool = False
-    """Whether the VLANs set on a bridge apply to its ports, as in ifupdown2, instead of to the host."""
+    """Whether VLANs that are configured on this bridge apply to the bridge's ports, as in ifupdown2.
+
+    If False, the VLANs apply to the host's own interface on the bridge.
+    """
     default_pvid: int | None = 1
     access: int | None = None
     pvid: int | None = None
@@ -90,7 +93,7 @@ class Link:
 
     @property
     def vids(self) -> str:
-        """All VLAN lists joined into one."""
+        """All of the interface's tagged VLAN lists, joined with commas."""
         return ",".join(self.vlan_lists)
 
     def as_ovs(self) -> None:
@@ -106,13 +109,20 @@ class Host:
     ledger: LineCoverage
     links: dict[str, Link] = field(default_factory=dict)
     spare_names: int = 100_000
-    """The remaining budget for names expanded from patterns. One short line can expand to thousands."""
+    """The number of interface names that pattern expansion may still generate.
+
+    The limit is needed because one short line can expand to thousands of names.
+    """
     decisions: dict[int, Decision] = field(default_factory=dict)
     _current: Decision | None = None
 
     @contextmanager
     def parsing(self, line: Line, *names: str) -> Iterator[Decision]:
-        """Yield the decision about a line. It concerns ``names`` and each interface looked up meanwhile."""
+        """Enter the context for parsing one configuration line, and yield the line's ``Decision``.
+
+        The line is associated with the interfaces in ``names`` and with every interface that is looked up
+        inside the ``with`` block.
+        """
         self._current = self.decisions.setdefault(line.number, Decision(line=line))
         self._current.interfaces.update(dict.fromkeys(names))
         try:
@@ -121,24 +131,33 @@ class Host:
             self._current = None
 
     def decide(self, line: Line, fate: LineStatus, *names: str, note: str = "") -> None:
-        """Record the status of a line, or of one part of it, and the interfaces that it configures."""
+        """Record the coverage status of a configuration line or one of its settings.
+
+        ``names`` are the interfaces that the line configures.
+        """
         with self.parsing(line, *names) as decision:
             decision.add(fate, note)
 
     @property
     def decision(self) -> Decision:
-        """The decision about the line that is being parsed. Outside ``parsing`` it is discarded."""
+        """The provisional status of the configuration line that is being parsed.
+
+        Outside a ``parsing`` block, this is a temporary object whose changes are discarded.
+        """
         return self._current or Decision(line=Line(number=0, text=""))
 
     @cached_property
     def networks(self) -> frozenset[IPv4Network | IPv6Network]:
-        """The directly attached networks. Valid once all files are parsed."""
+        """The IP networks that are directly attached to the host.
+
+        The value is valid only after all files are parsed.
+        """
         addresses = (text for link in self.links.values() for text in link.addresses)
         return frozenset(ip_interface(text).network for text in addresses if "/" in text)
 
     @cached_property
     def prefix_lengths(self) -> dict[int, set[int]]:
-        """The prefix lengths of ``networks``, by IP version."""
+        """The prefix lengths that occur in the host's ``networks``, grouped by IP version."""
         return {
             version: {network.prefixlen for network in self.networks if network.version == version}
             for version in (4, 6)
@@ -172,12 +191,12 @@ def address(text: str, mask: str = "") -> str:
 
 @lru_cache(maxsize=256)
 def vlan_list(text: str) -> tuple[int, ...] | None:
-    """Like ``vlans``, but cached, because many ports have the same list."""
+    """Parse a VLAN list like ``vlans``, but cache the result, because many ports have the same list."""
     return vlans(text)
 
 
 def finish(host: Host) -> None:
-    """Build the device after all files have been parsed."""
+    """Build the ``Device`` of a Linux host after all of the host's files have been parsed."""
     device = host.device
     for decision in host.decisions.values():
         decision.write(host.ledger)
@@ -191,7 +210,7 @@ def finish(host: Host) -> None:
 
 
 def _without_bridge(host: Host) -> None:
-    """Apply the settings of bridge ports whose bridge is missing from the input."""
+    """Apply the settings of bridge ports that belong to a bridge which is not defined in the input."""
     bridges = [link for link in host.links.values() if link.kind is Kind.BRIDGE]
     known = {name for bridge in bridges for name in (bridge.name, *bridge.members)}
     for link in host.links.values():
@@ -296,7 +315,7 @@ def _allowed(vids: str, native: int | None) -> tuple[str, tuple[int, ...]]:
 
 
 def _name(device: Device, numbers: Sequence[int]) -> None:
-    """Record that the VLANs are referenced, unless the list covers the whole VLAN range."""
+    """Record VLAN IDs as referenced by the configuration, unless they cover the whole VLAN range."""
     if len(numbers) < MAX_VLAN_ID - 2:
         device.named.update(numbers)
 
@@ -383,7 +402,10 @@ def _of_interface(link: Link) -> Settings:
 
 
 def _first(link: Link) -> str:
-    """Return the source address for queries: the first IPv4 address, or else the first address."""
+    """Return the address from which an interface sends queries.
+
+    This is the interface's first IPv4 address or, failing that, its first address of any family.
+    """
     return next(_ordered(link), "none")
 
 

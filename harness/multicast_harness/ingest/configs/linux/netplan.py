@@ -1,7 +1,7 @@
-"""Parser for one or more netplan files (netplan-yaml(5)) in a text. Each starts with ``network:``.
+"""Parser for input that contains one or more netplan files (netplan-yaml(5)).
 
-Later files extend earlier ones. The only multicast setting in netplan is ``openvswitch: {mcast-snooping:
-...}``, so kernel bridges keep their defaults.
+Each file starts with ``network:``, and later files extend earlier files. The only multicast setting in
+netplan is ``openvswitch: {mcast-snooping: ...}``, so kernel bridges keep their defaults.
 """
 
 from __future__ import annotations
@@ -50,18 +50,21 @@ _HARMLESS = frozenset(
     generic-segmentation-offload generic-receive-offload large-receive-offload
     """.split()  # noqa: SIM905
 )
-"""DNS, the default route, waits during boot, automatic IPv6 addresses and offloads."""
+"""The netplan keys that do not affect cluster traffic.
+
+They configure DNS, the default route, boot delays, automatic IPv6 addresses and offloads.
+"""
 _VXLAN = {"local": "local", "remote": "remote", "link": "over"}
 
 
 def read(host: Host, lines: Sequence[Line]) -> None:
-    """Parse all netplan files in a text."""
+    """Parse all netplan files in the input."""
     for file in _files(lines):
         _Reader(host, file).read()
 
 
 def _files(lines: Sequence[Line]) -> Iterator[list[Line]]:
-    """Yield the lines of each file."""
+    """Split the input into netplan files and yield the lines of each file."""
     file: list[Line] = []
     has_begun = False
     for line in lines:
@@ -114,7 +117,10 @@ class _Reader:
                     decision.add(_global_setting(self._host, key.text, node))
 
     def _reject_all(self, messages: dict[int, str]) -> None:
-        """Mark all settings as not understood, because their meaning depends on a valid structure."""
+        """Mark all settings of an invalid netplan file as not understood.
+
+        The meaning of each setting depends on a valid file structure.
+        """
         for number, line in enumerate(self._lines, 1):
             if line.text.strip() and not line.text.lstrip().startswith("#"):
                 self._ledger.mark_not_understood(
@@ -124,12 +130,15 @@ class _Reader:
     # --- line status ----------------------------------------------------------------------------------------
 
     def _at(self, key: tree.Scalar, fate: LineStatus, *names: str) -> None:
-        """Record a status for the line of a key. Several keys may share a line."""
+        """Record a coverage status for the line that contains a YAML key. Several keys may share a line."""
         self._host.decide(self._lines[key.where.line - 1], fate, *names)
 
     @contextmanager
     def _parsing(self, key: tree.Scalar | None, node: tree.Node, *names: str) -> Iterator[Decision]:
-        """Yield the decision about a setting, and apply it to all lines of its value."""
+        """Enter the context for parsing one netplan setting, and yield the setting's ``Decision``.
+
+        The resulting coverage status is applied to every line of the setting's value.
+        """
         first = key or node
         with self._host.parsing(self._lines[first.where.line - 1], *names) as decision:
             yield decision
@@ -243,7 +252,10 @@ def _text(node: tree.Node | None) -> str:
 
 
 def _addresses(node: tree.Node) -> Iterator[str]:
-    """Yield the addresses in a list. An address with options is a mapping key."""
+    """Yield the IP addresses in a netplan address list.
+
+    An address that has options is written as a mapping key.
+    """
     for item in node.items if isinstance(node, tree.Sequence) else (node,):
         if isinstance(item, tree.Mapping):
             yield from (key.text for key, _ in item.entries)
@@ -252,7 +264,7 @@ def _addresses(node: tree.Node) -> Iterator[str]:
 
 
 def _scalars(node: tree.Node) -> Iterator[tuple[tree.Scalar, bool]]:
-    """Yield all scalars under a node, each with a flag that is true for keys."""
+    """Yield all scalars under a YAML node, each with a flag that is true if the scalar is a mapping key."""
     waiting: list[tuple[tree.Node, bool]] = [(node, False)]
     while waiting:
         current, is_key = waiting.pop()

@@ -1,4 +1,4 @@
-"""Parser for one or more systemd-networkd .netdev and .network files in a text.
+"""Parser for input that contains one or more systemd-networkd .netdev and .network files.
 
 The syntax follows systemd.netdev(5) and systemd.network(5). ``[Bridge]`` configures the bridge in a .netdev
 file and a port in a .network file. Each file starts with ``[NetDev]`` or ``[Match]``.
@@ -67,7 +67,10 @@ _HARMLESS = re.compile(
     r"|Bridge\.(?:(?:UnicastFlood|Learning)=(?:yes|true)|(?:Isolated|HairPin)=(?:no|false))",
     re.IGNORECASE,
 )
-"""Descriptions, DNS, NTP, LLDP, DHCP client options, the default route, and default values."""
+"""Matches the systemd-networkd settings that do not affect cluster traffic.
+
+These are descriptions, DNS, NTP, LLDP, DHCP client options, the default route, and default values.
+"""
 _NO_NAME = "cannot determine which interface this setting applies to"
 _MAX_SUBJECTS = 64
 _MATCH_KEYS = frozenset(
@@ -76,7 +79,7 @@ _MATCH_KEYS = frozenset(
 
 
 def read(host: Host, lines: Sequence[Line]) -> None:
-    """Parse all networkd files in a text."""
+    """Parse all systemd-networkd files in the input."""
     for file in _files(sections(host.ledger, lines)):
         netdev = next((section for section in file if section.name == "NetDev"), None)
         link = None if netdev is None else _declared(host, netdev)
@@ -102,7 +105,10 @@ def read(host: Host, lines: Sequence[Line]) -> None:
 
 
 def _set_subjects(decision: Decision, names: Sequence[str]) -> None:
-    """Record the interfaces of a file. Without a short list of names, it may apply to any interface."""
+    """Record the interfaces that a line of a systemd-networkd file applies to.
+
+    If ``names`` is empty or too long, the line is treated as applying to any interface.
+    """
     if 0 < len(names) <= _MAX_SUBJECTS:
         decision.interfaces.update(dict.fromkeys(names))
     else:
@@ -110,7 +116,10 @@ def _set_subjects(decision: Decision, names: Sequence[str]) -> None:
 
 
 def _files(found: Iterable[Section]) -> Iterator[list[Section]]:
-    """Yield the sections of each file. A .netdev file may start with a [Match] that selects hosts."""
+    """Group the sections by systemd-networkd file and yield the sections of each file.
+
+    A .netdev file may start with a [Match] section that selects hosts.
+    """
     file: list[Section] = []
     for section in found:
         begins = section.name == "Match" or (section.name == "NetDev" and not _selects_only_hosts(file))
@@ -123,7 +132,7 @@ def _files(found: Iterable[Section]) -> Iterator[list[Section]]:
 
 
 def _selects_only_hosts(file: Sequence[Section]) -> bool:
-    """Return whether the file so far consists of a single [Match] that selects no interface."""
+    """Return whether the sections read so far consist of a single [Match] that selects no interface."""
     is_match = len(file) == 1 and file[0].name == "Match"
     return is_match and not any(entry.key in _MATCH_KEYS for entry in file[0].entries)
 
@@ -285,7 +294,10 @@ def _static_group(host: Host, names: Sequence[str], section: Section) -> None:
 
 
 def _bridge_vlan(link: Link, section: Section, key: str, value: str) -> bool:
-    """Store a VLAN of a port. A VLAN that is untagged in only one direction cannot be stored."""
+    """Store a VLAN setting of a bridge port.
+
+    A VLAN that is untagged in only one direction cannot be stored.
+    """
     if key == "VLAN":
         link.vlan_lists.append(value)
         return bool(value)

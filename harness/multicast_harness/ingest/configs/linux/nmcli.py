@@ -35,12 +35,16 @@ _HARMLESS = re.compile(
     r'|".*"|ip[46] default(?:, ip6 default)?|DNS configuration:|(?:servers|domains|interface): .*'
     r'|Use "nmcli device show".*|"nmcli connection show".*|Consult nmcli\(1\).*|#.*|[-=]*'
 )
-"""Status of a working device, DNS, unicast routes, product names, and nmcli's closing hints."""
+"""Matches the lines of nmcli output that are irrelevant to cluster traffic.
+
+These are the status of a working device, DNS, unicast routes, product names, and the hints at the end of the
+output.
+"""
 _NOTHING = frozenset({"--", "", '""'})
 
 
 def read(host: Host, lines: Sequence[Line]) -> None:
-    """Parse all nmcli output in a text."""
+    """Parse all nmcli output in the input."""
     read_files(host, _files(lines))
     link: Link | None = None
     for line in lines:
@@ -94,7 +98,7 @@ def _is_unset(key: str, value: str) -> bool:
 
 
 def _device_line(link: Link, key: str, value: str) -> bool:
-    """Parse a line of ``device show``."""
+    """Parse one line of the output of ``nmcli device show``."""
     match key:
         case "GENERAL.DEVICE":
             pass
@@ -126,6 +130,6 @@ def _detail_line(host: Host, link: Link, text: str) -> bool:
 
 
 def _add(link: Link, text: str) -> None:
-    """Add an address, unless the connection settings have already listed it."""
+    """Add an IP address to an interface, unless the connection settings already list the address."""
     if (found := address(text)) not in link.addresses:
         link.addresses = [existing for existing in link.addresses if existing != "dhcp"] + [found]

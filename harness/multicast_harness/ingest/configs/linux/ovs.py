@@ -28,7 +28,7 @@ _UUID = re.compile(r"[0-9a-f]{8}-[0-9a-f-]{27}")
 
 
 def read(host: Host, lines: Sequence[Line]) -> None:
-    """Parse the records printed by ``list`` and the tree printed by ``show``."""
+    """Parse the records printed by ``ovs-vsctl list`` and the tree printed by ``ovs-vsctl show``."""
     shown: list[Line] = []
     record: list[Line] = []
     for line in lines:
@@ -49,7 +49,10 @@ def read(host: Host, lines: Sequence[Line]) -> None:
 
 
 def _record(host: Host, lines: Sequence[Line]) -> None:
-    """Parse a record. Its columns are sorted, so the name is not the first of them."""
+    """Parse one database record from ``ovs-vsctl list``.
+
+    The columns are sorted, so ``name`` does not come first.
+    """
     columns = [(line, match) for line in lines if (match := _COLUMN.match(line.text)) is not None]
     values = {match["key"]: match["value"].strip().strip('"') for _, match in columns}
     name = values.get("name", "")
@@ -89,7 +92,10 @@ def _column(host: Host, link: Link, line: Line, column: re.Match[str], *, is_bri
 
 
 def _other_line(host: Host, line: Line, *names: str) -> None:
-    """Classify a line that belongs to no known column. ``show`` begins with the database's UUID."""
+    """Classify a line of ``ovs-vsctl`` output that belongs to no known database column.
+
+    An example is the database UUID at the start of ``ovs-vsctl show``.
+    """
     text = line.text.strip()
     is_harmless = not text or text.startswith(("#", "ovs_version:")) or _UUID.fullmatch(text)
     host.decide(line, harmless_if(is_harmless), *names)
@@ -99,7 +105,10 @@ def _other_line(host: Host, line: Line, *names: str) -> None:
 
 
 def _show(host: Host, lines: Sequence[Line]) -> None:
-    """Parse the tree by its keywords, because pasted text may have lost its indentation."""
+    """Parse the output of ``ovs-vsctl show``.
+
+    The structure is derived from keywords, because pasted text may have lost its indentation.
+    """
     bridge: Link | None = None
     port: Link | None = None
     for line in takewhile(lambda line: _NAMED.match(line.text) is None, lines):
@@ -128,7 +137,9 @@ def _show(host: Host, lines: Sequence[Line]) -> None:
 
 
 def _blocks(lines: Sequence[Line]) -> Iterator[tuple[str, str, Line, list[Line]]]:
-    """Yield each bridge, port and interface with the lines that follow it."""
+    """Yield each Bridge, Port and Interface entry of ``ovs-vsctl show``, with the lines that belong to the
+    entry.
+    """
     head: tuple[str, str, Line] | None = None
     below: list[Line] = []
     for line in lines:
@@ -153,7 +164,10 @@ def _columns(host: Host, link: Link, lines: Sequence[Line], *, is_bridge: bool) 
 
 
 def _interface(host: Host, port: Link, name: str, lines: Sequence[Line]) -> None:
-    """Parse an interface. It has the same name as its port, unless the port is a bond."""
+    """Parse an Interface entry of ``ovs-vsctl show``.
+
+    An interface has the same name as its port, unless the port is a bond.
+    """
     if name != port.name:
         port.kind = Kind.BOND
         port.members[name] = None

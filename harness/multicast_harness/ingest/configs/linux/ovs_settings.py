@@ -25,7 +25,10 @@ _HARMLESS_COLUMN = re.compile(
     r"|bond_active_slave|bond_fake_iface|netflow|sflow|ipfix|ifindex|ofport|mac_in_use|link_(?:resets|speed)"
     r"|duplex|lacp_current|ovs_version|other_config:(?:mac-aging-time|mac-table-size|bond-rebalance-interval)"
 )
-"""Identifiers, counters, flow monitoring and the unicast address table."""
+"""Matches the Open vSwitch database columns that do not affect cluster traffic.
+
+They hold identifiers, counters, flow monitoring settings and unicast address table settings.
+"""
 _DEFAULT_VALUE = re.compile(
     r"(?:r?stp_enable|protected|fake_bridge)=false|(?:bond_(?:up|down)delay|ingress_policing_\w+)=0"
     r"|(?:admin|link)_state=up|(?:datapath_)?type=(?:system|internal)|.*=(?:\[\]|\{\}|)"
@@ -62,7 +65,7 @@ def _command(host: Host, words: Sequence[str]) -> LineStatus:
 
 
 def parse_assignments(link: Link, words: Sequence[str], *, is_bridge: bool) -> LineStatus:
-    """Store ``column=value`` words, and return their worst status."""
+    """Store the ``column=value`` arguments of ``ovs-vsctl``, and return their most severe coverage status."""
     pairs = (word.partition("=") for word in words)
     return worst_status(
         [
@@ -73,7 +76,9 @@ def parse_assignments(link: Link, words: Sequence[str], *, is_bridge: bool) -> L
 
 
 def parse_column(link: Link, column: str, value: str, *, is_bridge: bool) -> LineStatus:
-    """Store one column of a bridge, port or interface, and return its status."""
+    """Store one database column of an Open vSwitch bridge, port or interface, and return its
+    coverage status.
+    """
     column, value = column.replace("other-config", "other_config"), value.strip('"')
     if column == "other_config" and value.strip("{}"):
         pairs = _PAIR.findall(value)
@@ -87,7 +92,10 @@ def parse_column(link: Link, column: str, value: str, *, is_bridge: bool) -> Lin
 
 
 def parse_bridge_column(link: Link, column: str, value: str) -> bool:
-    """Store a bridge column. Return False if it contains no known setting."""
+    """Store a database column of an Open vSwitch bridge.
+
+    Return False if the column contains no known setting.
+    """
     link.as_ovs()
     column, _, key = column.partition(":")
     if column == "mcast_snooping_enable" and (on := parse_boolean(value)) is not None:
@@ -115,12 +123,18 @@ def _other(link: Link, key: str, value: str) -> bool:
 
 
 def can_affect_traffic(column: str) -> bool:
-    """Return whether a column can affect cluster traffic. Unknown columns can."""
+    """Return whether an Open vSwitch database column can affect cluster traffic.
+
+    Unknown columns are assumed to affect it.
+    """
     return not _HARMLESS_COLUMN.fullmatch(column)
 
 
 def parse_port_column(link: Link, column: str, value: str) -> bool:
-    """Store a port or interface column. Return False if it contains no known setting."""
+    """Store a database column of an Open vSwitch port or interface.
+
+    Return False if the column contains no known setting.
+    """
     column, _, key = column.partition(":")
     value = value.strip('"')
     number = parse_unsigned(value)

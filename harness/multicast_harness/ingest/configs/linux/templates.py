@@ -21,7 +21,10 @@ _LIST = re.compile(r"\[([\w\s,.\"'-]*)\]")
 _NAME = re.compile(r"\$\{ ?(\w+) ?\}")
 _TEMPLATE = re.compile(r"^\s*(?:%|</?%|\$\{)")
 _MAX_LINES = 40_000
-"""The limit on generated lines per file, enough for a thousand ports with several lines each."""
+"""The maximum number of lines that template expansion may generate per file.
+
+The limit allows a thousand ports with several lines each.
+"""
 _NOTE = "this Mako template could not be expanded"
 
 
@@ -54,7 +57,10 @@ def expand_templates(ledger: LineCoverage, lines: Sequence[Line]) -> Iterator[Li
 
 
 def _end(lines: Sequence[Line], first: Line, at: int) -> int:
-    """Return the index of the last line of the template construct that starts just before ``at``."""
+    """Return the index of the line that ends a Mako construct, such as a loop.
+
+    The construct starts on the line before index ``at``.
+    """
     text = first.text.lstrip()
     if text.startswith("%"):
         opened = 1 if re.match(r"% ?(?:for|if|while|try)\b", text) else 0
@@ -77,7 +83,7 @@ def _end(lines: Sequence[Line], first: Line, at: int) -> int:
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class _Loop:
-    """The variables of a loop and their values."""
+    """The variables of a Mako ``%for`` loop and the values that each variable takes."""
 
     names: Sequence[str]
     columns: Sequence[Sequence[int | str]]
@@ -98,7 +104,7 @@ def _with_values(text: str, turn: Mapping[str, int | str]) -> str:
 
 
 def _loop(text: str) -> _Loop | None:
-    """Parse a loop header. Return None if its values cannot be determined."""
+    """Parse the header of a Mako ``%for`` loop. Return None if the loop's values cannot be determined."""
     match = _FOR.match(text)
     if match is None:
         return None

@@ -1,7 +1,7 @@
 """Converts IPv4 access lists to entries that match on protocol, addresses and ports.
 
-A list is converted completely or not at all, because one omitted entry can change the effect of all the
-entries after it.
+An access list is converted completely or not at all, because omitting one entry can change the effect of all
+later entries.
 """
 
 from __future__ import annotations
@@ -62,7 +62,10 @@ _FINAL_ACTION = {
     **dict.fromkeys((*CISCO_LIKE, "procurve", "aos-cx", "fastiron", "netiron", "fastpath"), "deny"),
     **dict.fromkeys((*COMWARE, "huawei"), "permit"),
 }
-"""The action for packets that match no entry. On other platforms, a list must end with a catch-all entry."""
+"""The implicit action of each platform for packets that match no access list entry.
+
+On platforms that are not listed, an access list must end with an explicit catch-all entry.
+"""
 _WILDCARD_MASKS = frozenset({*_FINAL_ACTION, "cisco-sg", "dell-n"}) - {"aos-cx"}
 _NEUTRAL_PROPERTIES = frozenset({("new-dst-ports", ""), ("mac-protocol", "ip")})
 _JUNOS_TERM = r"firewall family ethernet-switching filter (\S+) (?:term (\S+) (from|then) (\S+) ?(.*)|.*)"
@@ -77,30 +80,35 @@ _JUNOS_FIELDS = {
 
 @dataclass(slots=True, kw_only=True)
 class AccessList:
-    """The statements of one access list, and its entries by sequence number."""
+    """One parsed access list, with its configuration statements and its entries keyed by sequence number."""
 
     settings: list[Setting] = field(default_factory=list)
     entries: dict[int, list[AclEntry]] = field(default_factory=dict)
     unsupported: int = 0
-    """The first line that cannot be represented exactly, or 0 if there is none."""
+    """The number of the first access list line that the model cannot represent exactly, or 0 if all lines are
+    supported.
+    """
     last: int = 0
 
     def in_order(self) -> tuple[AclEntry, ...]:
-        """Return the entries in the order in which they are matched."""
+        """Return the entries of the access list in the order in which the switch evaluates them."""
         return tuple(entry for _, entries in sorted(self.entries.items()) for entry in entries)
 
     def reject(self, setting: Setting) -> None:
-        """Record a statement that cannot be represented."""
+        """Record that the access list contains a statement that the model cannot represent."""
         self.unsupported = self.unsupported or setting.line.number
 
 
 def matches_everything(entry: AclEntry) -> bool:
-    """Return whether an entry has no conditions."""
+    """Return whether an access list entry has no conditions and therefore matches every packet."""
     return entry == AclEntry(action=entry.action)
 
 
 def with_final_action(index: SettingIndex, found: AccessList) -> tuple[AclEntry, ...] | None:
-    """Return the entries for a packet filter that ends with an implicit deny, or None if that is inexact."""
+    """Return the entries of an access list in the model's form, in which unmatched packets are denied.
+
+    Return None if the access list cannot be represented exactly in that form.
+    """
     entries = found.in_order()
     if found.unsupported or not 0 < len(entries) <= _MAX_ENTRIES:
         return None
@@ -117,7 +125,7 @@ def with_final_action(index: SettingIndex, found: AccessList) -> tuple[AclEntry,
 
 
 def read_access_lists(index: SettingIndex) -> dict[str, AccessList]:
-    """Return the IPv4 access lists of a switch by name and number."""
+    """Return the IPv4 access lists of a switch, keyed by list name or number."""
     if index.device.platform.startswith("junos"):
         return _junos_filters(index)
     lists: dict[str, AccessList] = {}
@@ -165,7 +173,10 @@ def _add_entry(platform: str, found: AccessList, setting: Setting, text: str) ->
 
 
 def _entry(words: deque[str], platform: str) -> list[AclEntry]:
-    """Parse an entry such as ``deny udp any 239.0.0.0 0.255.255.255 eq 5405``, consuming its words."""
+    """Parse an access list entry such as ``deny udp any 239.0.0.0 0.255.255.255 eq 5405``.
+
+    The parsed tokens are removed from ``words``.
+    """
     action = words.popleft()
     if list(words) in (["any"], ["every"]):
         words.clear()
@@ -200,7 +211,10 @@ def _rule(words: deque[str]) -> list[AclEntry]:
 
 
 def _combine(fields: dict[str, list[str]]) -> list[AclEntry]:
-    """Return one entry for each combination of the alternatives of the fields."""
+    """Return one access list entry for each combination of field values.
+
+    ``fields`` maps each field, such as the source address, to a list of the values that the field may match.
+    """
     count = 1
     for values in fields.values():
         count *= len(values)
@@ -259,7 +273,10 @@ def _port_range(text: str) -> list[str]:
 
 
 def _format_spans(spans: Iterable[tuple[int, int]]) -> list[str]:
-    """Format port ranges. Port 0 is reserved, and no host sends from it or to it."""
+    """Format the TCP or UDP port ranges of an access list entry.
+
+    Port 0 is excluded, because the port is reserved and no host uses it.
+    """
     valid = ((max(low, 1), high) for low, high in spans if max(low, 1) <= high)
     return [str(low) if low == high else f"{low}-{high}" for low, high in valid]
 
@@ -272,7 +289,10 @@ def _port(word: str) -> int:
 
 
 def switch_rule(values: Mapping[str, str]) -> AclEntry | None:
-    """Convert a RouterOS switch rule, which drops packets if its list of new ports is empty."""
+    """Convert a RouterOS switch rule to an access list entry.
+
+    A rule with an empty ``new-dst-ports`` list drops the matching packets.
+    """
     fields = {"action": ["deny" if "new-dst-ports" in values else "permit"]}
     try:
         for key, value in values.items():
@@ -308,7 +328,10 @@ def _junos_filters(index: SettingIndex) -> dict[str, AccessList]:
 
 
 def _junos_term(statements: Sequence[re.Match[str]]) -> list[AclEntry]:
-    """Convert a term. Its conditions must all match, and each condition may list alternatives."""
+    """Convert a term of a Junos firewall filter to access list entries.
+
+    A packet must match all conditions of the term, and each condition may list several alternative values.
+    """
     fields = {"action": ["permit"]}
     for match in statements:
         keyword, value = match[4], match[5]

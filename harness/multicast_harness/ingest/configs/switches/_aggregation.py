@@ -1,4 +1,4 @@
-"""Reads the LACP mode of LAGs, multi-chassis LAGs (MLAG, vPC, VLT and VSX) and stack members."""
+"""Parses a switch's LACP modes, multi-chassis LAGs (MLAG, vPC, VLT and VSX) and stack members."""
 
 from __future__ import annotations
 
@@ -29,11 +29,11 @@ _STACK_MEMBER = (
 )
 _VLAN_KEYS = ("mode", "vlan", "native", "vlans")
 _MEMBERS_MUST_MATCH = frozenset({"cisco-ios", "cisco-nxos", *COMWARE})
-"""Platforms that take a member out of its LAG if its VLANs differ from those of the LAG."""
+"""The platforms that remove a member port from a LAG if the port and the LAG have different VLAN settings."""
 
 
 def read_aggregation(index: SettingIndex) -> None:
-    """Fill in the LACP modes, the multi-chassis settings and the stack members."""
+    """Parse a switch's LACP modes, multi-chassis LAG settings and stack members into the device model."""
     _lacp_modes(index)
     _multi_chassis(index)
     if index.device.platform in _MEMBERS_MUST_MATCH:
@@ -68,7 +68,10 @@ def _lacp_modes(index: SettingIndex) -> None:
 
 
 def _set_mode(index: SettingIndex, lag: Port, modes: dict[str, str]) -> None:
-    """Set the mode of a LAG from its own mode or those of its members. One active member starts LACP."""
+    """Set the LACP mode of a LAG from the mode that is configured on the LAG or on its member ports.
+
+    A single member port in active mode is enough to start LACP negotiation.
+    """
     default = {"": "", "lacp": "active"}.get(lag.bundling, "off")
     found = {modes[lag.name]} if lag.name in modes else {modes.get(name, default) for name in lag.members}
     lag.lacp = lag.lacp or next((mode for mode in ("active", "passive", "off") if mode in found), default)
@@ -109,7 +112,10 @@ def _multi_chassis(index: SettingIndex) -> None:
 
 
 def _peer_link(device: Device, text: str) -> Port | None:
-    """Return the port that a peer link statement names. OS10 bundles the listed ports by itself."""
+    """Return the port or LAG that a multi-chassis peer link statement refers to.
+
+    Dell OS10 automatically combines the listed ports into a LAG.
+    """
     if device.platform == "dell-os10":
         for number in parse_port_list(text.replace("ethernet", "")) or ():
             add_to_lag(device, device.port(f"ethernet{number}"), _OS10_PEER_LINK, "static")
@@ -121,9 +127,10 @@ def _peer_link(device: Device, text: str) -> Port | None:
 
 
 def _check_members(index: SettingIndex) -> None:
-    """Flag the VLAN settings of members that contradict their LAG.
+    """Flag the VLAN settings of LAG member ports that conflict with the settings of the LAG.
 
-    A command that is entered later for the LAG also changes its members, so it is not a contradiction.
+    A LAG command that appears after the member's setting is not a conflict, because the command also changes
+    the member ports.
     """
     device = index.device
     for port in device.ports.values():
@@ -141,7 +148,10 @@ def _check_members(index: SettingIndex) -> None:
 
 
 def _inherit_from_members(index: SettingIndex) -> None:
-    """Give a LAG without VLAN settings those of its first member, as the switch does when it creates it."""
+    """Copy the VLAN settings of a LAG's first member port to the LAG, if the LAG has no VLAN settings.
+
+    The switch copies these settings in the same way when it creates the LAG.
+    """
     device = index.device
     trunks = {
         port.name for port, s, _ in index.of_ports("(?:switchport mode|port link-type) trunk") if not s.is_no

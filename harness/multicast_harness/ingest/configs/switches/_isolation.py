@@ -1,4 +1,4 @@
-"""Reads the features that separate the ports of a VLAN: protected ports, private VLANs and SPAN."""
+"""Parses the switch features that isolate ports within a VLAN: protected ports, private VLANs and SPAN."""
 
 from __future__ import annotations
 
@@ -24,7 +24,7 @@ _SPAN_DESTINATION = (
 
 
 def read_isolation(index: SettingIndex) -> None:
-    """Fill in the protected ports, the private VLANs and the SPAN destinations."""
+    """Parse a switch's protected ports, private VLANs and SPAN destination ports into the device model."""
     _protected_ports(index)
     _private_vlans(index)
     if index.device.platform in CISCO_LIKE:
@@ -32,7 +32,11 @@ def read_isolation(index: SettingIndex) -> None:
 
 
 def _protected_ports(index: SettingIndex) -> None:
-    """Read the protected ports. The model has one isolation group per switch, so several are left out."""
+    """Parse the protected ports of a switch.
+
+    The model supports only one isolation group per switch, so a configuration with several groups is not
+    modelled.
+    """
     device = index.device
     found = [
         (port, setting, match["number"] or match["group"] or match["horizon"] or "1")
@@ -61,7 +65,7 @@ def _protected_ports(index: SettingIndex) -> None:
 
 
 def _private_vlans(index: SettingIndex) -> None:
-    """Read the private VLANs. A secondary VLAN without a primary VLAN is left out."""
+    """Parse the private VLANs of a switch. A secondary VLAN that has no primary VLAN is omitted."""
     device = index.device
     types: dict[int, tuple[str, Setting]] = {}
     primaries: dict[int, int] = {}
@@ -131,7 +135,10 @@ def _private_ports(index: SettingIndex) -> None:
 
 
 def _span_destinations(index: SettingIndex) -> None:
-    """Read the ports that only send mirrored traffic. NX-OS marks them with ``switchport monitor``."""
+    """Parse the SPAN destination ports, which send only mirrored traffic.
+
+    NX-OS marks these ports with ``switchport monitor``.
+    """
     device = index.device
     active: dict[str, tuple[Port, Setting]] = {}
     if device.platform == "cisco-nxos":
@@ -167,7 +174,10 @@ def _set_destination(active: dict[str, tuple[Port, Setting]], port: Port, settin
 
 
 def _ports(device: Device, text: str) -> list[Port]:
-    """Resolve a list such as ``Gi1/0/1 - 2 , Po3``. Return nothing if it has further options."""
+    """Return the switch ports in an interface list such as ``Gi1/0/1 - 2 , Po3``.
+
+    Return an empty list if the text also contains options.
+    """
     names = [_expand_abbreviations(name.replace(" ", "")) for name in _listed(text)]
     if "ingress" in text or not all(
         re.fullmatch(r"(?i:[a-z-]*(?:ethernet|gige|channel))[\d/]+", name) for name in names

@@ -1,7 +1,8 @@
-"""Reads the features whose effect the port-level model represents only in part.
+"""Parses the switch features that the port model can represent only partially.
 
-The model gets the drops that certainly follow from such a line, so a fault that it causes can be reproduced.
-The line itself remains an assumption, because it may drop more than that.
+The model includes the packet drops that such a feature is certain to cause, so the resulting faults can be
+reproduced. The feature's configuration line is still reported as an assumption, because the real switch may
+drop additional traffic.
 """
 
 from __future__ import annotations
@@ -27,7 +28,9 @@ _SWITCH_RULES = "/interface ethernet switch rule"
 
 
 def read_partial_features(index: SettingIndex, lists: Mapping[str, AccessList]) -> None:
-    """Apply VLAN filters to access ports, and read the settings that take a port out of service."""
+    """Apply a switch's VLAN filters to its access ports, and parse the settings that take a port out of
+    service.
+    """
     device = index.device
     ports = {**device.ports, **device.lags}
     filters = list(_vlan_filters(index, lists))
@@ -54,7 +57,10 @@ def read_partial_features(index: SettingIndex, lists: Mapping[str, AccessList]) 
 def _vlan_filters(
     index: SettingIndex, lists: Mapping[str, AccessList]
 ) -> Iterator[tuple[tuple[int, ...], str, tuple[AclEntry, ...], Setting]]:
-    """Yield the filters for all traffic of a VLAN. They also apply to trunks, which the model omits."""
+    """Yield the packet filters that apply to all traffic in a VLAN.
+
+    On a real switch these filters also apply to trunk ports, but the model omits that effect.
+    """
     platform = index.device.platform
     found: list[tuple[tuple[int, ...], str, Setting]] = []
     if platform in _VLAN_ACL:
@@ -78,7 +84,11 @@ def _vlan_filters(
 def _access_map(
     index: SettingIndex, name: str, lists: Mapping[str, AccessList]
 ) -> tuple[AclEntry, ...] | None:
-    """Convert a Cisco VLAN map. A permit in its lists selects packets for the action of the map entry."""
+    """Convert a Cisco VLAN access map to access list entries.
+
+    Each map entry refers to access lists. A ``permit`` in such a list selects the packets to which the map
+    entry's action applies.
+    """
     entries: list[AclEntry] = []
     heads = index.find(rf"vlan access-map {re.escape(name)}(?: (\d{{1,5}}))?")
     for head, _ in sorted(heads, key=lambda found: int(found[1][1] or 10)):
@@ -104,7 +114,11 @@ def _access_map(
 
 
 def _out_of_service(index: SettingIndex) -> None:
-    """Read ports that are never authorised, that only route, or that are FASTPATH probe ports."""
+    """Find the switch ports that do not bridge traffic.
+
+    These are ports that 802.1X never authorises, routed-only ports, and FASTPATH probe (mirror destination)
+    ports.
+    """
     device = index.device
     is_enforced = any(
         not setting.is_no and not setting.subject

@@ -37,7 +37,10 @@ _STORM = {
 }
 _STORM_OFF = r"(?:storm-control (?:multicast|all)|multicast-suppression|rate-limit (?:mcast|multicast))\b.*"
 _LIMITS_ALL_MULTICAST = frozenset({*CISCO_LIKE, "procurve", "aos-cx"})
-"""On the other platforms, it depends on the model whether the limit also applies to registered groups."""
+"""The platforms on which multicast storm control applies to all groups, including registered groups.
+
+On other platforms, the treatment of registered groups depends on the switch model.
+"""
 _FULL_RATE = StormLimit(level=100, unit="percent")
 _FACTORS = {None: 1, "k": 10**3, "m": 10**6, "g": 10**9}
 _SPEEDS = (
@@ -67,13 +70,21 @@ _SVI_ACL = {
     **dict.fromkeys((*CISCO_LIKE, "procurve"), _ACCESS_GROUP),
     "aos-cx": rf"apply access-list ip {_NAME} routed-(?P<direction>in|out)",
 }
-"""The platforms on which the access list of a VLAN interface does not filter bridged traffic."""
+"""The syntax for applying an access list to a VLAN interface (SVI), keyed by platform.
+
+Only platforms on which such an access list does not filter bridged traffic are listed.
+"""
 _REPLACES_ACL = frozenset({*CISCO_LIKE, "procurve", "aos-cx"})
-"""Platforms on which applying a list replaces the previous one instead of adding to it."""
+"""The platforms on which applying an access list to an interface replaces the previously applied list.
+
+On other platforms, the new list is applied in addition to the previous list.
+"""
 
 
 def read_filters(index: SettingIndex, lists: Mapping[str, AccessList]) -> None:
-    """Fill in the port speeds, the storm control limits, the IGMP filters and the access lists."""
+    """Parse a switch's port speeds, storm control limits, IGMP filters and access lists into the device
+    model.
+    """
     _speeds(index)
     _storm_control(index)
     if index.device.platform == "cisco-ios":
@@ -132,7 +143,11 @@ def _limit(match: re.Match[str]) -> StormLimit:
 
 
 def _igmp_profiles(index: SettingIndex) -> None:
-    """Read ``ip igmp filter``. A profile denies its ranges, or with ``permit``, all other groups."""
+    """Parse the Cisco IGMP profiles that ``ip igmp filter`` applies to ports.
+
+    By default, a profile denies the group ranges that it lists. A profile with ``permit`` denies all groups
+    outside those ranges.
+    """
     if any(setting.is_no and not setting.block for setting, _ in index.find("ip igmp filter")):
         return
     profiles: dict[str, list[Setting]] = {}
@@ -170,7 +185,10 @@ def _profile(settings: Iterable[Setting]) -> tuple[str, ...] | None:
 
 
 def refused_prefixes(rules: Iterable[tuple[str, IPv4Network]]) -> tuple[str, ...]:
-    """Return the multicast prefixes whose first matching rule is a deny."""
+    """Return the multicast address prefixes that an ordered list of permit and deny rules denies.
+
+    The first matching rule applies.
+    """
     undecided, refused = [MULTICAST], []
     for action, network in rules:
         remaining: list[IPv4Network] = []
@@ -186,7 +204,10 @@ def refused_prefixes(rules: Iterable[tuple[str, IPv4Network]]) -> tuple[str, ...
 
 
 def _group_policies(index: SettingIndex, lists: Mapping[str, AccessList]) -> None:
-    """Read the group policies of Comware and VRP, in which a basic ACL lists groups as source addresses."""
+    """Parse the IGMP snooping group policies of Comware and VRP switches.
+
+    A group policy refers to a basic ACL, whose source address field specifies the multicast groups.
+    """
     found = list(index.of_ports(r"igmp-snooping group-policy (2\d{3})(?: vlan (.+))?"))
     names = [port.name for port, _, _ in found]
     for port, setting, match in found:
@@ -260,7 +281,10 @@ def _feature(owner: Port | RoutedInterface) -> PortFeature:
 def _apply(
     device: Device, owner: Port | RoutedInterface, key: str, name: str, entries: tuple[AclEntry, ...]
 ) -> bool:
-    """Apply a list to a port or SVI. A member of a LAG cannot have a list of its own."""
+    """Apply an access list to a switch port or VLAN interface (SVI).
+
+    A LAG member port cannot have a different access list from its LAG.
+    """
     if isinstance(owner, Port) and owner.lag:
         return bool(getattr(device.lags[owner.lag], key) == name)
     setattr(owner, key, name)

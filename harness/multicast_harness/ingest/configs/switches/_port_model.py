@@ -1,4 +1,6 @@
-"""Completes the port-level model of a switch after its platform parser has run."""
+"""Adds the port features, such as LACP, isolation and filters, to a switch model after the platform's parser
+has run.
+"""
 
 from __future__ import annotations
 
@@ -18,7 +20,10 @@ _LEARNS_VLANS = r"[gm]vrp(?: (?:global )?enable)?|protocols [gm]vrp .*|feature v
 
 
 def complete_port_model(device: Device, ledger: LineCoverage) -> SettingIndex:
-    """Read the port-level features. The caller marks their lines through the returned index."""
+    """Parse a switch's port features into the device model, and return the index of the switch's settings.
+
+    The caller uses the index to set the coverage status of the features' configuration lines.
+    """
     index = SettingIndex(device, ledger)
     record_source_lines(index)
     _vlan_states(index)
@@ -36,7 +41,10 @@ def complete_port_model(device: Device, ledger: LineCoverage) -> SettingIndex:
 
 
 def _vlan_states(index: SettingIndex) -> None:
-    """Read which VLANs are inactive. ``state suspend`` and ``shutdown`` are independent settings."""
+    """Determine which VLANs of a switch are inactive.
+
+    A VLAN can be deactivated by ``state suspend`` or by ``shutdown``, which are independent settings.
+    """
     device = index.device
     found = [
         (vlan, setting)
@@ -57,10 +65,10 @@ def _vlan_states(index: SettingIndex) -> None:
 
 
 def _vlan_database(index: SettingIndex) -> None:
-    """Decide whether the file lists all VLANs of the switch.
+    """Determine whether a switch configuration lists all of the switch's VLANs.
 
-    IOS writes VLANs 1 to 1005 to the configuration only in VTP transparent and off modes. An excerpt, which
-    has no host name or no VLANs, may omit them on any platform.
+    IOS writes VLANs 1 to 1005 to the configuration only in VTP transparent and off modes. On any platform, a
+    configuration without a host name or without VLANs is treated as an excerpt, which may omit VLANs.
     """
     device = index.device
     learns = any(not setting.is_no for setting, _ in index.find(_LEARNS_VLANS))
@@ -77,10 +85,11 @@ def _vlan_database(index: SettingIndex) -> None:
 
 
 def _default_shutdown(index: SettingIndex) -> None:
-    """Mark the interfaces that are down because they lack ``no shutdown`` or ``enable``.
+    """Mark interfaces as down if they lack ``no shutdown`` or ``enable`` on a platform that disables
+    interfaces by default.
 
-    These platforms print that line for every enabled interface. A text in which no comparable interface has
-    it was abridged or written by hand, so its interfaces are taken to be up.
+    Such platforms print the command for every enabled interface. If no comparable interface has the command,
+    the configuration was abridged or written by hand, and the interfaces are assumed to be up.
     """
     device = index.device
     groups: list[list[Port] | list[RoutedInterface]] = []

@@ -1,4 +1,4 @@
-"""The status of the lines of a RouterOS export.
+"""Assigns a coverage status to each line of a RouterOS export.
 
 One line sets several properties, so each property is recorded as a separate clause. A line counts as used
 only if all of its properties are known.
@@ -42,7 +42,10 @@ _PROPERTIES = {
     "routing pimsm interface-template": "interfaces|instance",
     "system identity": "",
 }
-"""The menus that the parser reads, with the properties (or ``property=value``) that cannot filter traffic."""
+"""Maps each RouterOS menu that the parser reads to a pattern for the menu's harmless properties.
+
+The pattern matches the property names, or ``property=value`` pairs, that cannot filter traffic.
+"""
 _KNOWN = {menu: re.compile(f"{_ALWAYS}|{names}") for menu, names in _PROPERTIES.items()}
 _OTHER_MENUS = (
     (
@@ -72,7 +75,7 @@ _PORT_MENUS = frozenset({"interface bonding", "interface ethernet", "interface e
 
 
 def account_for_lines(found: Tables, ledger: LineCoverage) -> None:
-    """Set the status of every row's lines, and of the lines that name the menus."""
+    """Set the coverage status of the RouterOS lines that configure an item or select a menu."""
     bridged = {row.get("interface") for row in found.of("interface bridge port")}
     for menu, line in found.unclear:
         impact, reason = _assess(menu)
@@ -102,7 +105,7 @@ def _assess(menu: str) -> tuple[Impact, str]:
 
 
 def _record(menu: str, row: Row, ledger: LineCoverage) -> None:
-    """Record each property of a row on the last line that sets it."""
+    """Record each property of a RouterOS menu item as a clause of the last line that sets the property."""
     port = row.get("interface") if menu == "interface bridge port" else ""
     port = row.get("name", "default-name") if menu in _PORT_MENUS else port
     identity = port or row.get("vlan-ids", "name", "group", "interface")

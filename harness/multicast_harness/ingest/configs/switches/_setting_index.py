@@ -1,7 +1,8 @@
 """Looks up the settings of a parsed switch by the port or VLAN that they configure.
 
-The platform parsers record every statement in a normalised form, together with its subject. Most port-level
-features are a single statement whose spelling differs between vendors, so they are read from this index.
+The platform parsers record every statement in a normalised form, together with the port or VLAN that the
+statement configures. Most port features consist of a single statement whose spelling differs between vendors,
+so these features are read from this index.
 """
 
 from __future__ import annotations
@@ -28,7 +29,10 @@ _JUNOS_VLAN = re.compile(r"(?:vlans|bridge-domains) \S+ ")
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class Setting:
-    """One statement for one subject. ``text`` omits the negation and, on Junos, the path of the subject."""
+    """A switch configuration statement, as applied to one port, VLAN or other object (``subject``).
+
+    ``text`` omits any negation prefix and, on Junos, the hierarchy path of the configured object.
+    """
 
     line: Line
     clause: Clause
@@ -38,12 +42,18 @@ class Setting:
 
     @property
     def block(self) -> str:
-        """The statement that opens the outermost block around this one, or an empty string."""
+        """The line that opens the outermost configuration block containing this statement.
+
+        The value is an empty string for a top-level statement.
+        """
         return self.clause.context[0] if self.clause.context else ""
 
 
 class SettingIndex:
-    """The settings of a switch in file order, and the features that account for them."""
+    """A searchable index of a switch's configuration statements, in file order.
+
+    The index also records which statements the device model fully represents.
+    """
 
     def __init__(self, device: Device, ledger: LineCoverage) -> None:
         self.device = device
@@ -75,47 +85,64 @@ class SettingIndex:
                 yield Setting(line=line, clause=clause, subject=subject, text=text, is_no=bool(negation))
 
     def find(self, pattern: str) -> list[tuple[Setting, re.Match[str]]]:
-        """Return the settings whose whole text matches a pattern. Most texts repeat for many ports."""
+        """Return the switch configuration statements whose entire text matches a regular expression.
+
+        Each distinct text is tested only once, because most statements are repeated for many ports.
+        """
         matches = filter(None, map(re.compile(pattern).fullmatch, self._by_text))
         found = sorted((*entry, match) for match in matches for entry in self._by_text[match.string])
         return [(setting, match) for _, setting, match in found]
 
     def of_ports(self, pattern: str) -> Iterator[tuple[Port, Setting, re.Match[str]]]:
-        """Yield the matching settings of ports and LAGs."""
+        """Yield the configuration statements of ports and LAGs that match a regular expression."""
         for setting, match in self.find(pattern):
             if setting.subject in self._ports:
                 yield self._ports[setting.subject], setting, match
 
     def of_routed(self, pattern: str) -> Iterator[tuple[RoutedInterface, Setting, re.Match[str]]]:
-        """Yield the matching settings of layer 3 interfaces."""
+        """Yield the configuration statements of layer 3 interfaces that match a regular expression."""
         for setting, match in self.find(pattern):
             if setting.subject in self._routed:
                 yield self._routed[setting.subject], setting, match
 
     def of_vlans(self, pattern: str) -> Iterator[tuple[Vlan, Setting, re.Match[str]]]:
-        """Yield the matching settings of declared VLANs and of their IP interfaces."""
+        """Yield the configuration statements of declared VLANs and their IP interfaces that match a regular
+        expression.
+        """
         vlans = {vlan_subject(number): vlan for number, vlan in self.device.vlans.items()}
         for setting, match in self.find(pattern):
             if setting.subject in vlans:
                 yield vlans[setting.subject], setting, match
 
     def claim(self, feature: PortFeature, *settings: Setting) -> None:
-        """Record that the device model holds the whole meaning of these settings."""
+        """Record that the device model fully represents the given configuration statements."""
         if feature in _transcribed.TRANSCRIBED:
             self._claimed.update(settings)
 
     def claim_definition(self, feature: PortFeature, settings: Iterable[Setting]) -> None:
-        """Like ``claim``, for the lines of a named object that other statements may also refer to."""
+        """Record that the device model fully represents the definition of a named object, such as an access
+        list.
+
+        Definitions are tracked separately from other statements (see ``claim``), because further statements
+        may refer to the object.
+        """
         if feature in _transcribed.TRANSCRIBED:
             self._definitions.update(settings)
 
     def mark_claimed(self) -> None:
-        """Mark a line as used if all its settings, for all its subjects, were claimed."""
+        """Mark the configuration lines that the device model fully represents as used.
+
+        A line qualifies only if ``claim`` was called for each of its settings, on every port or VLAN that the
+        line configures.
+        """
         for line in self._complete(self._claimed):
             self.ledger.mark_used(line)
 
     def mark_definitions(self) -> None:
-        """Mark the claimed definitions as used, unless a statement that is not modelled refers to them."""
+        """Mark the fully modelled definitions of named objects, such as access lists, as used.
+
+        A definition is not marked if an unmodelled statement refers to the object.
+        """
         for line in self._complete(self._definitions):
             if self.ledger.impact(line) is not Impact.UNMODELLED or not self.ledger.is_decided(line):
                 self.ledger.mark_used(line)

@@ -1,4 +1,6 @@
-"""Records which line sets the mode, the VLANs, the state and the MTU of each port, VLAN and SVI."""
+"""Records the configuration lines that set the mode, VLANs, state and MTU of each switch port,
+VLAN and SVI.
+"""
 
 from __future__ import annotations
 
@@ -35,7 +37,10 @@ _PORT_KEYS = {
         r"|lag .* (?:static|dynamic).*|trunk \S+ .*"
     ),
 }
-"""The statements of all platforms that set each key. The last such statement of a port is its source."""
+"""Maps each port setting to a pattern for the configuration statements that set it on any platform.
+
+A port's last matching statement is recorded as the source line of the setting.
+"""
 _DEVICE_MTU = (
     r"system (?:jumbo )?mtu (?!routing).*|default mtu .*|jumbo.*|default-max-frame-size .*|port jumbo-frame"
 )
@@ -49,7 +54,10 @@ _MANAGEMENT = re.compile(r"management|m-|meth", re.IGNORECASE)
 
 
 def record_source_lines(index: SettingIndex) -> None:
-    """Fill in the ``lines`` of the settings that the platform parser has stored."""
+    """Record the configuration line number of each setting that the platform parser has stored.
+
+    The numbers are stored in the ``lines`` field of the configured object, such as a port or VLAN.
+    """
     device = index.device
     used = {line.number for line, status, _ in index.ledger if status is LineStatus.USED}
     for port, setting, _ in index.of_ports(".*"):
@@ -91,7 +99,11 @@ def _routed_lines(index: SettingIndex) -> None:
 
 
 def _inherit_lines(device: Device) -> None:
-    """Cite the lines of VLANs that list their ports, and those of the members that form a LAG."""
+    """Record source line numbers for port and LAG settings that are configured indirectly.
+
+    A port inherits the line of a VLAN definition that lists the port, and a LAG inherits the lines of its
+    member ports.
+    """
     ports = {**device.ports, **device.lags}
     for vlan in device.vlans.values():
         for kind, names, keys in (

@@ -29,15 +29,15 @@ def access_lists(found: Iterable[Statement]) -> Mapping[str, Sequence[Sequence[s
 
 
 def dropped_protocol(rules: Sequence[Sequence[str]]) -> str:
-    """Return the first protocol, IGMP or UDP, whose multicast traffic the rules may drop.
+    """Return the first protocol, IGMP or UDP, whose multicast traffic an access list may drop.
 
-    Return an empty string if both pass.
+    Return an empty string if the access list permits both protocols.
     """
     return next((protocol for protocol in _PROTOCOLS if not _passes(rules, protocol)), "")
 
 
 def _rule(words: Sequence[str]) -> Sequence[str]:
-    """Return a rule without its sequence number."""
+    """Return an access list rule without its sequence number."""
     return words[1:] if words[0].isdecimal() else words
 
 

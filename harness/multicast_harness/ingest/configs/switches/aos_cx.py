@@ -121,7 +121,10 @@ def _global_setting(device: Device, statement: Statement, ledger: LineCoverage) 
 
 
 def _default_state(device: Device) -> State:
-    """Return the default snooping state for the release. Since 10.16, all VLANs snoop by default."""
+    """Return the default snooping state for the switch's AOS-CX release.
+
+    Since release 10.16, snooping is enabled in all VLANs by default.
+    """
     release = re.search(r"\b(\d{1,3})\.(\d{1,3})\b", device.release)
     is_new = release is not None and (int(release[1]), int(release[2])) >= _SNOOPS_BY_DEFAULT_SINCE
     return State.ENABLED if is_new else State.DEFAULT_DISABLED
@@ -173,7 +176,7 @@ def _of_port(device: Device, port: Port, child: Statement) -> bool:
 
 
 def _of_vlans(device: Device, port: Port, child: Statement) -> bool:
-    """Parse a VLAN-related line of a port."""
+    """Parse a VLAN-related line in the configuration block of a switch port."""
     match child.words:
         case ("ip" | "ipv6" as family, _, "snooping", how, "vlan", which) if how in _PORTS and (
             numbers := vlans(which)
@@ -226,7 +229,9 @@ def _routed(device: Device, statement: Statement, ledger: LineCoverage) -> None:
 
 
 def _switch_querier(groups: Groups, vlan: int, *, asks: bool) -> None:
-    """Set the querier state of a VLAN. Without ``igmp enable`` it is off, regardless of other lines."""
+    """Set the querier state of a VLAN. Without ``igmp enable``, the querier is off regardless of other
+    settings.
+    """
     if asks:
         querier = groups.querier.of(vlan)
         querier.state = State.ENABLED if querier.state is State.UNKNOWN else querier.state

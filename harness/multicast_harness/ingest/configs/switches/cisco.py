@@ -28,11 +28,14 @@ from multicast_harness.ingest.configs.syntax.sections import read_each
 _SVI = re.compile(r"^(?:vlan|ve|irb)[ .]?(?P<vlan>\d{1,4})$", re.IGNORECASE)
 _LAG = re.compile(r"^port-?channel ?(\d+)$", re.IGNORECASE)
 _LAGS = {"cisco-ios": "Port-channel", "cisco-nxos": "port-channel"}
-"""The spelling of LAG names by platform. Other platforms use Port-Channel."""
+"""Maps each platform to the prefix of its LAG interface names.
+
+Platforms that are not listed use Port-Channel.
+"""
 _SPAN = re.compile(
     r"(?P<first>[A-Za-z][A-Za-z-]*? ?\d[\d/]*)(?: ?- ?(?P<last>(?:[A-Za-z][A-Za-z-]*? ?)?\d[\d/]*))?"
 )
-"""Matches a port or a range of ports."""
+"""Matches a port name or a range of ports, such as ``Gi1/0/1 - 4``."""
 _SHORT = re.compile(r"(?P<kind>[A-Za-z]{1,12}) ?(?P<number>\d[\d/.:]*)")
 _KINDS = (
     *("Ethernet", "FastEthernet", "GigabitEthernet", "TenGigabitEthernet", "TwentyFiveGigE"),
@@ -54,7 +57,7 @@ _QUERIER: dict[tuple[str, ...], str] = {
     ("timer", "expiry"): "other_querier_interval",
     ("version",): "version",
 }
-"""Maps command keywords to querier settings."""
+"""Maps the keywords of Cisco-style querier commands to the names of querier settings in the device model."""
 _SNOOPING: dict[tuple[str, ...], str] = {
     ("robustness-variable",): "robustness",
     ("restart", "query-interval"): "restart_query_interval",
@@ -99,7 +102,10 @@ def read_statements(device: Device, found: Sequence[Statement], ledger: LineCove
 
 
 def _note_defaults(block: Sequence[Statement], ledger: LineCoverage) -> None:
-    """Account for ``default`` lines. They are harmless unless they reset an earlier line of the block."""
+    """Set the coverage status of ``default`` commands, which reset a setting.
+
+    Such a command has no influence unless it resets an earlier line of the same block.
+    """
     earlier: set[tuple[str, ...]] = set()
     for statement in block:
         if not statement.is_default:
@@ -115,7 +121,7 @@ def _note_defaults(block: Sequence[Statement], ledger: LineCoverage) -> None:
 
 
 def _take_policies(device: Device, found: Sequence[Statement], ledger: LineCoverage) -> None:
-    """Take the MTU of all ports from the system's ``network-qos`` policy (Nexus 3000 and 5000)."""
+    """Read the MTU of all ports from the system's ``network-qos`` policy (Nexus 3000 and 5000)."""
     applied = {
         child.words[-1]
         for statement in found
@@ -131,7 +137,10 @@ def _take_policies(device: Device, found: Sequence[Statement], ledger: LineCover
 
 
 def _check_access_lists(device: Device, found: Sequence[Statement], ledger: LineCoverage) -> None:
-    """Flag the access lists on switch ports that may drop multicast, which scenarios cannot model."""
+    """Flag the access lists on switch ports that may drop multicast.
+
+    Scenarios cannot model these access lists.
+    """
     lists = access_lists(found)
     for statement in found:
         if statement.begins("interface") and statement.rest in device.ports:
@@ -149,7 +158,7 @@ def _check_access_lists(device: Device, found: Sequence[Statement], ledger: Line
 
 
 def _restrict_to_trunk_groups(device: Device) -> None:
-    """Restrict each VLAN that has trunk groups to the trunks in those groups (Arista)."""
+    """Restrict each VLAN that is assigned to Arista trunk groups to the trunk ports in those groups."""
     kept = [vlan for vlan in device.vlans.values() if vlan.trunk_groups]
     for port in (*device.ports.values(), *device.lags.values()) if kept else ():
         own = set(str(port.settings.get("trunk_groups", "")).split())
@@ -202,7 +211,10 @@ def _vlan_configuration(device: Device, statement: Statement, ledger: LineCovera
 
 
 def _snooping(device: Device, statement: Statement, ledger: LineCoverage) -> None:
-    """Parse ``ip igmp snooping`` or ``ipv6 mld snooping``, either global or with ``vlan V``."""
+    """Parse an ``ip igmp snooping`` or ``ipv6 mld snooping`` command.
+
+    The command applies to the whole switch unless it selects VLANs with ``vlan V``.
+    """
     groups, rest = device if statement.begins(*_IGMP) else device.mld, statement.words[3:]
     if rest[:1] != ("vlan",):
         taken = [_set(groups, rest, None, is_no=statement.is_no)]
@@ -218,7 +230,9 @@ def _snooping(device: Device, statement: Statement, ledger: LineCoverage) -> Non
 
 
 def _set(groups: Groups, rest: tuple[str, ...], vlan: int | None, *, is_no: bool) -> bool:
-    """Parse the arguments of ``snooping`` for the switch or a VLAN. Return False if they are unknown."""
+    """Parse the arguments of ``snooping`` for the switch or a VLAN. Return False if the arguments are
+    unknown.
+    """
     snooping = groups.snooping if vlan is None else groups.snooping.of(vlan)
     match rest:
         case ():
@@ -248,7 +262,10 @@ def _set(groups: Groups, rest: tuple[str, ...], vlan: int | None, *, is_no: bool
 
 
 def _querier(groups: Groups, rest: tuple[str, ...], vlan: int | None, *, is_no: bool) -> bool:
-    """Parse the arguments of ``querier``. A bare address enables the querier, as on NX-OS."""
+    """Parse the arguments of the snooping ``querier`` command.
+
+    An address without further keywords enables the querier, as it does on NX-OS.
+    """
     querier = groups.querier if vlan is None else groups.querier.of(vlan)
     match rest:
         case ():
@@ -285,7 +302,10 @@ def _interfaces(device: Device, statement: Statement, ledger: LineCoverage) -> N
 
 
 def _listed(text: str) -> Iterator[str]:
-    """Yield the names in an interface list. Text that is not a list is treated as a single name."""
+    """Yield the interface names in a list or range.
+
+    Text that is not a valid list is treated as a single name.
+    """
     text = text.removeprefix("range ")
     parts = [_SPAN.fullmatch(part.strip()) for part in text.split(",")]
     for part in parts if all(parts) else ():
@@ -305,7 +325,11 @@ def _expand_abbreviations(name: str) -> str:
 
 
 def _interface(device: Device, name: str, children: Sequence[Statement], ledger: LineCoverage) -> str:
-    """Parse the lines of one interface, and return the subject of those lines."""
+    """Parse the configuration lines of one interface.
+
+    Return the name of the interface or its VLAN, which ``LineCoverage`` uses to identify the object that the
+    lines configure.
+    """
     name = _expand_abbreviations(name)
     if (lag := _LAG.match(name)) is not None:
         name = device.lag(_lag(device, lag[1])).name

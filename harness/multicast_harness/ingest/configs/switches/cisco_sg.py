@@ -23,7 +23,7 @@ _FILTERING = ("bridge", "multicast", "filtering")
 _HEADER = "config-file-header"
 _MAX_HEADER_LINES = 20
 _JUMBO = 9216
-"""The maximum frame size in bytes with ``port jumbo-frame``."""
+"""The maximum frame size, in bytes, when ``port jumbo-frame`` is configured."""
 _UNREGISTERED = ("bridge", "multicast", "unregistered", "filtering")
 
 
@@ -73,7 +73,10 @@ def _skip_header(ledger: LineCoverage) -> None:
 
 
 def _apply_global_state(groups: Groups, *, filters: bool) -> None:
-    """Leave per-VLAN snooping and queriers enabled only if the global settings also allow them."""
+    """Apply the global snooping and querier settings to the VLANs.
+
+    A feature stays enabled in a VLAN only if the global settings also allow it.
+    """
     for feature, needs in ((groups.snooping, filters), (groups.querier, True)):
         if feature.vlans:
             is_on = needs and feature.state is not State.DISABLED

@@ -35,7 +35,7 @@ _QUERY = {
     "max-response-time": "max_response",
     "last-member-interval": "last_member_interval",
 }
-"""The keywords after ``igmp snooping query`` in newer VRP releases."""
+"""Maps the keywords that follow ``igmp snooping query`` in newer Huawei VRP releases to querier settings."""
 _SNOOPING = {
     "version": "version",
     "robust-count": "robustness",
@@ -99,7 +99,7 @@ def _groups(device: Device, word: str) -> Groups:
 
 
 def _about(device: Device, ledger: LineCoverage) -> None:
-    """Read the release from a comment such as ``!Software Version V200R019C10``."""
+    """Read the software release from a comment such as ``!Software Version V200R019C10``."""
     for line in ledger.lines:
         text = line.text.strip()
         if text.startswith("!Software Version "):
@@ -109,11 +109,11 @@ def _about(device: Device, ledger: LineCoverage) -> None:
 
 
 def _apply_global_state(groups: Groups) -> None:
-    """Mark the settings that have no effect.
+    """Mark the per-VLAN snooping and querier settings that have no effect.
 
-    These are per-VLAN snooping that the system view disables, and queriers in VLANs without snooping. The
-    switch accepts the per-VLAN command only if snooping is enabled in the system view, so a text that lacks
-    the global line is assumed to be truncated.
+    Per-VLAN snooping has no effect if snooping is disabled in the system view, and a querier has no effect in
+    a VLAN without snooping. The switch accepts the per-VLAN command only if snooping is enabled in the system
+    view, so input that lacks the global command is assumed to be truncated.
     """
     allowed = groups.snooping.settings.get("feature") != State.DISABLED.value
     for vlan_feature in groups.snooping.vlans.values():
@@ -140,7 +140,10 @@ def _vlan(device: Device, statement: Statement, which: str, ledger: LineCoverage
 
 
 def _in_vlan(device: Device, child: Statement, numbers: Sequence[int]) -> bool:
-    """Parse a line in the view of one or more VLANs. Return False if it is unknown."""
+    """Parse a command in the configuration view of one or more VLANs.
+
+    Return False if the command is unknown.
+    """
     match child.words:
         case ("name", *_) | ("description", *_) if not child.is_no:
             for number in numbers:
@@ -167,7 +170,7 @@ def _in_vlan(device: Device, child: Statement, numbers: Sequence[int]) -> bool:
 def _system(groups: Groups, statement: Statement, rest: list[str], ledger: LineCoverage) -> None:
     """Parse ``igmp-snooping`` or ``mld-snooping`` in the system view.
 
-    The command opens a separate view, except on VRP, where it is a single line.
+    On Comware, the command opens a separate view. On Huawei VRP, it is a single line.
     """
     if rest in ([], ["enable"]):
         groups.snooping.settings["feature"] = state(not statement.is_no).value
@@ -204,7 +207,7 @@ def _in_vlans(groups: Groups, statement: Statement, rest: list[str], numbers: Se
 def _snooping(groups: Groups, statement: Statement, rest: list[str], vlan: int | None) -> bool:
     """Parse the arguments of ``igmp-snooping`` or ``mld-snooping`` for one VLAN or for the switch.
 
-    Return False if they are unknown.
+    Return False if the arguments are unknown.
     """
     snooping = groups.snooping if vlan is None else groups.snooping.of(vlan)
     querier = groups.querier if vlan is None else groups.querier.of(vlan)
@@ -261,7 +264,10 @@ _VRP_MARKS = (
     r"|port trunk allow-pass vlan |port default vlan |eth-trunk \d"
 )
 _JUMBO = 9216 - FRAME_HEADER
-"""These switches forward jumbo frames by default. Some models accept even longer frames."""
+"""The size, in bytes, of the largest IP packet that Comware and VRP switches forward by default.
+
+Jumbo frames are enabled by default. Some models accept even longer frames.
+"""
 PLATFORMS = (
     Platform(
         name="comware",

@@ -34,13 +34,16 @@ _ALL = "all"
 _MAX_STANDARD_FRAME = 1536
 """The maximum frame size in bytes when jumbo frames are disabled."""
 _MAX_GROUPS = 100
-"""The limit on the number of static groups, and of VLANs, in one line."""
+"""The maximum number of static groups, and the maximum number of VLANs, accepted in one command."""
 _MAX_LIST_LENGTH = 2000
 """The maximum length of a port list in characters."""
 
 
 def parse_interface_name(words: Sequence[str]) -> str:
-    """Return an interface name, which may be typed with a space as in ``gigabitethernet 1/0/1``."""
+    """Return the interface name at the start of ``words``.
+
+    The name may contain a space, as in ``gigabitethernet 1/0/1``.
+    """
     return "".join(words[:2]) if len(words) > 1 and words[1][:1].isdigit() else "".join(words[:1])
 
 
@@ -70,7 +73,7 @@ def _taken(words: Sequence[str]) -> int:
 
 
 def read_interface(device: Device, one: Statement, ledger: LineCoverage) -> None:
-    """Parse the view of an interface or an interface range."""
+    """Parse the configuration block (view) of an interface or an interface range."""
     if one.is_no:
         return
     names = (
@@ -113,7 +116,7 @@ def _is_routed(name: str, children: Sequence[Statement]) -> bool:
 
 
 def _in_port(device: Device, port: Port, child: Statement) -> bool:
-    """Parse a line in a port view. Return False if it is unknown."""
+    """Parse a command in the configuration view of a port. Return False if the command is unknown."""
     match child.words:
         case ("description", *_):
             port.description = "" if child.is_no else child.rest
@@ -176,7 +179,7 @@ def _in_table(groups: Groups, port: Port, rest: Sequence[str], *, is_no: bool) -
 
 
 def _add_router_port(settings: Settings, name: str) -> bool:
-    """Append a port to the router port list. Return False if the list is full."""
+    """Append a port to the list of router ports. Return False if the list has reached its length limit."""
     before = str(settings.get("router_ports", ""))
     if len(before) > _MAX_LIST_LENGTH:
         return False
@@ -185,7 +188,7 @@ def _add_router_port(settings: Settings, name: str) -> bool:
 
 
 def _listed_groups(words: Sequence[str]) -> list[str]:
-    """Expand a single group or a range such as ``239.1.1.1 to 239.1.1.3``.
+    """Return the multicast groups given as one address or as a range such as ``239.1.1.1 to 239.1.1.3``.
 
     Return an empty list if the range is invalid or too large.
     """
@@ -200,7 +203,7 @@ def _listed_groups(words: Sequence[str]) -> list[str]:
 
 
 def _vlans(device: Device, port: Port, rest: Sequence[str], *, is_no: bool) -> bool:
-    """Parse the arguments of ``port``, which set the link type or the VLANs."""
+    """Parse the arguments of the ``port`` command, which sets a port's link type or VLANs."""
     match rest:
         case ["link-type", mode]:
             port.mode = port.mode if port.mode == "member" else "default" if is_no else mode
@@ -232,7 +235,7 @@ def _single_vlan(device: Device, words: Sequence[str]) -> int | None:
 
 
 def _allow(device: Device, port: Port, which: Sequence[str], *, is_no: bool) -> bool:
-    """Add VLANs to the allowed list of a port, or remove them if the line is negated."""
+    """Add VLANs to a port's list of allowed VLANs, or remove them if the command is negated."""
     numbers = range(1, MAX_VLAN_ID + 1) if list(which) == [_ALL] else vlans(" ".join(which))
     if numbers is None:
         return False

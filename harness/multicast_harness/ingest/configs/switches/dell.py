@@ -90,7 +90,10 @@ def _snooping(device: Device, statement: Statement, ledger: LineCoverage) -> Non
 
 
 def _flood_restrict(device: Device, statement: Statement, ledger: LineCoverage) -> None:
-    """Parse OS10's ``flood-restrict``. Unless it is negated, unknown groups go only to router ports."""
+    """Parse the OS10 command ``flood-restrict``.
+
+    Unless the command is negated, traffic for unregistered groups is forwarded only to router ports.
+    """
     device.snooping.settings["flood_unregistered"] = statement.is_no
     ledger.mark_used(statement.line)
 
@@ -178,7 +181,10 @@ def _vlan(device: Device, number: int, statement: Statement, ledger: LineCoverag
 
 
 def _members(device: Device, which: list[str]) -> list[str] | None:
-    """Expand a list such as ``TenGigabitEthernet 0/8,13-16`` or ``te0/1-3``. Return None if invalid."""
+    """Expand an interface list such as ``TenGigabitEthernet 0/8,13-16`` or ``te0/1-3``.
+
+    Return None if the list is invalid.
+    """
     found = re.fullmatch(r"(?P<kind>[A-Za-z-]+) ?(?P<which>\d[\d/, -]*)", " ".join(which))
     return _listed(device, found["kind"], found["which"]) if found else None
 
@@ -207,7 +213,7 @@ def _of_vlan(device: Device, groups: Groups, vlan: int, rest: Sequence[str], *, 
 
 
 def _of_port(device: Device, port: Port, child: Statement) -> bool:
-    """Parse a line of a port or LAG.
+    """Parse a configuration command of a port or LAG.
 
     On OS9, a LAG lists its members unless it uses LACP. On OS10, each member names its LAG.
     """

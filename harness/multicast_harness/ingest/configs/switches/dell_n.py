@@ -98,7 +98,7 @@ def _interface(device: Device, statement: Statement, ledger: LineCoverage) -> No
 
 
 def _routed(device: Device, statement: Statement, ledger: LineCoverage) -> None:
-    """Parse a layer 3 interface. Older switches also set the VLAN name here."""
+    """Parse the block of a layer 3 interface. Older switches also set the VLAN name in this block."""
     name = " ".join(statement.words[1:3])
     numbers = vlans("".join(statement.words[2:3])) if name.startswith("vlan") else None
     found = RoutedInterface(name=name, vlan=numbers[0] if numbers else None)
@@ -125,7 +125,9 @@ def _of_port(device: Device, port: Port, child: Statement) -> bool:
 
 
 def _jumbo(device: Device, statement: Statement, ledger: LineCoverage) -> None:
-    """Parse a line such as ``system jumbo mtu 9216``, which applies to all ports without an MTU."""
+    """Parse a line such as ``system jumbo mtu 9216``, which applies to all ports that set no MTU
+    themselves.
+    """
     device.mtu = size = interfaces.parse_integer(statement.words[3:])
     for port in (*device.ports.values(), *device.lags.values()):
         port.mtu = port.mtu or size

@@ -42,9 +42,12 @@ _VLAN = re.compile(r"vlan (?P<numbers>\d[\d ]*(?:to [\d ]+)*)(?:name (?P<name>.{
 _LAG = re.compile(r'lag "?(?P<name>[^"]{1,64}?)"? (?P<how>dynamic|static|keep-alive)(?: id (?P<id>\d{1,4}))?')
 _PORT = re.compile(r"(?:ethe?|ethernet|lag|e) (\S+)(?: to (\S+))?(?: |$)")
 _DEFAULT_VLAN = "4095"
-"""The ID of the default VLAN in release 09, which is outside the range of valid VLAN tags."""
+"""The ID of the default VLAN in FastIron release 09. This ID is outside the range of valid VLAN tags."""
 _JUMBO = 9216
-"""The frame size in bytes that all models forward with ``jumbo``. Some models forward 10200 bytes."""
+"""The frame size, in bytes, that every FastIron model forwards when ``jumbo`` is configured.
+
+Some models forward frames of 10200 bytes.
+"""
 _MODEL = re.compile(
     r"(?:! +HW: (?:Stackable |Chassis )?|module 1 )"
     r"(?P<product>(?:ICX|FCX|FWS|FLS|FGS|FESX|SX)\S{1,40}?)(?:(?:-port)?-management-module|$)",
@@ -85,7 +88,10 @@ def _release(device: Device, statement: Statement, ledger: LineCoverage) -> None
 
 
 def _listed(words: tuple[str, ...]) -> list[str] | None:
-    """Expand a list such as ``ethe 1/1/1 to 1/1/4 lag 13`` to interface names. Return None if invalid."""
+    """Expand a list such as ``ethe 1/1/1 to 1/1/4 lag 13`` to interface names.
+
+    Return None if the list is invalid.
+    """
     text, found, at = " ".join(words), list[str](), 0
     while at < len(text):
         part = _PORT.match(text, at)

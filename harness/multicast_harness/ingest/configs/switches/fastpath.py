@@ -56,7 +56,10 @@ class _Membership:
     takes_tagged_only: bool = False
 
     def tell(self, port: Port) -> None:
-        """Apply the VLAN membership to the port. Without any settings, it stays untagged in VLAN 1."""
+        """Apply the VLAN membership settings to a port.
+
+        A port without any settings stays untagged in VLAN 1.
+        """
         if not (self.included or self.excluded or self.tagged or self.own) or port.mode != "default":
             return
         carried = ({1} | self.included) - self.excluded
@@ -96,9 +99,9 @@ def _read(ledger: LineCoverage, device: Device) -> None:
 
 
 def _default_state(device: Device) -> State:
-    """Return the default state of snooping and the querier for the model and release.
+    """Return the default state of snooping and the querier for the switch model and release.
 
-    Since firmware 12, an M4300 enables both in VLAN 1. The default of related models is unknown.
+    Since firmware 12, an M4300 enables both features in VLAN 1. The default of related models is unknown.
     """
     release = re.match(r"\d{1,3}", device.release)
     if release is None or int(release[0]) < _SNOOPS_BY_DEFAULT_SINCE:
@@ -107,10 +110,10 @@ def _default_state(device: Device) -> State:
 
 
 def _apply_global_state(device: Device, feature: Feature, in_first: State) -> None:
-    """Derive the per-VLAN states of a feature from its global state.
+    """Derive the per-VLAN states of snooping or the querier from the global state.
 
-    If the feature is disabled globally, it is off in all VLANs. If it is enabled, unconfigured VLANs are off,
-    except for VLAN 1, which gets the state ``in_first``.
+    If the feature is disabled globally, it is off in all VLANs. If it is enabled globally, it is off in VLANs
+    without an explicit setting, except for VLAN 1, which gets the state ``in_first``.
     """
     if feature.state in {State.DEFAULT_DISABLED, State.UNKNOWN}:
         return
@@ -201,7 +204,10 @@ def _ports(device: Device, statement: Statement) -> Iterator[Port]:
 
 
 def _carry(device: Device, found: Iterable[Statement], ledger: LineCoverage) -> None:
-    """Set the VLANs of all ports. A port may have several blocks, so all blocks are parsed first."""
+    """Set the VLAN membership of all switch ports.
+
+    A port may be configured in several ``interface`` blocks, so all blocks are parsed first.
+    """
     known: dict[str, tuple[Port, _Membership]] = {}
     for statement in found:
         lines = [child for child in statement.children if child.begins("vlan")]
@@ -271,7 +277,7 @@ def _membership(device: Device, membership: _Membership, rest: tuple[str, ...], 
 
 
 def _lag(device: Device, statement: Statement, ledger: LineCoverage) -> None:
-    """Parse ``port-channel name 1/10 NAME``, which appears outside the interface block."""
+    """Parse ``port-channel name 1/10 NAME``, which names a LAG outside the LAG's ``interface`` block."""
     match statement.words:
         case ("port-channel" | "lag", "name", number, *_):
             name = statement.line.text.split(maxsplit=3)[3:]

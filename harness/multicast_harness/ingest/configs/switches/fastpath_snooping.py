@@ -1,8 +1,8 @@
 """Parser for FASTPATH snooping and querier commands, in Netgear and Dell N-series syntax.
 
-Both have the same features but order the keywords differently: ``set igmp fast-leave 44`` is equivalent to
-``ip igmp snooping vlan 44 immediate-leave``. MLD uses the same commands with ``set mld`` and ``ipv6 mld
-snooping``.
+The two syntaxes have the same features but order the keywords differently: ``set igmp fast-leave 44`` is
+equivalent to ``ip igmp snooping vlan 44 immediate-leave``. MLD uses the same commands with ``set mld`` and
+``ipv6 mld snooping``.
 """
 
 from __future__ import annotations
@@ -42,7 +42,10 @@ _SWITCHES = {
 
 
 def parse_snooping(groups: Groups, rest: tuple[str, ...], *, is_no: bool) -> bool:
-    """Parse the arguments of ``set igmp`` or ``ip igmp snooping``. Return False if they are unknown."""
+    """Parse the arguments of ``set igmp`` or ``ip igmp snooping``.
+
+    Return False if the arguments are unknown.
+    """
     words = _in_order(rest)
     match words:
         case ():

@@ -27,13 +27,18 @@ from multicast_harness.ingest.configs.syntax.blocks import Statement
 
 _ADDRESS = re.compile(r"[\da-f:]{0,40}:[\da-f:.]{0,40}|\d{1,3}(?:\.\d{1,3}){3}", re.IGNORECASE)
 _ALLOW_ALL = frozenset({"cisco-ios", "cisco-nxos", "arista-eos"})
-"""Platforms on which a trunk without a VLAN list carries all VLANs, so adding one changes nothing."""
+"""The platforms on which a trunk port carries all VLANs by default.
+
+On these platforms, adding a VLAN to a trunk that has no list of allowed VLANs changes nothing.
+"""
 _ROUTER_SETTINGS = {
     "query-interval": "igmp_interval",
     "query-max-response-time": "igmp_max_response",
     "max-response-time": "igmp_max_response",
 }
-"""Maps the keyword after ``ip igmp`` to the querier setting of a router interface."""
+"""Maps each keyword that can follow ``ip igmp`` to the corresponding querier setting of a router
+interface.
+"""
 
 
 def is_group(text: str) -> bool:
@@ -70,7 +75,10 @@ def parse_integer(rest: Sequence[str]) -> int | None:
 
 
 def parse_name(one: Statement) -> str:
-    """Return the name after the first keyword. If it is quoted, drop the quotes and any trailing comment."""
+    """Return the name that follows the first keyword of a statement.
+
+    If the name is quoted, remove the quotes and any trailing comment.
+    """
     text = one.line.text.strip().removeprefix("no ").strip()
     text = text[len(text.split(maxsplit=1)[0]) :].strip()
     quote = text[:1]
@@ -88,7 +96,11 @@ def read_hostname(device: Device, one: Statement, ledger: LineCoverage) -> None:
 def parse_numeric_setting(
     settings: Settings, names: dict[tuple[str, ...], str], rest: tuple[str, ...], *, is_no: bool
 ) -> bool:
-    """Store the numeric setting whose keywords in ``names`` match. Return False if there is none."""
+    """Parse a command that sets a number, and store the value in ``settings``.
+
+    ``names`` maps command keywords to setting names. Return False if no keywords match or the number is
+    missing.
+    """
     for words, name in names.items():
         if rest[: len(words)] == words:
             value = parse_integer(rest[len(words) :])
@@ -101,7 +113,7 @@ def parse_numeric_setting(
 
 
 def parse_routed_command(found: RoutedInterface, child: Statement) -> bool:
-    """Parse a common command of a layer 3 interface. Return False if the command is unknown."""
+    """Parse a vendor-independent command of a layer 3 interface. Return False if the command is unknown."""
     rest, is_no = child.words[1:], child.is_no
     match child.words[0]:
         case "mtu":
@@ -186,7 +198,10 @@ def _take_igmp(found: RoutedInterface, words: Sequence[str], *, is_no: bool) -> 
 
 
 def declare_vlans(device: Device, one: Statement, text: str, ledger: LineCoverage) -> tuple[int, ...]:
-    """Create the VLANs listed in a line, or delete them if it is negated. Return the VLANs created."""
+    """Create the VLANs that a command lists, or delete them if the command is negated.
+
+    Return the IDs of the created VLANs.
+    """
     numbers = vlans(text)
     if numbers is None:
         return ()
@@ -201,7 +216,7 @@ def declare_vlans(device: Device, one: Statement, text: str, ledger: LineCoverag
 
 
 def parse_port_command(device: Device, port: Port, child: Statement) -> bool:
-    """Parse a common command of a switch port. Return False if the command is unknown."""
+    """Parse a vendor-independent command of a switch port. Return False if the command is unknown."""
     match child.words:
         case ("description" | "port-name" | "name", *_):
             port.description = "" if child.is_no else parse_name(child)
@@ -226,7 +241,7 @@ def parse_port_command(device: Device, port: Port, child: Statement) -> bool:
 
 
 def parse_switchport(device: Device, port: Port, child: Statement) -> bool:
-    """Parse the arguments of ``switchport``. Return False if they are unknown."""
+    """Parse the arguments of ``switchport``. Return False if the arguments are unknown."""
     rest, is_no = child.words[1:], child.is_no
     match rest:
         case ():
@@ -257,7 +272,7 @@ def parse_switchport(device: Device, port: Port, child: Statement) -> bool:
 
 
 def _named(device: Device, vlan: str) -> int | None:
-    """Parse a VLAN ID and record that the configuration refers to it."""
+    """Parse a VLAN ID and record that the switch configuration refers to that VLAN."""
     found = vlans(vlan)
     device.named.update(found or ())
     return found[0] if found else None
@@ -287,7 +302,7 @@ def parse_allowed_vlans(device: Device, port: Port, which: Sequence[str]) -> boo
 
 
 def remove_from_lag(device: Device, port: Port) -> None:
-    """Make a member an individual port again. It keeps the mode that it had in the LAG."""
+    """Remove a switch port from its LAG. The port keeps the mode that applied while it was a member."""
     if (group := device.lags.get(port.lag)) is not None:
         group.members[:] = [name for name in group.members if name != port.name]
         port.lag, port.mode = "", group.mode
@@ -322,7 +337,7 @@ def add_ports(settings: Settings, name: str, listed: Iterable[str]) -> None:
 
 
 def assign_querier_addresses(device: Device, *, is_needed: bool = False) -> None:
-    """Set the source address of each querier to the address of its VLAN interface, unless it has one.
+    """Give each querier that has no source address the address of its VLAN interface.
 
     If ``is_needed`` is true, disable the queriers whose VLAN has no address.
     """

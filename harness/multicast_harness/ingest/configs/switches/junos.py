@@ -55,9 +55,10 @@ def _read(ledger: LineCoverage, device: Device) -> None:
 
 
 def _classify_path(path: tuple[str, ...]) -> LineStatus | None:
-    """Return the status of a path that no parser has used, or None to leave the decision to the rules.
+    """Return the coverage status of a Junos statement path that no parser has used.
 
-    Groups and interface ranges are templates. Their lines are classified where they are inherited.
+    Return None if the general classification rules should decide. Configuration groups and interface ranges
+    are templates, so their lines are classified at the place that inherits them.
     """
     is_template = path[0] == "groups" or path[:2] == ("interfaces", "interface-range")
     return LineStatus.WITHOUT_INFLUENCE if is_template else None
@@ -80,7 +81,10 @@ def _record_subjects(device: Device, ledger: LineCoverage, names: VlanIndex) -> 
 
 
 _ETHERNET = 14
-"""The size of the Ethernet header. A Junos interface MTU includes the header but not the checksum."""
+"""The size of the Ethernet header, in bytes.
+
+A Junos interface MTU includes the header but not the checksum.
+"""
 _TOPS = r"(?:interfaces|protocols|vlans|system|routing-instances|routing-options|ethernet-switching-options)"
 _CONCLUSIVE_MARKS = r"## Last (?:commit|changed): |(?:set )?version \d\d\.\d+[RSXFBID]"
 _OTHERS = (

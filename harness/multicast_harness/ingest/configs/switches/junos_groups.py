@@ -1,9 +1,10 @@
 """Expansion of Junos configuration groups and interface ranges.
 
-Explicit statements take precedence over ranges, and ranges over groups. Among groups, the one applied at the
-deepest level wins, followed by the one listed first. A wildcard such as ``<ge-*>`` matches existing
-statements and creates none. The syntax follows the Junos CLI user guide ("configuration groups") and the
-reference for ``interface-range``.
+Explicit statements take precedence over interface ranges, and interface ranges take precedence over groups.
+If several groups apply, the group that is applied at the deepest hierarchy level wins, and ties go to the
+group that is listed first. A wildcard such as ``<ge-*>`` matches existing statements but does not create
+statements. The syntax follows the Junos CLI user guide ("configuration groups") and the reference for
+``interface-range``.
 """
 
 from __future__ import annotations
@@ -18,7 +19,10 @@ from multicast_harness.ingest.configs.syntax.junos_tree import Node
 from multicast_harness.ingest.outputs.base.text import Line
 
 _MAX_LOOKUPS = 1_000_000
-"""The limit on lookup steps in groups and ranges. A chassis with 1,000 ports needs a tenth of it."""
+"""The maximum number of lookup steps for expanding Junos configuration groups and interface ranges.
+
+A chassis with 1,000 ports needs a tenth of this limit.
+"""
 _MAX_PORTS = 1000
 _CHOICE = re.compile(r"\[([\d,-]{1,40})\]")
 _NUMBERED = re.compile(r"^(?P<head>.*?)(?P<last>\d{1,4})$")
@@ -27,14 +31,17 @@ _Sources = tuple[tuple[str, Node], ...]
 
 @dataclass(slots=True, kw_only=True)
 class _Inheritance:
-    """Copies inherited statements into a tree. ``left`` is the remaining number of steps."""
+    """Copies the statements inherited from Junos configuration groups into the configuration tree.
+
+    ``left`` is the number of lookup steps that remain before the limit is reached.
+    """
 
     groups: Node
     doubts: list[tuple[Line, str]] = field(default_factory=list)
     left: int = _MAX_LOOKUPS
 
     def inherit(self, node: Node, path: tuple[str, ...], sources: _Sources) -> None:
-        """Add the statements inherited from groups to a node and, recursively, to its children."""
+        """Add the statements inherited from Junos configuration groups to a tree node and its descendants."""
         excepted = node.at("apply-groups-except")
         if excepted is not None:
             excepted.use_all()
@@ -68,13 +75,16 @@ class _Inheritance:
         return tuple(found)
 
     def copy(self, node: Node, source: Node) -> None:
-        """Copy all descendants of ``source`` to ``node``."""
+        """Copy all descendants of the configuration tree node ``source`` to ``node``."""
         for child in source.below:
             if self._add(node, child):
                 self.copy(node.children[child.word], child)
 
     def _add(self, node: Node, child: Node) -> bool:
-        """Add a child with its source lines. Return False if the node already has a different value."""
+        """Add an inherited child node, with its source lines, to a node of the configuration tree.
+
+        Return False if the node already has a different value.
+        """
         there = node.children.get(child.word)
         if there is None and (node.has_value or self.left <= 0):
             return False
@@ -89,7 +99,10 @@ class _Inheritance:
 
 
 def resolve(root: Node, lines: Iterable[Line]) -> list[tuple[Line, str]]:
-    """Expand ranges and groups in place. Return the lines that could not be expanded, each with a reason."""
+    """Expand the interface ranges and configuration groups of a Junos configuration tree in place.
+
+    Return the lines that could not be expanded, each with a reason.
+    """
     heir = _Inheritance(groups=root.at("groups") or Node(word="groups"))
     interfaces = root.at("interfaces") or Node(word="interfaces")
     ranges = interfaces.at("interface-range") or Node(word="")
@@ -110,7 +123,7 @@ def resolve(root: Node, lines: Iterable[Line]) -> list[tuple[Line, str]]:
 
 
 def _places(group: Node, path: Iterable[str]) -> list[Node]:
-    """Return the nodes of a group that match a path."""
+    """Return the nodes of a Junos configuration group that match a statement path."""
     found = [group]
     for word in path:
         found = [match for node in found for match in _matching(node, word)]
@@ -127,7 +140,10 @@ def _matching(node: Node, word: str) -> Iterator[Node]:
 
 
 def _members(port_range: Node, interfaces: Node, doubts: list[tuple[Line, str]]) -> list[str]:
-    """Return the ports of a range. An open-ended pattern matches only ports that other lines mention."""
+    """Return the member ports of an interface range.
+
+    A wildcard pattern matches only the ports that are mentioned elsewhere in the configuration.
+    """
     found: list[str] = []
     ranges = port_range.at("member-range")
     for first in ranges.below if ranges is not None else ():
@@ -158,13 +174,18 @@ def _members(port_range: Node, interfaces: Node, doubts: list[tuple[Line, str]])
 
 
 def _range_end(first: Node) -> tuple[Node, ...]:
-    """Return the node that holds the line of a ``member-range``: its last port."""
+    """Return the tree node for the last port of a ``member-range`` statement.
+
+    The statement's source line is attached to this node.
+    """
     to = first.at("to")
     return () if to is None else to.below
 
 
 def _expand_range(first: str, last: str) -> list[str]:
-    """Expand a range such as ``ge-0/0/0`` to ``ge-0/0/3``, including both ends."""
+    """Return the port names in a range such as ``ge-0/0/0`` to ``ge-0/0/3``, including the first and last
+    port.
+    """
     begin, end = _NUMBERED.match(first), _NUMBERED.match(last)
     if begin is None or end is None or begin["head"] != end["head"]:
         return [first, last] if last else [first]

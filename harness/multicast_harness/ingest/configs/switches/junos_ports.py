@@ -24,7 +24,7 @@ _PARENTS = ("802.3ad", "redundant-parent")
 
 
 def read_interfaces(device: Device, root: Node, names: VlanIndex, *, is_whole: bool) -> None:
-    """Parse all interfaces. The VLANs must be parsed first."""
+    """Parse all interfaces of a Junos configuration. The VLANs must be parsed first."""
     interfaces = root.at("interfaces")
     for node in sorted(interfaces.below, key=_in_order) if interfaces is not None else ():
         if node.word not in {"interface-range", "traceoptions"}:
@@ -75,7 +75,10 @@ def _interface(device: Device, node: Node, names: VlanIndex, *, is_whole: bool) 
 
 
 def _port(device: Device, port: Port, node: Node, names: VlanIndex) -> bool:
-    """Fill in a port. Return whether it is switched or a LAG member, and not just a parent of IP units."""
+    """Populate a ``Port`` from its Junos interface settings.
+
+    Return True for a switch port or LAG member, and False if the interface only has layer 3 units.
+    """
     port.description = node.value("description")
     port.mtu = node.number("mtu")
     port.is_down = node.take("disable")
@@ -170,7 +173,10 @@ def _address(text: str) -> str:
 
 
 def _filters(root: Node, names: VlanIndex) -> None:
-    """Flag the firewall filters on ports and VLANs that may drop multicast, which scenarios cannot model."""
+    """Flag the firewall filters on ports and VLANs that may drop multicast.
+
+    Scenarios cannot model these filters.
+    """
     interfaces, vlans = root.at("interfaces"), root.at("vlans")
     units = (unit for interface in _below(interfaces) for unit in _below(interface.at("unit")))
     places = [
@@ -216,14 +222,20 @@ def _storm_control(device: Device, root: Node) -> None:
 
 
 def _set_limit(port: Port, limit: str) -> None:
-    """Set the multicast limit of a port. An empty limit removes any limit inherited from ``all``."""
+    """Set the multicast rate limit of a port.
+
+    An empty ``limit`` removes any limit inherited from the ``all`` entry.
+    """
     port.settings.pop("multicast_limit", None)
     if limit:
         port.settings["multicast_limit"] = limit
 
 
 def _limit(node: Node) -> str:
-    """Return the multicast rate limit, or an empty string if multicast is exempt."""
+    """Return the multicast rate limit that a storm control configuration sets.
+
+    Return an empty string if multicast is exempt from storm control.
+    """
     node.use_all()
     if node.at("no-multicast") is not None:
         return ""

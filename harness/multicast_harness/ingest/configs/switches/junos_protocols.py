@@ -79,7 +79,7 @@ def _snooping(groups: Groups, found: Node | None, names: VlanIndex, place: Node)
 
 
 def _vlans_in(place: Node, names: VlanIndex) -> tuple[int, ...]:
-    """Return the VLANs of a routing instance, which are the scope of its ``vlan all``."""
+    """Return the VLANs of a routing instance. ``vlan all`` in that instance refers to these VLANs."""
     declared = [node for kind in ("vlans", "bridge-domains") if (node := place.at(kind)) is not None]
     return tuple(number for node in declared for vlan in node.below for number in names.of(vlan.word) or ())
 
@@ -132,7 +132,10 @@ def _numbers(settings: Settings, node: Node, names: dict[str, str]) -> None:
 
 
 def _routers(device: Device, protocols: Node, names: VlanIndex, vrf: str) -> None:
-    """Parse the router settings. An interface sends queries if it has IGMP or PIM configured."""
+    """Parse the IGMP and PIM settings of routed interfaces.
+
+    An interface sends queries if either protocol is configured on it.
+    """
     igmp = protocols.at("igmp")
     if igmp is not None:
         of_all: Settings = {}
@@ -160,7 +163,10 @@ def _routers(device: Device, protocols: Node, names: VlanIndex, vrf: str) -> Non
 
 
 def _interfaces(igmp: Node, names: VlanIndex) -> list[Node]:
-    """Return the IGMP interfaces, including those listed without the ``interface`` keyword."""
+    """Return the interface entries of the IGMP configuration.
+
+    Entries that are listed without the ``interface`` keyword are included.
+    """
     listed = igmp.at("interface")
     found = _all_first(listed)
     for child in igmp.below:
@@ -172,13 +178,19 @@ def _interfaces(igmp: Node, names: VlanIndex) -> list[Node]:
 
 
 def _all_first(interfaces: Node | None) -> list[Node]:
-    """Return the interfaces with ``all`` first, so that specific settings override it."""
+    """Return the interface entries of a Junos protocol, with the ``interface all`` entry first.
+
+    This order lets the settings of individual interfaces override the settings for all interfaces.
+    """
     below = interfaces.below if interfaces is not None else ()
     return sorted(below, key=lambda node: node.word != "all")
 
 
 def _named(device: Device, node: Node, names: VlanIndex, vrf: str) -> list[RoutedInterface]:
-    """Return the named interface. ``all`` selects the instance's interfaces except loopbacks."""
+    """Return the routed interfaces that a protocol's interface entry refers to.
+
+    The name ``all`` selects every interface of the routing instance except loopbacks.
+    """
     if node.word == "all":
         found = device.routed.values()
         return [

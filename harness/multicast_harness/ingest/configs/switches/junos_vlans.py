@@ -13,13 +13,16 @@ from multicast_harness.ingest.outputs.base.text import Line
 
 @dataclass(slots=True, kw_only=True)
 class VlanIndex:
-    """The IDs of named VLANs, and the interfaces that VLAN definitions refer to."""
+    """An index of the VLANs in a Junos configuration.
+
+    The index maps VLAN names to IDs, and records the interfaces that the VLAN definitions refer to.
+    """
 
     numbers: dict[str, tuple[int, ...]] = field(default_factory=dict)
     routed: dict[str, int] = field(default_factory=dict)
     """The VLAN of each ``irb.N`` and ``vlan.N`` interface."""
     ports: dict[str, list[int]] = field(default_factory=dict)
-    """For each port, the VLANs whose definitions list it."""
+    """Maps each port to the VLANs that list the port as a member."""
     doubts: list[tuple[Line, str]] = field(default_factory=list)
     topics: list[tuple[Line, AssumptionTopic]] = field(default_factory=list)
 
@@ -28,7 +31,7 @@ class VlanIndex:
         return self.numbers.get(text) or vlans(text)
 
     def doubt(self, node: Node, note: str, topic: AssumptionTopic | None = None) -> None:
-        """Mark the lines of a node and its descendants as not understood."""
+        """Mark the lines of a configuration tree node and its descendants as not understood."""
         self.doubts.extend((line, note) for line in (*node.lines, *node.openers))
         if topic is not None:
             self.topics.extend((line, topic) for line in (*node.lines, *node.openers))

@@ -65,7 +65,7 @@ def _read(ledger: LineCoverage, device: Device) -> None:
 
 
 def _listed(text: str) -> list[str] | None:
-    """Expand a port list, normalising the case of trunk names to ``Trk1``."""
+    """Expand a port list, normalising the capitalisation of trunk names to the form ``Trk1``."""
     found = ports.parse_port_list(text)
     return found and [port.capitalize() if port[:3].lower() == "trk" else port for port in found]
 
@@ -163,7 +163,8 @@ def _snooping(groups: Groups, vlan: int, rest: tuple[str, ...], *, is_no: bool) 
 def _jumbo(device: Device, statement: Statement, ledger: LineCoverage) -> None:
     """Parse a line such as ``jumbo max-frame-size 9216``.
 
-    It applies to the VLANs with ``jumbo``. Their ports forward frames of this size in all VLANs.
+    The size applies to the VLANs that have ``jumbo`` enabled. The member ports of those VLANs forward frames
+    of this size in all VLANs.
     """
     size = (
         interfaces.parse_integer(statement.words[2:])

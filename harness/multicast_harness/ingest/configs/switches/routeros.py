@@ -103,7 +103,7 @@ def _ports(device: Device, found: Tables) -> None:
 
 
 def _limits(device: Device, found: Tables) -> None:
-    """Store the storm control limit of the ports on which it applies to unknown multicast."""
+    """Store the storm control rate of each port that limits unknown multicast traffic."""
     for row in found.of("interface ethernet switch port"):
         name = row.get("name")
         if name and row.get("storm-rate") and row.get("limit-unknown-multicasts") == "yes":
@@ -138,7 +138,7 @@ def _bridges(device: Device, found: Tables) -> None:
 
 
 def _unseen_bridges(device: Device, found: Tables) -> None:
-    """Add the bridges that ports and VLANs refer to but that the text does not define."""
+    """Add the bridges that are referenced by ports or VLANs but are not defined in the input."""
     seen = {row.get("name") for row in found.rows.get("interface bridge", ())}
     ports, tagged = found.of("interface bridge port"), found.of("interface bridge vlan")
     aware = {row.get("bridge") for row in (*ports, *tagged) if row.get("pvid", "vlan-ids")}
@@ -170,7 +170,7 @@ def _bridge_ports(device: Device, found: Tables) -> None:
 
 
 def _restrict_bridge_ports(device: Device, found: Tables) -> None:
-    """Apply the settings that override the VLANs of a bridge port."""
+    """Apply the RouterOS settings that override the VLAN membership of a bridge port."""
     disabled = {row.get("name") for row in found.rows.get("interface bridge", ()) if row.is_off}
     largest = max(device.bridges.values(), key=lambda bridge: len(bridge.ports), default=None)
     active = {name for bridge in device.bridges.values() for name in bridge.ports}
@@ -203,7 +203,10 @@ def _members(found: Tables) -> Iterator[tuple[Row, str]]:
 
 
 def _only(device: Device) -> str:
-    """Return the only bridge, which is implied if a line names none, or else an empty string."""
+    """Return the name of the device's only bridge, or "" unless there is exactly one bridge.
+
+    A command that names no bridge is taken to refer to this bridge.
+    """
     return next(iter(device.bridges)) if len(device.bridges) == 1 else ""
 
 

@@ -24,43 +24,46 @@ _WORD = re.compile(
     rf"|(?P<find>\[[^\]]{{0,400}}\])|(?P<word>{_QUOTED}|\S{{1,4000}})"
 )
 _MAX_ROWS_SEARCHED = 2_000_000
-"""The limit on the total number of rows searched for the targets of ``set``."""
+"""The maximum total number of menu items that are searched to find the targets of ``set`` commands."""
 
 
 @dataclass(slots=True, kw_only=True)
 class Row:
-    """One item of a menu, with its settings and the lines that set them."""
+    """One item of a RouterOS menu, such as a bridge port, with its settings and the lines that set them."""
 
     values: dict[str, str] = field(default_factory=dict)
     lines: list[Line] = field(default_factory=list)
 
     def get(self, *keys: str) -> str:
-        """Return the value of the first key that is set, or an empty string."""
+        """Return the value of the first of ``keys`` that is set, or an empty string if no key is set."""
         return next((self.values[key] for key in keys if key in self.values), "")
 
     @property
     def is_off(self) -> bool:
-        """Whether the item is disabled."""
+        """Whether this RouterOS configuration item has the property ``disabled=yes``."""
         return self.get("disabled") == "yes"
 
 
 @dataclass(slots=True, kw_only=True)
 class Tables:
-    """The tables of all menus in a text. ``menus`` maps a command's line number to its menu line."""
+    """The items of all menus in a RouterOS export.
+
+    ``menus`` maps the line number of each command to the line that selected the command's menu.
+    """
 
     rows: dict[str, list[Row]] = field(default_factory=dict)
     menus: dict[int, Line] = field(default_factory=dict)
     comments: list[Line] = field(default_factory=list)
     unclear: list[tuple[str, Line]] = field(default_factory=list)
-    """The lines, each with its menu, whose targets can only be resolved on the device."""
+    """The commands whose target items can be determined only on the device, as (menu, line) pairs."""
     left: int = _MAX_ROWS_SEARCHED
 
     def of(self, menu: str) -> Sequence[Row]:
-        """Return the rows of a menu that are not disabled."""
+        """Return the enabled items of a RouterOS menu."""
         return [row for row in self.rows.get(menu, ()) if not row.is_off]
 
     def matching(self, menu: str, wanted: dict[str, str]) -> list[Row]:
-        """Return the rows that have these values."""
+        """Return the items of a RouterOS menu that have all the property values in ``wanted``."""
         rows = self.rows.get(menu, [])
         self.left -= len(rows)
         return [row for row in rows if all(row.values.get(key) == value for key, value in wanted.items())]
@@ -71,14 +74,24 @@ class _Command:
     verb: str
     values: dict[str, str]
     wanted: dict[str, str] | None
-    """The conditions that select the target rows, or None if they cannot be evaluated."""
+    """The property values that select the menu items which a RouterOS command modifies.
+
+    The value is None if the command's search conditions cannot be evaluated.
+    """
     names: tuple[str, ...]
     finds: bool
-    """Whether the command searches for its targets instead of modifying the menu's only item."""
+    """Whether the RouterOS command uses a search to select the menu items that it modifies.
+
+    If False, the command modifies the only item of its menu.
+    """
 
 
 def tables(ledger: LineCoverage) -> Tables:
-    """Parse an export. Lines that cannot be interpreted are marked. Row lines get their status later."""
+    """Parse a RouterOS export into one table of items per menu.
+
+    Lines that cannot be interpreted are marked as not understood. Lines that configure an item get their
+    coverage status later.
+    """
     found = Tables()
     menu, named = "", None
     for line, whole in _joined(ledger):
@@ -109,7 +122,10 @@ def tables(ledger: LineCoverage) -> Tables:
 
 
 def _joined(ledger: LineCoverage) -> Iterator[tuple[Line, str]]:
-    """Yield each line with its text, joining backslash continuations."""
+    """Yield each line of a RouterOS export together with its complete text.
+
+    Lines that are continued with a backslash are joined.
+    """
     first: Line | None = None
     parts: list[str] = []
     for line in ledger.lines:
@@ -149,7 +165,7 @@ def _split(text: str) -> tuple[str | None, str]:
 
 
 def _below(text: str) -> tuple[str, str]:
-    """Split a relative submenu from its command, as in ``port add bridge=br0``."""
+    """Split a line such as ``port add bridge=br0`` into a relative submenu path and a command."""
     words = text.split(maxsplit=3)
     at = next((number for number, word in enumerate(words[:3]) if word in _VERBS), 0)
     return (
@@ -219,7 +235,10 @@ def _execute(found: Tables, menu: str, line: Line, command: _Command) -> None:
 
 
 def _chosen(found: Tables, menu: str, command: _Command) -> list[Row] | None:
-    """Return the rows that a command modifies. Rows that no line has added are assumed to exist already."""
+    """Return the menu items that a RouterOS command modifies.
+
+    A target item that no earlier line has added is assumed to exist on the device already.
+    """
     if command.wanted is None or found.left < 0 or any(name.isdigit() for name in command.names):
         return None
     wanted = [{**command.wanted, "name": name} for name in command.names] or [command.wanted]

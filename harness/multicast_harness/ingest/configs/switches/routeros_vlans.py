@@ -24,7 +24,7 @@ _QUERIER_SETTINGS = {
 }
 _SNOOPING_SETTINGS = {"membership_interval": "membership_interval"}
 _OWN = 1
-"""The VLAN of a bridge that has no ``pvid``."""
+"""The default VLAN ID of a RouterOS bridge that has no ``pvid`` setting."""
 
 
 def apply_bridge_settings(device: Device, found: Tables) -> None:
@@ -55,7 +55,10 @@ def apply_bridge_settings(device: Device, found: Tables) -> None:
 
 
 def _common(states: set[State]) -> State:
-    """Return the state that all bridges share. Without a bridge, snooping and the querier are off."""
+    """Return the snooping or querier state that all bridges share, or ``BY_BRIDGE`` if they differ.
+
+    If the device has no bridge, snooping and the querier are off.
+    """
     if len(states) > 1:
         return State.BY_BRIDGE
     return states.pop() if states else State.DEFAULT_DISABLED

@@ -1,4 +1,4 @@
-"""Records the statements of block-structured configurations in the ledger."""
+"""Records the statements of block-structured configurations in ``LineCoverage``."""
 
 from __future__ import annotations
 
@@ -13,11 +13,11 @@ if TYPE_CHECKING:
 
 _ACCESS_LIST_ENTRY = re.compile(r"(?:(?:seq(?:uence)? )?\d+ )?(?:permit|deny|remark)\b")
 _MAX_CONTEXT = 8
-"""The number of enclosing blocks that are recorded for a statement."""
+"""The maximum number of enclosing blocks that are recorded for a statement."""
 
 
 def record(ledger: LineCoverage, found: Iterable[Statement], negation: str = "no") -> None:
-    """Record the statements of a text in the ledger, each with the blocks that enclose it."""
+    """Record configuration statements in ``LineCoverage``, each with its enclosing blocks."""
     access_list: tuple[str, ...] = ()
     for statement in found:
         text = _normalised(statement, negation)
@@ -38,7 +38,7 @@ def _normalised(statement: Statement, negation: str) -> str:
 
 
 def about(ledger: LineCoverage, statement: Statement, *names: str) -> None:
-    """Record that a block and all its lines configure the named interfaces or VLANs."""
+    """Record that a configuration block and all its lines apply to the named interfaces or VLANs."""
     ledger.about(statement.line, *names)
     for child in statement.children:
         about(ledger, child, *names)

@@ -46,9 +46,12 @@ _COMMANDS = {
     "igmp": ("snooping", "version"),
     "snooping": ("querier", "vlan"),
 }
-"""Keywords that may be abbreviated, keyed by the preceding keyword."""
+"""Maps a command keyword to the keywords that can follow it, for expanding abbreviations."""
 _SHORT = frozenset(("int", "sw", "swi", "switch", "desc", "des", "shut", "chan", "channel"))
-"""Abbreviated first keywords, which occur only in hand-typed text."""
+"""The recognised abbreviations for the first keyword of a Cisco-style command.
+
+Abbreviations occur only in commands that were typed by hand.
+"""
 
 
 @dataclass(slots=True, kw_only=True)
@@ -70,18 +73,18 @@ class Statement:
         return self.words[: len(words)] == words
 
     def after(self, *words: str) -> tuple[str, ...] | None:
-        """Return the tokens after ``words``, or None if the statement does not start with them."""
+        """Return the tokens that follow ``words``, or None if the statement does not start with ``words``."""
         return self.words[len(words) :] if self.begins(*words) else None
 
     @property
     def rest(self) -> str:
-        """The original text after the first keyword."""
+        """The original text of the configuration line after its first keyword."""
         before = 2 if self.is_no or self.is_default else 1
         return "".join(self.line.text.split(maxsplit=before)[before:])
 
 
 def statements(ledger: LineCoverage, *, negation: str = "no") -> tuple[Statement, ...]:
-    """Parse the text and return its top-level statements with their children."""
+    """Parse a Cisco-style configuration and return its top-level statements with their nested statements."""
     kept = tuple(_settings(ledger))
     flat = not any(line.text[:1].isspace() for line in kept)
     found: list[Statement] = []
@@ -95,7 +98,7 @@ def statements(ledger: LineCoverage, *, negation: str = "no") -> tuple[Statement
 
 
 def nest(found: list[Statement], above: list[tuple[int, Statement]], one: Statement, indent: int) -> None:
-    """Add a statement under the most recent statement that has a smaller indent.
+    """Add a statement as a child of the most recent statement with less indentation.
 
     ``above`` is the stack of open blocks.
     """
@@ -132,7 +135,7 @@ def _statement(line: Line, negation: str) -> Statement:
 
 
 def _settings(ledger: LineCoverage) -> Iterator[Line]:
-    """Yield the lines that may contain a setting, and mark the other lines as having no influence."""
+    """Yield the configuration lines that may contain a setting, and mark all other lines as irrelevant."""
     skip_until = 0
     unterminated: set[str] = set()
     for index, line in enumerate(ledger.lines):
@@ -180,7 +183,7 @@ def _expand_abbreviations(words: tuple[str, ...]) -> tuple[str, ...]:
 
 
 def _end_mark(text: str) -> str:
-    """Return the delimiter of a banner, which is ``^C`` or else its first character.
+    """Return the delimiter that closes a banner: ``^C``, or otherwise the first character of the banner text.
 
     Return an empty string if the banner ends on the same line.
     """

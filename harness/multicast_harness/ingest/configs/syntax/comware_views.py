@@ -23,12 +23,18 @@ _VIEW = re.compile(
     r"|(?P<port>(?:(?:Ten-|X|M-)?Gigabit|Fast)?Ethernet[\d/.:]+|(?:Twenty-Five|Forty|Hundred)GigE[\d/:]+"
     r"|\d+GE[\d/:]+|(?:Vlan-interface|Vlanif|Bridge-Aggregation|Eth-Trunk)\d+))$"
 )
-"""Extracts the view from a prompt, for texts that lack the command that opened the view."""
+"""Extracts the name of the current configuration view from a CLI prompt.
+
+The name is needed if the input lacks the command that opened the view.
+"""
 _HEADER = re.compile(
     r"^header (?:incoming|legal|login|motd|shell)(?: information)? (?P<mark>\S)(?P<text>.*)$"
 )
 _MAX_HEADER_LINES = 100
-"""The maximum number of lines in a header. The vendors allow 2000 characters."""
+"""The maximum number of lines searched for the end of a login banner (the ``header`` command).
+
+The vendors limit a banner to 2000 characters.
+"""
 _ENDS = frozenset({"quit", "return", "commit", "save", "system-view"})
 _OPENS = re.compile(
     r"(?:interface \S|aaa$|acl (?:number|name|advanced|basic|ipv6|\d)|bgp \d|dhcp server ip-pool |domain \S+$"
@@ -44,7 +50,10 @@ _SYSTEM_COMMAND = re.compile(
 
 
 def views(ledger: LineCoverage) -> tuple[Statement, ...]:
-    """Return the system view statements, each with the contents of the view that it opens."""
+    """Parse a Comware or VRP configuration into its top-level (system view) statements.
+
+    The children of each statement are the commands in the view that the statement opens.
+    """
     found: list[Statement] = []
     above: list[tuple[int, Statement]] = []
     lines = tuple(_settings(ledger))
@@ -76,7 +85,10 @@ def _statement(line: Line) -> Statement:
 
 
 def _settings(ledger: LineCoverage) -> Iterator[Line | None]:
-    """Yield the lines that may contain a setting, and None at the end of each view."""
+    """Yield the configuration lines that may contain a setting.
+
+    Yield None at the end of each view (block).
+    """
     lines = ledger.lines
     session = _Session()
     header_ends = 0
@@ -101,15 +113,19 @@ def _settings(ledger: LineCoverage) -> Iterator[Line | None]:
 
 @dataclass(slots=True)
 class _Session:
-    """Tracks the current view in a terminal session."""
+    """Tracks the current Comware or VRP view (configuration mode) in a pasted terminal session."""
 
     opened_at: str = ""
-    """The prompt at which a view was opened."""
+    """The CLI prompt at which the command that opened the current view was typed."""
     view: str = ""
-    """The view inferred from a prompt."""
+    """The current configuration view, as inferred from a CLI prompt."""
 
     def typed(self, line: Line, where: str, command: str) -> Iterator[Line | None]:
-        """Yield a typed command, indented if it is in a view. Insert the view's opening line if missing."""
+        """Yield a command from a terminal session as a configuration line, indented if it was typed in a
+        view.
+
+        If the input lacks the command that opened the view, yield that command first.
+        """
         if _OPENS.match(command):
             self.opened_at, self.view = where, ""
             yield None
@@ -131,14 +147,17 @@ class _Session:
 
 
 def _opening(view_match: re.Match[str]) -> str:
-    """Return the command that opens the view shown in a prompt."""
+    """Return the command that enters the view (configuration mode) shown in a CLI prompt."""
     if view_match["port"]:
         return f"interface {view_match['port']}"
     return f"vlan {view_match['number']}" if view_match["vlan"] else str(view_match["snooping"])
 
 
 def _end_of_header(lines: Sequence[Line], at: int, mark: str, text: str) -> int:
-    """Return the index after the line that contains the closing delimiter of a header."""
+    """Return the index of the first line after a login banner (the ``header`` command).
+
+    ``mark`` is the delimiter that closes the banner.
+    """
     if mark in text:
         return at + 1
     following = range(at + 1, min(at + _MAX_HEADER_LINES, len(lines)))

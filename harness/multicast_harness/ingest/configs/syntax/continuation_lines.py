@@ -1,4 +1,7 @@
-"""Joins lines that are continued with a backslash. Continuation lines share the status of the first line."""
+"""Joins configuration lines that are continued with a backslash.
+
+A continuation line gets the same parse status, such as used or not understood, as the line that it continues.
+"""
 
 from __future__ import annotations
 

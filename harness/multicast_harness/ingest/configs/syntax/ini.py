@@ -15,7 +15,7 @@ from multicast_harness.ingest.outputs.base.text import Line
 
 _REMARK = re.compile(r"\s[#;]\s*[A-Za-z]")
 _FREE = frozenset({"id", "description"})
-"""Keys whose values are free text."""
+"""The INI keys whose values are free text."""
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -29,7 +29,7 @@ class Entry:
 
 @dataclass(slots=True, kw_only=True)
 class Section:
-    """A section and its entries."""
+    """A section of an INI file and its ``key = value`` entries."""
 
     line: Line
     name: str
@@ -41,7 +41,10 @@ class Section:
 
 
 def sections(ledger: LineCoverage, lines: Sequence[Line]) -> Iterator[Section]:
-    """Yield the sections. Lines that are neither headers nor entries are marked as not understood."""
+    """Yield the sections of an INI file.
+
+    Lines that are neither section headers nor ``key = value`` entries are marked as not understood.
+    """
     section: Section | None = None
     for line in join_continuations(ledger, lines):
         text = line.text.strip()

@@ -21,7 +21,7 @@ _ROLE = re.compile(r"^\{[\w-]+(?::[\w-]+)?\}$")
 """Matches the routing engine role printed above the prompt, such as ``{master:0}``."""
 _PROMPT = re.compile(r"^[\w.-]+@[\w.-]+(?P<mode>[>#%]) ?(?P<command>.*)$")
 _WALK = re.compile(r"^(?:show configuration\b.*|edit [^;{]*|top|up|exit)$")
-"""Matches navigation commands that were pasted without their prompt."""
+"""Matches Junos CLI navigation commands, such as ``edit`` and ``top``, that were pasted without a prompt."""
 _COMPARED = re.compile(r"^[+-] ")
 """Matches the added and removed lines of ``show | compare``."""
 _SETTING = re.compile(r"^(?:set|delete|deactivate|activate|insert|rename|copy|annotate|protect|unprotect) ")
@@ -29,7 +29,7 @@ _SET_WORD = re.compile(r'"(?:[^"\\]|\\.)*"|"[^"]*$|[^\s"]+')
 _TOKEN = re.compile(r'"(?:[^"\\]|\\.)*"|".*$|/\*|#.*$|<[^<>\s]*>|[{};]|[^\s{};"]+')
 _TAGS = frozenset(("inactive:", "active:", "replace:", "delete:", "protect:", "unprotect:"))
 _MAX_DEPTH = 60
-"""The maximum number of words in a path, more than twice that of any real statement."""
+"""The maximum number of words in a Junos statement path. Real statements have fewer than half as many."""
 _MAX_STRING_LINES = 200
 """The maximum number of lines in a quoted string."""
 _PROTOCOL_KEYWORDS = frozenset(("igmp", "igmp-snooping", "mld", "mld-snooping", "pim"))
@@ -38,7 +38,7 @@ _TOPS = re.compile(
     r"|routing-instances|routing-options|system|vlans"
 )
 _HOLD_TOPS = {("groups",), ("logical-systems",), ("routing-instances",)}
-"""The hierarchies in which top-level keywords can appear again."""
+"""The Junos hierarchies in which top-level keywords can be nested."""
 _WITH_VALUE = re.compile(
     r"description|interface-mode|l3-interface|mtu|native-vlan-id|port-mode|vlan-id|vlan-range"
 )
@@ -47,31 +47,41 @@ _PORT = re.compile(r"^(?:(?:ge|xe|et|fe|mge)-\d+/\d+/\d+|(?:ae|reth)\d+|irb|vlan
 
 @dataclass(slots=True, kw_only=True)
 class _Reader:
-    """The parser state: the tree built so far and the current position in it."""
+    """The state of the Junos parser: the configuration tree built so far and the current position in that
+    tree.
+    """
 
     ledger: LineCoverage
     root: Node = field(default_factory=lambda: Node(word=""))
     edited: tuple[str, ...] = ()
-    """The path of the last banner."""
+    """The hierarchy path from the most recent ``[edit ...]`` banner."""
     shown: tuple[str, ...] = ()
-    """The path whose contents are being displayed."""
+    """The hierarchy path of the configuration section that the input is currently displaying."""
     blocks: list[tuple[str, ...]] = field(default_factory=list)
     words: list[str] = field(default_factory=list)
-    """The words of the current, unterminated statement."""
+    """The tokens that have been read so far for the current Junos statement, which is not yet terminated."""
     opened_list: int = -1
-    """The index in ``words`` at which a bracketed list starts. Negative outside a list."""
+    """The index of the token that starts the current bracketed list in a Junos statement (``words``).
+
+    The value is negative when the parser is not inside a list.
+    """
     in_comment: bool = False
     closers: list[Line] = field(default_factory=list)
-    """Lines with a closing brace or a comment. They have no influence unless they also hold a statement."""
+    """The lines that contain a closing brace or a comment.
+
+    Such a line has no influence on multicast unless it also contains a statement.
+    """
     settings: set[int] = field(default_factory=set)
-    """The numbers of the lines that hold a statement."""
+    """The line numbers of all lines that contain a configuration statement."""
     is_at_end: bool = False
-    """Whether the configuration of another switch has started."""
+    """Whether the parser has reached the configuration of another switch in the same input."""
 
     # --- position in the hierarchy --------------------------------------------------------------------------
 
     def banner(self, line: Line, path: str) -> None:
-        """Handle a banner such as ``[edit protocols]``, which resets the current path."""
+        """Handle a Junos banner such as ``[edit protocols]``, which sets the hierarchy level of the following
+        lines.
+        """
         self.edited = self.shown = _path(path)
         self._begin(line)
 
@@ -124,7 +134,9 @@ class _Reader:
             self.ledger.mark_irrelevant(line)
 
     def _absolute(self, words: Sequence[str]) -> tuple[str, ...]:
-        """Prefix a relative path with the path of the last banner."""
+        """Make a relative statement path absolute by prefixing the path from the last ``[edit
+        ...]`` banner.
+        """
         is_whole = words[:1] == list(self.edited[:1]) or (
             words[:1] and _TOPS.fullmatch(words[0]) and self.edited[:1] not in _HOLD_TOPS
         )
@@ -190,7 +202,12 @@ class _Reader:
         self._end()
 
     def _complete_path(self, words: list[str]) -> list[str]:
-        """Complete the path of a fragment whose first word identifies its hierarchy."""
+        """Add the missing top-level keyword to a statement from a pasted Junos configuration fragment.
+
+        A statement that starts with a protocol name gets the prefix ``protocols``, and a statement that
+        starts with a port name gets ``interfaces``. If the fragment's hierarchy path is already known, no
+        prefix is added, and a leading keyword that repeats the end of that path is removed.
+        """
         if self.shown:
             return words[1:] if words[0] == self.shown[-1] and len(words) > 1 else words
         if words[:1] and words[0] in _PROTOCOL_KEYWORDS:
@@ -223,7 +240,10 @@ class _Reader:
     # --- the tree -------------------------------------------------------------------------------------------
 
     def put(self, path: tuple[str, ...], line: Line, *, opens: bool = False) -> None:
-        """Add a path to the tree. Stop parsing if the path shows that a second configuration has started."""
+        """Add a statement path to the configuration tree.
+
+        Stop parsing if the statement shows that a second configuration has started.
+        """
         above = self._node(path[:-1])
         if (path[0] == "version" and above.children) or (
             path[:-1] == ("system", "host-name") and above.children and path[-1] not in above.children
@@ -238,7 +258,7 @@ class _Reader:
         self.settings.add(line.number)
 
     def finish(self) -> None:
-        """Skip the lines that contain only punctuation or comments."""
+        """Mark the lines that contain only punctuation or comments as having no influence."""
         for line in self.closers:
             if line.number not in self.settings:
                 self.ledger.mark_irrelevant(line)
@@ -251,9 +271,10 @@ class _Reader:
 
 
 def tree(ledger: LineCoverage) -> Node:
-    """Parse a text into a tree.
+    """Parse a Junos configuration into a tree.
 
-    Lines without influence are marked in the ledger. The lines in the tree get their status later.
+    Lines without influence are marked in ``LineCoverage`` immediately. The lines in the tree get their status
+    later.
     """
     reader = _Reader(ledger=ledger)
     for line in _without_texts(ledger):
@@ -285,7 +306,10 @@ def tree(ledger: LineCoverage) -> Node:
 
 
 def _without_texts(ledger: LineCoverage) -> Iterator[Line]:
-    """Yield the lines, collapsing each statement with a multi-line string to one line without the string."""
+    """Yield the configuration lines with multi-line quoted strings removed.
+
+    A statement that contains such a string is collapsed into one line.
+    """
     lines, at = ledger.lines, 0
     while at < len(lines):
         line = lines[at]
@@ -300,7 +324,10 @@ def _without_texts(ledger: LineCoverage) -> Iterator[Line]:
 
 
 def _end_of_text(lines: Sequence[Line], at: int) -> int:
-    """Return the index of the line that ends a quoted string, or 0 if a statement comes first."""
+    """Return the index of the line that closes a multi-line quoted string.
+
+    Return 0 if another statement appears before the closing quote.
+    """
     for number in range(at, min(at + _MAX_STRING_LINES, len(lines))):
         text = lines[number].text.strip()
         if _is_open(text):
@@ -326,7 +353,10 @@ def _unquoted(word: str) -> str:
 
 
 def _statements(path: tuple[str, ...]) -> Iterator[tuple[str, ...]]:
-    """Split a line that sets several options at one level. A new statement starts after each value."""
+    """Split a Junos command that sets several options into one statement path per option.
+
+    The options are at the same hierarchy level, and a new option starts after each value.
+    """
     ends = (at for at, word in enumerate(path[:-2]) if at > 1 and _WITH_VALUE.fullmatch(word))
     at = next(ends, None)
     if at is None:
@@ -337,7 +367,10 @@ def _statements(path: tuple[str, ...]) -> Iterator[tuple[str, ...]]:
 
 
 def _listed(path: tuple[str, ...]) -> tuple[tuple[str, ...], tuple[str, ...]]:
-    """Split a path into its prefix and its values, which are the last word or a bracketed list."""
+    """Split a statement path into its keywords and its values.
+
+    The values are the last word or a bracketed list.
+    """
     if path[-1].endswith("]") and (at := next((n for n, word in enumerate(path) if word[0:1] == "["), 0)):
         values = " ".join(path[at:]).strip("[] ").split()
         return path[:at], tuple(values)

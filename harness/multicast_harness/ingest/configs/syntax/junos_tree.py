@@ -23,10 +23,11 @@ _SINGLE = re.compile(
 
 @dataclass(slots=True, kw_only=True)
 class Node:
-    """A word in the tree and the words that follow it.
+    """A node of the Junos configuration tree: one word of a statement, with the following words as children.
 
-    ``lines`` are the lines that end at this word, and ``openers`` are those that open a block with it.
-    ``patterns`` are the children that are wildcards (``<ge-*>``), as used in configuration groups.
+    ``lines`` are the configuration lines that end with this word, and ``openers`` are the lines that open a
+    block with this word. ``patterns`` are the children that are wildcards (``<ge-*>``), as used in
+    configuration groups.
     """
 
     word: str
@@ -38,7 +39,7 @@ class Node:
     is_used: bool = False
 
     def child(self, word: str) -> Node:
-        """Return the child for a word, creating it if necessary."""
+        """Return the child node for a keyword, creating the node if necessary."""
         found = self.children.get(word)
         if found is None:
             found = self.children[word] = Node(word=word)
@@ -47,7 +48,7 @@ class Node:
         return found
 
     def drop(self, word: str, ledger: LineCoverage) -> bool:
-        """Remove a child and its descendants, and mark their lines as having no influence."""
+        """Remove a child node and its descendants, and mark their configuration lines as irrelevant."""
         found = self.children.pop(word, None)
         if found is None:
             return False
@@ -57,14 +58,14 @@ class Node:
         return True
 
     def pass_over(self, ledger: LineCoverage) -> None:
-        """Mark the lines of this node and its descendants as having no influence."""
+        """Mark the configuration lines of this tree node and its descendants as irrelevant."""
         for line in (*self.lines, *self.openers):
             ledger.mark_irrelevant(line)
         for child in self.children.values():
             child.pass_over(ledger)
 
     def clear_old_value(self, word: str, ledger: LineCoverage) -> None:
-        """Remove the old value of a single-valued keyword before ``word`` replaces it."""
+        """Remove the existing value of a single-valued keyword before the new value ``word`` is added."""
         if self.children and word not in self.children and self._has_one_value:
             for other in [child.word for child in self.children.values() if not child.children]:
                 self.drop(other, ledger)
@@ -75,7 +76,7 @@ class Node:
 
     @property
     def has_value(self) -> bool:
-        """Whether this is a single-valued keyword that already has a value."""
+        """Whether the node is a single-valued keyword that already has a value."""
         return bool(self.children) and self._has_one_value
 
     def at(self, *words: str) -> Node | None:
@@ -88,14 +89,19 @@ class Node:
         return found
 
     def take(self, *words: str) -> bool:
-        """Return whether a relative path exists, and mark its node as used."""
+        """Return whether a keyword path exists below this tree node, and mark the node at that
+        path as used.
+        """
         found = self.at(*words)
         if found is not None:
             found.is_used = True
         return found is not None
 
     def value(self, *words: str) -> str:
-        """Return the value at a path and mark it as used. Return an empty string if there is none."""
+        """Return the value at a relative path, and mark the value as used.
+
+        Return an empty string if the path has no value.
+        """
         found = self.at(*words)
         for child in found.below if found is not None else ():
             child.is_used = True
@@ -103,7 +109,7 @@ class Node:
         return ""
 
     def values(self, *words: str) -> tuple[str, ...]:
-        """Return all values at a path and mark them as used."""
+        """Return all values at a keyword path below this tree node, and mark them as used."""
         found = self.at(*words)
         if found is None:
             return ()
@@ -112,7 +118,7 @@ class Node:
         return tuple(child.word for child in found.below)
 
     def number(self, *words: str) -> int | None:
-        """Return the integer at a path and mark it as used."""
+        """Return the integer at a keyword path below this tree node, and mark the value as used."""
         found = self.at(*words)
         for child in found.below if found is not None else ():
             if child.word.isascii() and child.word.isdigit() and len(child.word) < _MAX_DIGITS:
@@ -121,7 +127,9 @@ class Node:
         return None
 
     def decimal(self, *words: str) -> int | float | None:
-        """Return the integer or decimal number at a path and mark it as used."""
+        """Return the integer or decimal number at a keyword path below this tree node, and mark the value as
+        used.
+        """
         found = self.at(*words)
         for child in found.below if found is not None else ():
             if _DECIMAL.fullmatch(child.word):
@@ -137,7 +145,7 @@ class Node:
 
     @property
     def below(self) -> tuple[Node, ...]:
-        """The children that are not deactivated."""
+        """The child nodes that are not deactivated in the Junos configuration."""
         return tuple(child for child in self.children.values() if not child.is_off)
 
 
@@ -147,9 +155,11 @@ Judge = Callable[[tuple[str, ...]], LineStatus | None]
 
 
 def classify_lines(root: Node, ledger: LineCoverage, judge: Judge) -> None:
-    """Set the status of each line. ``judge`` decides about unused paths, or returns None to leave them open.
+    """Set the coverage status of each line of a Junos configuration.
 
-    A line can appear at several paths. It stays open if any of those paths is open.
+    The ``judge`` callback returns the status of a statement path that no parser used, or None to leave the
+    path unclassified. A line can appear at several paths, and stays unclassified if any of those paths is
+    unclassified.
     """
     open_lines: set[int] = set()
     decided: list[tuple[Line, LineStatus]] = []

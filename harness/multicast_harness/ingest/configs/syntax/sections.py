@@ -27,7 +27,10 @@ _MODE = re.compile(
     r"^(?:\([\w. -]{1,40}\) ?|[A-Za-z][\w. -]{0,40})\((?P<mode>[\w/ .:,-]{1,40})\) ?# ?(?P<command>.*)$"
 )
 _EXEC = re.compile(r"^[A-Za-z][\w.-]{0,40}(?: [\w.-]{1,20}){1,3}[#>] ?(?P<command>.*)$")
-"""Matches a prompt with spaces, such as ``ICX7150-48 Router#``. Accepted only before known commands."""
+"""Matches a CLI prompt that contains spaces, such as ``ICX7150-48 Router#``.
+
+Such a prompt is accepted only if a known command follows.
+"""
 _GLOBAL_MODES = {"config", "conf", "configure", "global"}
 _NO_SETTING = re.compile(
     r"(?:en(?:able)?|conf(?:igure)?(?: t(?:erm(?:inal)?)?)?|terminal|no page|skip-page-display|copy"
@@ -36,7 +39,10 @@ _NO_SETTING = re.compile(
 """Matches commands that do not change the configuration."""
 _SHOW = re.compile(r"(?:do )?(?:sh|sho|show)\s+(?P<what>\S+(?:\s+\S+)?)")
 _STARRED = re.compile(r"\*{3,} ?(?P<command>show [^*]{1,60}?) ?\*{3,}$")
-"""Matches a command between asterisks, used as a heading where several outputs are concatenated."""
+"""Matches a ``show`` command between asterisks.
+
+Such lines serve as headings when the outputs of several commands are concatenated.
+"""
 _SHOWS_SETTINGS = re.compile(r"(?:run|start|conf|curr|this|file )")
 _STATE = re.compile(
     r"\S+(?: \S+)? is (?:up|down|disabled|administratively down), line protocol is |Local port: "
@@ -51,7 +57,10 @@ _BANNER = re.compile(
 )
 _MAX_BANNER_LINES = 200
 _MAX_DEPTH = 20
-"""The maximum nesting depth. Deeper blocks become siblings of the deepest block."""
+"""The maximum nesting depth of configuration blocks.
+
+Blocks nested further are treated as being at this depth.
+"""
 _BEGINS = re.compile(
     r"(?:no )?(?:router|line|class-map|policy-map|route-map|(?:ip |mac |ipv6 )?access-list|ip route|vsx"
     r"|snmp-server|snmpv3|ntp|sntp|logging|username|aaa|radius|tacacs|spanning-tree mode|hostname|configure"
@@ -67,7 +76,7 @@ _SHORT = {
     "desc": "description",
     "shut": "shutdown",
 }
-"""Common abbreviations in typed commands."""
+"""Maps common abbreviations in typed commands to the full keywords."""
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -86,7 +95,10 @@ class Grammar:
 
 
 class _Position(Enum):
-    """The position of a line, where something other than its indentation determines it."""
+    """The position of a line relative to configuration blocks.
+
+    A prompt or an end-of-block marker can determine the position instead of the indentation.
+    """
 
     AS_INDENTED = auto()
     OUTSIDE = auto()
@@ -115,7 +127,8 @@ def read_each(
     device: Device,
     ledger: LineCoverage,
 ) -> None:
-    """Pass each statement to the first reader whose keywords it starts with.
+    """Pass each statement to the first handler in ``readers`` whose keywords match the start of the
+    statement.
 
     Interface, VLAN and LAG statements without a name are skipped.
     """
@@ -128,7 +141,10 @@ def read_each(
 
 
 def read_heading(ledger: LineCoverage, device: Device, pattern: re.Pattern[str]) -> None:
-    """Extract device details from comments, using the pattern's groups release, product and host."""
+    """Extract the software release, product name and host name from configuration comments.
+
+    ``pattern`` captures the values in the named groups ``release``, ``product`` and ``host``.
+    """
     for line in ledger.lines:
         found = pattern.match(line.text.strip())
         for name, value in found.groupdict().items() if found else ():
@@ -138,7 +154,10 @@ def read_heading(ledger: LineCoverage, device: Device, pattern: re.Pattern[str])
 
 
 def ignore(device: Device, one: Statement, ledger: LineCoverage) -> None:
-    """Ignore a statement and its children, whose keywords have a different meaning in this context."""
+    """Mark a statement and its children as having no influence.
+
+    This handler is for blocks in which familiar keywords have a different meaning.
+    """
     del device
     ledger.mark_irrelevant(one.line)
     for child in one.children:
@@ -146,7 +165,7 @@ def ignore(device: Device, one: Statement, ledger: LineCoverage) -> None:
 
 
 def sections(ledger: LineCoverage, grammar: Grammar) -> tuple[Statement, ...]:
-    """Parse the text and return its top-level statements with their children."""
+    """Parse a switch configuration and return its top-level statements with their nested statements."""
     rows = tuple(_rows(ledger, grammar))
     indents = {row.indent for row in rows if row.stands is _Position.AS_INDENTED}
     walk = _BlockBuilder(ledger=ledger, grammar=grammar, base=min(indents, default=0))
@@ -166,7 +185,7 @@ def sections(ledger: LineCoverage, grammar: Grammar) -> tuple[Statement, ...]:
 
 
 class _BlockBuilder:
-    """Assigns consecutive lines to their blocks."""
+    """Groups consecutive configuration lines into blocks."""
 
     def __init__(self, *, ledger: LineCoverage, grammar: Grammar, base: int) -> None:
         self.found: list[Statement] = []
@@ -176,7 +195,10 @@ class _BlockBuilder:
         self._above: list[tuple[int, Statement]] = []
 
     def end(self, row: _Row, *, is_flat: bool) -> None:
-        """Handle an ``exit`` or a ``!`` that ends a block. It is ignored if indented within a block."""
+        """Handle an ``exit`` or a ``!`` that ends a block.
+
+        Such a line is ignored if it is indented within a block.
+        """
         if is_flat or row.indent <= self._base:
             self._above.clear()
 
@@ -213,7 +235,7 @@ class _BlockBuilder:
         self._above.append((indent, statement))
 
     def _report_missing_header(self, line: Line) -> None:
-        """Record a line whose block header is missing from the text."""
+        """Record a configuration line that belongs to a block whose header line is missing from the input."""
         text = " ".join(line.text.split())
         self._ledger.record(line, text)
         if rule_for(Clause((), text)) is None:
@@ -228,7 +250,7 @@ def _statement(line: Line) -> Statement:
 
 
 def _expanded_text(statement: Statement) -> str:
-    """Return the text of a statement with its first keyword expanded."""
+    """Return the text of a statement, with an abbreviated first keyword written out in full."""
     return " ".join(("no", *statement.words) if statement.is_no else statement.words)
 
 
@@ -271,9 +293,10 @@ def _rows(ledger: LineCoverage, grammar: Grammar) -> Iterator[_Row]:
 
 
 def _typed(line: Line, base: int) -> _Row | None:
-    """Return the command typed at a prompt and its position, or None if the line has no prompt.
+    """Return the command that was typed at a CLI prompt, with its position relative to configuration blocks.
 
-    ``base`` is the indentation common to all lines, as in an email that quotes a session.
+    Return None if the line has no prompt. ``base`` is the indentation common to all lines, as in an email
+    that quotes a session.
     """
     text = line.text[base:]
     if (starred := _STARRED.match(text)) is not None:
@@ -309,7 +332,10 @@ def _is_output(command: str) -> bool:
 
 
 def _end_of_banner(lines: Sequence[Line], at: int, text: str) -> int:
-    """Return the index of the line that ends a banner, or of its first line if no later line does."""
+    """Return the index of the last line of a banner.
+
+    If no later line contains the closing delimiter, return the index of the banner's first line.
+    """
     mark = text[:2] if text.startswith("^C") else text[:1]
     if not mark or mark.isalnum() or mark in text[len(mark) :]:
         return at

@@ -1,8 +1,8 @@
-"""Recognises log lines, and the routine messages among them.
+"""Recognises log lines, and identifies the log messages that report normal operation.
 
-Journal lines carry no severity, and corosync logs a lost token at the same level as its start. A log line is
-therefore routine only if a rule here says so. The rules follow the sources of corosync, kronosnet,
-pve-cluster and pve-ha-manager.
+Journal lines carry no severity, and corosync logs a lost token at the same level as its own startup. A log
+line therefore counts as routine only if it matches a rule in this module. The rules are based on the source
+code of corosync, kronosnet, pve-cluster and pve-ha-manager.
 """
 
 from __future__ import annotations
@@ -104,7 +104,7 @@ def repetitions(text: str) -> int:
 
 
 def is_routine(text: str) -> bool:
-    """Return whether a specific rule shows that a log line reports normal operation."""
+    """Return whether a log line matches one of the known messages that report normal operation."""
     if len(text) > _MAX_LENGTH:
         return False
     if repeated := _REPEATED.search(text):

@@ -29,14 +29,17 @@ _TECHNICAL = re.compile(
     r"|quorate|status|state|down|lost|loss|drop\w*|block\w*|disabled|offline|inactive|timeout|faulty|not?)\b",
     re.IGNORECASE,
 )
-"""Text that suggests pasted output or a statement about the network."""
+"""Matches technical text, such as command output or a statement about the network.
+
+A line with such text is not treated as part of an email signature.
+"""
 
 
 def signature_lines(lines: Sequence[Line], unknown: Container[int]) -> Iterator[int]:
-    """Yield the numbers of the lines that form a sign-off and the signature below it.
+    """Yield the numbers of the lines that form the sign-off and signature of an email.
 
-    A signature starts with a name, and ends before the first line that could be anything else. ``unknown``
-    contains the numbers of the lines that no parser accepted.
+    A signature starts with a name, and ends before the first line that might not belong to a signature.
+    ``unknown`` contains the numbers of the lines that no parser accepted.
     """
     length: int | None = None
     for line in lines:
@@ -54,7 +57,7 @@ def signature_lines(lines: Sequence[Line], unknown: Container[int]) -> Iterator[
 
 
 def _continues_signature(text: str, length: int) -> bool:
-    """Return whether a line can follow the first ``length`` lines of a signature."""
+    """Return whether a line plausibly continues an email signature that has ``length`` lines so far."""
     if length >= _MAX_LINES or len(text) > _MAX_LENGTH or is_log_line(text) or is_alarming(text):
         return False
     if re.search(r"\b\d{1,3}(?:\.\d{1,3}){3}\b", text) or (length == 0 and not _NAME.fullmatch(text)):

@@ -1,8 +1,8 @@
-"""Finds the lines that may report a problem although no fact represents them.
+"""Find lines of pasted output that may report a problem that no parser has recorded.
 
-A parser accepts many lines of an output without extracting anything from them. ``find_symptom`` examines
-those lines. ``unknown_gaps`` examines the lines that no parser accepted: each matters unless a rule exempts
-it.
+A parser accepts many lines without extracting anything from them, and ``find_symptom`` examines those lines.
+``unknown_gaps`` examines the lines that no parser accepted, and treats each line as relevant unless a rule
+exempts it.
 """
 
 from __future__ import annotations
@@ -40,7 +40,10 @@ _HARMLESS = re.compile(
     r"\s*#|\s*!|-- (?:Logs begin|Journal begins|No entries|Boot \w+ --)|[=*-]{2,} [\w .:/-]+ [=*-]{2,}$"
     r"|\s*(?:Building configuration|Current configuration|Last login:)"
 )
-"""Comments, headings and the notes of journalctl and of a terminal session."""
+"""Matches lines that never indicate a problem.
+
+These are comments, headings, and informational messages from journalctl or a terminal session.
+"""
 _HARMLESS_COMMAND = re.compile(
     r"(?:sudo )?(?:hostname|uname|date|uptime|whoami|pveversion|lsb_release|cat /etc/(?:os-release|hostname)"
     r"|corosync -v|sh(?:ow?)? (?:ver|clock)\w*|display version)(?: |$)"
@@ -103,11 +106,17 @@ _UNSCANNED = frozenset(
     {*_FIREWALL_SECTIONS, "sysctl", "corosync-cmapctl", "crm_mon -X", "crm_mon", "JSON of bridge or ip"}
     | {"ssmping or asmping", "omping", "mcast listen", "ip link", "JSON of mctl or FRRouting"}
 )
-"""Outputs whose accepted lines contain words such as "error" in names, keys, headings or conclusions."""
+"""The output formats that are not scanned for words such as "error".
+
+In these formats, such words appear in names, keys, headings or conclusions and do not indicate a problem.
+"""
 
 
 def find_symptom(section: str, text: str) -> str:
-    """Return the problem that an accepted line of an output reports, or "" if it reports none."""
+    """Describe the problem that a recognised line of command output reports.
+
+    Return an empty string if the line reports no problem.
+    """
     if "log of " in section:
         return ""  # The log parsers account for each of their lines.
     for pattern, reason in _SYMPTOMS.get(section, ()):
@@ -127,7 +136,10 @@ def is_alarming(text: str) -> bool:
 
 
 def is_prose(text: str) -> bool:
-    """Return whether a line is a sentence from the message around the pasted output, and quotes no error."""
+    """Return whether a line is ordinary prose from the message that surrounds the pasted output.
+
+    A sentence that quotes an error does not count as prose.
+    """
     is_sentence = _SENTENCE.fullmatch(text) is not None and _PROSE.search(text) is not None
     return is_sentence and not is_alarming(text) and not is_log_line(text)
 
@@ -138,10 +150,12 @@ def is_harmless_command(command: str) -> bool:
 
 
 def unknown_gaps(lines: Iterable[Line], source: str, incidental: Container[int]) -> Iterator[Gap]:
-    """Yield a gap for each unknown line that may matter.
+    """Yield a ``Gap``, a note of input that the diagnosis cannot explain, for each unrecognised line that may
+    matter.
 
-    ``incidental`` contains the numbers of the lines that matter only if they report an error: further fields
-    of a recognised switch output, and the output of a harmless command.
+    ``incidental`` contains the numbers of the lines that are relevant only if they report an error. These
+    lines are additional fields of recognised switch output, and the output of commands unrelated to the
+    network.
     """
     for line in lines:
         at = Place(source=source, line=line.number)

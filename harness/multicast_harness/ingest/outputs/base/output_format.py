@@ -14,7 +14,9 @@ from multicast_harness.ingest.outputs.base.text import Line
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class Block:
-    """A block of related lines, with the host and command if a prompt identified them."""
+    """A block of related input lines, with the host name and command from the preceding prompt, if there is a
+    prompt.
+    """
 
     lines: tuple[Line, ...]
     source: str
@@ -24,9 +26,11 @@ class Block:
 
 @dataclass(slots=True, kw_only=True)
 class ParseContext:
-    """The state of parsing a block: the facts found and the numbers of the recognised lines.
+    """The state of parsing a block of command output: the facts found and the numbers of the recognised
+    lines.
 
-    ``name`` overrides the format's name if the block turns out to differ from what its first line suggested.
+    ``name`` overrides the name of the output format if the block turns out to have a different format than
+    its first line suggested.
     """
 
     block: Block
@@ -37,20 +41,21 @@ class ParseContext:
     gaps: list[Gap] = field(default_factory=list)
 
     def at(self, line: Line) -> Place:
-        """Mark a line as recognised and return its location."""
+        """Mark an input line as recognised by the parser, and return the line's source and number."""
         self.understood.add(line.number)
         return Place(source=self.block.source, line=line.number, verified=self.verified)
 
     def report(self, line: Line, reason: str, kind: GapKind = GapKind.UNEXPLAINED) -> None:
-        """Record that a line may indicate a problem that no fact represents."""
+        """Record that a line may indicate a problem that the parser cannot express as a fact."""
         self.gaps.append(Gap(kind=kind, reason=reason, at=self.at(line)))
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class OutputFormat:
-    """An output format, with the pattern that starts it and a parser that returns one sheet per tool run.
+    """A supported format of command output, with a pattern for its first line and a parser.
 
-    ``verified`` is False if no documentation of the format was found.
+    The parser returns one ``ParseContext`` for each run of the command. ``verified`` is False if no
+    documentation of the format was found.
     """
 
     name: str
@@ -58,7 +63,10 @@ class OutputFormat:
     read: Callable[[Block, bool], tuple[ParseContext, ...]]
     verified: bool = True
     holds: tuple[str, ...] = ()
-    """A prefilter for unanchored ``begins`` patterns: every matching line contains one of these strings."""
+    """Substrings for rejecting lines quickly when the ``begins`` pattern is not anchored.
+
+    Every line that matches the pattern contains at least one of these strings.
+    """
 
 
 def define_format(
@@ -70,10 +78,10 @@ def define_format(
     holds: tuple[str, ...] = (),
     each: bool = False,
 ) -> OutputFormat:
-    """Create a format whose parser fills one sheet per block.
+    """Create an output format whose parser populates one ``ParseContext`` per block of input.
 
-    Set ``each`` if an output's first line occurs only once per output. A repetition of that line then starts
-    another host's output, which gets a separate sheet.
+    Set ``each`` if the first line of the format occurs only once per run of the command. A repetition of that
+    line then starts the output of another host, which gets a separate ``ParseContext``.
     """
 
     def parse(block: Block, known: bool) -> tuple[ParseContext, ...]:
@@ -88,7 +96,10 @@ def define_format(
 
 
 def _outputs(block: Block) -> Iterator[Block]:
-    """Split a block at each line that resembles its first. The prompt applies only to the first part."""
+    """Split a block of command output at each line that resembles the block's first line.
+
+    The host and command from the prompt apply only to the first of the resulting blocks.
+    """
     kinds = [re.sub(r"\d.*", "", line.text.partition(":")[0].strip()) for line in block.lines]
     starts = [at for at, kind in enumerate(kinds) if kind == kinds[0]]
     for start, end in pairwise([*starts, len(kinds)]):
@@ -97,7 +108,10 @@ def _outputs(block: Block) -> Iterator[Block]:
 
 
 def build_prefilter(shapes: Iterable[OutputFormat]) -> Callable[[str], bool]:
-    """Return a fast prefilter that accepts every line that starts one of the formats, and few others."""
+    """Return a fast test for whether a line may be the first line of one of the given output formats.
+
+    The test has no false negatives and few false positives.
+    """
     known = tuple(shapes)
     patterns = (
         re.sub(r"\(\?P<\w+>", "(?:", output_format.begins.pattern)
@@ -114,7 +128,10 @@ ADDRESS = r"(?=[^\s,]{0,80}[.:])[^\s,]{2,80}"
 
 
 def vlan_of(interface: str) -> str:
-    """Return the VLAN of a router interface named like Vlan20, Vl20 or vlan.20, or an empty string."""
+    """Return the VLAN ID in a router interface name such as Vlan20, Vl20 or vlan.20.
+
+    Return an empty string if the name contains no VLAN ID.
+    """
     match = re.fullmatch(r"(?:Vlan|Vl|vlan|irb|ve)[. -]?0*(?P<vlan>[1-9]\d{0,3})", interface)
     return match["vlan"] if match else ""
 
@@ -128,7 +145,10 @@ def parse_float(text: str | None) -> float | None:
 
 
 def parse_int(text: str | None) -> int | None:
-    """Parse the integer at the start of the text. Return None if there is none."""
+    """Parse the integer at the start of a string.
+
+    Return None if the string does not start with an integer.
+    """
     match = re.match(r"\s*(\d{1,9})\b", text or "")
     return int(match[1]) if match is not None else None
 
@@ -138,7 +158,10 @@ _UNITS = {"d": 86400.0, "h": 3600.0, "m": 60.0, "s": 1.0}
 
 
 def parse_duration_s(text: str) -> float | None:
-    """Parse ``1h 23m 55s``, ``2min 5sec``, ``00:02:05`` or ``125`` into seconds. Return None otherwise."""
+    """Parse a duration such as ``1h 23m 55s``, ``2min 5sec``, ``00:02:05`` or ``125`` into seconds.
+
+    Return None if the format is not recognised.
+    """
     text = text.strip().replace("min", "m").replace("sec", "s")
     if re.fullmatch(r"\d{1,6}(?:\.\d{1,6})?", text):
         return float(text)

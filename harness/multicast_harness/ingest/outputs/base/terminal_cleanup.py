@@ -10,7 +10,10 @@ from __future__ import annotations
 import re
 
 _CSI = r"(?:\x1b\[|\x9b|\^\[\[)"
-"""The control sequence introducer in 7-bit and 8-bit form, and as ``cat -v`` and ``less`` display it."""
+"""Matches the ANSI control sequence introducer (CSI).
+
+The pattern covers the 7-bit and 8-bit forms, and the form that ``cat -v`` and ``less`` display.
+"""
 _HARMLESS = re.compile(
     rf"{_CSI}[0-9;:]*m"  # colours
     rf"|{_CSI}[0-?]*[ -/]*[@-BEFH-JL-OQ-Zahlnq-~]"  # all other sequences not emulated below
@@ -23,7 +26,7 @@ _MOVES = re.compile(
     r"|(?P<text>[^\x08\x1b\x9b^]+|.)"
 )
 _MAX_COLUMN = 4000
-"""The maximum cursor column. No line of a known format is wider."""
+"""The maximum cursor column when emulating a terminal. No known output format has wider lines."""
 _TO_ASCII = str.maketrans(
     {
         **dict.fromkeys("\xa0\u2002\u2003\u2007\u2009\u202f\u3000", " "),
@@ -35,7 +38,7 @@ _TO_ASCII = str.maketrans(
 _LONG_OPTION = re.compile(r"(?<!\S)[\u2013\u2014](?=[A-Za-z]{2})")
 _DASH = re.compile(r"[\u2010-\u2014\u2212]")
 _TAB = re.compile(r"(?<=\S)[ ]*\t\s*")
-"""A tab between columns, as in tables pasted from web pages and documents."""
+"""Matches a tab between columns, as in tables pasted from web pages and documents."""
 _PAGER = re.compile(
     r"^[ \t]*(?:"
     r"<-{2,4} ?more ?-{2,4}>"  # Cisco ASA
@@ -58,7 +61,7 @@ _MARKED = re.compile(r"^[ \t]*(?:[-`~\[{<(>]|lines \d)|[`\]}>]$", re.IGNORECASE)
 
 
 def displayed_lines(text: str) -> list[str]:
-    """Return the lines of a text as they were displayed, accepting any line endings.
+    """Split pasted text into lines as a terminal would have displayed them, accepting any line endings.
 
     A carriage return within a line starts a new line, unless a pager uses it to overwrite its prompt.
     """
@@ -92,7 +95,7 @@ def _clean_line(row: str) -> str:
 
 
 def _strip_markers(row: str) -> str:
-    """Remove a pager prompt or code block markers."""
+    """Remove a pager prompt or code block markers from a line of pasted text."""
     if (pager := _PAGER.match(row)) is not None:
         return row[pager.end() :]
     row = _FENCE.sub("", row)
@@ -135,9 +138,9 @@ def _erase(cells: list[str], at: int, which: int) -> None:
 
 
 def _strip_quote_markers(found: list[str]) -> list[str]:
-    """Remove quote markers, including nested ones.
+    """Remove email quote markers from the start of each line, including nested markers.
 
-    A leading bar counts as a marker only on consecutive lines that are not table rows.
+    A leading vertical bar counts as a marker only on consecutive lines that are not table rows.
     """
     barred = [row.startswith(("| ", "|\t")) and not row.endswith("|") for row in found]
     bare: list[str] = []

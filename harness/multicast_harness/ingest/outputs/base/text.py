@@ -32,9 +32,9 @@ _COMMAND_WITHOUT_PROMPT = re.compile(
     r"|mcast (?:omping|asmping|ssmping|mcfirst|listen) |(?:sh|show|display) (?:ip |ipv6 )?(?:igmp|mld)\b"
     r"|(?:ip|bridge) (?:-\S+ )*(?:maddr|mdb|fdb|link|addr|route)\b|cat /\S|nft list ).*)$"
 )
-"""A command line without a prompt, as often quoted in emails."""
+"""Matches a command line without a prompt, as often quoted in emails."""
 _ENVIRONMENT = re.compile(r"^\([\w. -]{1,40}\) (?=\S+@)")
-"""The prefix that Python virtual environments and conda add to a prompt."""
+"""Matches the prefix that Python virtual environments and conda add to a shell prompt."""
 _HEADING = re.compile(
     r"^[#=*\[<> -]*(?:(?:on|node|host|from|output of) )?(?P<host>[A-Za-z0-9][\w.-]*)[\]:>#=* -]*$",
     re.IGNORECASE,
@@ -45,9 +45,11 @@ _NO_HOST = re.compile(
     r"|results?|second|setup|summary|tcpdump|test|thanks|then|true|update|vlan|yes",
     re.IGNORECASE,
 )
-"""Words that often appear alone on a line, as a heading or as output, but are not host names."""
+"""Matches words that often appear alone on a line, as a heading or as output, but are not host names."""
 _NO_PROMPT = re.compile(r"^(?:\s|\d[^@]*$|$)")
-"""Rejects most non-prompt lines quickly, by their first character."""
+"""Matches lines whose first character shows that they are not prompts, so that most lines are rejected
+quickly.
+"""
 _MAX_PROMPT_LENGTH = 400
 
 
@@ -61,19 +63,21 @@ class Line:
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class Prompt:
-    """A prompt's host name and the command typed at it. Either may be empty."""
+    """The host name in a CLI prompt and the command typed at that prompt. Either field may be empty."""
 
     host: str
     command: str
 
 
 def numbered_lines(text: str) -> tuple[Line, ...]:
-    """Return the numbered lines of a text as they were displayed (see ``displayed_lines``)."""
+    """Split pasted text into numbered lines, as a terminal would have displayed them (see
+    ``displayed_lines``).
+    """
     return tuple(Line(number=number, text=row) for number, row in enumerate(displayed_lines(text), start=1))
 
 
 def parse_prompt(text: str) -> Prompt | None:
-    """Parse a shell or switch prompt at the start of a line. Return None if there is none."""
+    """Parse a shell or switch prompt at the start of a line. Return None if the line has no prompt."""
     if len(text) > _MAX_PROMPT_LENGTH or _NO_PROMPT.match(text) is not None:
         return None
     text = _ENVIRONMENT.sub("", text)

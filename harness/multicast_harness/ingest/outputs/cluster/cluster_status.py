@@ -29,7 +29,10 @@ _NODE = re.compile(
 
 
 def _quorum(sheet: ParseContext) -> None:
-    """Parse titled key/value sections and the member table, where a quorum device has node ID 0."""
+    """Parse the output of ``corosync-quorumtool``: sections of key/value lines, and the member table.
+
+    A quorum device appears in the member table with node ID 0.
+    """
     values: dict[str, str] = {}
     members: list[str] = []
     first: Line | None = None
@@ -76,7 +79,10 @@ _CMAN = r"^Version: [56]\.\d\.\d$|^Protocol version: \d|^Cluster Member: (?:Yes|
 
 
 def _cman(sheet: ParseContext) -> None:
-    """Parse key/value lines. Without quorum, "Activity blocked" follows the number of votes."""
+    """Parse the key/value lines of ``cman_tool status``.
+
+    If the cluster has no quorum, "Activity blocked" follows the number of votes.
+    """
     values: dict[str, str] = {}
     for line in sheet.block.lines:
         if pair := _PAIR.match(line.text.replace("_votes:", " votes:")):
@@ -114,7 +120,10 @@ _CMAN_NODE = re.compile(
 
 
 def _cman_nodes(sheet: ParseContext) -> None:
-    """Parse the node table. Nodes are members (M) or dead (X), and a quorum disk appears as its device."""
+    """Parse the table printed by ``cman_tool nodes``.
+
+    Nodes are members (M) or dead (X), and a quorum disk is listed under its device path.
+    """
     states: dict[str, str] = {}
     for line in sheet.block.lines:
         if node := _CMAN_NODE.match(line.text):
@@ -161,7 +170,10 @@ _PACEMAKER_REST = re.compile(
 
 
 def _pacemaker(sheet: ParseContext) -> None:
-    """Parse node states from lists and per-node lines. Only per-node lines show that a node is unclean."""
+    """Parse the node states in Pacemaker's status output, from both node lists and per-node lines.
+
+    Only the per-node lines show whether a node is unclean.
+    """
     states: dict[str, bool] = {}
     quorate: bool | None = None
     configured: int | None = None
@@ -247,7 +259,7 @@ _OF_NODE = re.compile(
 
 
 def _links(sheet: ParseContext) -> None:
-    """Parse the fault status of corosync 2 rings and the per-node connectivity of corosync 3 links."""
+    """Parse ``corosync-cfgtool`` output: ring faults in corosync 2, or per-node link status in corosync 3."""
     links: list[ClusterLink] = []
     for line in sheet.block.lines:
         if begun := _LINK.match(line.text):
@@ -280,7 +292,7 @@ _ADDRESSES = re.compile(r"r\((?P<ring>\d)\) ip\((?P<address>[^()]*)\)")
 
 
 def _keys(sheet: ParseContext) -> None:
-    """Parse key/value lines for each known node's ring addresses and whether it has left."""
+    """Parse ``corosync-cmapctl`` output to find each node's ring addresses and whether the node has left."""
     addresses: dict[str, str] = {}
     left: set[str] = set()
     first: Line | None = None

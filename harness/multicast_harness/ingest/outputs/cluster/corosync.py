@@ -1,7 +1,7 @@
-"""The logs of corosync and of the cluster services that depend on it.
+"""Parser for the logs of corosync and of the cluster services that depend on corosync.
 
-The messages are those of corosync 1.4 to 3.1, with the prefix of the journal, syslog or corosync itself.
-A line that is neither a known event nor a routine message is reported as unexplained.
+It recognises the messages of corosync 1.4 to 3.1, with a journal, syslog or corosync prefix. A line that is
+neither a known event nor a routine message is reported as unexplained.
 """
 
 from __future__ import annotations
@@ -42,7 +42,7 @@ _LOGGED = (
     r"|\b(?:debug|info|notice|warning|error|crit) +\[(?:TOTEM|MAIN|QUORUM|KNET|SERV|QB|CFG|CPG|VOTEQ|WD) *\] "
     r"|Totem is unable to form a cluster|A processor failed, forming new|Token has not been received in \d"
 )
-"""Matches a program or subsystem name, or a message that only corosync prints."""
+"""Matches a cluster log line by its program or subsystem name, or by a message that only corosync prints."""
 _IN_A_LOG = (
     *("corosync", "pmxcfs", "pve-ha-", "watchdog-mux", "[TOTEM", "[MAIN", "[QUORUM", "[KNET"),
     *("[SERV", "[QB", "[CFG", "[CPG", "[VOTEQ", "[WD"),
@@ -57,16 +57,25 @@ _LEFT = re.compile(r"(?:Members(?: joined:[ \d]*)? left|Sync left\[\d+\]):(?P<no
 
 
 class _Peers:
-    """Tracks the other nodes, to distinguish a start or a planned shutdown from a failure."""
+    """Tracks the state of the peer nodes in a corosync log.
+
+    The state is used to distinguish a node's startup or planned shutdown from a failure.
+    """
 
     def __init__(self) -> None:
         self._shut_down: set[str] = set()
         self._link_lost: set[str] = set()
         self.unreachable: dict[str, Line] = {}
-        """Nodes that have had no link so far. kronosnet logs this for every node when it starts."""
+        """Maps each peer node that has not yet had a working link to the log line that reports the missing
+        link.
+
+        At startup, kronosnet logs such a line for every node.
+        """
 
     def accounts_for(self, line: Line) -> bool:
-        """Process a log line, and return whether a node's start or planned shutdown explains it."""
+        """Process a log line, and return whether the line is explained by a node's startup or planned
+        shutdown.
+        """
         text = line.text
         if match := _SHUT_DOWN.search(text):
             self._shut_down.add(match["node"])

@@ -1,8 +1,9 @@
-"""Parser for firewall logs, in which each line describes a packet and has the logging rule's prefix.
+"""Parser for firewall logs, in which each line describes one packet.
 
 The format follows Linux's nf_log_syslog.c, which is used by iptables' LOG, nft's ``log``, ufw, firewalld and
-shorewall. Proxmox VE and ulogd use nearly the same format. The prefix is free text. A packet counts as
-accepted if the prefix suggests so, and otherwise as dropped, which is the usual reason for logging.
+shorewall. Proxmox VE and ulogd use nearly the same format. Each line includes the log prefix of the rule,
+which is free text. A packet counts as accepted if the prefix suggests acceptance. Otherwise it counts as
+dropped, because drops are the usual reason for logging.
 """
 
 from __future__ import annotations
@@ -26,7 +27,7 @@ _MLD_TYPES = frozenset({"130", "131", "132", "143"})
 _TYPE = re.compile(r"\bTYPE=(\d+)")
 _ROUTING_PROTOCOLS = frozenset({"112", "VRRP", "103", "PIM", "89", "OSPF"})
 _CLUSTER_PORT = re.compile(r"\bDPT=(?:540[3-9]|541[0-2]|4789|8472)\b")
-"""The ports of corosync-qnetd, corosync and VXLAN."""
+"""Matches a firewall log entry whose destination port belongs to corosync-qnetd, corosync or VXLAN."""
 _OUTBOUND = {Filtered.IGMP: Filtered.REPORTS, Filtered.MULTICAST: Filtered.SENT}
 _DISCOVERY_GROUPS = frozenset(
     {"224.0.0.251", "224.0.0.252", "239.255.255.250", "ff02::fb", "ff02::c", "ff02::1:3"}
@@ -36,7 +37,7 @@ _DISCOVERY_GROUPS = frozenset(
 
 @dataclass(slots=True, kw_only=True)
 class _LoggedPackets:
-    """The logged packets of one kind on one interface."""
+    """A count of the packets of one traffic type that a firewall logged on one interface."""
 
     line: Line
     host: str
@@ -78,7 +79,10 @@ def _log(sheet: ParseContext) -> None:
 
 
 def _classify(match: re.Match[str]) -> tuple[Family, Filtered] | None:
-    """Classify a packet. Return None if it is irrelevant to a cluster's multicast."""
+    """Return the protocol family and traffic type of a logged packet.
+
+    Return None if the packet is irrelevant to a cluster's multicast traffic.
+    """
     protocol = match["protocol"].upper()
     if protocol in {"2", "IGMP"}:
         return Family.IGMP, Filtered.IGMP
@@ -95,7 +99,10 @@ def _classify(match: re.Match[str]) -> tuple[Family, Filtered] | None:
 
 
 def _prefix(before: str) -> tuple[str, str]:
-    """Return the host name of a journal line and the prefix of the logging rule."""
+    """Return the host name and the firewall rule's log prefix from the start of a log line.
+
+    The host name is empty unless the line is in journal format.
+    """
     journal = _JOURNAL.match(before)
     if journal is None:
         return "", _UPTIME.sub("", before).strip()

@@ -1,8 +1,9 @@
 """Parsers for the output of ``iptables-save``, ``iptables -S``, ``iptables -L`` and ``nft list ruleset``.
 
-The rules are evaluated as the kernel would for three incoming packets: a query, the first datagram to a group
-in corosync's range, and an omping datagram. If the rules distinguish interfaces or sources, each is tried. An
-unsupported match makes only the effect of its own rule uncertain.
+The rules are evaluated as the kernel would evaluate them for three incoming packets: a membership query, the
+first datagram to a group in corosync's range, and an omping datagram. If the rules distinguish between
+interfaces or sources, each interface and source is tried. An unsupported match makes only the effect of its
+own rule uncertain.
 """
 
 from __future__ import annotations
@@ -54,7 +55,7 @@ _DATAGRAM = Packet(
 _PROBE = replace(
     _DATAGRAM, destination=IPv4Address("232.43.211.234"), source_port=4321, destination_port=4321, size=97
 )
-"""omping's default group and port."""
+"""A sample datagram to omping's default group and port, for evaluating firewall rules."""
 _PACKETS = {
     Family.IGMP: ((_QUERY, Filtered.IGMP), (_DATAGRAM, Filtered.MULTICAST), (_PROBE, Filtered.PROBE)),
     Family.MLD: (
@@ -74,7 +75,10 @@ _SENT = {
 _SAVED = re.compile(r"^(?:\*\w+|:\S+ \S+.*|COMMIT|#.*|(?:\[\d+:\d+\] )?-[APNI] \S+.*)$")
 _OF_IPV6 = re.compile(r"ip6tables|icmpv6|ipv6-icmp|icmp6|::/\d|(?:^| )[0-9a-f]{0,4}::")
 _MAX_ORIGINS = 6
-"""The maximum number of interfaces, and of networks, to try. Cluster rules name only a few."""
+"""The maximum number of interfaces, and of source networks, for which firewall rules are evaluated.
+
+The rules on a cluster node usually name only a few of each.
+"""
 _FORWARD_DROP = re.compile(r"^(?:-P |:)FORWARD DROP|-A FORWARD .*-[jg] (?!ACCEPT|LOG|RETURN)")
 _DROP = re.compile(r"-j (?:DROP|REJECT)\b|\b(?:drop|reject)\b")
 _OTHER_CLUSTER_TRAFFIC = re.compile(
@@ -89,7 +93,11 @@ _NO_INTERFACES = "iptables -L does not show interface matches without -v"
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class _PacketOrigin:
-    """A packet origin: its interface and network patterns, and a representative interface and source."""
+    """A combination of incoming interface and source network for which firewall rules are evaluated.
+
+    ``name`` and ``network`` are the patterns from the rules. ``interface`` and ``source`` are sample values
+    that match them.
+    """
 
     name: str
     network: str
@@ -137,7 +145,7 @@ def _nft(sheet: ParseContext) -> None:
 
 
 def _report_other_hooks(sheet: ParseContext, lines: Sequence[Line]) -> None:
-    """Report the nftables rules that drop packets in hooks that are not evaluated."""
+    """Report the nftables rules that drop packets in netfilter hooks that the harness does not evaluate."""
     family = hook = ""
     for line in lines:
         if line.text.startswith("table "):
@@ -189,7 +197,10 @@ def _evaluate(
 def _evaluate_outgoing(
     sheet: ParseContext, written: Sequence[RuleLine], ruleset: Ruleset, family: Family
 ) -> None:
-    """Add facts for traffic that is blocked on every outgoing interface, whichever the cluster uses."""
+    """Add a fact for each traffic type that the firewall blocks on every outgoing interface.
+
+    Such traffic is blocked regardless of which interface the cluster uses.
+    """
     named, _ = matched_interfaces_and_sources(ruleset, 4 if family is Family.IGMP else 6, Direction.OUT)
     interfaces = ["other0", *(name.replace("*", "0") for name in named if name not in {"", "lo", "*"})]
     for packet, traffic in _SENT[family]:
@@ -247,7 +258,9 @@ def _filter(
 
 
 def _simplify_origins(origins: tuple[Origin, ...]) -> tuple[Origin, ...]:
-    """Remove interfaces or networks that do not affect the outcome."""
+    """Merge firewall results that differ only in an incoming interface or source network that has
+    no effect.
+    """
     by_place = {(origin.interface, origin.network): origin.drops for origin in origins}
     if all(by_place["", origin.network] == origin.drops for origin in origins):
         origins = tuple(origin for origin in origins if not origin.interface)
@@ -274,7 +287,7 @@ def _packet_origins(ruleset: Ruleset, version: int) -> list[_PacketOrigin]:
 
 
 def _networks(ranges: Iterable[tuple[int, int]], version: int) -> Iterable[Network]:
-    """Yield the networks in the source ranges that can contain unicast neighbours."""
+    """Yield the IP networks within the given source address ranges that can contain unicast hosts."""
     kind = IPv4Address if version == 4 else IPv6Address
     for low, high in ranges:
         for network in summarize_address_range(kind(low), kind(high)):
@@ -287,7 +300,7 @@ def _networks(ranges: Iterable[tuple[int, int]], version: int) -> Iterable[Netwo
 
 
 def _address_outside(networks: Sequence[Network], version: int) -> IPv4Address | IPv6Address:
-    """Return a plausible neighbour address outside the given networks."""
+    """Return a plausible address for a neighbouring host that lies outside all of the given networks."""
     usual = (
         ("10.0.0.2", "192.168.0.2", "172.16.0.2", "198.51.100.2") if version == 4 else ("fe80::2", "fd00::2")
     )
@@ -299,7 +312,7 @@ def _address_outside(networks: Sequence[Network], version: int) -> IPv4Address |
 
 
 def _address_inside(network: Network, others: Sequence[Network]) -> IPv4Address | IPv6Address:
-    """Return an address in a network, avoiding any more specific networks if possible."""
+    """Return an address in a network, avoiding the more specific networks in ``others`` if possible."""
     narrower = [other for other in others if other.prefixlen > network.prefixlen]
     several = network.num_addresses > 2
     first = network.network_address + 1 if several else network.network_address
@@ -310,7 +323,10 @@ def _address_inside(network: Network, others: Sequence[Network]) -> IPv4Address 
 
 
 def _line_of(words: str, written: Sequence[RuleLine], chain: str = "INPUT") -> Line:
-    """Return the line of the deciding rule or, failing that, of the chain's policy."""
+    """Return the input line of the firewall rule that determined a verdict.
+
+    If that rule is not found, return the line that sets the chain's policy.
+    """
     own = (rule.line for rule in written if rule.text.strip() and rule.text.strip() in words)
     policy = (
         rule.line for rule in written if re.search(rf"policy drop|^-P {chain} DROP|^:{chain} DROP", rule.text)

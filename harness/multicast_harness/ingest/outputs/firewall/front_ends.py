@@ -1,7 +1,8 @@
-"""Parsers for the firewall front ends ``firewall-cmd --list-all`` and ``ufw status``.
+"""Parsers for the status of the firewall front ends firewalld and ufw.
 
-Neither accepts IGMP by default. The zones of firewalld(5) reject everything that is not listed, and the only
-multicast that ufw's before.rules accept is mDNS and UPnP.
+The commands are ``firewall-cmd --list-all`` and ``ufw status``. Neither front end accepts IGMP by default.
+The zones of firewalld(5) reject everything that is not listed, and ufw's before.rules accept no multicast
+except mDNS and UPnP.
 """
 
 from __future__ import annotations
@@ -22,7 +23,10 @@ _PORTS = re.compile(r"\b(?P<low>\d{1,5})(?:[-:](?P<high>\d{1,5}))?/udp\b")
 
 
 def _zones(sheet: ParseContext) -> None:
-    """Parse each zone's name and the entries below it. Rich rules continue on separate lines."""
+    """Parse the firewalld zones in ``firewall-cmd --list-all`` output.
+
+    Rich rules continue on separate lines.
+    """
     zones: list[tuple[str, Line, dict[str, str]]] = []
     key = ""
     for line in sheet.block.lines:
@@ -94,7 +98,7 @@ _ROW = re.compile(
 
 
 def _ufw(sheet: ParseContext) -> None:
-    """Parse the rule table. Packets that match no rule get the default policy."""
+    """Parse the rule table of ``ufw status``. Packets that match no rule get the default policy."""
     first, policy = sheet.block.lines[0], "deny"
     rows: list[re.Match[str]] = []
     for line in sheet.block.lines:

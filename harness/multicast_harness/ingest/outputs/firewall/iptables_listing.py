@@ -1,9 +1,9 @@
-"""Conversion of ``iptables -L`` and ``ip6tables -L`` listings to the rule syntax of ``iptables -S``.
+"""Convert ``iptables -L`` and ``ip6tables -L`` listings to the rule syntax of ``iptables -S``.
 
 The options -v, -n and --line-numbers are supported. Columns and keywords follow iptables 1.8
-(iptables/nft-shared.c and the ``print`` functions in extensions/). Unknown keywords become matches with an
-unknown result. So does the interface of an ACCEPT rule without visible conditions, because only -v shows
-interfaces and the first such rule is often for lo.
+(iptables/nft-shared.c and the ``print`` functions in extensions/). An unknown keyword becomes a match that
+cannot be evaluated. An ACCEPT rule without visible conditions is assumed to match an unknown interface,
+because only -v shows interfaces and the first such rule often applies only to the loopback interface.
 """
 
 from __future__ import annotations
@@ -39,7 +39,10 @@ _MULTICAST = {
     "0.0.0.0/0": "",
     "::/0": "",
 }
-"""Well-known names printed in place of addresses without -n. They do not depend on a site's DNS zones."""
+"""Maps the well-known names that ``iptables -L`` prints without -n to their addresses.
+
+These names do not depend on a site's DNS zones.
+"""
 _VALUED = {
     "ctstate": ("-m conntrack", "--ctstate"),
     "state": ("-m state", "--state"),
@@ -59,7 +62,10 @@ class RuleLine:
 
 
 def convert_listing(lines: Sequence[Line], command: str) -> tuple[list[RuleLine], bool]:
-    """Return the rules of a listing, and whether it may hide a relevant interface condition."""
+    """Convert ``iptables -L`` output to rules in ``iptables -S`` syntax.
+
+    Also return whether the listing may be hiding a relevant interface condition.
+    """
     written: list[RuleLine] = []
     table = re.search(r"(?:-t|--table) ?(\w+)", command)
     if table and lines:
@@ -80,7 +86,7 @@ def convert_listing(lines: Sequence[Line], command: str) -> tuple[list[RuleLine]
 
 
 def _strip_counters(text: str, counts: int) -> str:
-    """Strip the numeric columns before a rule's target."""
+    """Strip the numeric columns that precede the target in a line of ``iptables -L`` output."""
     for _ in range(counts):
         text = _COUNTS.sub("", text, count=1)
     return text.lstrip()
@@ -119,7 +125,10 @@ def _address(option: str, words: list[str]) -> list[str]:
 
 
 def _matches(text: str) -> tuple[list[str], bool]:
-    """Convert the text after the addresses to options, and return whether the rule is a ``[goto]``."""
+    """Convert the text after the address columns of an ``iptables -L`` rule to command-line options.
+
+    Also return whether the rule is marked ``[goto]``.
+    """
     text = re.sub(r"/\* .*? \*/", "", text)
     goes = "[goto]" in text
     # Target options end the line. They start with the target's name, or "reject-with" for REJECT.
@@ -132,7 +141,10 @@ def _matches(text: str) -> tuple[list[str], bool]:
 
 
 def _match(words: list[str]) -> str:
-    """Consume the tokens of one match and return its options. An unknown match consumes the whole line."""
+    """Consume the tokens of one iptables match, and return the equivalent command-line options.
+
+    An unknown match consumes the rest of the line.
+    """
     word = words.pop(0)
     negated = word == "!" and bool(words)
     word = words.pop(0) if negated else word
@@ -171,7 +183,10 @@ def _addrtype(words: list[str]) -> str:
 
 
 def _unknown_match(word: str, words: list[str]) -> str:
-    """Convert an unknown match, consuming the rest of the line."""
+    """Convert an unrecognised match in ``iptables -L`` output to ``iptables -S`` syntax.
+
+    The match consumes the rest of the line.
+    """
     text = " ".join((word, *words))
     words.clear()
     return (

@@ -28,7 +28,10 @@ _IFCONFIG_DETAIL = re.compile(r"^\s*inet (?:addr:)?(?P<address>[\d.]+) .*?(?:net
 
 
 def addresses_in(text: str) -> Iterator[str]:
-    """Yield the relevant addresses that follow ``inet`` or ``inet6``, including their prefix lengths."""
+    """Yield the addresses that follow ``inet`` or ``inet6`` in the text, including their prefix lengths.
+
+    IPv6 link-local addresses and loopback addresses are skipped.
+    """
     for match in _INET.finditer(text):
         if _is_relevant(match["address"]):
             yield match["address"]

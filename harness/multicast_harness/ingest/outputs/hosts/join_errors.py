@@ -21,7 +21,10 @@ _GROUP = re.compile(
 
 
 def _log(sheet: ParseContext) -> None:
-    """Add one fact per group. Lines that name no group are counted together."""
+    """Parse a log for failed multicast joins, and record one fact for each group that a host failed to join.
+
+    Log lines that name no group are counted together.
+    """
     found: dict[tuple[str, str], list[Line]] = {}
     for line in sheet.block.lines:
         if _REFUSED.search(line.text):

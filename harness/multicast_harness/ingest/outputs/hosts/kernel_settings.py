@@ -27,7 +27,10 @@ _BRIDGE = re.compile(
 
 
 def _bridges(sheet: ParseContext) -> None:
-    """Parse the sysfs files of bridges. Snooping counts as enabled unless it is shown as disabled."""
+    """Parse the settings of Linux bridges from a listing of their sysfs files.
+
+    Snooping is assumed to be enabled unless the listing shows that it is disabled.
+    """
     bridges: dict[str, tuple[Line, dict[str, str]]] = {}
     for line in sheet.block.lines:
         if match := _BRIDGE.match(line.text):

@@ -33,12 +33,15 @@ _MDB = re.compile(
 _VID = re.compile(r"\bvid (\d+)")
 _ROUTERS = re.compile(r"^\s*router ports on (?P<dev>\S+?):(?P<ports>.*)$")
 _TIMER_OR_KIND = re.compile(r"^(?:\d+\.\d+|temp|permanent)$")
-"""The tokens that follow each router port with -s."""
+"""Matches the timer and entry type that ``bridge -s mdb`` prints after each router port."""
 _LINK = re.compile(r"^\d+: (?P<name>[^\s:@]+)(?:@\S+)?: <[A-Z0-9_,-]*>(?P<rest>.*)$")
 _MTU = re.compile(r"\bmtu (\d{1,9})\b")
 _MASTER = re.compile(r"\bmaster (\S+)")
 _BRIDGE = re.compile(r"(?:vm)?br[\d-]")
-"""Common bridge names. Without -d, only the name distinguishes a bridge from a bond."""
+"""Matches common Linux bridge names.
+
+In the output of ``ip link`` without -d, only the name distinguishes a bridge from a bond.
+"""
 _OF_BRIDGE = re.compile(r" bridge_slave | master \S+ state [a-z]+ priority ")
 """Identifies a bridge port in the details of ``ip -d link`` or in the output of ``bridge link``."""
 _VXLAN = re.compile(r"\bvxlan id \d+ .*?\bgroup6? (?P<group>\S+)(?: .*?\bdev (?P<via>\S+))?")
@@ -88,7 +91,10 @@ def _named(sheet: ParseContext, dev: str) -> str:
 
 
 def _links(sheet: ParseContext) -> None:
-    """Parse each interface with its continuation lines, including lines wrapped by a mail client."""
+    """Parse each interface in ``ip link`` output together with its continuation lines.
+
+    Lines that a mail client has wrapped also count as continuation lines.
+    """
     begun: list[tuple[str, Line, list[str]]] = []
     for line in sheet.block.lines:
         if match := _LINK.match(line.text):
@@ -198,7 +204,10 @@ def _log(sheet: ParseContext) -> None:
 
 
 def read_json(sheet: ParseContext) -> bool:
-    """Parse the JSON output of ``bridge -j mdb`` or ``ip -j link``. Return False if it is neither."""
+    """Parse the JSON output of ``bridge -j mdb`` or ``ip -j link``.
+
+    Return False if the input is anything else.
+    """
     try:
         data = json.loads("\n".join(line.text for line in sheet.block.lines))
     except (ValueError, RecursionError):

@@ -1,7 +1,7 @@
 """Parser for the forwarding tables of VXLAN interfaces, as printed by ``bridge fdb`` in iproute2 6.1.
 
-The entry for 00:00:00:00:00:00 is the destination of unknown and broadcast frames. If it is a group, all
-flooded cluster traffic depends on multicast in the underlay network.
+The entry for 00:00:00:00:00:00 gives the destination of unknown and broadcast frames. If that destination is
+a multicast group, all flooded cluster traffic depends on multicast in the underlay network.
 """
 
 from __future__ import annotations

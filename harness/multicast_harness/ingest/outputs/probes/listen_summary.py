@@ -21,7 +21,7 @@ from multicast_harness.ingest.outputs.base.output_format import ParseContext, de
 from multicast_harness.ingest.outputs.base.text import Line
 
 _QUERY_INTERVAL_S = 125.0
-"""RFC 9776 section 8.2."""
+"""The default IGMP query interval, in seconds (RFC 9776 section 8.2)."""
 _NETWORK = r"(?P<family>IGMP|MLD)(?: in VLAN (?P<vlan>[\d.]+))?"
 _NOBODY = re.compile(rf"^{_NETWORK}: no querier (?:seen|heard) for (?P<for>[\d.]+) s")
 _QUERIER = re.compile(
@@ -97,14 +97,14 @@ def _summary(sheet: ParseContext) -> None:
 
 
 def _note_loser(sheet: ParseContext, address: str, more: int) -> None:
-    """Record that a previously parsed querier kept querying after losing the election."""
+    """Record that a querier listed earlier in the output kept sending queries after losing the election."""
     for index, fact in enumerate(sheet.facts):
         if isinstance(fact, QuerierSeen) and fact.address == address:
             sheet.facts[index] = replace(fact, after_losing=more)
 
 
 def _stream(sheet: ParseContext, line: Line, interface: str, *, flooded: bool) -> None:
-    """Parse a data line for a joined or flooded group."""
+    """Parse a line of the ``mcast listen`` summary that counts the datagrams of a joined or flooded group."""
     match = _STREAM.match(line.text)
     if match is None:
         return

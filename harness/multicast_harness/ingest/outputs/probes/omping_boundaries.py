@@ -1,8 +1,9 @@
-"""Detection of the boundaries between consecutive omping outputs, based on their layout.
+"""Find the boundaries between the omping outputs of different nodes in pasted text.
 
-omping lists its peers but not itself, and prints the summaries of all peers together. A summary after a gap
-therefore belongs to another node, as do replies from different peers. Outputs without gaps are split by their
-number of peers, which is two in a three-node cluster.
+omping lists its peers but not the local node, and prints the summaries of all peers together. A summary after
+a blank line or title therefore belongs to another node, as do replies from a different set of peers. Text
+without such separators is split according to the number of peers per node, which is two in a three-node
+cluster.
 """
 
 from __future__ import annotations
@@ -21,7 +22,10 @@ _OF_PEER = re.compile(
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class _PeerLine:
-    """A line about a peer. ``ended`` marks a summary line, and ``first`` the peer's first summary line."""
+    """A line of omping output that refers to one peer.
+
+    ``ended`` is true for a summary line, and ``first`` is true for the peer's first summary line.
+    """
 
     number: int
     peer: str
@@ -30,9 +34,9 @@ class _PeerLine:
 
 
 def find_output_starts(lines: Sequence[Line], asked: int) -> frozenset[int]:
-    """Return the line numbers at which a new output begins.
+    """Return the line numbers at which the omping output of another node begins.
 
-    ``asked`` is the number of peers per output, or 0 if unknown.
+    ``asked`` is the number of peers in each node's output, or 0 if that number is unknown.
     """
     found: set[int] = set()
     peers: set[str] = set()
@@ -49,7 +53,10 @@ def find_output_starts(lines: Sequence[Line], asked: int) -> frozenset[int]:
 
 
 def _chunks(lines: Sequence[Line]) -> Iterator[list[_PeerLine]]:
-    """Split after summaries, and at blank lines and titles unless one occurs inside a summary."""
+    """Split omping output into chunks that each come from a single node.
+
+    A chunk ends after a summary, and at any blank line or title that is not inside a summary.
+    """
     gaps = {line.number for before, line in pairwise(lines) if not before.text or before.text.endswith(":")}
     matches = [(line, match) for line in lines if (match := _OF_PEER.match(line.text))]
     if any(match["ended"] and match["cast"] != "uni" and line.number in gaps for line, match in matches):
@@ -67,7 +74,11 @@ def _chunks(lines: Sequence[Line]) -> Iterator[list[_PeerLine]]:
 
 
 def _repeated(summary: Sequence[_PeerLine], peer_count: int) -> set[int]:
-    """Return the line numbers at which each node's output begins in a block of adjacent summaries."""
+    """Find the boundaries between the outputs of different nodes in a block of consecutive omping summaries.
+
+    Return the line number at which each output after the first begins, or an empty set if the block cannot be
+    split.
+    """
     names = [item.peer for item in summary]
     all_nodes = set(names)
     count = len(all_nodes)

@@ -14,7 +14,7 @@ _BETWEEN = re.compile(r"^(?:\d+ bytes from |From |ping: |--- |rtt |\^C|pipe )", 
 
 
 def _pings(sheet: ParseContext) -> None:
-    """Parse one or more consecutive runs, each ending with its statistics."""
+    """Parse one or more consecutive ``ping`` runs, each of which ends with a statistics summary."""
     begun: tuple[Line, str, int] | None = None
     for line in sheet.block.lines:
         if match := re.match(_BEGINS, line.text):

@@ -18,14 +18,17 @@ _MS = 1000.0
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class WaitingForPeer:
-    """omping has started waiting for this peer."""
+    """An event for omping's message that it is waiting for a response from a peer."""
 
     peer: str
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class JoinEvent:
-    """A group was joined. ``source`` is None for any source, and ``peer`` is empty if none is printed."""
+    """An event for a probe tool's message that it has joined a group.
+
+    ``source`` is None for an any-source join. ``peer`` is empty if the message names no peer.
+    """
 
     group: str
     source: str | None = None
@@ -42,7 +45,11 @@ class PingStarted:
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class ParsedReply:
-    """A reply, with its UDP payload ``size`` in bytes and round-trip ``time_s``. None means not printed."""
+    """A reply that a probe tool received, with the UDP payload ``size`` in bytes and the round-trip
+    ``time_s``.
+
+    A field is None if the tool did not print the value.
+    """
 
     peer: str
     cast: Cast
@@ -76,14 +83,17 @@ class ParsedStatistics:
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class NoResponse:
-    """omping never received a response from this peer."""
+    """An event for omping's message that it never received a response from a peer."""
 
     peer: str
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class PeerStopped:
-    """omping stopped sending requests to this peer. ``reason`` is its message."""
+    """An event for omping's message that it stopped sending requests to a peer.
+
+    ``reason`` is the message text.
+    """
 
     peer: str
     reason: str
@@ -134,7 +144,7 @@ class OmpingParser:
     __slots__ = ()
 
     def feed(self, line: str) -> tuple[ProbeEvent, ...]:
-        """Parse a line and return at most one event."""
+        """Parse a line of omping output and return at most one event."""
         match = _OMPING.match(line)
         if match is None:
             return ()
@@ -142,7 +152,9 @@ class OmpingParser:
         return () if event is None else (event,)
 
     def close(self) -> tuple[ProbeEvent, ...]:
-        """Return no events, because this parser does not buffer any."""
+        """Finish parsing and return an empty tuple of remaining events, because this parser
+        buffers nothing.
+        """
         return ()
 
 
@@ -229,13 +241,16 @@ class SsmpingParser:
         self._pending: ParsedStatistics | None = None
 
     def feed(self, line: str) -> tuple[ProbeEvent, ...]:
-        """Parse a line and return its events, including any statistics that it completes."""
+        """Parse a line of ssmping or asmping output and return the resulting events.
+
+        If the line ends a multi-line statistics block, the result includes the statistics event.
+        """
         if self._pending is not None and (match := _S_RTT.match(line)):
             return (self._completed(_round_trip_times(match["rtt"])),)
         return (*self.close(), *self._other(line))
 
     def close(self) -> tuple[ProbeEvent, ...]:
-        """Return pending statistics whose round-trip line is missing."""
+        """Return the buffered statistics event, if any, without waiting for its line of round-trip times."""
         if self._pending is None:
             return ()
         return (self._completed((None, None, None, None)),)
@@ -304,7 +319,10 @@ def _ssmping_answer(match: re.Match[str]) -> ParsedReply:
 
 
 class McFirstParser:
-    """A parser for mcfirst's lines. Its datagrams have no sequence numbers, so they are counted from 1."""
+    """A parser for the output of mcfirst.
+
+    The output has no sequence numbers, so the parser numbers datagrams from 1.
+    """
 
     __slots__ = ("_count",)
 
@@ -312,7 +330,7 @@ class McFirstParser:
         self._count = 0
 
     def feed(self, line: str) -> tuple[ProbeEvent, ...]:
-        """Parse a line and return at most one event."""
+        """Parse a line of mcfirst output and return at most one event."""
         if joined := _S_JOINED.match(line):
             self._count = 0
             source = None if joined["source"] == "*" else joined["source"]
@@ -338,7 +356,9 @@ class McFirstParser:
         return ()
 
     def close(self) -> tuple[ProbeEvent, ...]:
-        """Return no events, because this parser does not buffer any."""
+        """Finish parsing and return an empty tuple of remaining events, because this parser
+        buffers nothing.
+        """
         return ()
 
 
@@ -357,6 +377,6 @@ def _seconds(text: str | None, divisor: float = _MS) -> float | None:
 
 
 def _round_trip_times(text: str) -> tuple[float | None, ...]:
-    """Convert four slash-separated times from milliseconds to seconds. Missing values are None."""
+    """Convert four slash-separated round-trip times from milliseconds to seconds. Missing values are None."""
     parts = [_seconds(part) for part in text.split("/")][:4]
     return (*parts, *(None,) * (4 - len(parts)))

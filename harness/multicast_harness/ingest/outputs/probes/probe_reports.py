@@ -40,27 +40,33 @@ from multicast_harness.ingest.outputs.probes.probe_lines import (
 from multicast_harness.net.protocols.probes.program import Cast
 
 _MIN_EXCERPT_REPLIES = 10
-"""The minimum number of unicast replies that an excerpt needs for missing multicast to count as loss."""
+"""The minimum number of unicast replies that partial probe output must contain to show multicast loss.
+
+With fewer replies, the absence of multicast replies is not counted as loss.
+"""
 _MAX_SLOW_REQUESTS = 2000
-"""The request count at which a run is no longer assumed to use a 1 s interval.
+"""The request count at which an omping run is no longer assumed to have sent one request per second.
 
 The usual tests send 600 requests at 1 s intervals or 10,000 requests at 1 ms intervals.
 """
 _WITH_VALUE = frozenset(["-c", "-i", "-m", "-M", "-O", "-p", "-r", "-R", "-S", "-T", "-t", "-w"])
 _ROUND_TRIPS = re.compile(r"^\s*[\d.]+(?:/[\d.]+){3}\s*$")
-"""The end of a summary line that a mail client has wrapped."""
+"""Matches the round-trip times from an omping summary line that a mail client has wrapped onto a new line."""
 _CONCLUSION = re.compile(
     r"^\S.*?: (?:unicast [\d% to]+ lost, )?(?:multi|broad)cast [\d% to]+ lost\b"
     r"|^\S+ did not (?:respond|answer at all)\. "
     r"|^(?:unicast [\d to]+ %, )?(?:multi|broad)cast [\d to]+ % lost from |^\S+ answered nothing at all: "
 )
-"""Matches the conclusion of ``mcast omping``, in current and older releases. Only the statistics are used."""
+"""Matches the conclusion that ``mcast omping`` prints, in current and older releases.
+
+The conclusion is recognised but ignored, because only the statistics are used.
+"""
 _REFUSED = re.compile(r"^recv failed: Connection refused|^errno=111")
 
 
 @dataclass(slots=True, kw_only=True)
 class _Run:
-    """One run of a tool that is being parsed."""
+    """The parser state for one run of a probe tool such as omping."""
 
     sheet: ParseContext
     tool: str
@@ -73,11 +79,11 @@ class _Run:
     last_line: dict[str, Line] = field(default_factory=dict)
     ended: set[tuple[str, Cast]] = field(default_factory=set)
     begun: bool = False
-    """Whether the input includes the start of the run."""
+    """Whether the pasted output includes the start of the probe tool's run."""
     sent: dict[str, int] = field(default_factory=dict)
 
     def take(self, event: ProbeEvent, line: Line) -> None:
-        """Process an event parsed from a line."""
+        """Process an event that was parsed from a line of probe tool output."""
         at = self.sheet.at(line)
         match event:
             case WaitingForPeer():
@@ -139,7 +145,7 @@ class _Run:
         return None if unlikely or self.tool == "mcfirst" else self.interval_s
 
     def close(self) -> None:
-        """Derive statistics from the individual replies if the summary is missing."""
+        """Derive statistics from the individual replies if the probe tool's final summary is missing."""
         for peer in dict.fromkeys(peer for peer, _ in self.tallies):
             casts = [cast for of, cast in self.tallies if of == peer]
             other = Cast.BROADCAST if Cast.BROADCAST in casts else Cast.MULTICAST
@@ -173,15 +179,18 @@ class _Run:
                 )
 
     def _skipped(self, peer: str) -> int:
-        """Return the number of requests that precede the input, if it starts in the middle of a run."""
+        """Return the number of requests that were sent to a peer before the start of the pasted output.
+
+        The result is 0 unless the output starts in the middle of a run.
+        """
         firsts = [tally.first for (of, _), tally in self.tallies.items() if of == peer and tally.first]
         return 0 if self.begun or (peer, Cast.UNICAST) in self.ended else min(firsts, default=1) - 1
 
 
 def _excerpt_counts(tally: SequenceTracker, before: int, last: int) -> tuple[int, int]:
-    """Return the number of requests sent before the excerpt starts, and the number within it.
+    """Count the probe requests that precede an excerpt of probe output, and the requests within the excerpt.
 
-    The input may start or end between the two replies to one request.
+    The excerpt may start or end between the unicast reply and the multicast reply to one request.
     """
     if before and tally.first == before + 2:
         before += 1
@@ -191,7 +200,10 @@ def _excerpt_counts(tally: SequenceTracker, before: int, last: int) -> tuple[int
 
 
 def _omping(block: Block, verified: bool) -> tuple[ParseContext, ...]:
-    """Parse consecutive omping outputs. A repeated waiting or summary line starts a new output."""
+    """Parse the output of consecutive omping runs.
+
+    A repeated "waiting" line or summary line starts a new run.
+    """
     reader = OmpingParser()
     runs: list[_Run] = []
     ending: set[tuple[str, Cast | None]] = set()
@@ -210,7 +222,10 @@ def _omping(block: Block, verified: bool) -> tuple[ParseContext, ...]:
 
 
 def _take_rest(lines: Sequence[Line], runs: Sequence[_Run]) -> None:
-    """Assign wrapped line ends and conclusions, which produce no events, to the preceding run."""
+    """Assign omping's conclusion lines and the continuations of wrapped lines to the preceding omping run.
+
+    These lines produce no parser events.
+    """
     owners = {number: run for run in runs for number in run.sheet.understood}
     starts = [min(run.sheet.understood) for run in runs]
     for line in lines:
@@ -243,7 +258,7 @@ def _omping_run(block: Block, verified: bool) -> _Run:
 
 
 def _options(command: str) -> dict[str, str]:
-    """Return the options of a command line that take a value."""
+    """Return the value of each command-line option that takes an argument."""
     words = _tokens(command)
     found: dict[str, str] = {}
     for word, value in zip(words, [*words[1:], ""], strict=False):
@@ -326,7 +341,7 @@ def _mcfirst(block: Block, verified: bool) -> tuple[ParseContext, ...]:
 def _events(
     lines: Sequence[Line], feed: Callable[[str], Iterable[ProbeEvent]]
 ) -> Iterable[tuple[Line, ProbeEvent]]:
-    """Yield the events of each line, rejoining lines that a mail client may have wrapped."""
+    """Yield the probe events parsed from each line, rejoining lines that a mail client may have wrapped."""
     for at, line in enumerate(lines):
         parsed = tuple(feed(line.text))
         if not parsed and line.text and at + 1 < len(lines) and not tuple(feed(lines[at + 1].text)):

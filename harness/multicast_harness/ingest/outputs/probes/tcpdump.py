@@ -25,12 +25,18 @@ from multicast_harness.ingest.outputs.base.output_format import ParseContext, de
 from multicast_harness.ingest.outputs.base.text import Line
 
 _QUERY_INTERVAL_S = 125.0
-"""RFC 9776 section 8.2."""
+"""The default IGMP query interval, in seconds (RFC 9776 section 8.2)."""
 _OTHER_QUERIER_S = 255.0
-"""The time after its last query for which a querier counts as present (RFC 9776 section 8.5)."""
+"""The other querier present interval, in seconds (RFC 9776 section 8.5).
+
+A querier counts as present for this long after its last query.
+"""
 _DAY_S = 86400.0
 _MAX_GROUPS = 2000
-"""The maximum number of distinct streams, and of reports, to track. Further ones are ignored."""
+"""The maximum number of distinct streams, and of distinct reports, to track in a capture.
+
+Any excess is ignored.
+"""
 _HEAD = re.compile(
     r"^ ?(?:(?:\d{4}-\d\d-\d\d )?(?P<h>\d\d):(?P<m>\d\d):(?P<s>\d\d\.\d{3,9})|(?P<epoch>\d{9,10}\.\d{3,9})) "
     r"(?:(?P<interface>[\w.@-]+) +(?P<way>In|Out|B|M|P|\?) +)?"
@@ -46,19 +52,19 @@ _GROUP_SPECIFIC = re.compile(r"addr:? (?!::(?:[\s,\]]|$))")
 _LISTENING = re.compile(r"listening on (?P<interface>[^,\s]+)")
 _MESSAGES = re.compile(r"igmp|multicast listener", re.IGNORECASE)
 _RESTRICTIVE_FILTER = re.compile(r" (?:host|src|dst|port|portrange) ")
-"""Capture filter keywords that may have excluded queries."""
+"""Matches tcpdump filter keywords that may have excluded IGMP or MLD queries from the capture."""
 _OWN_LINE = re.compile(
     r"\s|IP6? |ARP,|\^C|tcpdump: |reading from file |listening on |dropped privs to "
     r"|(?:\^C)?\d+ packets? (?:captured|received by filter|dropped by)"
 )
-"""The lines without a timestamp that tcpdump prints."""
+"""Matches lines that belong to tcpdump output although they do not start with a timestamp."""
 _VRRP = re.compile(r"\bVRRPv\d, Advertisement, (?:\(ttl \d+\), )?vrid (?P<vrid>\d{1,3})")
 _LEAVE = re.compile(r"igmp leave|listener done|to_in,? (?:0 source|\{ \})")
 _ONE_DIRECTION = re.compile(r" -[QP] ?in\b|--direction[= ]in\b|\binbound\b")
 _MAX_UNANSWERED = 2
-"""The number of consecutive unanswered queries that is tolerated.
+"""The number of consecutive unanswered queries that a capture may contain before a problem is reported.
 
-Hosts may miss one query (RFC 9776, section 8.1), and the capture may end before they answer another.
+Hosts may miss one query (RFC 9776, section 8.1), and the capture may end before they answer the next query.
 """
 _WELL_KNOWN_GROUPS = ("224.0.0.", "ff01::", "ff02::", "239.255.255.250")
 
@@ -77,7 +83,7 @@ class _Querier:
 
 
 class _Capture:
-    """Accumulates the contents of a capture line by line."""
+    """Accumulates totals from ``tcpdump`` output, one line at a time."""
 
     def __init__(self, sheet: ParseContext) -> None:
         self._sheet = sheet
@@ -91,13 +97,16 @@ class _Capture:
         self._streams: dict[tuple[str, str, str], _Stream] = {}
         self._reports: dict[tuple[str, str], tuple[Line, int | None]] = {}
         self._unanswered: dict[Family, list[tuple[float, Line]]] = {}
-        """The general queries since the last report."""
+        """The general queries captured since the last membership report, by protocol."""
         self._has_members: dict[Family, bool] = {}
         self._masters: dict[tuple[str, str, str], dict[str, Line]] = {}
         """The senders of VRRP advertisements, by interface, IP version and virtual router."""
 
     def take(self, line: Line) -> None:
-        """Process a line. In two-line packets, the first has the timestamp and the second the addresses."""
+        """Process one line of tcpdump output.
+
+        If a packet takes two lines, the first line has the timestamp and the second line has the addresses.
+        """
         text = line.text
         head = _HEAD.match(text)
         if head is None and _OWN_LINE.match(text) is None:
@@ -118,7 +127,7 @@ class _Capture:
                 self._packet(line, flow, interface)
 
     def _track(self, line: Line, flow: re.Match[str], interface: str) -> None:
-        """Track VRRP masters and unanswered queries, in both directions."""
+        """Track VRRP masters and unanswered queries in both incoming and outgoing packets."""
         payload = flow["what"]
         family = Family.MLD if "multicast listener" in payload else Family.IGMP
         if vrrp := _VRRP.search(payload):
@@ -213,7 +222,7 @@ class _Capture:
         stream.count += 1
 
     def close(self) -> None:
-        """Convert the accumulated totals to facts."""
+        """Convert the totals accumulated from the ``tcpdump`` output to facts for the diagnosis."""
         self._report_gaps()
         for (family, address), querier in self._queriers.items():
             self._querier(family, address, querier)
@@ -270,7 +279,10 @@ class _Capture:
         )
 
     def _after_losing(self, family: Family, address: str, moments_s: list[float]) -> int:
-        """Count the queries that an address sent shortly after a query from a lower address."""
+        """Count the queries that a querier sent after losing the election to a lower address.
+
+        Only queries that closely follow a query from the lower address are counted.
+        """
         own = _number(address)
         better = sorted(
             at_s

@@ -26,7 +26,10 @@ _Object = Mapping[str, object]
 
 
 def read_json(sheet: ParseContext) -> None:
-    """Parse a JSON object. One without queriers or groups belongs to another program and is ignored."""
+    """Parse the JSON output of mctl or FRRouting.
+
+    An object without queriers or groups comes from another program and is ignored.
+    """
     try:
         data = json.loads("\n".join(line.text for line in sheet.block.lines))
     except (ValueError, RecursionError):
@@ -65,7 +68,10 @@ def _mctl(sheet: ParseContext, data: _Object) -> None:
 
 
 def _frr(sheet: ParseContext, data: _Object) -> None:
-    """Parse one object per interface. For MLD, these are nested in an object per VRF."""
+    """Parse FRRouting's JSON output, which has one object per interface.
+
+    For MLD, the interface objects are nested in one object per VRF.
+    """
     for name, entry in data.items():
         if not isinstance(entry, dict):
             continue

@@ -25,7 +25,10 @@ _ROW = re.compile(
 
 
 def _interfaces(sheet: ParseContext) -> None:
-    """Parse one row per interface. Releases before 8 do not print the other querier's address."""
+    """Parse FRRouting's IGMP or MLD interface table.
+
+    Releases before 8 do not print the other querier's address.
+    """
     for line in sheet.block.lines:
         if re.match(_HEAD, line.text):
             sheet.at(line)
@@ -45,7 +48,7 @@ _PAIR = re.compile(r"^\s*(?P<key>[A-Z][\w ,*/.-]{1,30}?) *: +(?P<value>\S.*)$")
 
 
 def _detail(sheet: ParseContext) -> None:
-    """Parse the key/value sections of each interface."""
+    """Parse FRRouting's detailed output, which has a section of key/value lines for each interface."""
     found: list[tuple[str, dict[str, tuple[str, Line]]]] = []
     for line in sheet.block.lines:
         if begun := _NAME.match(line.text):
@@ -72,7 +75,11 @@ _RECEIVED = ("V1 query", "V2 query", "V3 query")
 
 
 def _statistics(sheet: ParseContext) -> None:
-    """Parse the counters. Received queries imply another querier, but zero may just mean a recent start."""
+    """Parse FRRouting's IGMP statistics.
+
+    Received queries imply that another querier exists, but a count of zero may only mean that the daemon
+    started recently.
+    """
     values: dict[str, tuple[str, Line]] = {}
     for line in sheet.block.lines:
         if pair := re.match(r"^(?P<key>\w[\w ]*?) *: +(?P<value>\S+)$", line.text):
@@ -89,7 +96,9 @@ def _statistics(sheet: ParseContext) -> None:
 
 
 _UNPARSED_TABLES = r"^\s*Interface +(?:Address +)?(?:Source +Group|Group +Source) +(?:Socket|Timer) "
-"""The headers of "show ip igmp join" and "sources", whose rows are not parsed."""
+"""Matches the headings of the "show ip igmp join" and "show ip igmp sources" tables, whose rows are not
+parsed.
+"""
 _GROUPS = r"^\s*Interface +(?:Address +)?Group +(?:Mode +Timer|Version +Uptime)"
 _GROUP = re.compile(
     rf"^\s*(?P<port>\S+)\s+(?:(?:\d{{1,3}}\.){{3}}\d{{1,3}}\s+(?=\d))?(?P<group>{ADDRESS})"
@@ -98,7 +107,7 @@ _GROUP = re.compile(
 
 
 def _groups(sheet: ParseContext) -> None:
-    """Parse one row per group and interface."""
+    """Parse FRRouting's group table, which has one row per group and interface."""
     for line in sheet.block.lines:
         if row := _GROUP.match(line.text):
             add_member(sheet, line, row["group"], row["port"])

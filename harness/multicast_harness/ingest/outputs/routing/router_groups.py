@@ -20,7 +20,10 @@ _ROW = re.compile(
     rf"(?:\s+(?P<reporter>{ADDRESS}))?(?:\s+Ac)?\s*$"
 )
 _NO_GROUP = re.compile(r"(?:1?\d{1,2}|2[01]\d|22[0-3])\.|[0-9a-eA-E][0-9a-fA-F]{0,3}:")
-"""A unicast address, which identifies a source row even if its indentation was lost."""
+"""Matches a unicast address at the start of a table row.
+
+The address identifies the row as a source instead of a group, even if the indentation was lost.
+"""
 _BARE_ADDRESS = re.compile(rf"^\s*(?P<address>{ADDRESS})$")
 _PAIR = re.compile(rf"^\((?P<source>\*|{ADDRESS}), (?P<group>{ADDRESS})\)$")
 _OF_PAIR = re.compile(rf"^\s*Type: \w+, Interface: (?P<port>{_PORT})$")
@@ -30,7 +33,11 @@ _REST = re.compile(
 
 
 def _groups(sheet: ParseContext) -> None:
-    """Parse one row per group. A group with sources has its own line, followed by indented source rows."""
+    """Parse a router's IGMP or MLD group table, which has one row per group.
+
+    If a group has sources, the group is printed on a separate line, followed by an indented row for each
+    source.
+    """
     if "MLD " in sheet.block.lines[0].text:
         sheet.name = "show ipv6 mld groups"
     group = source = ""
@@ -54,7 +61,7 @@ def _groups(sheet: ParseContext) -> None:
 
 
 def add_member(sheet: ParseContext, line: Line, group: str, port: str, source: str = "") -> None:
-    """Add a fact that a group has members on an interface."""
+    """Record that a group has members on a router interface."""
     sheet.facts.append(
         Members(
             where=sheet.block.host,
@@ -85,7 +92,10 @@ _DETAIL_REST = re.compile(
 
 
 def _detail(sheet: ParseContext) -> None:
-    """Parse the key/value lines of each interface and group, and the source rows."""
+    """Parse the ``detail`` form of a router's group listing.
+
+    The output has key/value lines for each interface and group, and rows for the group's sources.
+    """
     port = group = ""
     for line in sheet.block.lines:
         if pair := _DETAIL_PAIR.match(line.text):
@@ -127,7 +137,10 @@ _MEMBERSHIP = re.compile(
 
 
 def _membership(sheet: ParseContext) -> None:
-    """Skip the legend and parse one row per group or (source, group), each with its last reporter."""
+    """Parse the ``membership`` form of a router's group listing, skipping its legend.
+
+    The table has one row per group or (source, group) pair, and each row names the last reporter.
+    """
     title = next((line.number for line in sheet.block.lines if re.match(_MEMBERSHIP_TITLE, line.text)), 0)
     for line in sheet.block.lines:
         if match := _MEMBERSHIP.match(line.text):

@@ -39,7 +39,7 @@ _BRIEF = re.compile(
 )
 _TITLE = r'^(?:IGMP|(?:ICMPv6 )?MLD) Interfaces for VRF "|^Global (?:IGMP )?State Limit ?:'
 _JOINED = re.compile(r"(?P<group>2(?:2[4-9]|3\d)(?:\.\w{1,3}){3})\(\d{1,6}\)")
-"""Groups that the router itself has joined, with the number of users."""
+"""Matches a multicast group that the router itself has joined, followed by its use count in parentheses."""
 _BRIEF_HEAD = re.compile(r"^\s*(?:Interface\s+IP Address\s|Count$)")
 _ABOUT = re.compile(r"\b(?:IGMP|MLD)\b")
 _REST = re.compile(
@@ -51,7 +51,7 @@ _REST = re.compile(
 
 @dataclass(slots=True, kw_only=True)
 class _Interface:
-    """An interface that is being parsed."""
+    """The values collected so far for one interface in "show ip igmp interface" output."""
 
     name: str
     family: Family | None = None
@@ -62,7 +62,10 @@ class _Interface:
 
 
 def _interfaces(sheet: ParseContext) -> None:
-    """Parse the section of each interface. Output that never mentions IGMP or MLD is ignored."""
+    """Parse the section for each router interface in ``show ip igmp interface`` or its MLD equivalent.
+
+    Output that never mentions IGMP or MLD is ignored.
+    """
     if not any(_ABOUT.search(line.text) for line in sheet.block.lines):
         return
     of_mld = any(re.search(r"\bMLD\b", line.text) for line in sheet.block.lines)
@@ -132,7 +135,7 @@ def _querier_on(sheet: ParseContext, interface: _Interface, family: Family) -> N
 
 
 def add_querier(sheet: ParseContext, line: Line, told: tuple[str, str, str], *, own: bool) -> None:
-    """Add the querier of an interface. ``told`` is (interface name, querier address, version)."""
+    """Record the querier of a router interface. ``told`` is (interface name, querier address, version)."""
     name, address, version = told
     sheet.facts.append(
         QuerierSeen(

@@ -27,7 +27,10 @@ _MEMBERS = "Member ports"
 
 @dataclass(slots=True, kw_only=True)
 class _Entry:
-    """A VLAN or group being parsed, with its values and the ports listed under each key."""
+    """The values collected so far for one VLAN or group in a Catalyst's hardware table.
+
+    ``ports`` maps each field name to the ports listed under that field.
+    """
 
     vlan: str
     group: str

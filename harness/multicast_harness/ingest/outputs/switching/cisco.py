@@ -5,7 +5,8 @@ The formats of "show ip igmp snooping" and "groups" follow the Carrier Packet Tr
 follow the golden outputs of Cisco's genieparser. The sentence-style output of older switches follows the
 Catalyst 2950 guide.
 
-An empty table shows that there are no entries. A table with unrecognised rows produces no such fact.
+An empty table is recorded as evidence that the switch has no entries. A table with unrecognised rows is not
+treated as empty.
 """
 
 from __future__ import annotations
@@ -35,9 +36,9 @@ _OF_IGMP = re.compile(r"\bigmp\b", re.IGNORECASE)
 
 
 def _family(sheet: ParseContext) -> Family | None:
-    """Determine the protocol from the command or first lines, since the tables look alike.
+    """Determine whether output is about IGMP or MLD, or return None if that is unknown.
 
-    None if unknown.
+    The tables of both protocols look alike, so the decision is based on the command and the first lines.
     """
     above = " ".join((sheet.block.command, *(line.text for line in sheet.block.lines[:3])))
     if _OF_MLD.search(above):
@@ -58,7 +59,10 @@ _IOS_SENTENCE = re.compile(
 
 
 def _ios(sheet: ParseContext) -> None:
-    """Parse key/value lines, first global and then per VLAN. Disabled snooping is stated explicitly."""
+    """Parse the snooping status of Cisco IOS, which lists the global settings and then each VLAN's settings.
+
+    The output states explicitly when snooping is disabled.
+    """
     vlan, family = "", _family(sheet) or Family.IGMP
     _name(sheet, family, "(Cisco IOS)")
     for line in sheet.block.lines:
@@ -86,11 +90,14 @@ def _state(sheet: ParseContext, line: Line, family: Family, vlan: str, *, on: bo
 _QUERIER_HEAD = r"^\s*Vlan\s+IP Address\s+(?:IGMP |MLD )?Version\s"
 _QUERIER_ROW = re.compile(rf"^\s*(?P<vlan>\d{{1,4}})\s+{_EITHER}\s+v?(?P<version>[123])\s+(?P<rest>\S.*)$")
 _QUERIER_CUT = re.compile(rf"^\s*\d{{1,4}}\s+{_EITHER}$")
-"""A row that wraps onto the next line because its address is too long."""
+"""Matches a querier table row that wraps onto the next line because the address is too long."""
 
 
 def _ios_querier(sheet: ParseContext) -> None:
-    """Parse the querier table. An empty table means no querier. NX-OS prints the expiry before the port."""
+    """Parse the snooping querier table of a Cisco switch.
+
+    An empty table means that the switch knows no querier. NX-OS prints the expiry time before the port.
+    """
     family, cut, unread = _family(sheet), "", False
     head: Place | None = None
     for line in sheet.block.lines:
@@ -140,7 +147,7 @@ _SOURCE_HEAD = r"^\s*(?:SourceIP +Expires|Host \(MAC/IP\) +Filter mode) "
 _GROUP_HEADS = re.compile(rf"{_GROUP_HEAD}|{_SOURCE_HEAD}")
 _SOURCE_ROW = re.compile(rf"^\s*{_EITHER}\s+(?:\S+\s+){{2}}\d+/\d+ *(?P<ports>[A-Z]\S*.*)?$")
 _SOURCE_BELOW = re.compile(rf"^\s*/{_EITHER}\s+(?:{_KIND}\s+)?(?P<ports>[A-Z]\S*.*)$")
-"""A source listed below its group, as in newer releases."""
+"""Matches a source address that is listed on a line below its group, as in newer releases."""
 _HOST_GROUP = re.compile(rf"^\s*{_EITHER} host information for group")
 _HOST_ROW = re.compile(rf"^\s*{_EITHER}\s+(?:IN|EX)CLUDE\s")
 _MORE_PORTS = re.compile(r"^\s*(?P<ports>[A-Z][A-Za-z-]*\d[\w/.:, -]*)$")
@@ -148,7 +155,7 @@ _LEGEND = re.compile(r"^(?:Type|Flags): [A-Z] -|^\s+[A-Z*] - \w|^\s*Timers: ")
 
 
 def _groups(sheet: ParseContext) -> None:
-    """Parse the group table, in which port lists may continue on the next line."""
+    """Parse the snooping group table of a Cisco switch. A group's port list may continue on the next line."""
     rows: list[tuple[str, str, Line, list[str]]] = []
     group = vlan = ""
     for line in sheet.block.lines:
@@ -181,7 +188,10 @@ def _groups(sheet: ParseContext) -> None:
 
 
 def _source(sheet: ParseContext, line: Line, match: re.Match[str], of: tuple[str, str]) -> None:
-    """Add a source of the preceding group with its ports. A source without ports is stale and is skipped."""
+    """Record the member ports from a source row in a Cisco snooping group table.
+
+    The source belongs to the group in the preceding rows. A source without ports is stale and is skipped.
+    """
     at = sheet.at(line)
     if match["ports"]:
         ports, source = tuple(_ports(match["ports"])), match["address"].lower()
@@ -194,7 +204,7 @@ _ALL_GROUPS = re.compile(r"^\s*(?P<vlan>\d{1,4})\s+\*/\*\s+(?:v[123]|-)\s+R\s+(?
 
 
 def _routers_among_groups(sheet: ParseContext, line: Line, match: re.Match[str]) -> None:
-    """Add the router ports, which NX-OS lists as members of all groups."""
+    """Record the router ports in an NX-OS group table, which lists them as members of all groups."""
     family, ports = _family(sheet), tuple(_ports(match["ports"]))
     sheet.facts.append(
         RouterPorts(where=sheet.block.host, at=sheet.at(line), ports=ports, family=family, vlan=match["vlan"])

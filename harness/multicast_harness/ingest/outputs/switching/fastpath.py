@@ -39,7 +39,9 @@ def _queriers(sheet: ParseContext) -> None:
 
 
 def _querier(sheet: ParseContext, line: Line, title: re.Match[str], values: dict[str, str]) -> None:
-    """Add a fact for a VLAN whose querier is this switch, another device, or missing."""
+    """Record the querier of a VLAN as reported by a FASTPATH switch: the switch itself, another device, or no
+    querier.
+    """
     vlan, family = title["vlan"], Family(title["family"])
     state = values.get("operational state", "")
     own = state == "Querier"
@@ -75,7 +77,10 @@ _SETTINGS = r"^(?:Admin Mode|VLAN ID|IGMP Snooping Querier Mode)\.{5,} ?\S"
 
 
 def _settings(sheet: ParseContext) -> None:
-    """Parse global or per-VLAN key/value lines. Similar output that is not about IGMP is rejected."""
+    """Parse the global or per-VLAN snooping settings of a FASTPATH switch from key/value lines.
+
+    Output that looks similar but is not about IGMP is rejected.
+    """
     values: dict[str, tuple[str, Line]] = {}
     for line in sheet.block.lines:
         if match := _PAIR.match(line.text):
@@ -117,7 +122,7 @@ def _add(sheet: ParseContext, line: Line, vlan: str, *, on: bool, membership_s: 
 
 
 def _own_querier(sheet: ParseContext, values: dict[str, tuple[str, Line]]) -> None:
-    """Add the state of the switch's own querier, which implies nothing about snooping."""
+    """Record the state of the switch's own querier. This state does not show whether snooping is enabled."""
     if not values.keys() & {"igmp snooping querier mode", "admin mode"}:
         return
     mode, line = values.get("igmp snooping querier mode") or values["admin mode"]

@@ -38,13 +38,16 @@ _HEAD = re.compile(
     r"^\s*(?:Active Group Address(?:es)?\b.*|-[-+ ]*|IGMP (?:Snooping|Service) Protocol Info"
     r"|IGMP Service VLAN Config|Port +Type +\| .*|\S+ +\S+ +\| (?:Auto|Blocked|Forward) .*)$"
 )
-"""Titles, separator lines and port settings, none of which contain querier information."""
+"""Matches the titles, separator lines and port settings in the IGMP status output of an HPE switch.
+
+These lines contain no querier information.
+"""
 _ROUTERS = "Ports with multicast routers"
 
 
 @dataclass(slots=True, kw_only=True)
 class _Vlan:
-    """The section of a VLAN that is being parsed."""
+    """The values collected so far for one VLAN in a switch's IGMP status output."""
 
     vlan: str
     first: Line
@@ -56,7 +59,10 @@ class _Vlan:
 
 
 def _procurve(sheet: ParseContext) -> None:
-    """Parse each VLAN's key/value lines and group table. Disabled IGMP is stated explicitly."""
+    """Parse ProCurve's "show ip igmp" output: the key/value lines and group table of each VLAN.
+
+    The output states explicitly if IGMP is disabled.
+    """
     vlans: list[_Vlan] = []
     drops: bool | None = None
     for line in sheet.block.lines:
@@ -85,7 +91,10 @@ def _procurve(sheet: ParseContext) -> None:
 
 
 def _port_of(columns: str, row: str) -> str:
-    """Return a row's value in the "Ports" column. A "Querier Access Port" does not count as a member."""
+    """Return the value in the "Ports" column of a table row.
+
+    A port in the "Querier Access Port" column does not count as a group member.
+    """
     at = columns.find(" Ports")
     if at < 0 or len(row) <= at + 1:
         return ""
@@ -130,7 +139,10 @@ def _range(text: str) -> Iterator[str]:
 
 
 def _add_settings(sheet: ParseContext, vlan: _Vlan) -> None:
-    """Add the settings from "show ip igmp vlan V config", which does not show the active querier."""
+    """Record the snooping settings from "show ip igmp vlan V config".
+
+    That output omits the active querier.
+    """
     allowed, line = vlan.values["Querier Allowed [Yes]"]
     sheet.facts.append(
         Snooping(
@@ -176,7 +188,7 @@ _QUERIER = re.compile(r"^Enabled(?: \(IP: (?P<address>[\w.:]+), Expires: (?P<exp
 
 
 def _comware(sheet: ParseContext) -> None:
-    """Parse the global and per-VLAN key/value sections."""
+    """Parse Comware's snooping status, which consists of global and per-VLAN sections of key/value lines."""
     sections: list[tuple[Family, str, Line, dict[str, tuple[str, Line]]]] = []
     for line in sheet.block.lines:
         if match := _COMWARE.match(line.text):

@@ -39,7 +39,7 @@ _NX_KNOWN = re.compile(
 
 
 def _nexus(sheet: ParseContext) -> None:
-    """Split the output into VLAN sections and parse each one."""
+    """Split NX-OS ``show ip igmp snooping`` output into per-VLAN sections and parse each section."""
     blocks: list[list[Line]] = []
     for line in sheet.block.lines:
         if _NX_VLAN.match(line.text):

@@ -1,8 +1,8 @@
 """Parser for Cisco IOS ``show ip igmp snooping querier vlan V [detail]``: the querier and its settings.
 
 The format follows the golden outputs of Cisco's genieparser and the Catalyst 2960-X guide ("on port"). Other
-vendors' switches print the same with different capitalisation and spacing, according to a Chinese command
-reference quoted in public notes.
+vendors' switches print the same output with different capitalisation and spacing, according to a Chinese
+command reference quoted in public notes.
 """
 
 from __future__ import annotations
@@ -94,7 +94,10 @@ def _of_vlan(
     values: _Values,
     elected: tuple[Line, re.Match[str]] | None,
 ) -> None:
-    """Add the elected querier. If that line is missing, add the switch itself if its querier is active."""
+    """Record the elected querier of a VLAN.
+
+    If the output names no elected querier, record the switch itself, provided that its own querier is active.
+    """
     state, line = values["operational state"]
     version = values.get("operational version", ("", line))[0]
     if elected is not None:

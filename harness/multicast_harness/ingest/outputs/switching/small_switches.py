@@ -23,7 +23,7 @@ _CX_ROW = re.compile(rf"^(?P<vlan>\d{{1,4}}) +(?P<group>{_ADDRESS}) .*? (?P<repo
 
 
 def _aos_cx_groups(sheet: ParseContext) -> None:
-    """Parse one row per group. The table lists the last reporter but no ports."""
+    """Parse the AOS-CX group table, which has one row per group and lists the last reporter but no ports."""
     for line in sheet.block.lines:
         if match := _CX_ROW.match(line.text):
             sheet.facts.append(
@@ -50,7 +50,9 @@ _NETGEAR_INTERVAL = re.compile(r"^IGMP Snooping query interval: .*oper (?P<secon
 
 
 def _netgear(sheet: ParseContext) -> None:
-    """Parse the sentence-style output, which starts with the global state."""
+    """Parse the snooping status of a NETGEAR switch, which is printed as sentences and starts with the global
+    state.
+    """
     vlan: tuple[str, bool, Line] | None = None
     interval_s: float | None = None
     for line in sheet.block.lines:
@@ -82,7 +84,7 @@ _SONIC_PAIR = re.compile(r"^(?P<key>[A-Z][\w -]+): (?P<value>\S.*)$")
 
 
 def _sonic(sheet: ParseContext) -> None:
-    """Parse the key/value lines of each VLAN."""
+    """Parse SONiC's snooping status, which consists of key/value lines for each VLAN."""
     vlans: list[dict[str, tuple[str, Line]]] = []
     for line in sheet.block.lines:
         if re.match(_SONIC, line.text):

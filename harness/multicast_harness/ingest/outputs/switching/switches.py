@@ -27,7 +27,9 @@ _JUNOS_ROW = re.compile(r"^\s*(?P<vlan>[\w.-]+)\s+\d{1,6}\s+\d{1,6}\s+(?P<router
 
 
 def _junos_vlans(sheet: ParseContext) -> None:
-    """Parse one row per snooping VLAN, which includes the number of multicast routers."""
+    """Parse Junos's "show igmp-snooping vlans" table, in which each row includes the number of multicast
+    routers.
+    """
     for line in sheet.block.lines:
         if re.match(_JUNOS_HEAD, line.text):
             sheet.at(line)
@@ -48,7 +50,7 @@ _JUNOS_REST = re.compile(
 
 
 def _junos_membership(sheet: ParseContext) -> None:
-    """Parse the nested list of VLANs, interfaces and groups."""
+    """Parse Junos's snooping membership output, a nested list of VLANs, interfaces and groups."""
     vlan = port = ""
     ports: dict[tuple[str, str], tuple[list[str], Place]] = {}
     for line in sheet.block.lines:
@@ -71,7 +73,10 @@ _CONFIG = re.compile(r"^\s*igmp-snooping \{|^\s*vlan (?P<vlan>[\w.-]+)(?P<end>;|
 
 
 def _junos_config(sheet: ParseContext) -> None:
-    """Parse ``vlan all;`` or ``vlan NAME { ... }`` under ``[edit protocols]``, honouring ``disable``."""
+    """Parse the snooping entries ``vlan all;`` and ``vlan NAME { ... }`` under Junos's ``[edit protocols]``.
+
+    A ``disable`` statement is taken into account.
+    """
     open_vlan: tuple[str, Line] | None = None
     off = False
     for line in sheet.block.lines:
@@ -110,7 +115,10 @@ _IRON_REST = re.compile(r"^\s*Summary of all vlans\.")
 
 
 def _fastiron(sheet: ParseContext) -> None:
-    """Parse one line per VLAN. "active" means snooping with a querier, and "passive" without one."""
+    """Parse FastIron's "show ip multicast" output, which has one line per VLAN.
+
+    "active" means snooping with a querier, and "passive" means snooping without a querier.
+    """
     where = sheet.block.host
     query_s = age_s = None
     active: tuple[str, int] | None = None
@@ -166,9 +174,10 @@ _OVS_ROW = re.compile(
 
 
 def _open_vswitch(sheet: ParseContext) -> None:
-    """Parse one row per port and group. A querier's port has the group "querier" and no address.
+    """Parse the output of ``ovs-appctl mdb/show``, which has one row per port and group.
 
-    The table does not show the querier's protocol. MLD is assumed if all groups are IPv6.
+    The row for a querier's port has "querier" in the group column and no address. The table does not show the
+    querier's protocol, so MLD is assumed if all groups are IPv6.
     """
     ports: dict[tuple[str, str], tuple[list[str], Place]] = {}
     queriers: list[tuple[str, str, Place]] = []
@@ -211,7 +220,10 @@ _ROS_REST = re.compile(r"^\s*(?:Flags: |Columns: )")
 
 
 def _routeros(sheet: ParseContext) -> None:
-    """Parse the numbered rows. A group's additional ports appear on the following lines."""
+    """Parse RouterOS's multicast database table.
+
+    Additional ports of a group appear on the lines after its numbered row.
+    """
     rows: list[tuple[str, str, str, Place, list[str]]] = []
     for line in sheet.block.lines:
         if match := _ROS_ROW.match(line.text):

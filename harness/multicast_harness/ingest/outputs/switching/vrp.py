@@ -30,7 +30,10 @@ from multicast_harness.ingest.outputs.base.text import Line
 
 
 def _family(sheet: ParseContext) -> Family:
-    """Determine the protocol from the command. IGMP and MLD tables differ only in their addresses."""
+    """Determine from the command whether the output is about IGMP or MLD.
+
+    The tables of the two protocols differ only in their addresses.
+    """
     of_mld = re.search(r"\bmld\b", sheet.block.command) is not None
     return Family.MLD if of_mld else Family.IGMP
 
@@ -46,7 +49,7 @@ _INTERVAL = re.compile(r"^\s*(?:IGMP|MLD) Query Interval is Set to (?:default )?
 
 @dataclass(slots=True, kw_only=True)
 class _Settings:
-    """The settings of a VLAN that is being parsed."""
+    """The snooping settings collected so far for one VLAN."""
 
     line: Line
     family: Family
@@ -57,7 +60,7 @@ class _Settings:
 
 
 def _settings(sheet: ParseContext) -> None:
-    """Parse the settings of each VLAN."""
+    """Parse the snooping settings of each VLAN from the output of a Huawei or H3C switch."""
     found: list[_Settings] = []
     for line in sheet.block.lines:
         if begun := _OF_VLAN.match(line.text):
@@ -92,7 +95,9 @@ _QUERIER_ROW = re.compile(rf"^\s*(?P<vlan>\S+)\s+(?P<state>Enable|Disable)(?:\s+
 
 
 def _queriers(sheet: ParseContext) -> None:
-    """Parse one row per VLAN, with the state and address of the switch's own querier."""
+    """Parse the querier table, in which each row gives the state and address of the switch's querier in one
+    VLAN.
+    """
     family = _family(sheet)
     for line in sheet.block.lines:
         if row := _QUERIER_ROW.match(line.text):
@@ -130,7 +135,7 @@ _LIST = re.compile(r"^\s*(?P<what>Router|Host|Member) ports?(?:\(s\))?\b")
 
 @dataclass(slots=True, kw_only=True)
 class _Table:
-    """The state of parsing the port tables."""
+    """The parser state for the tables of router ports and member ports."""
 
     vlan: str = ""
     group: str = ""
@@ -141,7 +146,10 @@ class _Table:
 
 
 def _ports(sheet: ParseContext) -> None:
-    """Parse port lists. Ports under a VLAN are router ports, and ports under a group are members."""
+    """Parse the port lists in the snooping tables of a Huawei or H3C switch.
+
+    Ports listed under a VLAN are router ports, and ports listed under a group are member ports.
+    """
     table = _Table()
     for line in sheet.block.lines:
         if _begins_list(table, line) or _REST.match(line.text):
@@ -156,7 +164,7 @@ def _ports(sheet: ParseContext) -> None:
 
 
 def _begins_list(table: _Table, line: Line) -> bool:
-    """If the line starts a list of router or member ports, update the state and return True."""
+    """Return whether a line starts a list of router ports or member ports. If so, update the parser state."""
     if place := _PLACE.match(line.text):
         table.vlan, table.group, table.to_routers = place["vlan"], "", True
         if "router-port" in line.text:
@@ -212,7 +220,7 @@ _QUERY_INTERVAL = re.compile(r"^\s*Value of query interval for (?:IGMP|MLD).*: (
 
 
 def _interfaces(sheet: ParseContext) -> None:
-    """Parse the section of each router interface."""
+    """Parse the section for each router interface in the output of ``display igmp interface``."""
     name, version = "", None
     interval_s: float | None = None
     for line in sheet.block.lines:

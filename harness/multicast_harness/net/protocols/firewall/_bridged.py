@@ -26,7 +26,10 @@ from multicast_harness.net.protocols.firewall.rules import Action, Chain, Firewa
 BRIDGED_HOOKS = ("prerouting", "forward", "postrouting")
 Ranges = tuple[tuple[int, int], ...]
 Region = dict[Field, Ranges]
-"""The packets whose fields all lie in the given ranges. A missing field is unrestricted."""
+"""A set of packets, described by a mapping from header fields to their permitted value ranges.
+
+A field that is not in the mapping may have any value.
+"""
 
 _MAX_REGIONS = 2000
 _TCP, _PIM, _MLD_QUERY = 6, 103, 130
@@ -44,13 +47,19 @@ _TYPED_ADDRESSES = {
     Field.LINK_TYPE: Field.DESTINATION,
 }
 _TCP_OPTIONS = re.compile(r" --(?:tcp-flags|tcp-option|syn)\b")
-"""Options that the parser skips, so that a rule's conditions do not include them."""
+"""Matches the iptables TCP options that the rule parser skips.
+
+These options do not appear in the conditions of a parsed rule.
+"""
 _PHYSDEV = re.compile(r"(! )?--physdev-(?:is-(?:bridged|in|out)|(in|out) '?([^\s']+))")
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class FlatRule:
-    """A verdict for the packets that meet all conditions, and the text of the rule or policy behind it."""
+    """A stateless firewall rule that drops or accepts the packets that meet all of its conditions.
+
+    ``text`` is the original rule or chain policy from which the stateless rule was derived.
+    """
 
     conditions: tuple[RangeCondition, ...]
     drops: bool
@@ -59,9 +68,9 @@ class FlatRule:
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class BridgePath:
-    """The names of a bridge device and of the ports between which it forwards. Unknown names are empty.
+    """A path through a Linux bridge, given by the names of the bridge, the ingress port and the egress port.
 
-    ``broadcast`` is the broadcast address of the bridged subnet.
+    An unknown name is an empty string. ``broadcast`` is the broadcast address of the bridged subnet.
     """
 
     bridge: str
@@ -71,7 +80,7 @@ class BridgePath:
 
 
 class _UnknownMatchError(Exception):
-    """Raised for a condition that cannot be expressed as ranges of header fields."""
+    """Raised when a firewall rule's condition cannot be expressed as ranges of header field values."""
 
 
 def bridged_rules(ruleset: Ruleset) -> Iterator[FirewallRule]:
@@ -96,10 +105,11 @@ def _port_pattern(name: str) -> NameCondition:
 
 
 class Flattener:
-    """Flattens base chains for one path through a bridge.
+    """Converts netfilter base chains to flat lists of stateless rules, for one pair of bridge ingress and
+    egress ports.
 
     ``skipped`` collects the rules that a packet can reach but that cannot be evaluated. ``guessed`` collects
-    those that test the name of a port whose name is unknown.
+    the rules that match on a bridge port whose name is unknown.
     """
 
     def __init__(self, path: BridgePath, state: State | None = None) -> None:
@@ -115,7 +125,10 @@ class Flattener:
         self._translates = False
 
     def flatten(self, version: int, base: Chain, chains: dict[str, Chain]) -> tuple[FlatRule, ...]:
-        """Return first-match rules for a base chain. Unmatched packets pass. Raises TooManyRulesError."""
+        """Convert a netfilter base chain to a flat list of rules in which the first matching rule applies.
+
+        Packets that match no rule are accepted. Raises TooManyRulesError.
+        """
         self._version, self._translates = version, base.translates
         messages = _exactly((ICMP, IGMP) if version == 4 else (ICMPV6,))
         with_ports = _exactly((_TCP, UDP))
@@ -138,7 +151,11 @@ class Flattener:
         return tuple(found)
 
     def _sample(self, protocol: int, base: Chain) -> PacketState:
-        """Return a packet that supplies the values of the constant fields."""
+        """Return a sample packet for evaluating firewall conditions that are the same for all bridged
+        packets.
+
+        Such conditions test the interfaces or the connection state.
+        """
         address = IPv4Address(1) if self._version == 4 else IPv6Address(1)
         packet = Packet(
             protocol=protocol,
@@ -171,7 +188,10 @@ class Flattener:
                 arriving = self._without(arriving, matching)
 
     def _matching(self, rule: FirewallRule, arriving: list[Region]) -> list[Region]:
-        """Return the packets that a rule matches. A rule that cannot be evaluated matches none."""
+        """Return the subset of the ``arriving`` packets that a firewall rule matches, as header field ranges.
+
+        A rule that cannot be evaluated matches no packets.
+        """
         if rule.action is Action.NOTHING:
             return []
         matching, is_known = arriving, True
@@ -195,7 +215,10 @@ class Flattener:
         return []
 
     def _token(self, token: str, rule: FirewallRule) -> bool | None:
-        """Return whether a match that the parser does not support holds, or None if that is unknown."""
+        """Evaluate a firewall match, such as ``-m physdev``, that the rule parser does not support.
+
+        Return whether the match succeeds, or None if the result is unknown.
+        """
         if not token.startswith("-m physdev"):
             return assumed_match(token, rule.text)
         holds = True
@@ -207,7 +230,10 @@ class Flattener:
         return holds
 
     def _regions(self, condition: Condition) -> list[Region]:
-        """Return the packets that meet a condition. Raises _UnknownMatchError."""
+        """Return the header field ranges of the packets that meet a firewall condition.
+
+        Raises _UnknownMatchError if the condition cannot be expressed as ranges.
+        """
         if isinstance(condition, AnyOf):
             met: list[Region] = []
             for option in condition.options:
@@ -242,7 +268,10 @@ class Flattener:
         return 0xFFFF if field in _PORTS else 0xFF
 
     def _without(self, regions: list[Region], removed: Sequence[Region]) -> list[Region]:
-        """Return the packets of ``regions`` that are in none of the removed regions."""
+        """Subtract the packet sets in ``removed`` from the packet sets in ``regions``.
+
+        Each packet set is described by ranges of header field values.
+        """
         for hole in removed:
             remaining: list[Region] = []
             for region in regions:
@@ -260,7 +289,7 @@ class Flattener:
 
 
 def _address_types(broadcast: int) -> dict[int, dict[str, Ranges]]:
-    """Return the addresses of each type, by IP version."""
+    """Return the address ranges of each address type, such as broadcast or multicast, keyed by IP version."""
     broadcasts = ((0, 0x00FFFFFF), (broadcast, broadcast), (0xFFFFFFFF, 0xFFFFFFFF))
     groups, groups6 = (0xE0000000, 0xEFFFFFFF), (0xFF << 120, (1 << 128) - 1)
     unicast = _complement((*broadcasts, groups), 0xFFFFFFFF)
@@ -276,7 +305,10 @@ def _flat(region: Region, text: str, *, drops: bool) -> FlatRule:
 
 
 def _reachable(rules: list[FlatRule], everything: Region) -> list[FlatRule]:
-    """Return the rules up to the first that matches every packet, or none if all of those accept."""
+    """Return the firewall rules up to and including the first rule that matches every packet.
+
+    Later rules are unreachable. Return an empty list if none of the reachable rules drops packets.
+    """
     conditions = _flat(everything, "", drops=True).conditions
     last = next((index for index, rule in enumerate(rules) if rule.conditions == conditions), len(rules))
     reachable = rules[: last + 1]

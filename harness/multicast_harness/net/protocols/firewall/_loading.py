@@ -14,7 +14,10 @@ if TYPE_CHECKING:
 
 
 def load_ruleset(commands: Sequence[Command]) -> tuple[Ruleset, tuple[str, ...]]:
-    """Return the resulting ruleset, and a phrase for each command that could not be applied."""
+    """Apply firewall commands to empty tables and return the resulting ruleset.
+
+    Also return an error message for each command that could not be applied.
+    """
     tables: Tables = {}
     found: dict[str, None] = {}
     nft = Nft(tables)

@@ -7,7 +7,10 @@ from enum import Enum
 
 
 class Field(Enum):
-    """A packet field that a condition tests. Numeric fields are compared with ranges, others by name."""
+    """A packet field that a firewall condition tests.
+
+    Numeric fields are compared with ranges, and all other fields are compared with names.
+    """
 
     VERSION = "version"
     PROTOCOL = "protocol"
@@ -18,7 +21,10 @@ class Field(Enum):
     DESTINATION_PORT = "destination port"
     SOURCE_PORT_BYTES = "bytes of the source port"
     DESTINATION_PORT_BYTES = "bytes of the destination port"
-    """The raw port bytes, which nft reads even from fragments that have no ports (seen on Linux 6.18)."""
+    """The raw bytes at the offset of the destination port.
+
+    nft reads these bytes even from IP fragments that contain no port numbers (seen on Linux 6.18).
+    """
     MESSAGE_TYPE = "message type"
     MESSAGE_CODE = "message code"
     HOPS = "hops"
@@ -31,14 +37,18 @@ class Field(Enum):
     OUT_INTERFACE = "outgoing interface"
     STATE = "state"
     TRANSLATED = "translated"
-    """The conntrack status ``snat`` or ``dnat``. Never set, because NAT rules are rejected."""
+    """The conntrack status ``snat`` or ``dnat``.
+
+    No packet has this status, because the firewall model rejects NAT rules.
+    """
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class RangeCondition:
-    """Matches if a number is in one of the inclusive ranges or, when negated, in none of them.
+    """A firewall condition that compares a numeric packet field with a list of inclusive ranges.
 
-    It never matches if the packet lacks the field. ``bits`` is a mask applied before the comparison.
+    The condition matches if the value is in any range or, when negated, in no range. It never matches if the
+    packet lacks the field. ``bits`` is a mask applied before the comparison.
     """
 
     field: Field
@@ -55,7 +65,11 @@ class RangeCondition:
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class NameCondition:
-    """Matches one of the names or, when negated, none of them. A trailing ``*`` makes a name a prefix."""
+    """A firewall condition that compares a packet field with a list of names.
+
+    The condition matches if any name matches or, when negated, if no name matches. A name that ends with
+    ``*`` matches as a prefix.
+    """
 
     field: Field
     names: tuple[str, ...]
@@ -73,7 +87,10 @@ class NameCondition:
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class AnyOf:
-    """Matches if all conditions of any one option match. ``negated`` inverts the result."""
+    """A firewall condition that combines several alternatives, each of which is a list of conditions.
+
+    It matches if every condition in at least one alternative matches. ``negated`` inverts the result.
+    """
 
     options: tuple[tuple[RangeCondition | NameCondition, ...], ...]
     negated: bool = False
@@ -83,5 +100,5 @@ Condition = RangeCondition | NameCondition | AnyOf
 
 
 def exactly(asked: Field, *numbers: int, negated: bool = False) -> RangeCondition:
-    """Return a condition that matches any of the given numbers."""
+    """Return a condition that matches if a packet field equals any of the given numbers."""
     return RangeCondition(field=asked, ranges=tuple((number, number) for number in numbers), negated=negated)

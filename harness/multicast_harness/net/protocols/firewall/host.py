@@ -1,4 +1,7 @@
-"""The firewall of one host. Its commands are parsed once and then applied to any number of packets."""
+"""The firewall of one host.
+
+The host's firewall commands are parsed once, and the resulting rules are applied to any number of packets.
+"""
 
 from __future__ import annotations
 
@@ -14,11 +17,14 @@ from multicast_harness.net.protocols.firewall.rules import (
 )
 
 _RULESETS = 64
-"""Number of distinct rulesets to cache. Numbered hosts from one definition share a ruleset."""
+"""The number of distinct parsed rulesets to cache.
+
+Hosts generated from the same node definition share a ruleset.
+"""
 
 
 class Command(Hashable, Protocol):
-    """One invocation of a firewall tool, as stored in a plan."""
+    """One invocation of a firewall tool such as iptables or nft, as stored in a scenario's execution plan."""
 
     @property
     def tool(self) -> str:
@@ -42,10 +48,10 @@ class HostFirewall:
 
     @classmethod
     def of(cls, commands: Sequence[Command], addresses: Sequence[OwnAddress] = ()) -> HostFirewall | None:
-        """Build the firewall of a host that has these addresses on eth0.
+        """Build the firewall of a host from the host's firewall commands and eth0 addresses.
 
-        Return None if there are no commands. Raises UnsupportedRuleError for the first problem. Use
-        ``problems`` to list all of them.
+        Return None if there are no commands. Raises UnsupportedRuleError for the first command that is
+        invalid or unsupported. Use ``problems`` to list all errors.
         """
         if not commands:
             return None
@@ -55,7 +61,7 @@ class HostFirewall:
         return cls(ruleset, addresses)
 
     def evaluate(self, direction: Direction, packet: Packet) -> FirewallVerdict:
-        """Return whether a packet passes, and which rule or policy decided.
+        """Return whether a packet passes the firewall, and which rule or policy determined the verdict.
 
         When an outgoing packet is dropped, the send call fails with EPERM.
         """
@@ -63,7 +69,9 @@ class HostFirewall:
 
 
 def problems(commands: Sequence[Command]) -> tuple[str, ...]:
-    """Return the problems in a host's commands, as phrases like ``cannot evaluate "-m u32" in ...``."""
+    """Return the problems in a host's firewall commands, as messages like ``cannot evaluate "-m u32" in
+    ...``.
+    """
     return _read(tuple(commands))[1] if commands else ()
 
 

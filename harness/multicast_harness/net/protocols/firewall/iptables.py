@@ -28,7 +28,7 @@ _BUILT_IN = {
     "nat": {"PREROUTING": -100, "INPUT": 100, "OUTPUT": -100, "POSTROUTING": 100},
     "security": {"INPUT": 50, "FORWARD": 50, "OUTPUT": 50},
 }
-"""Chains and priorities by table (linux/netfilter_ipv4.h)."""
+"""The built-in chains of each iptables table, with their hook priorities (linux/netfilter_ipv4.h)."""
 _OUTGOING = frozenset({"OUTPUT", "POSTROUTING"})
 _INCOMING = frozenset({"PREROUTING", "INPUT"})
 _COUNTERS = re.compile(r"^\[\d+:\d+\]\s*")
@@ -36,7 +36,7 @@ _TERMINAL = {"ACCEPT": Action.ACCEPT, "DROP": Action.DROP, "RETURN": Action.RETU
 
 
 class Call:
-    """One call of iptables or ip6tables on a host's tables."""
+    """One iptables or ip6tables command, to be applied to a host's firewall tables."""
 
     def __init__(self, tables: Tables, tool: str, spec: Spec, text: str) -> None:
         self._tool = tool
@@ -45,7 +45,10 @@ class Call:
         self._chains = chains_of(tables, FAMILIES[tool], spec.table, text)
 
     def run(self) -> None:
-        """Apply the command. Raises UnsupportedRuleError if the real tool would reject it."""
+        """Apply the iptables command to the host's tables.
+
+        Raises UnsupportedRuleError if the real tool would reject the command.
+        """
         match self._spec.command:
             case "-A" | "-I" | "-R":
                 self._insert_rules()
@@ -173,7 +176,7 @@ def chains_of(tables: Tables, family: str, table: str, text: str) -> dict[str, C
 
 
 def call(tables: Tables, tool: str, arguments: tuple[str, ...], text: str, table: str = "") -> None:
-    """Run one call of a tool. Raises UnsupportedRuleError."""
+    """Parse one iptables or ip6tables command and apply it to ``tables``. Raises UnsupportedRuleError."""
     spec = read_spec(tool, arguments, text)
     if table:
         spec.table = table
@@ -181,7 +184,7 @@ def call(tables: Tables, tool: str, arguments: tuple[str, ...], text: str, table
 
 
 def restore(tables: Tables, tool: str, text: str) -> None:
-    """Load ``iptables-save`` output, flushing each table in it first. Raises UnsupportedRuleError."""
+    """Load ``iptables-save`` output, flushing each listed table first. Raises UnsupportedRuleError."""
     table = ""
     for line in text.splitlines():
         words = line.split()

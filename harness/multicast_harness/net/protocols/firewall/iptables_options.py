@@ -75,7 +75,7 @@ _MATCHES = frozenset(
     {"tcp", "udp", "udplite", "sctp", "dccp", "multiport", "addrtype", "pkttype", "state", "conntrack"}
     | {"comment", "ttl", "hl", "length", "mark", "icmp", "icmp6", "icmpv6", "iprange"}
 )
-"""Matches that are at least partly supported."""
+"""The iptables match extensions that are at least partly supported."""
 _OPTIONS: dict[str, tuple[str, ...]] = {
     "--sport": ("tcp", "udp", "udplite", "sctp", "dccp"),
     "--dport": ("tcp", "udp", "udplite", "sctp", "dccp"),
@@ -101,7 +101,7 @@ _OPTIONS: dict[str, tuple[str, ...]] = {
     "--src-range": ("iprange",),
     "--dst-range": ("iprange",),
 }
-"""Maps each match option to the matches that provide it."""
+"""Maps each iptables match option to the match extensions that provide the option."""
 _ALIASES = {
     "--source-port": "--sport",
     "--destination-port": "--dport",
@@ -109,7 +109,10 @@ _ALIASES = {
     "--destination-ports": "--dports",
 }
 _TCP_OPTIONS = {"--tcp-flags": 2, "--syn": 0, "--tcp-option": 1}
-"""Argument counts of TCP options. They are skipped, because simulated networks carry no TCP."""
+"""The number of arguments that each iptables TCP option takes.
+
+These options are skipped, because simulated networks carry no TCP.
+"""
 _TARGETS = {
     "REJECT": Action.DROP,
     "LOG": Action.NOTHING,
@@ -135,20 +138,23 @@ _STATES = {state.value for state in State}
 
 @dataclass(slots=True, kw_only=True)
 class Spec:
-    """The parsed arguments of one call."""
+    """The parsed arguments of one iptables or ip6tables command."""
 
     table: str = "filter"
     command: str = ""
     chain: str = ""
     number: int = 0
     policy: str = ""
-    """The second argument of -P and -E."""
+    """The second argument of the command: the policy for -P, or the new chain name for -E."""
     sources: tuple[tuple[Condition, ...], ...] = ()
     destinations: tuple[tuple[Condition, ...], ...] = ()
     conditions: list[Condition] = field(default_factory=list)
     target: str = ""
     action: Action | None = Action.NOTHING
-    """None if the target is a chain, ACCEPT, DROP or RETURN."""
+    """The action that the target of an iptables rule performs.
+
+    The value is None if the target is a chain, ACCEPT, DROP or RETURN.
+    """
     goes: bool = False
     mark: tuple[int, int] = (0, 0)
     unsupported: list[str] = field(default_factory=list)
@@ -156,11 +162,16 @@ class Spec:
     asks_in: bool = False
     asks_out: bool = False
     wrong: str = ""
-    """The reason why the real tool would reject the call, or an empty string."""
+    """The reason why the real iptables would reject the command, or an empty string if the
+    command is valid.
+    """
 
 
 def read_spec(tool: str, arguments: tuple[str, ...], text: str) -> Spec:
-    """Parse the arguments of one call. Raises UnsupportedRuleError if they cannot be parsed."""
+    """Parse the arguments of one iptables or ip6tables command.
+
+    Raises UnsupportedRuleError if parsing fails.
+    """
     return _Reader(tool, arguments, text).read()
 
 
@@ -174,7 +185,7 @@ class _Reader:
         self._loaded: list[str] = []
         self._negated = False
         self._skipping = False
-        """True after an unknown match or target, whose options are skipped."""
+        """Whether the parser is skipping the options of an unknown match or target."""
         self._protocol: int | None = None
 
     def read(self) -> Spec:
@@ -402,7 +413,10 @@ class _Reader:
         return NameCondition(field=match_field, names=names, negated=self._negated)
 
     def _states(self, option: str, value: str) -> Condition:
-        """Parse a state list. ``--ctstate`` also accepts DNAT and SNAT as alternatives (xt_conntrack.c)."""
+        """Parse a list of connection tracking states.
+
+        ``--ctstate`` also accepts DNAT and SNAT as alternatives to the ordinary states (xt_conntrack.c).
+        """
         words = value.split(",")
         translated = tuple(word.lower() for word in words if word.upper() in ("DNAT", "SNAT"))
         if option == "--state" or self._negated or not translated:

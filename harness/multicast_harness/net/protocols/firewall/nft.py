@@ -1,8 +1,9 @@
-"""Apply nft statements to a host's tables, which are shared with iptables.
+"""Apply nft statements to a host's firewall tables, which are shared with iptables.
 
-This follows nft(8) 1.0.6. Sets are collected from all scripts before any rule is parsed, so a rule sees the
-final contents of its sets. The arp and bridge families are rejected because a host's IP packets never pass
-through them, and netdev because it acts before any program can capture the packets.
+The behaviour follows nft(8) 1.0.6. Named sets are collected from all scripts before any rule is parsed, so
+each rule uses the final contents of its sets. The arp and bridge families are rejected because a host's IP
+packets never pass through them. The netdev family is rejected because it acts before any program can capture
+the packets.
 """
 
 from __future__ import annotations
@@ -28,7 +29,10 @@ class Nft:
         self._texts: dict[str, tuple[Statement, ...]] = {}
 
     def gather(self, texts: Sequence[str]) -> None:
-        """Parse all scripts and collect their sets. Raises UnsupportedRuleError."""
+        """Parse all nft scripts of a host and collect the named sets that they define.
+
+        Raises UnsupportedRuleError if a script cannot be parsed or a set is unsupported.
+        """
         for text in texts:
             self._texts[text] = statements(text)
             for statement in self._texts[text]:
@@ -36,7 +40,10 @@ class Nft:
                     self.gather_set(statement)
 
     def gather_set(self, one: Statement) -> None:
-        """Collect the elements of a set. Raises UnsupportedRuleError."""
+        """Collect the elements that an nft statement adds to a named set.
+
+        Raises UnsupportedRuleError if the statement is unsupported.
+        """
         if one.verb not in ("add", "create") or one.kind == "map":
             raise UnsupportedRuleError(f'cannot evaluate "{one.verb} {one.kind}" in "{one.text}"')
         elements = self._sets.setdefault((one.family, one.table, one.name), [])
@@ -49,12 +56,15 @@ class Nft:
         elements.append(",")
 
     def run(self, text: str) -> None:
-        """Execute a script. Raises UnsupportedRuleError if nft would reject it."""
+        """Execute an nft script. Raises UnsupportedRuleError if nft would reject the script."""
         for statement in self._texts.get(text, ()):
             self.do(statement)
 
     def do(self, one: Statement) -> None:
-        """Execute one statement. Raises UnsupportedRuleError."""
+        """Execute one nft statement.
+
+        Raises UnsupportedRuleError if the statement is invalid or unsupported.
+        """
         if one.kind == "ruleset":
             self._flush_ruleset(one)
         elif one.kind == "table":

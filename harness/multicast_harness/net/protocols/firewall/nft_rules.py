@@ -34,7 +34,7 @@ from multicast_harness.net.protocols.firewall.packet import ICMP, ICMPV6, IGMP, 
 from multicast_harness.net.protocols.firewall.rules import Action, FirewallRule, UnsupportedRuleError
 
 Sets = dict[tuple[str, str, str], list[str]]
-"""The element tokens of named sets, keyed by family, table and set name."""
+"""Maps (family, table, set name) to the elements of a named nft set, as unparsed tokens."""
 Range = tuple[int, int]
 
 _ALL_BITS = 0xFFFFFFFF
@@ -45,9 +45,9 @@ _JUMPS = {"jump": Action.JUMP, "goto": Action.GOTO}
 _UNMODELLED_STATEMENTS = frozenset(
     {"queue", "masquerade", "snat", "dnat", "redirect", "tproxy", "dup", "fwd", "synproxy"}
 )
-"""Statements whose effect on a packet is not modelled."""
+"""The nft statements whose effect on a packet is not modelled."""
 _HARMLESS = frozenset({"limit", "quota"})
-"""Statements that only control whether the rest of their rule runs."""
+"""The nft statements that do not change a packet and only control whether the rest of the rule runs."""
 _OPERATORS = {"==": "==", "!=": "!=", "<": "<", ">": ">", "<=": "<=", ">=": ">="}
 _OPERATORS |= {"eq": "==", "ne": "!=", "lt": "<", "gt": ">", "le": "<=", "ge": ">="}
 _KEY_AND_VERDICT = re.compile(r"\s*:\s*(?=(?:accept|drop|return|continue|jump|goto)\b)")
@@ -55,18 +55,28 @@ _KEY_AND_VERDICT = re.compile(r"\s*:\s*(?=(?:accept|drop|return|continue|jump|go
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class Selector:
-    """A packet field, its implicit dependencies, and how its values are parsed (as numbers or names)."""
+    """An nft selector such as ``udp dport``, which identifies a packet field to match.
+
+    The selector includes its implicit protocol dependencies, and specifies whether values are parsed as
+    numbers or as names.
+    """
 
     field: Field
     needs: tuple[RangeCondition, ...] = ()
     ranges: Callable[[str], Range] | None = None
     names: dict[str, str] | None = None
-    """For named values, maps each token to its canonical name. If empty, tokens are used unchanged."""
+    """Maps each token to its canonical name, for selectors whose values are names.
+
+    If the mapping is empty, tokens are used unchanged.
+    """
     limit: int = 0
     shift: int = 0
 
     def condition(self, words: Sequence[str], *, negated: bool = False) -> RangeCondition | NameCondition:
-        """Return a condition that matches any of the values. Raises ValueError with an invalid token."""
+        """Return a condition that matches any of the values in ``words``.
+
+        Raises ValueError if a token is invalid. The exception contains the token.
+        """
         if self.ranges is not None:
             found = tuple(self.range(word) for word in words)
             return RangeCondition(field=self.field, ranges=found, negated=negated)
@@ -184,7 +194,9 @@ class _RuleReader:
         self._rule = FirewallRule(text=one.text)
         self._unsupported: list[str] = []
         self._done: list[FirewallRule] = []
-        """Rules generated from a verdict map or from statements that precede the verdict."""
+        """The firewall rules generated so far from an nft verdict map or from statements that precede the
+        verdict.
+        """
 
     def read(self) -> tuple[FirewallRule, ...]:
         while self._words:
@@ -231,11 +243,11 @@ class _RuleReader:
         self._rule = replace(self._rule, action=action, target=target)
 
     def _emit(self, action: Action) -> None:
-        """Add a rule for a non-terminal statement."""
+        """Add a separate firewall rule for a non-terminal nft statement, after which evaluation continues."""
         self._done.append(self._build_rule(action))
 
     def _unknown(self, word: str, action: Action | None = None) -> None:
-        """Record an unsupported token and skip to the next recognised one."""
+        """Record an unsupported nft token, and skip to the next recognised token."""
         self._unsupported.append(word)
         if action is not None:
             self._decide(action)
@@ -324,7 +336,10 @@ class _RuleReader:
             self._conditions.append(need)
 
     def _matches_only_port_protocols(self) -> bool:
-        """Return whether the rule so far matches only protocols with ports, which ``th`` requires."""
+        """Return whether the conditions parsed so far restrict the rule to protocols that have ports.
+
+        The ``th`` (transport header) selector requires this restriction.
+        """
         of_protocol = [
             condition
             for condition in self._conditions
@@ -410,7 +425,10 @@ class _RuleReader:
 
 
 def _split(words: Sequence[str], *, keep_dots: bool = False) -> list[list[str]]:
-    """Split tokens into elements at commas and into parts at dots. A range ``a - b`` is one part."""
+    """Split the tokens of an nft set into elements at commas, and split each concatenation at its dots.
+
+    A range ``a - b`` is kept as a single value.
+    """
     elements: list[list[str]] = [[]]
     for word in words:
         if word == ",":

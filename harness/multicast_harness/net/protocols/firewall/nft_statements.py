@@ -21,12 +21,19 @@ _VERBS = ("add", "create", "insert", "replace", "delete", "destroy", "flush", "r
 _ENDS = frozenset({"\n", ";"})
 _KINDS = frozenset({"table", "chain", "rule", "set", "map", "element", "ruleset"})
 _OBJECTS = frozenset({"counter", "quota", "limit", "ct", "flowtable", "secmark", "synproxy"})
-"""Named objects in a table. They are skipped here, and rules that refer to them are rejected."""
+"""The types of named object that an nft table can contain.
+
+The parser skips their definitions, and rules that refer to such objects are rejected.
+"""
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class Statement:
-    """One nft command. ``words`` holds the tokens inside its braces or, for a rule, the rule body."""
+    """One nft command.
+
+    ``words`` holds the tokens inside the command's braces or, if the command adds a rule, the body of that
+    rule.
+    """
 
     verb: str
     kind: str
@@ -127,7 +134,9 @@ class _Reader:
         return found
 
     def _block(self) -> list[str]:
-        """Consume the rest of a block after its opening brace, and return it without the closing brace."""
+        """Consume the tokens of an nft block after its opening brace, and return the tokens before the
+        closing brace.
+        """
         found: list[str] = []
         depth = 1
         while True:
@@ -208,12 +217,15 @@ class _Reader:
         yield from rules
 
     def _flags(self) -> None:
-        """Consume a table's flags. Ownership flags have no effect, and dormant tables are rejected."""
+        """Consume the flags of an nft table. Ownership flags are ignored, and a dormant table is rejected."""
         if "dormant" in self._until_end():
             raise self._unsupported("flags dormant")
 
     def _chain(self, place: tuple[str, str, str], rules: list[Statement]) -> Iterator[Statement]:
-        """Parse a chain block. Yield the chain, and defer its rules to ``rules`` until all chains exist."""
+        """Parse an nft chain block and yield the statement that creates the chain.
+
+        The chain's rules are appended to ``rules``, so that they can be added after all chains exist.
+        """
         self._skip_blank()
         if self._next() != "{":
             raise self._unsupported("chain")

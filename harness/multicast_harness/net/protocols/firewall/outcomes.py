@@ -1,8 +1,9 @@
-"""Evaluate a partly understood ruleset: a packet passes, is dropped, or the outcome is undetermined.
+"""Evaluate packets against a firewall ruleset that may contain unsupported rules.
 
-This is used for rulesets pasted by the user. Labs and the model use ``HostFirewall``, which rejects rules
-that it cannot evaluate. Here, an unknown match is followed both ways, and the outcome is undetermined only if
-the two results differ.
+A packet either passes, is dropped, or has an undetermined outcome. An unsupported match is evaluated as both
+true and false, and the outcome is undetermined only if the two results differ. This module is used for
+rulesets pasted by the user. Labs and the model instead use ``HostFirewall``, which rejects rules that it
+cannot evaluate.
 """
 
 from __future__ import annotations
@@ -22,7 +23,7 @@ from multicast_harness.net.protocols.firewall.packet import ICMPV6, IGMP, UDP, D
 from multicast_harness.net.protocols.firewall.rules import Action, Chain, FirewallRule, PacketState, Ruleset
 
 ANYTHING = "anything"
-"""Marker in a rule's ``unsupported`` list for a rule that could have any effect."""
+"""A marker in a firewall rule's ``unsupported`` list. It means that the rule could have any effect."""
 MAX_RULES = 200_000
 """Maximum number of rules evaluated per packet. Repeated jumps between chains can take exponential time."""
 _PROTOCOLS = (IGMP, UDP, ICMPV6)
@@ -31,7 +32,10 @@ _MAY_TERMINATE = (
     *("-j NFQUEUE", "-j QUEUE", "-j CLUSTERIP", "-j SYNPROXY", "-j TPROXY"),
     *("queue", "synproxy", "tproxy", "vmap", "xt", ANYTHING),
 )
-"""Unsupported targets and statements that may issue a verdict. All others are non-terminal."""
+"""The unsupported firewall targets and statements that may issue a verdict.
+
+All other unsupported targets and statements are treated as non-terminal.
+"""
 _MARKS = ("-j CONNMARK", "-j MARK", "mark set", "meta mark")
 _ASSUMED = (
     (re.compile(r"^-m rpfilter"), re.compile(r"--invert"), False),
@@ -49,7 +53,7 @@ _ASSUMED = (
     ),
     (re.compile(r"^-f$"), re.compile(r""), False),
 )
-"""Assumed results of unsupported matches for packets from a neighbour.
+"""The results assumed for unsupported firewall matches when a packet comes from a host on the same network.
 
 Such packets pass the reverse path check, are not tunnelled, bridged or fragmented, stay below rate limits,
 and come from an address that the host has not banned.
@@ -57,19 +61,22 @@ and come from an address that the host has not banned.
 
 
 class TooManyRulesError(Exception):
-    """Raised when chains call each other too often to be evaluated."""
+    """Raised when evaluating a packet exceeds the rule limit because chains jump to each other too often."""
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class PacketOutcome:
-    """Whether a packet passes, or None if that is undetermined. ``by`` is the rule that drops it."""
+    """The result of evaluating a packet against a ruleset that may contain unsupported rules.
+
+    ``passes`` is None if the result is undetermined. ``by`` is the rule that drops the packet.
+    """
 
     passes: bool | None
     by: str = ""
 
 
 def outcome(ruleset: Ruleset, packet: Packet, direction: Direction = Direction.IN) -> PacketOutcome:
-    """Return the outcome for an incoming or outgoing packet. Raises TooManyRulesError."""
+    """Evaluate an incoming or outgoing packet against a firewall ruleset. Raises TooManyRulesError."""
     walk = _Walk(packet, direction)
     maybe = ""
     for hook in _HOOKS[direction]:
@@ -82,18 +89,22 @@ def outcome(ruleset: Ruleset, packet: Packet, direction: Direction = Direction.I
 
 
 class _Walk:
-    """Follows one packet along all of its possible paths through a ruleset at once."""
+    """Evaluates a firewall ruleset for one packet, following all of the packet's possible paths at once."""
 
     def __init__(self, packet: Packet, direction: Direction) -> None:
         self._passage = PacketState(direction, packet, ())
         self._uncertain_fields: set[Field] = set()
-        """Fields whose value is uncertain because a rule may have modified them."""
+        """The packet fields whose values are uncertain because a rule may have modified them."""
         self._left = MAX_RULES
         self._accepts = False
         self._drops: str | None = None
 
     def pass_base(self, chain: Chain, chains: dict[str, Chain]) -> tuple[bool, str | None]:
-        """Return whether the packet may pass a base chain, and the rule or policy that may drop it."""
+        """Evaluate a base chain for the packet, and return the possible outcomes.
+
+        The result is a pair: whether the chain might accept the packet, and the rule or policy that might
+        drop the packet.
+        """
         self._passage.enter(chain)
         self._accepts, self._drops = False, None
         if self._walk(chain, chains, sure=True):
@@ -103,10 +114,11 @@ class _Walk:
         return self._accepts, self._drops
 
     def _walk(self, chain: Chain, chains: dict[str, Chain], *, sure: bool) -> bool:
-        """Evaluate a chain and return whether its end or a return can be reached.
+        """Evaluate a firewall chain, and return whether evaluation might return to the calling chain without
+        a verdict.
 
-        ``sure`` is true if the packet certainly reaches this chain, so that the rules' modifications
-        certainly apply.
+        ``sure`` is true if the packet definitely reaches the chain. In that case, the changes that the
+        chain's rules make to the packet definitely apply.
         """
         returns = False
         for rule in chain.rules:
@@ -123,7 +135,11 @@ class _Walk:
         return True
 
     def _act(self, rule: FirewallRule, chains: dict[str, Chain], *, sure: bool) -> tuple[bool, bool]:
-        """Apply a rule's action. Return whether evaluation continues and whether the chain may return."""
+        """Apply a firewall rule's action.
+
+        Return two flags: whether evaluation continues with the next rule, and whether control might return to
+        the calling chain.
+        """
         goes_on, may_return = True, False
         match rule.action:
             case Action.ACCEPT:
@@ -153,7 +169,10 @@ class _Walk:
             self._passage.disable_tracking()
 
     def _do_unknown(self, rule: FirewallRule) -> bool:
-        """Account for an unknown action, and return whether it may return from the chain."""
+        """Record the possible effects of a rule with an unsupported action.
+
+        Return whether the action may return from the current chain.
+        """
         if any(word.startswith(_MARKS) for word in rule.unsupported):
             self._uncertain_fields.add(Field.MARK)
         if not any(word.startswith(_MAY_TERMINATE) for word in rule.unsupported):
@@ -187,7 +206,10 @@ def _is_match(word: str, rule: FirewallRule) -> bool:
 
 
 def assumed_match(word: str, text: str) -> bool | None:
-    """Return the assumed result of an unsupported match in the rule ``text``, or None if it has none."""
+    """Return the result to assume for a firewall match that cannot be evaluated.
+
+    ``word`` is the unsupported match and ``text`` is the whole rule. Return None if no result can be assumed.
+    """
     found = (
         holds
         for match_pattern, beside, holds in _ASSUMED
@@ -199,7 +221,9 @@ def assumed_match(word: str, text: str) -> bool | None:
 def matched_interfaces_and_sources(
     ruleset: Ruleset, version: int, direction: Direction = Direction.IN
 ) -> tuple[tuple[str, ...], tuple[tuple[int, int], ...]]:
-    """Return the interfaces and source ranges that the rules for a direction distinguish."""
+    """Return the interface names and source address ranges that are tested by the inbound or outbound
+    firewall rules.
+    """
     by_interface = Field.IN_INTERFACE if direction is Direction.IN else Field.OUT_INTERFACE
     interfaces: dict[str, None] = {}
     sources: dict[tuple[int, int], None] = {}
@@ -223,7 +247,10 @@ def matched_interfaces_and_sources(
 
 
 def _individual_conditions(rule: FirewallRule) -> Iterator[RangeCondition | NameCondition]:
-    """Yield the individual conditions of a rule, unless its protocol excludes queries and datagrams."""
+    """Yield the individual conditions of a firewall rule.
+
+    Yield nothing if the rule's protocol can match neither membership queries nor UDP datagrams.
+    """
     protocols = [
         condition
         for condition in rule.conditions

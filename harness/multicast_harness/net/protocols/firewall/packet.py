@@ -1,7 +1,8 @@
-"""A structured representation of a packet as a host's firewall sees it.
+"""A structured representation of a packet for evaluation by a host's firewall.
 
-It covers the fields that rules can test, including those that the kernel derives: address types (the FIB's
-local table, ipv6_addr_type), the frame type and the connection state. This module does not depend on rules.
+The representation contains the fields that firewall rules can test, including the fields that the kernel
+derives: address types (the FIB's local table, ipv6_addr_type), the frame type and the connection state. This
+module does not depend on the representation of rules.
 """
 
 from __future__ import annotations
@@ -16,11 +17,14 @@ from multicast_harness.net.wire.membership import Address
 ICMP, IGMP, UDP, ICMPV6 = 1, 2, 17, 58
 """IANA numbers of the protocols that occur in a simulated network."""
 INTERFACE = "eth0"
-"""The host's only interface besides ``lo``."""
+"""The name of a simulated host's only network interface apart from ``lo``."""
 OwnAddress = IPv4Interface | IPv6Interface
 
 _UNTRACKED_ICMPV6 = frozenset({130, 131, 132, 133, 134, 135, 136, 137, 143})
-"""MLD and neighbour discovery pass conntrack without an entry (Linux nf_conntrack_proto_icmpv6.c)."""
+"""The ICMPv6 types of MLD and neighbour discovery, which conntrack does not track.
+
+See nf_conntrack_proto_icmpv6.c in Linux.
+"""
 
 
 class Direction(Enum):
@@ -84,9 +88,10 @@ class Packet:
     hop_by_hop: bool = False
     fragments: tuple[int, ...] = ()
     state: State | None = None
-    """The conntrack state, or None for the state of a packet that is not a reply.
+    """The conntrack state of the packet. None selects the default state for a packet that is not a reply.
 
-    Datagrams to a group always remain new, because a reply would have to come from the group address.
+    Multicast datagrams are always in the state NEW, because a reply would have to come from the group
+    address.
     """
 
     @property
@@ -96,7 +101,7 @@ class Packet:
 
     @property
     def tracked_state(self) -> State:
-        """The packet's state after conntrack has processed it."""
+        """The connection tracking state of the packet after conntrack has processed it."""
         if self.state is not None:
             return self.state
         if self.protocol == ICMPV6 and self.message_type in _UNTRACKED_ICMPV6:
@@ -126,7 +131,10 @@ def address_type(address: Address, own: Sequence[OwnAddress]) -> AddressType:
 
 
 def link_type(packet: Packet, direction: Direction, own: Sequence[OwnAddress]) -> LinkType:
-    """Return the frame type that rules see. It is not yet determined for outgoing packets."""
+    """Return the link-layer packet type as firewall rules see it.
+
+    Outgoing packets always have the type HOST, because their type has not been determined yet.
+    """
     if direction is Direction.IN:
         kind = address_type(packet.destination, own)
         if kind is AddressType.MULTICAST:

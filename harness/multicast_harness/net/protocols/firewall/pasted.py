@@ -1,7 +1,7 @@
 """Lenient parsing of pasted rulesets, which may be incomplete or use unknown features.
 
-A rule that the real tool would reject, or that needs missing context, is replaced with a rule that may have
-any effect (``ANYTHING``). A chain that is referenced but not listed gets one such rule.
+A rule that the real tool would reject, or that needs missing context, is replaced with a placeholder rule
+that may have any effect (``ANYTHING``). A chain that is referenced but not listed gets one placeholder rule.
 """
 
 from __future__ import annotations
@@ -86,7 +86,11 @@ def _add(tables: Tables, chains: dict[str, Chain], place: tuple[str, str], line:
 
 
 def _mark_listed(chains: dict[str, Chain], name: str) -> None:
-    """Create the chain if necessary and remove its placeholder rule, because its rules are listed."""
+    """Record that the pasted ruleset lists the rules of a chain.
+
+    The chain is created if necessary. If the chain has a placeholder for unlisted rules, the placeholder is
+    removed.
+    """
     chain = chains.setdefault(name, Chain(name=name))
     if chain.rules and chain.rules[0].text.endswith(f"({_HIDDEN})"):
         chain.rules.clear()
@@ -107,12 +111,19 @@ class _Nft(Nft):
         self._chains_by_place = tables
 
     def gather_set(self, one: Statement) -> None:
-        """Collect a set's elements. Maps hold verdicts and are skipped, leaving their rules undetermined."""
+        """Collect the elements of an nft set.
+
+        Maps are skipped because they contain verdicts. Rules that use a map therefore have an undetermined
+        outcome.
+        """
         if one.kind != "map":
             super().gather_set(one)
 
     def do(self, one: Statement) -> None:
-        """Execute a statement, replacing an unsupported rule with a placeholder."""
+        """Execute an nft statement.
+
+        An unsupported rule is replaced with a placeholder rule that may have any effect.
+        """
         try:
             super().do(one)
         except UnsupportedRuleError:
@@ -122,7 +133,10 @@ class _Nft(Nft):
 
 
 def _without_loops(tables: Tables) -> Ruleset:
-    """Replace jumps that form a loop with placeholders. No real tool would have accepted them."""
+    """Build a ruleset in which jumps that form a loop are replaced with placeholder rules.
+
+    The real firewall tools would have rejected such jumps.
+    """
     wrong = {id(rule) for rule in loops(tables)}
     if wrong:
         for chains in tables.values():

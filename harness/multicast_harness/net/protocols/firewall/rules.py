@@ -29,12 +29,18 @@ from multicast_harness.net.protocols.firewall.packet import (
 )
 
 _CONNTRACK_PRIORITY = -200
-"""Chains that run before this priority see no connection state (NF_IP_PRI_CONNTRACK)."""
+"""The hook priority of connection tracking (NF_IP_PRI_CONNTRACK).
+
+Chains that run earlier see no connection state.
+"""
 _HOOKS = {Direction.IN: ("prerouting", "input"), Direction.OUT: ("output", "postrouting")}
 _FORWARD = "forward"
 _FIRST_HOOKS = ("prerouting", "output")
 _SEE_FRAGMENTS = {4: frozenset({"prerouting"}), 6: frozenset({"prerouting", "input"})}
-"""Hooks that see individual fragments, unless conntrack has reassembled them first (at priority -400)."""
+"""The netfilter hooks that see individual IP fragments, by IP version.
+
+These hooks see whole packets if conntrack has reassembled the fragments first (at priority -400).
+"""
 _FRAGMENT_HEADER = 44
 _FIRST_BYTES_OF_IPV6 = 0x6000
 _TRANSPORT_FIELDS = (Field.SOURCE_PORT, Field.DESTINATION_PORT, Field.MESSAGE_TYPE, Field.MESSAGE_CODE)
@@ -44,11 +50,17 @@ _POSSIBLE: dict[Field, tuple[int | str, ...]] = {
     Field.IN_INTERFACE: (INTERFACE,),
     Field.OUT_INTERFACE: (INTERFACE,),
 }
-"""The values that can occur in a simulated network, for fields that have only a few."""
+"""Maps packet fields to the only values that they can have in a simulated network.
+
+Only fields with a few possible values are listed.
+"""
 
 
 class UnsupportedRuleError(Exception):
-    """A command cannot be evaluated. The message is a phrase such as ``cannot evaluate "-m u32" in ...``."""
+    """Raised when a firewall command cannot be evaluated.
+
+    The message is a phrase such as ``cannot evaluate "-m u32" in ...``.
+    """
 
 
 class Action(Enum):
@@ -68,10 +80,11 @@ class Action(Enum):
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class FirewallRule:
-    """A rule with its original text, conditions and action.
+    """A firewall rule with its original text, conditions and action.
 
     ``target`` is the chain to jump to, and ``mark`` is the value and mask for SET_MARK. ``unsupported`` lists
-    the tokens that cannot be evaluated. ``comment`` only distinguishes the rule from others.
+    the tokens that cannot be evaluated. ``comment`` has no effect on packets but distinguishes otherwise
+    identical rules.
     """
 
     text: str
@@ -84,12 +97,15 @@ class FirewallRule:
 
     @property
     def content(self) -> tuple[object, ...]:
-        """The fields that are compared when a rule is deleted by specification."""
+        """The fields that are compared when a firewall rule is deleted by repeating its specification."""
         return self.conditions, self.action, self.target, self.mark, self.unsupported, self.comment
 
     @property
     def is_relevant(self) -> bool:
-        """Whether the rule can match a packet in a simulated network and has an effect when it does."""
+        """Whether the firewall rule can affect any packet in a simulated network.
+
+        The rule must be able to match such a packet, and must do more than count or log.
+        """
         if self.action is Action.NOTHING:
             return False
         simple = (condition for condition in self.conditions if not isinstance(condition, AnyOf))
@@ -102,7 +118,10 @@ class FirewallRule:
 
 @dataclass(slots=True, kw_only=True)
 class Chain:
-    """A chain. Base chains have a hook. Among equal priorities, the newest (highest ``born``) runs first."""
+    """A chain of firewall rules. Only base chains have a ``hook``.
+
+    Among base chains with equal priority, the most recently created chain (highest ``born``) runs first.
+    """
 
     name: str
     hook: str = ""
@@ -111,7 +130,7 @@ class Chain:
     translates: bool = False
     """Whether the chain has the type nat."""
     accepts: bool = True
-    """The chain's policy. ``policy_text`` is the command that set it."""
+    """Whether the chain's default policy is to accept. ``policy_text`` is the command that set the policy."""
     policy_text: str = ""
     rules: list[FirewallRule] = field(default_factory=list)
 
@@ -122,14 +141,20 @@ Tables = dict[tuple[str, str], dict[str, Chain]]
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class FirewallVerdict:
-    """Whether a packet passes, and the text of the deciding rule or policy (empty if none decided)."""
+    """Whether a packet passes the firewall, and the text of the rule or policy that determined the verdict.
+
+    ``by`` is empty if no rule or policy applied.
+    """
 
     passes: bool
     by: str = ""
 
 
 class PacketState:
-    """The current field values of a packet as it traverses the hooks. Missing fields are None."""
+    """The current field values of a packet as it traverses the netfilter hooks.
+
+    Fields that the packet does not have are None.
+    """
 
     def __init__(self, direction: Direction, packet: Packet, own: Sequence[OwnAddress]) -> None:
         incoming = direction is Direction.IN
@@ -159,10 +184,11 @@ class PacketState:
         }
 
     def fragment(self, number: int) -> PacketState:
-        """Return one fragment of the packet. Each has a separate size, and only the first has ports.
+        """Return the state of one IP fragment of the packet.
 
-        In later IPv4 fragments, the port offsets contain payload, which is zero in simulated datagrams. For
-        IPv6, nft reads the first bytes of the IP header, whose flow label is assumed to be 0.
+        Each fragment has its own size, and only the first fragment has ports. In later IPv4 fragments, the
+        port offsets contain payload, which is zero in simulated datagrams. For IPv6, nft reads the first
+        bytes of the IP header, whose flow label is assumed to be 0.
         """
         piece = copy(self)
         piece.values = self.values | {Field.LENGTH: self.fragments[number]}
@@ -198,7 +224,7 @@ class PacketState:
         return condition.holds(self.values[condition.field])
 
     def set_mark(self, value: int, bits: int) -> None:
-        """Clear ``bits`` in the packet mark, then XOR it with ``value``."""
+        """Clear ``bits`` in the packet mark, then XOR the mark with ``value``."""
         old = self.values[Field.MARK]
         assert isinstance(old, int)
         self.values[Field.MARK] = old & ~bits ^ value
@@ -211,7 +237,7 @@ class PacketState:
 
 
 class Ruleset:
-    """The fully loaded tables of one host."""
+    """The firewall tables of one host, after all of the host's rules have been loaded."""
 
     def __init__(self, tables: Tables) -> None:
         self._bases: dict[tuple[int, str], tuple[tuple[Chain, dict[str, Chain]], ...]] = {}
@@ -262,11 +288,17 @@ class Ruleset:
         return FirewallVerdict(passes=True, by=by)
 
     def base_chains(self, version: int, hook: str) -> tuple[tuple[Chain, dict[str, Chain]], ...]:
-        """Return a hook's base chains in evaluation order, each paired with the chains of its table."""
+        """Return the base chains of a netfilter hook in evaluation order.
+
+        Each base chain is paired with all chains of its table.
+        """
         return self._bases[version, hook]
 
     def reachable(self) -> Iterator[FirewallRule]:
-        """Yield each rule that a simulated host's own packets can reach, once and in order."""
+        """Yield each firewall rule that packets to or from a simulated host can reach.
+
+        The rules are yielded in order, without duplicates.
+        """
         seen: set[int] = set()
         for (_, hook), bases in self._bases.items():
             for chain, chains in bases if hook != _FORWARD else ():
@@ -274,7 +306,7 @@ class Ruleset:
 
 
 def _walk(chain: Chain, chains: dict[str, Chain], passage: PacketState) -> FirewallVerdict | None:
-    """Return a chain's verdict, or None if it ends or returns without one."""
+    """Return the verdict of a firewall chain, or None if the chain ends or returns without a verdict."""
     for rule in chain.rules:
         if not all(passage.matches(condition) for condition in rule.conditions):
             continue
@@ -301,7 +333,7 @@ def _walk(chain: Chain, chains: dict[str, Chain], passage: PacketState) -> Firew
 
 
 def loops(tables: Tables) -> Iterator[FirewallRule]:
-    """Yield the jumps that form a loop, which every real tool rejects."""
+    """Yield the jump rules that form a loop between chains. iptables and nft reject such loops."""
     for chains in tables.values():
         for chain in chains.values():
             yield from (
@@ -321,7 +353,9 @@ def _reaches(start: str, end: str, chains: dict[str, Chain]) -> bool:
 
 
 def _uses_conntrack(tables: Tables, families: frozenset[str]) -> bool:
-    """Return whether rules in these families have caused the kernel to load conntrack."""
+    """Return whether any rule in the given nftables families causes the kernel to load connection
+    tracking.
+    """
     for (family, _), chains in tables.items():
         if family not in families:
             continue

@@ -1,4 +1,4 @@
-"""Convert events and summaries to JSON-compatible objects keyed by field name.
+"""Convert the passive listener's events and summaries to JSON-compatible objects keyed by field name.
 
 IP addresses become strings, MAC addresses are written with colons, and protocols become their lowercase
 names. Infinity, which JSON cannot represent, becomes null.
@@ -38,16 +38,25 @@ _EVENT_NAMES: dict[type[Event], str] = {
     StreamStarted: "data-began",
     MalformedReceived: "damaged-heard",
 }
-"""The values of the ``event`` key. They are part of the JSON format and must not change."""
+"""Maps each listener event class to the value of the ``event`` key in the JSON output.
+
+These values are part of the JSON format and must not change.
+"""
 
 
 def event_to_data(event: Event) -> dict[str, Data]:
-    """Convert an event. The ``event`` key contains its kind, for example ``query-heard``."""
+    """Convert a listener event to a JSON-compatible dictionary.
+
+    The ``event`` key contains the event type, for example ``query-heard``.
+    """
     return {"event": _EVENT_NAMES[type(event)], **_fields(event)}
 
 
 def summary_to_data(summary: Summary) -> dict[str, Data]:
-    """Convert a summary. Its ``event`` key is ``summary``, so that it can follow a stream of events."""
+    """Convert a listener's summary to a JSON-compatible dictionary.
+
+    The ``event`` key has the value ``summary``, so that the summary can be appended to a stream of events.
+    """
     return {
         "event": "summary",
         "querier_heard": summary.saw_querier,

@@ -1,7 +1,7 @@
-"""The events that a listener emits, each with a timestamp, protocol and VLAN.
+"""The events that the passive multicast listener emits, each with a timestamp, protocol and VLAN.
 
-The field names also appear in the JSON output. ``at_s`` is in seconds since listening started.
-``here`` is true for outgoing frames, which come from this host or from a guest behind the interface.
+The field names also appear in the JSON output. ``at_s`` is in seconds since listening started. ``here`` is
+true for outgoing frames, which come from the local host or from a guest behind the monitored interface.
 """
 
 from __future__ import annotations
@@ -24,7 +24,10 @@ class ListenerEvent:
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class QueryReceived(ListenerEvent):
-    """A query was received. ``silence_s`` is the time since the last general query, if that timed out."""
+    """An event for a received IGMP or MLD query.
+
+    If the previous querier had timed out, ``silence_s`` is the time since the last general query.
+    """
 
     source: Address
     mac: bytes
@@ -37,7 +40,10 @@ class QueryReceived(ListenerEvent):
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class QuerierChanged(ListenerEvent):
-    """The elected querier changed. None means that there is no querier."""
+    """An event for a change of the elected querier.
+
+    ``before`` or ``after`` is None if there is no querier.
+    """
 
     before: Address | None
     after: Address | None
@@ -50,12 +56,15 @@ class QuerierTimedOut(ListenerEvent):
 
     for_s: float
     last_s: float | None
-    """The time of the last general query, or None if there was none."""
+    """The time of the last general query, or None if no general query has been received."""
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class GroupReported(ListenerEvent):
-    """A host reported a group. ``sources`` is None for all sources. ``again`` marks a repeated report."""
+    """An event for a host's membership report for a group.
+
+    ``sources`` is the host's source list, or None for all sources. ``again`` is true for a repeated report.
+    """
 
     group: Address
     host: Address
@@ -78,7 +87,10 @@ class GroupLeft(ListenerEvent):
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class MembershipExpired(ListenerEvent):
-    """A group aged out after ``for_s`` without a report. ``asked`` is true if it was queried meanwhile."""
+    """An event for a group membership that expired after ``for_s`` seconds without a report.
+
+    ``asked`` is true if a query was seen during that time.
+    """
 
     group: Address
     host: Address
@@ -89,7 +101,9 @@ class MembershipExpired(ListenerEvent):
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class RouterSeen(ListenerEvent):
-    """A router sent its first PIM hello, or a goodbye (``hold_time_s`` is 0)."""
+    """An event for a router's first PIM hello, or for a PIM goodbye, which is a hello whose ``hold_time_s``
+    is 0.
+    """
 
     router: Address
     hold_time_s: float
@@ -97,9 +111,9 @@ class RouterSeen(ListenerEvent):
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class StreamStarted(ListenerEvent):
-    """The first packet from a source to a group.
+    """An event for the first data packet from a source to a group.
 
-    ``asked`` is whether this host is a member, or None if that is unknown.
+    ``asked`` is whether this host is a member of the group, or None if that is unknown.
     """
 
     group: Address
@@ -111,7 +125,7 @@ class StreamStarted(ListenerEvent):
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class MalformedReceived(ListenerEvent):
-    """The first malformed message with this kind of error."""
+    """An event for a malformed message. It is emitted only once for each kind of error."""
 
     why: str
     mac: bytes

@@ -1,7 +1,8 @@
 """Detect defects that may cause a switch, router or host to ignore an IGMP or MLD message.
 
-Each defect is returned as a phrase that follows the message's name and states what the RFCs require. See RFC
-2236 section 2 and RFC 9776 section 4 for IGMP, and RFC 2710 section 3 and RFC 9777 section 5 for MLD.
+Each defect is described by a sentence fragment that states what the RFCs require and is printed after the
+name of the message. See RFC 2236 section 2 and RFC 9776 section 4 for IGMP, and RFC 2710 section 3 and RFC
+9777 section 5 for MLD.
 """
 
 from __future__ import annotations
@@ -15,7 +16,10 @@ from multicast_harness.net.wire.membership import Address, ControlFrame, Leave, 
 
 
 def faults(frame: Frame, message: ControlFrame) -> tuple[str, ...]:
-    """Return why a switch, a router or a host may ignore a message; empty if it follows the RFCs."""
+    """Return the reasons why a switch, router or host may ignore an IGMP or MLD message.
+
+    The result is empty if the message conforms to the RFCs.
+    """
     found = []
     if not message.router_alert and not _is_igmpv1(frame, message):
         found.append("has no Router Alert option, so some switches ignore it")
@@ -44,12 +48,15 @@ def _is_igmpv1(frame: Frame, message: ControlFrame) -> bool:
 
 
 def _is_report_without_address(message: ControlFrame) -> bool:
-    """Return whether this is a report from :: by a host that has no address yet (RFC 3590 section 4)."""
+    """Return whether a message is a report from :: by a host that has no address yet (RFC 3590 section 4)."""
     return message.source.is_unspecified and not isinstance(message.message, Query)
 
 
 def _destination(dialect: Dialect, message: ControlFrame) -> Address:
-    """Return the correct destination for a message, or its actual one if its group is not multicast."""
+    """Return the destination address that the RFCs require for an IGMP or MLD message.
+
+    If the message's group field is not a multicast address, return the actual destination.
+    """
     content = message.message
     match content:
         case Query(group=None):

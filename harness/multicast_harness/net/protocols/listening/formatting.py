@@ -42,7 +42,7 @@ _HERE = " (here)"
 _SHOWN_TIMES = 4
 _SHOWN_HOSTS = 8
 _SHOWN_LINES = 50
-"""Maximum number of lines per summary section. The JSON output is complete."""
+"""The maximum number of lines in each section of the text summary. The JSON output is not truncated."""
 
 
 def format_duration(value: float) -> str:
@@ -51,7 +51,7 @@ def format_duration(value: float) -> str:
 
 
 def format_time(value: float) -> str:
-    """Format a time since listening started, always with one decimal place, for example ``3.0 s``."""
+    """Format the time elapsed since listening started with one decimal place, for example ``3.0 s``."""
     return f"{value:.1f} s"
 
 
@@ -159,7 +159,10 @@ def _abbreviated_list(things: tuple[Address, ...] | tuple[str, ...], shown: int 
 
 
 def is_routine(event: Event) -> bool:
-    """Return whether an event is hidden by default. This covers renewals and link-local groups."""
+    """Return whether a listener event is hidden by default.
+
+    Membership refreshes and events about link-local groups are hidden.
+    """
     match event:
         case GroupReported(again=True, faults=()):
             return True
@@ -371,7 +374,10 @@ def _router(router: RouterSummary) -> str:
 
 
 def _hold_time(hold_time_s: float) -> str:
-    """Format a hold time. A router that is shutting down sends 0 (RFC 7761 section 4.9.2)."""
+    """Format the hold time of a PIM hello.
+
+    A router that is shutting down sends 0 (RFC 7761 section 4.9.2).
+    """
     return (
         f"hold time {format_duration(hold_time_s)}"
         if hold_time_s

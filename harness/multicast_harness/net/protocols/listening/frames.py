@@ -1,7 +1,8 @@
 """Classify a frame as an IGMP or MLD message, a PIM hello, multicast data or a malformed message.
 
-The codecs are called without the caches that a lab's state machines share, so that untrusted traffic cannot
-exhaust memory. Data packets are parsed here, because the listener receives only their headers.
+The codecs are called without the parse caches that the state machines in a lab share, so that untrusted
+traffic cannot exhaust memory. This module parses data packets itself, because the listener receives only
+their headers.
 """
 
 from __future__ import annotations
@@ -47,7 +48,10 @@ Content = ControlFrame | pim.Hello | Datagram | MalformedMessage
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class Frame:
-    """A frame related to multicast. ``dialect`` indicates the address family, with IGMP meaning IPv4."""
+    """A parsed Ethernet frame that carries multicast data or a multicast control message.
+
+    ``dialect`` indicates the address family: IGMP stands for IPv4 and MLD for IPv6.
+    """
 
     vlans: Vlans
     source_mac: bytes

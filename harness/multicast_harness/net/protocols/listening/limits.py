@@ -1,7 +1,7 @@
 """Limits on a listener's memory use, and a bounded table that enforces them.
 
 A listener runs on untrusted networks, where any host can send anything. When a table is full, new entries are
-counted but not stored, and the summary reports this.
+counted but not stored, and the listener's summary reports the omission.
 """
 
 from __future__ import annotations
@@ -10,21 +10,33 @@ from collections.abc import Callable, Iterator
 from typing import Generic, TypeVar
 
 MAX_NETWORKS = 64
-"""Combinations of protocol and VLAN. A host port is not expected to carry more VLANs than this."""
+"""The maximum number of combinations of protocol and VLAN that a listener tracks.
+
+A host port is not expected to carry more VLANs than this.
+"""
 MAX_QUERIERS = 64
-"""Queriers per network. Equal to the number that the election tracks."""
+"""The maximum number of queriers that a listener tracks per protocol and VLAN.
+
+The querier election uses the same limit.
+"""
 MAX_GROUPS = 2048
-"""Reported groups, across all networks."""
+"""The maximum total number of reported groups that a listener tracks."""
 MAX_HOSTS = 8192
-"""Group members, across all groups."""
+"""The maximum total number of group members that a listener tracks."""
 MAX_SOURCES = 64
-"""Sources per host and group. By default, Linux allows 10 for IPv4 and 64 for IPv6."""
+"""The maximum number of sources that a listener stores per host and group.
+
+By default, Linux allows 10 for IPv4 and 64 for IPv6.
+"""
 MAX_STREAMS = 4096
-"""Pairs of source and group that carry data."""
+"""The maximum number of data streams, each a pair of source and group, that a listener tracks."""
 MAX_ROUTERS = 64
 MAX_ERROR_KINDS = 64
 MAX_TIMESTAMPS = 16
-"""Query timestamps per querier. The first ones are stored, and the latest is stored separately."""
+"""The maximum number of query timestamps that a listener stores per querier.
+
+The timestamps of the first queries are kept. The time of the most recent query is stored separately.
+"""
 
 K = TypeVar("K")
 V = TypeVar("V")
@@ -47,11 +59,11 @@ class BoundedTable(Generic[K, V]):
         return key in self._items
 
     def get(self, key: K) -> V | None:
-        """Return the value for a key, or None if it is absent."""
+        """Return the value for a key, or None if the key is absent."""
         return self._items.get(key)
 
     def get_or_create(self, key: K, make: Callable[[], V]) -> V | None:
-        """Return the value for a key, creating it with ``make`` if it is absent.
+        """Return the value for a key, creating the value with ``make`` if the key is absent.
 
         If the table is full, count the rejection and return None.
         """

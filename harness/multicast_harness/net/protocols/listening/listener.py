@@ -74,7 +74,10 @@ class Listener:
         self._malformed_counts: dict[str, int] = {}
         self._other_malformed = 0
         self._next_s = 0.0
-        """The earliest deadline, cached because data packets are frequent and never change it."""
+        """The earliest deadline of any of the listener's timers.
+
+        The value is cached because data packets arrive frequently and never change a deadline.
+        """
 
     # --- input ----------------------------------------------------------------------------------------------
 
@@ -84,7 +87,10 @@ class Listener:
         return sum(network.general for network in self._networks.values())
 
     def add_own_groups(self, groups: Iterable[Address]) -> None:
-        """Add the groups that this host has now joined. Previously joined groups still count as joined."""
+        """Record the groups that this host has currently joined.
+
+        Groups that were recorded earlier still count as joined.
+        """
         for group in groups:
             if self._is_tracked(group):
                 self._own[group] = None
@@ -117,7 +123,9 @@ class Listener:
         return events
 
     def tick(self, now: float) -> list[Event]:
-        """Advance the time and return the timeout events in chronological order."""
+        """Advance the listener's clock to ``now`` and return the resulting timeout events in chronological
+        order.
+        """
         self._now = max(self._now, now)
         events: list[Event] = []
         for network in self._networks.values():
@@ -127,7 +135,7 @@ class Listener:
         return sorted(events, key=lambda event: event.at_s)
 
     def next_deadline(self) -> float | None:
-        """Return the time at which ``tick`` next has work to do, unless a frame changes that."""
+        """Return the time at which ``tick`` must next be called. Receiving a frame may change this time."""
         moments = [self._members.next_deadline()]
         moments += [network.next_deadline() for network in self._networks.values()]
         return earliest(*moments)
@@ -179,7 +187,11 @@ class Listener:
         return self._networks.get_or_create((dialect, vlans), lambda: Queriers(dialect, vlans, self._now))
 
     def _is_joined(self, vlans: Vlans, group: Address) -> bool | None:
-        """Return whether the kernel joined the group or an outgoing report, often a guest's, named it."""
+        """Return whether the local host, or a guest behind the monitored interface, is a member of a group.
+
+        The group counts as joined if the kernel has joined the group or an outgoing report has listed it.
+        Such reports often come from guests. Return None if the membership is unknown.
+        """
         if group in self._own or self._members.reported_locally(vlans, group):
             return True
         return False if self._knows_own else None
@@ -237,7 +249,10 @@ class Listener:
         )
 
     def _own_memberships(self) -> tuple[OwnMembership, ...] | None:
-        """Return this host's memberships, omitting link-local groups as not worth listing."""
+        """Return this host's group memberships for the summary, or None if they are unknown.
+
+        Link-local groups are omitted.
+        """
         if not self._knows_own:
             return None
         found = []

@@ -1,8 +1,9 @@
-"""Tracks group memberships from observed reports and leaves, including their expiry.
+"""Track group memberships and their expiry, based on the reports and leave messages that a listener observes.
 
-A report from any host keeps a group alive. IGMPv2 and MLDv1 hosts suppress their report when another host has
-answered (RFC 2236 section 3), so the silence of a single host means nothing. Records with sources are
-interpreted as changes to one host's filter, following RFC 9776 section 5.1.
+A report from any host refreshes the group's membership. IGMPv2 and MLDv1 hosts suppress their report when
+another host has answered (RFC 2236 section 3), so a missing report does not show that a particular host has
+left. Group records with sources are interpreted as changes to one host's source filter, following RFC 9776
+section 5.1.
 """
 
 from __future__ import annotations
@@ -42,10 +43,13 @@ from multicast_harness.net.wire.membership import (
 )
 
 Key = tuple[Vlans, Address]
-"""A group in a VLAN."""
+"""A key that identifies a multicast group within a VLAN, as a pair of VLAN IDs and group address."""
 
 _Sources = frozenset[Address] | None
-"""The sources that a host wants for a group. None means all, and an empty set means not a member."""
+"""The source list of a host's membership in a multicast group.
+
+None means that the host accepts all sources, and an empty set means that the host is not a member.
+"""
 _NOTHING: frozenset[Address] = frozenset()
 
 
@@ -72,11 +76,11 @@ class _Group:
     ran_out_s: float | None = None
     asked_here: bool = False
     members: int = 0
-    """The number of hosts that have not left."""
+    """The number of hosts that are still members of the group."""
 
 
 class Members:
-    """The reported groups of all networks."""
+    """Tracks the group memberships that a listener observes, across all protocols and VLANs."""
 
     def __init__(self, wanted: Callable[[Address], bool]) -> None:
         self._wanted = wanted
@@ -96,7 +100,10 @@ class Members:
     def receive(
         self, frame: Frame, message: ControlFrame, now: float, here: bool, membership_s: float
     ) -> list[Event]:
-        """Process a report or leave. ``membership_s`` is the membership interval of its network."""
+        """Process a membership report or leave message.
+
+        ``membership_s`` is the group membership interval of the network on which the message was seen.
+        """
         context = _MessageContext(
             frame=frame, host=message.source, now=now, here=here, faults=faults(frame, message)
         )
@@ -113,7 +120,10 @@ class Members:
         return events
 
     def tick(self, now: float, asked_since: Callable[[Dialect, Vlans], float | None]) -> list[Event]:
-        """Expire groups that were not refreshed. ``asked_since`` returns a network's last query time."""
+        """Expire the groups that no report has refreshed in time.
+
+        The ``asked_since`` callback returns the time of the last query for a protocol and VLAN.
+        """
         events: list[Event] = []
         while (due_s := self._expiries.next()) is not None and due_s <= now:
             for key in self._expiries.pop_due(due_s):
@@ -141,7 +151,7 @@ class Members:
         return self._expiries.next()
 
     def ever_reported(self, vlans: Vlans, group: Address) -> bool:
-        """Return whether any host has reported the group, even if it has since left."""
+        """Return whether any host has ever reported the group, even if that host has since left."""
         return (vlans, group) in self._groups
 
     def reported_locally(self, vlans: Vlans, group: Address) -> bool:
@@ -150,7 +160,9 @@ class Members:
         return found is not None and found.asked_here
 
     def own_reports(self, group: Address) -> tuple[int, float | None]:
-        """Return the number of outgoing reports for a group in any VLAN, and the time of the last one."""
+        """Return the number of outgoing reports for a group in any VLAN, and the time of the last such
+        report.
+        """
         own = [
             member
             for (_, reported), found in self._groups.items()
@@ -229,7 +241,11 @@ class Members:
     def _leave(
         context: _MessageContext, group: Address, found: _Group | None, known: _Member | None
     ) -> list[Event]:
-        """Process a leave. Unknown hosts also produce an event, as they may have joined earlier."""
+        """Process a host's leave message.
+
+        A leave from an unknown host also produces an event, because the host may have joined before listening
+        started.
+        """
         if found is not None and known is not None:
             if known.left_s is not None:
                 return []
@@ -249,7 +265,9 @@ class Members:
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class _MessageContext:
-    """The context of a report or leave: its frame, sender, time and defects."""
+    """The details of a received report or leave message: the frame, the sender, the time and any RFC
+    violations.
+    """
 
     frame: Frame
     host: Address
@@ -275,7 +293,11 @@ def _group_entries(message: Message) -> Iterator[tuple[Address, int, GroupRecord
 
 
 def _sources_after(before: _Sources, version: int, record: GroupRecord | None) -> _Sources:
-    """Return the sources that a host wants after a message. ``before`` is empty for a non-member."""
+    """Apply a report or leave to a host's set of requested sources, and return the new set.
+
+    ``before`` is the previous set. An empty set means that the host is not a member, and None means all
+    sources.
+    """
     if record is None:
         return None if version else _NOTHING
     named = frozenset(record.sources[:MAX_SOURCES])

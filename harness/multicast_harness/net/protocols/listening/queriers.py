@@ -1,9 +1,9 @@
-"""Tracks the queriers of one network, meaning one protocol in one VLAN.
+"""Tracks the queriers of one protocol (IGMP or MLD) in one VLAN.
 
-It records each querier's queries and advertised timers, the election result that every device on the network
-should reach, and the time since the last query. IGMPv3 and MLDv2 queries specify their intervals. Otherwise
-the defaults of RFC 9776 section 8 are combined with the observed max response time, which normally gives 255
-s until a querier times out and 260 s until a membership expires.
+The module records each querier's queries and advertised timers, the election result that every device in the
+VLAN should reach, and the time since the last query. IGMPv3 and MLDv2 queries specify their intervals. For
+older versions, the defaults of RFC 9776 section 8 are combined with the observed max response time, which
+normally gives 255 s until a querier times out and 260 s until a membership expires.
 """
 
 from __future__ import annotations
@@ -26,13 +26,13 @@ from multicast_harness.net.protocols.listening.summary import QuerierSummary
 from multicast_harness.net.wire.membership import Address, ControlFrame, Query
 
 QUERY_INTERVAL_S, ROBUSTNESS, MAX_RESPONSE_S = 125.0, 2, 10.0
-"""RFC 9776 sections 8.1 to 8.3."""
+"""The default query interval, robustness variable and max response time (RFC 9776 sections 8.1 to 8.3)."""
 _MAX_GAPS = 1024
 
 
 @dataclass(slots=True, kw_only=True)
 class _Querier:
-    """The observations about one querier."""
+    """The data that the listener has collected about one querier."""
 
     mac: bytes
     here: bool
@@ -49,7 +49,7 @@ class _Querier:
 
 
 class Queriers:
-    """The queriers of one network."""
+    """Tracks the queriers that a listener observes for one protocol in one VLAN."""
 
     def __init__(self, dialect: Dialect, vlans: Vlans, began_s: float) -> None:
         self._dialect, self._vlans = dialect, vlans
@@ -117,7 +117,10 @@ class Queriers:
         return events + (self._elect(message.source, querier, now) if heeded else [])
 
     def tick(self, now: float) -> list[Event]:
-        """Time out silent queriers. Each event carries the time at which its timeout occurred."""
+        """Expire the queriers that have stopped sending queries, and return the resulting events.
+
+        Each event carries the time at which the timeout occurred.
+        """
         events: list[Event] = []
         while (due_s := self.next_deadline()) is not None and due_s <= now:
             events += self._time_out(due_s)
@@ -133,7 +136,10 @@ class Queriers:
         return tuple(self._summarise_querier(address, querier) for address, querier in self._queriers.items())
 
     def longest_silence_s(self, now: float) -> float:
-        """Return the longest period without a query, including before the first and since the last."""
+        """Return the longest period without a general query, in seconds.
+
+        The periods before the first query and after the last query are included.
+        """
         return max(self._longest_silence_s, now - (self._began_s if self._last_s is None else self._last_s))
 
     # --- helpers --------------------------------------------------------------------------------------------
@@ -180,7 +186,11 @@ class Queriers:
             querier.moments_s.append(now)
 
     def _general(self, query: Query, now: float) -> float | None:
-        """Adopt a general query's timers. Return the preceding gap if it caused a timeout, else None."""
+        """Process a general query and adopt the timer values that it advertises.
+
+        If the previous querier had timed out, return the time since the last general query. Otherwise return
+        None.
+        """
         self.general += 1
         gap_s = now - (self._began_s if self._last_s is None else self._last_s)
         self._longest_silence_s = max(self._longest_silence_s, gap_s)

@@ -16,7 +16,7 @@ from multicast_harness.net.protocols.listening.summary import StreamSummary
 from multicast_harness.net.wire.membership import Address
 
 MembershipCheck = Callable[[Vlans, Address], bool | None]
-"""Returns whether this host is a member of a group, or None if that is unknown."""
+"""A callback that returns whether this host is a member of a group, or None if the membership is unknown."""
 
 
 @dataclass(slots=True, kw_only=True)
@@ -75,9 +75,10 @@ class Streams:
     def streams(
         self, reported: Callable[[Vlans, Address], bool], asks: MembershipCheck
     ) -> tuple[StreamSummary, ...]:
-        """Return all streams in the order of their first packets.
+        """Return a summary of each multicast data stream, in the order in which the streams started.
 
-        A group that is joined now counts as joined for the whole stream.
+        If the local host is currently a member of a group, the host counts as a member for the whole duration
+        of that group's streams.
         """
         return tuple(
             StreamSummary(

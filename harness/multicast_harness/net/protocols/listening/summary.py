@@ -1,6 +1,7 @@
-"""The summary of everything that a listener observed, in order of first appearance.
+"""The summary of the multicast traffic that a passive listener observed.
 
-Timestamps are in seconds since listening started. As in events, ``here`` marks outgoing traffic.
+Items are listed in order of first appearance. Timestamps are in seconds since listening started. Fields named
+``here`` are true for outgoing traffic, as in the listener's events.
 """
 
 from __future__ import annotations
@@ -14,13 +15,13 @@ from multicast_harness.net.wire.membership import Address
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class QuerierSummary:
-    """One observed querier.
+    """The summary of one querier that a listener observed.
 
     ``general`` and ``specific`` count queries. ``moments_s`` holds the times of the first few general
-    queries, ``last_s`` the time of the last, and ``every_s`` the median interval. ``robustness`` and
-    ``query_interval_s`` are the values advertised in IGMPv3 and MLDv2 queries. ``wins`` is true if this was
-    the elected querier when listening ended. ``asked_after_losing`` counts queries sent while a querier with
-    a better address was active.
+    queries, ``last_s`` the time of the last general query, and ``every_s`` the median interval.
+    ``robustness`` and ``query_interval_s`` are the values advertised in IGMPv3 and MLDv2 queries. ``wins`` is
+    true if this was the elected querier when listening ended. ``asked_after_losing`` counts the queries sent
+    while a querier with a lower address was active.
     """
 
     address: Address
@@ -44,10 +45,11 @@ class QuerierSummary:
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class NetworkSummary:
-    """One protocol in one VLAN.
+    """The summary of the querier activity for one protocol in one VLAN.
 
-    ``silent_s`` is the time since the last general query, or None if there was none. ``other_querier_s`` and
-    ``membership_s`` are the intervals in effect on this network (RFC 9776 section 8).
+    ``silent_s`` is the time since the last general query, or None if no general query was seen.
+    ``other_querier_s`` and ``membership_s`` are the other querier present interval and the group membership
+    interval in effect (RFC 9776 section 8).
     """
 
     dialect: Dialect
@@ -60,18 +62,21 @@ class NetworkSummary:
 
     @property
     def has_query(self) -> bool:
-        """Whether there was a general query that hosts accept."""
+        """Whether the listener saw a general query that hosts would accept."""
         return self.silent_s is not None
 
     @property
     def querier_timed_out(self) -> bool:
-        """Whether there was a querier that has since timed out."""
+        """Whether the listener saw a querier that has since timed out."""
         return self.silent_s is not None and self.silent_s > self.other_querier_s
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class ReportingHost:
-    """A host that reported a group. ``left_s`` is the time at which it left, or None if it did not."""
+    """A host that reported a group.
+
+    ``left_s`` is the time at which the host left the group, or None if it has not left.
+    """
 
     address: Address
     version: int
@@ -86,7 +91,10 @@ class ReportingHost:
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class Group:
-    """A reported group. ``ran_out_s`` is the time at which it aged out, or None if it did not."""
+    """A group that hosts have reported.
+
+    ``ran_out_s`` is the time at which the membership expired, or None if it has not expired.
+    """
 
     dialect: Dialect
     vlans: Vlans
@@ -97,11 +105,12 @@ class Group:
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class StreamSummary:
-    """The traffic from one source to one group.
+    """The summary of the multicast traffic from one source to one group.
 
-    ``received`` and ``sent`` count incoming and outgoing packets. ``has_query`` is whether this host, or a
-    guest behind the interface, is a member, or None if that is unknown. ``reported`` is whether any host was
-    seen reporting the group. ``pruned`` is whether a snooping switch may prune the group.
+    ``received`` and ``sent`` count incoming and outgoing packets. ``asked`` is true if the local host or a
+    guest behind the interface is a member of the group, and None if the membership is unknown. ``reported``
+    is true if any host was seen to report the group. ``pruned`` is true if a snooping switch may prune the
+    group.
     """
 
     vlans: Vlans
@@ -118,13 +127,20 @@ class StreamSummary:
 
     @property
     def flooded(self) -> bool:
-        """Whether it arrived although this host has not joined, and a snooping switch could prune it."""
+        """Whether the stream was flooded to this host.
+
+        This is the case if packets arrived for a group that the host has not joined and that a snooping
+        switch could have pruned.
+        """
         return self.asked is False and self.pruned and self.received > 0
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class OwnMembership:
-    """A group that this host's kernel has joined. ``reports`` counts the reports sent while listening."""
+    """A group that this host's kernel has joined.
+
+    ``reports`` counts the membership reports that the host sent for the group during the listening session.
+    """
 
     group: Address
     reports: int
@@ -133,7 +149,7 @@ class OwnMembership:
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class RouterSummary:
-    """A multicast router that sent PIM hellos, and the hold time of the last one."""
+    """A multicast router that sent PIM hellos, with the hold time from its last hello."""
 
     vlans: Vlans
     router: Address
@@ -143,7 +159,7 @@ class RouterSummary:
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class OmittedFrames:
-    """A number of frames missing from a summary, with a phrase that describes them."""
+    """The number of frames that were left out of a listener's summary, with a description of those frames."""
 
     count: int
     what: str
@@ -151,7 +167,11 @@ class OmittedFrames:
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class Summary:
-    """The whole summary. ``own`` is None if this host's memberships are unknown, as with a capture."""
+    """The summary of everything that a listener observed.
+
+    ``own`` lists this host's group memberships. It is None if they are unknown, as when reading a capture
+    file.
+    """
 
     listened_s: float
     networks: tuple[NetworkSummary, ...]
@@ -166,7 +186,7 @@ class Summary:
 
     @property
     def saw_querier(self) -> bool:
-        """Whether there was a query in any network."""
+        """Whether a general query was seen for any protocol in any VLAN."""
         return any(network.has_query for network in self.networks)
 
     @property

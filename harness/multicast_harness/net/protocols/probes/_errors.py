@@ -9,9 +9,13 @@ _ON_LINUX = {
     errno.EMSGSIZE: (90, "Message too long"),
     errno.ECONNREFUSED: (111, "Connection refused"),
 }
-"""The errors that the model produces and that other systems number or word differently."""
+"""Maps local errno values to the error number and message that Linux uses.
+
+The table lists only the errors that the network model can produce and whose number or message differs between
+operating systems.
+"""
 
 
 def linux_error(error: int) -> tuple[int, str]:
-    """Return the Linux number and message for an errno value of this system."""
+    """Translate an errno value of the local operating system to the Linux error number and message."""
     return _ON_LINUX.get(error) or (error, os.strerror(error))

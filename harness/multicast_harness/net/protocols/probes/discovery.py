@@ -1,6 +1,7 @@
-"""Peer discovery as many clusters use it at startup: a multicast request that is answered by unicast.
+"""A model of the peer discovery that many clusters perform at startup.
 
-The cluster then continues over unicast, so a multicast failure only shows when another node starts later.
+A node sends a multicast request, and its peers answer by unicast. The cluster then continues over unicast, so
+a multicast failure becomes apparent only when another node starts later.
 """
 
 from __future__ import annotations
@@ -28,10 +29,10 @@ from multicast_harness.net.wire.membership import Address
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class DiscoveryConfig:
-    """The configuration of one node, which sends ``count`` requests, ``period_s`` apart.
+    """The peer discovery settings of one node, which sends ``count`` requests at intervals of ``period_s``.
 
     A ``count`` of None means no limit. ``first`` is the sequence number of the first request, and is higher
-    for a node that starts later than the others.
+    for a node that starts later than its peers.
     """
 
     own: Address
@@ -46,7 +47,7 @@ class DiscoveryConfig:
 
 
 class Discovery:
-    """A discovery node that implements the ``Program`` interface."""
+    """A node that runs the peer discovery protocol. It implements the probes' ``Program`` interface."""
 
     def __init__(self, config: DiscoveryConfig) -> None:
         self._config = config
@@ -76,7 +77,7 @@ class Discovery:
         return [Join(group=self._config.group), *self.tick(now)]
 
     def receive(self, datagram: IncomingDatagram, now: float) -> Iterable[Effect]:
-        """Reply to a request, or count a reply."""
+        """Reply to a peer's discovery request, or count a reply to one of this node's requests."""
         del now
         peer = datagram.sender.address
         if self._ended or peer not in self._answers:
@@ -107,7 +108,9 @@ class Discovery:
         ]
 
     def next_deadline(self) -> float | None:
-        """Return the time at which the next request is due, or None after the last one."""
+        """Return the time at which the next discovery request is due, or None if all requests
+        have been sent.
+        """
         if self._ended or self._requests_sent == self._config.count:
             return None
         return self._start_s + self._requests_sent * self._config.period_s

@@ -7,7 +7,7 @@ from multicast_harness.net.protocols.probes.program import OutputLine
 
 
 def socket_error_lines(doing: str, error: int) -> list[OutputLine]:
-    """Return lines with the failed operation, the error message and the errno."""
+    """Return the output lines for a socket error: the failed operation, the error message and the errno."""
     number, message = linux_error(error)
     return [
         OutputLine(text=f"{doing}: {message}", error=True),

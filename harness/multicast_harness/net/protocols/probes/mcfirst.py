@@ -1,8 +1,8 @@
-"""A state machine for mcfirst 0.9.1, which measures the time to a group's first datagram and its data rate.
+"""A state machine for mcfirst 0.9.1, which measures a group's data rate and the time to its first datagram.
 
-It sends nothing. The output and exit status match the original, with two exceptions. The final duration is
-rounded correctly, whereas the original prints 0.1000 for 0.9996. Statistics are also printed on interrupt,
-whereas the original prints nothing.
+The tool sends no datagrams. The output and exit status match the original mcfirst, with two exceptions. The
+final duration is rounded correctly, whereas the original prints 0.1000 for 0.9996. Statistics are also
+printed on interrupt, whereas the original prints nothing.
 """
 
 from __future__ import annotations
@@ -32,10 +32,10 @@ _HEADER_BYTES = {4: 28, 6: 48}
 
 
 class McFirst:
-    """mcfirst as a ``Program``. It exits with status 0 if it received any datagram, and 1 otherwise.
+    """A state machine that emulates mcfirst and implements the ``Program`` interface.
 
-    The peer in ``AnswerReceived`` is the datagram's sender. The peer in ``PeerStatistics`` is the source, or
-    the group for an any-source join.
+    The exit status is 0 if any datagram was received, and 1 otherwise. The peer in ``AnswerReceived`` is the
+    datagram's sender. The peer in ``PeerStatistics`` is the source, or the group for an any-source join.
     """
 
     def __init__(self, config: McFirstConfig) -> None:
@@ -51,7 +51,7 @@ class McFirst:
 
     @property
     def sockets(self) -> SocketSpec:
-        """The sockets to open. Only the group socket is used."""
+        """The sockets that mcfirst needs. Only the socket that is bound to the multicast group is used."""
         config = self._config
         return SocketSpec(
             version=config.group.version, local=None, group=config.group, group_port=config.port
@@ -98,7 +98,9 @@ class McFirst:
         return self._end() if self._is_late(now) and not self._over else []
 
     def next_deadline(self) -> float | None:
-        """Return the time at which the time limit is reached."""
+        """Return the time at which mcfirst's time limit expires, or None if there is no limit or the run has
+        ended.
+        """
         return None if self._over else self._end_s
 
     def refused(self, error: int, now: float) -> Iterable[Effect]:
@@ -112,7 +114,7 @@ class McFirst:
         return [] if self._over else self._end()
 
     def report(self, now: float) -> Iterable[Effect]:
-        """Print the current statistics. The original has no such feature."""
+        """Print the current statistics without exiting. The original mcfirst does not have this feature."""
         del now
         return [] if self._over else self._statistics()
 

@@ -4,12 +4,13 @@ A client sends init messages to each peer until a response grants a session, and
 period. The peer sends two answers to each query, and ends the session with a response that has no group.
 
 The statistics and output match omping, with two exceptions. A send error is reported once and is not fatal,
-because otherwise a message from an unroutable address could stop the probe. Queries also follow a fixed
-schedule, whereas omping's drift slightly later each time.
+because otherwise a message from an unroutable address could stop the probe. Also, queries follow a fixed
+schedule, whereas the original omping sends each query slightly later than the period requires.
 
-IDs are derived from the configuration and ``chance``, and times come from the driver, so the output is
-deterministic. Every node receives all multicast answers. Their first bytes identify the client, so a driver
-can filter out the answers for other clients (``SocketSpec.group_beginning``).
+IDs are derived from the configuration and the random number generator, and times come from the socket driver,
+so the output is deterministic. Every node receives all multicast answers. The first bytes of an answer
+identify the client, so a driver can filter out the answers for other clients
+(``SocketSpec.group_beginning``).
 """
 
 from __future__ import annotations
@@ -56,22 +57,29 @@ from multicast_harness.net.wire.omping import Message, MessageType, Option, Pref
 __all__ = ["Omping", "OmpingConfig", "OmpingRole", "Peer", "TransportMethod"]
 
 _INIT_INTERVAL_S = 1.001
-"""omping waits more than 1000 ms, and a peer ignores an init within 1000 ms of the previous one."""
+"""The interval, in seconds, between init messages to a peer.
+
+omping waits more than 1000 ms, because a peer ignores an init that arrives within 1000 ms of the previous
+init.
+"""
 _ZERO_PERIOD_TIMEOUT_S = 0.001
 _MIN_INTERVAL_S = 0.0001
-"""The minimum query interval.
+"""The minimum interval, in seconds, between omping queries to a peer.
 
-With a period of 0, the next query follows the answer or is sent after 1 ms. On links without delay the answer
-arrives instantly, so time would otherwise never advance.
+With a period of 0, the next query is sent as soon as the answer arrives, or after 1 ms if no answer arrives.
+On links without delay, answers arrive instantly, so simulated time would never advance without this minimum.
 """
 _MAX_OVERDUE_QUERIES = 3
-"""The number of overdue queries sent at once after a scheduling delay. omping accepts bursts of five."""
+"""The maximum number of overdue queries that are sent in one burst after a scheduling delay.
+
+An omping peer accepts bursts of five queries.
+"""
 _ROUNDING = 1e-6
 _MAX_SIMULTANEOUS_PEERS = 16
-"""Up to this many peers are queried at once.
+"""The maximum number of peers that omping queries at the same instant.
 
-Queries to more peers are spread over half a period, so that a mesh of hundreds does not overflow socket
-buffers. The other half is left for the answers.
+With more peers, the queries are spread over half a period, so that a mesh of hundreds of nodes does not
+overflow the socket buffers. The other half of the period is left for the answers.
 """
 _MAX_SESSION_BYTES = 64
 
@@ -83,11 +91,10 @@ class _Phase(Enum):
 
 
 class Omping:
-    """omping as a ``Program``.
+    """A state machine that emulates omping and implements the ``Program`` interface.
 
     On interrupt it prints the summary immediately. Like the original, it then answers its peers with stop
-    messages for ``OmpingConfig.longest_wait_s`` before it exits. A second interrupt makes it exit
-    immediately.
+    messages for ``OmpingConfig.max_wait_s`` before it exits. A second interrupt makes it exit immediately.
     """
 
     def __init__(self, config: OmpingConfig, chance: random.Random) -> None:
@@ -141,7 +148,7 @@ class Omping:
         )
 
     def start(self, now: float, port: int) -> list[Effect]:
-        """Join the group and send an init to every peer."""
+        """Join the multicast group and send an omping init message to every peer."""
         del port
         config = self._config
         effects: list[Effect] = []
@@ -196,7 +203,7 @@ class Omping:
         return (OutputLine(text=f"omping: Send message error: {linux_error(error)[1]}{hint}", error=True),)
 
     def tick(self, now: float) -> list[Effect] | tuple[Effect, ...]:
-        """Send the inits and queries that are due, or finish if the time is up."""
+        """Send the init messages and queries that are due, or finish if the time limit has been reached."""
         if now < self._due_s:
             return ()
         if self._phase is _Phase.FINISHING:
@@ -223,7 +230,10 @@ class Omping:
         return None if self._due_s == math.inf else self._due_s
 
     def interrupt(self, now: float) -> list[Effect] | tuple[Effect, ...]:
-        """Print the summary and start sending stop messages, or exit if that has already started."""
+        """Print the summary and start sending stop messages to peers.
+
+        On a second interrupt, exit immediately.
+        """
         match self._phase:
             case _Phase.RUNNING:
                 return self._finish(now)
@@ -233,7 +243,7 @@ class Omping:
                 return ()
 
     def report(self, now: float) -> list[Effect]:
-        """Print the summary, and an empty line as omping does."""
+        """Print the summary statistics followed by an empty line, as omping does."""
         del now
         return [] if self._phase is _Phase.OVER else [*self._summary(), OutputLine(text="")]
 
@@ -247,7 +257,10 @@ class Omping:
         self._due_s = min(self._schedule_heap[0][0] if self._schedule_heap else math.inf, self._ends_at_s)
 
     def _round_after(self, remote: Remote, moment: float) -> float:
-        """Return when the next query is due, on a fixed schedule that ignores actual send times."""
+        """Return the time at which the next omping query to a peer is due.
+
+        Queries follow a fixed schedule that does not depend on when earlier queries were actually sent.
+        """
         period_s = self._period_s
         first_s = self._started_s + remote.number * self._stagger_s
         round_s = first_s + (math.floor((moment - first_s) / period_s) + 1) * period_s
@@ -314,7 +327,10 @@ class Omping:
         )
 
     def _stop(self, remote: Remote, why: str, now: float, effects: list[Effect]) -> None:
-        """Stop querying a peer. After the last peer, wait one period for outstanding answers."""
+        """Stop querying a peer.
+
+        If no other peer is being queried, wait one period for outstanding answers before finishing.
+        """
         remote.stage = Stage.STOPPED
         remote.due_s = math.inf
         self._print_status(remote, why, effects)
@@ -336,7 +352,7 @@ class Omping:
     # --- responses and answers ------------------------------------------------------------------------------
 
     def _take_response(self, remote: Remote, data: bytes, now: float) -> list[Effect]:
-        """Process a response, which either grants or ends a session."""
+        """Process a peer's response message, which either grants or ends an omping session."""
         effects: list[Effect] = []
         if remote.stage is Stage.STOPPED:
             return effects
@@ -368,7 +384,10 @@ class Omping:
             self._stop(remote, STOPPED_BY_SERVER, now, effects)
 
     def _take_session(self, remote: Remote, session: bytes, now: float, effects: list[Effect]) -> None:
-        """Start querying in a new session. If it replaces an active session, resend the last query."""
+        """Start querying a peer with a newly granted session ID.
+
+        If the new session replaces an active session, resend the last query.
+        """
         if session == remote.session or len(session) > _MAX_SESSION_BYTES:
             return
         remote.session = session

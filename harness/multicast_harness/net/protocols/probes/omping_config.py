@@ -27,7 +27,10 @@ _DUPLICATE_WINDOW_S = 120.0
 
 
 class TransportMethod(Enum):
-    """How non-unicast answers are sent: any-source multicast, source-specific multicast or broadcast."""
+    """The method by which omping sends its non-unicast answers.
+
+    The options are any-source multicast, source-specific multicast and broadcast.
+    """
 
     ASM = "asm"
     SSM = "ssm"
@@ -35,7 +38,9 @@ class TransportMethod(Enum):
 
 
 class OmpingRole(Enum):
-    """Whether to send and answer queries, only send them, or only request the peers' versions."""
+    """The role of an omping instance: send and answer queries, only send queries, or only request the peers'
+    versions.
+    """
 
     NORMAL = "normal"
     CLIENT = "client"
@@ -44,7 +49,7 @@ class OmpingRole(Enum):
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class Peer:
-    """Another node, with its name as the user specified it and its address."""
+    """A peer node of omping, with its IP address and the name that the user specified."""
 
     name: str
     address: Address
@@ -56,41 +61,49 @@ class OmpingConfig:
 
     local: Address
     peers: tuple[Peer, ...]
-    """The other nodes. For a self-test, the only peer is ``local``."""
+    """The peer nodes that omping queries. For a self-test, the only peer is the local address."""
     group: Address | None = None
-    """None selects omping's default. In IPBC mode this is the broadcast address, which has no default."""
+    """The multicast group for answers, or None for omping's default group.
+
+    In IPBC mode this is the broadcast address, which has no default.
+    """
     port: int = DEFAULT_PORT
     period_s: float = DEFAULT_PERIOD_S
     """The interval between queries to each peer."""
     count: int | None = None
     """The number of queries per peer, or None for no limit."""
     timeout_s: float | None = None
-    """The time after which the program finishes unconditionally."""
+    """The time limit, in seconds, after which omping exits unconditionally, or None for no limit."""
     hops: int = DEFAULT_HOPS
     mode: TransportMethod = TransportMethod.ASM
     role: OmpingRole = OmpingRole.NORMAL
     wait_s: float | None = None
-    """How long to send stop messages after finishing.
+    """The time, in seconds, for which omping keeps sending stop messages after it finishes.
 
-    None means three periods but at least 1 s, and inf means no limit.
+    None selects three query intervals, with a minimum of 1 s. Infinity means no limit.
     """
     rate_s: float | None = None
-    """The minimum average interval between answered queries from one peer.
+    """The rate limit for answering one peer, as the minimum average interval between answered queries.
 
-    None means the period, and 0 disables the limit.
+    None means that ``period_s`` is used, and 0 disables the limit.
     """
     quiet: int = 0
-    """1 suppresses the line for each answer, and 2 prints only the summary."""
+    """The quiet level. Level 1 suppresses the output line for each answer, and level 2 prints only the
+    summary.
+    """
     averages: bool = False
-    """Whether each answer's line includes the running average and loss."""
+    """Whether the output line for each answer includes the average round-trip time and the loss so far."""
     finds_duplicates: bool = True
     ends_alone: bool = True
-    """Whether to finish once all queries have been sent to every peer."""
+    """Whether omping exits automatically once it has sent all of its queries to every peer."""
     verbose: bool = False
     buffer: int | None = None
     """The socket buffer size in bytes, or None for the system default."""
     pid: int = 1
-    """The prefix of this instance's IDs, which distinguishes instances on the same host."""
+    """The process ID that is used as the prefix of omping's protocol IDs.
+
+    It distinguishes instances on the same host.
+    """
 
     @property
     def answer_destination(self) -> Address:
@@ -99,12 +112,15 @@ class OmpingConfig:
 
     @property
     def is_self_test(self) -> bool:
-        """Whether this is a self-test, with the local address as the only peer."""
+        """Whether the omping run is a self-test, in which the local address is the only peer."""
         return tuple(peer.address for peer in self.peers) == (self.local,)
 
     @property
     def max_wait_s(self) -> float:
-        """How long to send stop messages after the summary, or 0 if no peer queries this instance."""
+        """The time, in seconds, for which omping sends stop messages after printing its summary.
+
+        The value is 0 if no peer queries this instance.
+        """
         if self.is_self_test or self.role is OmpingRole.CLIENT:
             return 0.0
         if self.wait_s is None:
@@ -118,7 +134,9 @@ class OmpingConfig:
 
     @property
     def duplicate_window(self) -> int:
-        """How many sequence numbers are stored for duplicate detection, or 0 if it is disabled."""
+        """The number of sequence numbers stored for duplicate detection, or 0 if duplicate detection is
+        disabled.
+        """
         if not self.finds_duplicates or self.period_s <= 0:
             return 0
         return max(_MIN_DUPLICATE_WINDOW, math.floor(_DUPLICATE_WINDOW_S / self.period_s) + 1)

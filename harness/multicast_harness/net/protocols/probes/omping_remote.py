@@ -1,6 +1,7 @@
 """The per-peer state of omping: the session and the answer statistics.
 
-As in omping, duplicates are detected from the most recent sequence numbers of each ``Cast``.
+As in omping, duplicates are detected from the most recent sequence numbers, separately for unicast and
+multicast answers.
 """
 
 from __future__ import annotations
@@ -14,7 +15,11 @@ from multicast_harness.net.protocols.probes.program import Cast, Endpoint, PeerS
 from multicast_harness.net.protocols.probes.round_trips import RoundTrips
 
 ALLOWANCE_BYTES = 256
-"""The total unicast bytes that may be sent to a configured peer beyond those it has sent (decision 14)."""
+"""The number of bytes by which omping's unicast traffic to a configured peer may exceed the traffic from that
+peer.
+
+The limit prevents traffic amplification (docs/internals/decisions/0014-no-amplification.md).
+"""
 
 
 class Stage(Enum):
@@ -26,9 +31,9 @@ class Stage(Enum):
 
 
 class AnswerCounters:
-    """The answer statistics for one ``Cast``. ``first`` is the first sequence number received.
+    """The statistics for the unicast, multicast or broadcast answers from one peer.
 
-    Duplicate detection is disabled if ``remembered`` is 0.
+    ``first`` is the first sequence number received. Duplicate detection is disabled if ``remembered`` is 0.
     """
 
     __slots__ = ("_remembered", "_seen", "duplicates", "first", "received", "trips")
@@ -63,7 +68,11 @@ class AnswerCounters:
 
 
 class Remote:
-    """A peer. The attributes from ``stage`` to ``info`` concern queries to it, the rest queries from it."""
+    """The state that omping keeps for one peer.
+
+    The state covers both the queries sent to the peer (the attributes from ``stage`` to ``info``) and the
+    queries received from the peer (the remaining attributes).
+    """
 
     __slots__ = (
         "address",
@@ -108,14 +117,19 @@ class Remote:
         self.credit_bytes = ALLOWANCE_BYTES
 
     def spend(self, size: int) -> bool:
-        """Deduct a unicast message from the peer's byte credit. Return False if the credit is too low."""
+        """Deduct the size of a unicast message from the number of bytes that may be sent to the peer.
+
+        Return False if the remaining allowance is too small.
+        """
         if size > self.credit_bytes:
             return False
         self.credit_bytes -= size
         return True
 
     def statistics(self) -> tuple[PeerStatistics, ...]:
-        """Return the statistics for each ``Cast``."""
+        """Return the peer's statistics, separately for unicast answers and for multicast or broadcast
+        answers.
+        """
         return tuple(self._figures(cast, tally) for cast, tally in self.tallies.items())
 
     def _figures(self, cast: Cast, tally: AnswerCounters) -> PeerStatistics:

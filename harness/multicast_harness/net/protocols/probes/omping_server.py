@@ -1,9 +1,9 @@
 """The server side of omping, which grants sessions, answers queries and sends stop messages.
 
-It cannot be used for traffic amplification (decision 14). A configured peer receives no more unicast bytes
-than it has sent, plus a small constant. Any other address receives only a 34-byte stop message, and only in
-reply to a message at least that long. Those replies share a limit of a few per second, and no state is kept
-for their addresses.
+The server cannot be used for traffic amplification (docs/internals/decisions/0014-no-amplification.md). A
+configured peer receives no more unicast bytes than it has sent, plus a small constant. Any other address
+receives only a 34-byte stop message, and only in reply to a message at least that long. Those replies share a
+limit of a few per second, and no state is kept for their addresses.
 """
 
 from __future__ import annotations
@@ -20,22 +20,33 @@ from multicast_harness.net.wire.membership import Address
 from multicast_harness.net.wire.omping import Message, MessageType, Option, Prefix, Stamp
 
 SERVER_INFO = b"omping 0.0.5"
-"""The version reported to peers, which is that of the original tool whose protocol this implements."""
+"""The server version reported to peers. It names the omping release whose protocol this module implements."""
 INIT_EVERY_S = 1.0
-"""A second init from a peer within this time is ignored."""
+"""The minimum interval, in seconds, between init messages from a peer.
+
+An init that arrives sooner is ignored.
+"""
 _BURST = 5
 _MIN_BURST_MS = 250
-"""The minimum burst tolerance. omping uses kernel receive timestamps, but this code uses the time of reading,
-so a backlog after a scheduling delay must not be mistaken for a burst.
+"""The minimum burst tolerance, in milliseconds, of the rate limit on incoming omping queries.
+
+The original omping uses kernel receive timestamps, but this implementation uses the time at which a datagram
+is read. The tolerance prevents a backlog after a scheduling delay from being mistaken for a burst.
 """
 UNKNOWN_PEER_INTERVAL_S = 0.1
 _UNKNOWN_PEER_BURST = 10
 MAX_QUERY_BYTES = 1472
-"""The largest query that fits in an Ethernet frame. The size is limited because answers are multicast."""
+"""The size, in bytes, of the largest omping query that fits in an Ethernet frame.
+
+The query size is limited because the answers are sent by multicast.
+"""
 
 
 class Server:
-    """Answers inits and queries. While ``finishing`` is true, every reply is a stop message."""
+    """The server side of omping, which answers init messages and queries.
+
+    While omping is shutting down (``finishing`` is true), the server replies only with stop messages.
+    """
 
     def __init__(self, config: OmpingConfig, chance: random.Random) -> None:
         self.finishing = False
@@ -53,7 +64,7 @@ class Server:
     def receive(
         self, remote: Remote, datagram: IncomingDatagram, now: float, stamp_us: int
     ) -> tuple[Effect, ...]:
-        """Process an init or query from a configured peer."""
+        """Process an omping init message or query from a configured peer."""
         data = datagram.payload
         if data[0] == MessageType.QUERY:
             try:
@@ -90,9 +101,10 @@ class Server:
         return (Transmit(payload=answer, to=sender), Transmit(payload=answer, to=to_all))
 
     def _conforms(self, remote: Remote, now: float) -> bool:
-        """Apply the rate limit of one query per period, with bursts (generic cell rate algorithm).
+        """Return whether a peer's query is within the rate limit of one query per period.
 
-        Like omping, it counts whole milliseconds, so a query that is a few microseconds early is accepted.
+        Bursts are allowed (generic cell rate algorithm). As in omping, time is counted in whole milliseconds,
+        so a query that is a few microseconds early is accepted.
         """
         if self._period_ms <= 0:
             return True
@@ -140,7 +152,10 @@ class Server:
         session: bytes | None = None,
         prefixes: tuple[Prefix, ...] = (),
     ) -> tuple[Effect, ...]:
-        """Send a response to an init or query. A response without a group or prefixes means stop."""
+        """Send a response to an init message or query.
+
+        A response without a group or prefixes tells the peer to stop sending queries.
+        """
         response = omping.pack(
             Message(
                 kind=MessageType.RESPONSE,
@@ -159,7 +174,10 @@ class Server:
     # --- unknown addresses ----------------------------------------------------------------------------------
 
     def receive_from_unknown(self, datagram: IncomingDatagram, now: float) -> tuple[Effect, ...]:
-        """Reply to an init or query from an unknown address with a stop message, subject to a rate limit."""
+        """Send a stop message in reply to an init message or query from an unknown address.
+
+        These replies are rate-limited.
+        """
         if now < self._unknown_peer_arrival_s - _UNKNOWN_PEER_BURST * UNKNOWN_PEER_INTERVAL_S:
             return ()
         try:

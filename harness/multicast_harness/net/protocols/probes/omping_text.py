@@ -29,7 +29,7 @@ class Lines:
         self._width = max((len(remote.name) for remote in remotes), default=0)
 
     def of(self, remote: Remote, text: str) -> OutputLine:
-        """Return a line about a peer."""
+        """Return an omping output line that consists of a peer's padded name and ``text``."""
         return OutputLine(text=f"{remote.name:<{self._width}} : {text}")
 
     def joined(self, remote: Remote, mode: TransportMethod, group: Address) -> OutputLine:
@@ -49,7 +49,10 @@ class Lines:
         duplicate: bool,
         averages: bool,
     ) -> OutputLine:
-        """Return the line for an answer, including the running average and loss if ``averages`` is true."""
+        """Return the omping output line for a received answer.
+
+        If ``averages`` is true, the line includes the average round-trip time and the loss so far.
+        """
         text = f"{cast.value:>9}, seq={sequence}{' (dup)' if duplicate else ''}, size={size} bytes"
         if distance is not None:
             text += f", dist={distance}"
@@ -72,7 +75,7 @@ class Lines:
         return lines
 
     def versions(self) -> list[OutputLine]:
-        """Return the version of every peer, after an empty line."""
+        """Return the output lines that show each peer's omping version, preceded by an empty line."""
         lines = [OutputLine(text="")]
         for remote in self._remotes:
             if remote.info is None:
@@ -83,7 +86,10 @@ class Lines:
 
 
 def loss_percent(sent: int, received: int) -> int:
-    """Return the loss in percent, truncated as in omping. Return 0 if more was received than sent."""
+    """Return the packet loss in percent, truncated as in omping.
+
+    Return 0 if more packets were received than sent.
+    """
     if received > sent or sent == 0:
         return 0
     return int((1.0 - received / sent) * 100.0)
@@ -94,7 +100,10 @@ def _average(remote: Remote, cast: Cast, trip_s: float | None) -> str:
 
 
 def _loss_so_far(remote: Remote, cast: Cast) -> int:
-    """Return the running loss. Multicast and broadcast loss is counted from the first answer received."""
+    """Return the packet loss so far for a peer.
+
+    Multicast and broadcast loss is counted from the first answer received.
+    """
     tally = remote.tallies[cast]
     sent = remote.sent
     if cast is not Cast.UNICAST and tally.first is not None:

@@ -1,6 +1,7 @@
-"""The interface between a probe tool and its driver: datagrams and timestamps in, ordered effects out.
+"""The interface between a probe tool's state machine and the driver that runs it.
 
-A program never opens a socket, waits, prints or reads a clock, so the same code runs on a real host, in a lab
+The driver passes in datagrams and timestamps, and the program returns an ordered list of actions (effects). A
+program never opens a socket, waits, prints or reads a clock, so the same code runs on a real host, in a lab
 namespace and in the model. Times are in seconds on the driver's monotonic clock. In a lab and in the model,
 that clock shows scenario time.
 
@@ -19,14 +20,19 @@ from multicast_harness.net.wire.membership import Address
 
 
 class Cast(Enum):
-    """How an answer was addressed. BROADCAST corresponds to omping's ``ipbc`` mode."""
+    """The addressing mode of an answer: unicast, multicast or broadcast.
+
+    BROADCAST corresponds to omping's ``ipbc`` mode.
+    """
 
     UNICAST = "unicast"
     MULTICAST = "multicast"
     BROADCAST = "broadcast"
 
     __hash__ = object.__hash__
-    """Hash by identity, because Enum rehashes the member name on every call."""
+    """Hash enum members by identity, which is faster than the default of hashing the member name on every
+    call.
+    """
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -96,9 +102,10 @@ class Transmit:
 
 
 class Event:
-    """Base class for all effects other than sending a datagram.
+    """The base class for the events and requests that a probe program returns to its driver.
 
-    Traffic generators subclass it to define custom events.
+    Requests to send a datagram are not part of this hierarchy. Traffic generators subclass this class to
+    define custom events.
     """
 
     __slots__ = ()
@@ -106,7 +113,10 @@ class Event:
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class Join(Event):
-    """Join a group on the group socket, for all sources (None) or for one additional source."""
+    """A request to join a group on the program's multicast socket.
+
+    If ``source`` is None, the join is for all sources. Otherwise it adds that one source.
+    """
 
     group: Address
     source: Address | None = None
@@ -114,7 +124,7 @@ class Join(Event):
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class Leave(Event):
-    """Undo a Join."""
+    """A request to leave a group, or one source of a group, that was joined with ``Join``."""
 
     group: Address
     source: Address | None = None
@@ -138,7 +148,10 @@ class RequestSent(Event):
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class RequestSentToAll(Event):
-    """One message was sent to all of these peers, each of which should answer or receive it."""
+    """An event for a single message that was sent to all of ``peers``.
+
+    Each peer is expected to receive or answer the message.
+    """
 
     peers: tuple[Address, ...]
     sequence: int
@@ -146,7 +159,7 @@ class RequestSentToAll(Event):
 
 @dataclass(slots=True, kw_only=True, unsafe_hash=True)
 class AnswerReceived(Event):
-    """An answer was received and counted.
+    """An event that records a received answer, which the probe tool has counted.
 
     ``distance`` is in hops, or None if unknown. ``size`` is the UDP payload size in bytes. mcfirst sends no
     requests, so it numbers received datagrams from 1.
@@ -162,9 +175,9 @@ class AnswerReceived(Event):
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class PeerStatistics(Event):
-    """A tool's final statistics for one peer and ``Cast``.
+    """A probe tool's final statistics for the unicast, multicast or broadcast answers from one peer.
 
-    ``first`` is the sequence number of the first answer, or None if there was none. ``received`` excludes
+    ``first`` is the sequence number of the first answer, or None if no answer arrived. ``received`` excludes
     ``duplicates``. Round-trip times are in seconds, and are None if there were no answers or the tool does
     not measure them.
     """
@@ -182,13 +195,16 @@ class PeerStatistics(Event):
 
     @property
     def loss(self) -> float:
-        """The fraction lost, from 0 to 1. It is 0 if nothing was sent."""
+        """The fraction of packets lost, from 0 to 1. The value is 0 if no packets were sent."""
         return max(0.0, 1 - self.received / self.sent) if self.sent else 0.0
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class ProgramExited(Event):
-    """The tool has exited with this status and produces no further effects."""
+    """An event that records the exit status of a probe tool.
+
+    The tool produces no further output or events.
+    """
 
     status: int
 
@@ -230,9 +246,13 @@ class Program(Protocol):
         ...
 
     def interrupt(self, now: float) -> Iterable[Effect]:
-        """Exit as on SIGINT, returning the final output and ``ProgramExited``."""
+        """Stop the probe program as SIGINT would, and return its final output and a
+        ``ProgramExited`` event.
+        """
         ...
 
     def report(self, now: float) -> Iterable[Effect]:
-        """Return the final output without exiting, as omping does on SIGUSR1."""
+        """Return the probe program's summary output without stopping the program, as omping does
+        on SIGUSR1.
+        """
         ...

@@ -18,7 +18,7 @@ class RoundTrips:
         self._squares = 0.0
 
     def add(self, time_s: float) -> None:
-        """Add a sample."""
+        """Add a round-trip time, in seconds, to the statistics."""
         self.count += 1
         off_s = time_s - self._mean_s
         self._mean_s += off_s / self.count
@@ -32,6 +32,10 @@ class RoundTrips:
         return self._mean_s
 
     def deviation_s(self, *, sample: bool) -> float:
-        """Return the sample (n - 1) or population standard deviation, or 0 if it is undefined."""
+        """Return the standard deviation of the round-trip times, or 0 if there are too few samples.
+
+        ``sample`` selects the sample standard deviation (divisor n - 1) instead of the population standard
+        deviation.
+        """
         divisor = self.count - 1 if sample else self.count
         return math.sqrt(self._squares / divisor) if divisor > 0 else 0.0

@@ -42,7 +42,7 @@ from multicast_harness.net.wire.ssmping import Echo
 __all__ = ["SsmpingClient", "SsmpingConfig", "SsmpingServer", "SsmpingServerConfig"]
 
 _MAX_ANSWER_BYTES = 1024
-"""Answers are truncated to this length."""
+"""The maximum length of an ssmping answer, in bytes. Longer answers are truncated."""
 _SECOND_US = 1_000_000
 _WINDOWS_HOPS = 128
 _ICMP_ERRORS = frozenset(
@@ -50,11 +50,17 @@ _ICMP_ERRORS = frozenset(
     for name in ("ECONNREFUSED", "EHOSTUNREACH", "ENOPROTOOPT", "EHOSTDOWN", "ENONET")
     if hasattr(errno, name)  # only Linux has ENONET
 )
-"""Errors that arrive by ICMP and therefore fail a read. All other errors come from the send."""
+"""The errno values that result from ICMP errors and are therefore reported when reading from the socket.
+
+All other errors are reported when sending.
+"""
 
 
 class SsmpingClient:
-    """ssmping or asmping as a ``Program``. The exit status is 0 if a multicast answer arrived, else 1."""
+    """A state machine that emulates ssmping or asmping and implements the ``Program`` interface.
+
+    The exit status is 0 if a multicast answer arrived, and 1 otherwise.
+    """
 
     def __init__(self, config: SsmpingConfig) -> None:
         self._config = config
@@ -66,11 +72,13 @@ class SsmpingClient:
         self._next_s: float | None = None
         self._over = False
         self.server_version: str | None = None
-        """The version that the server reported, or None if it has not reported one."""
+        """The version that the server reported, or None if the server has not reported a version."""
 
     @property
     def sockets(self) -> SocketSpec:
-        """The sockets to open: one connected to the server, and a group socket on the same port."""
+        """The sockets to open: a unicast socket connected to the server, and a multicast socket on the same
+        port.
+        """
         config = self._config
         return SocketSpec(
             version=config.server.version,
@@ -120,7 +128,7 @@ class SsmpingClient:
         return ssmping.encode(request)
 
     def next_deadline(self) -> float | None:
-        """Return the time at which the next request or the exit is due."""
+        """Return the time at which the tool must send its next request or exit."""
         return None if self._over else self._next_s
 
     # --- answers --------------------------------------------------------------------------------------------
@@ -152,7 +160,7 @@ class SsmpingClient:
         return None if data[0] == ssmping.REPLY else "received non-reply packet"
 
     def _remarks(self, answer: Echo, size: int) -> list[OutputLine]:
-        """Return the lines to print before the line for the answer."""
+        """Return the notices, such as the server version, that are printed before an answer's output line."""
         lines = []
         if answer.server_version is not None and self.server_version is None:
             self.server_version = answer.server_version
@@ -197,7 +205,10 @@ class SsmpingClient:
         return [] if self._over else self._end(now)
 
     def report(self, now: float) -> Iterable[Effect]:
-        """Print the current statistics. The originals have no such feature."""
+        """Print the current statistics without exiting.
+
+        The original ssmping and asmping do not have this feature.
+        """
         return [] if self._over else self._statistics(now)
 
     def _end(self, now: float) -> list[Effect]:
@@ -237,7 +248,10 @@ def _microseconds(time_s: float) -> int:
 
 
 def _distance(hops: int | None) -> int | None:
-    """Return the number of routers that an answer crossed, assuming a TTL of 64, or 128 for Windows."""
+    """Return the number of routers that an ssmping answer crossed, based on its remaining TTL.
+
+    The initial TTL is assumed to be 64, or 128 for a Windows server.
+    """
     if hops is None:
         return None
     return (_WINDOWS_HOPS if hops > DEFAULT_HOPS else DEFAULT_HOPS) - hops

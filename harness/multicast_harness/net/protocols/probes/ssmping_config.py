@@ -1,7 +1,7 @@
 """The settings of ssmpingd, ssmping, asmping and mcfirst.
 
-The defaults match ssmping 0.9.1, in which most of them are not configurable: the port, period and TTL are
-fixed.
+The defaults match ssmping 0.9.1. In the original tools, most of these settings are not configurable: the
+port, period and TTL are fixed.
 """
 
 from __future__ import annotations
@@ -18,12 +18,13 @@ DEFAULT_HOPS = 64
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class SsmpingServerConfig:
-    """The settings of one ssmpingd for one IP ``version``.
+    """The settings of one ssmpingd instance for one IP ``version``.
 
     ``local`` is None to listen on all addresses. Answers that are longer than their request (``-v``, ``-s``)
-    are limited to one per client every ``longer_every_s`` on average, and to ``longer_bytes_per_s`` in total.
-    Requests above the limits get an answer of the same length as the request. If ``rationed`` is false, there
-    are no limits, as in the original. That is intended for labs, where all clients are trusted.
+    are rate-limited: each client gets one such answer every ``longer_every_s`` on average, and the total is
+    limited to ``longer_bytes_per_s``. A request that exceeds a limit gets an answer of the same length as the
+    request. If ``rationed`` is false, no limits apply, as in the original ssmpingd. That mode is intended for
+    labs, where all clients are trusted.
     """
 
     version: int
@@ -37,11 +38,12 @@ class SsmpingServerConfig:
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class SsmpingConfig:
-    """The settings of one ssmping (``group`` is None) or asmping.
+    """The settings of an ssmping or asmping client. ``group`` is None for ssmping.
 
-    ``local`` is the client address that ``server`` sees. The end of ``group`` is replaced with the suffix
-    that servers require. ``pid`` is a 32-bit value that distinguishes instances on one host. ``count`` is the
-    number of requests, or None to run until interrupted. ``size`` is the requested answer size in bytes.
+    ``local`` is the client address that ``server`` sees. The end of the ``group`` address is replaced with
+    the fixed suffix that servers require. ``pid`` is a 32-bit value that distinguishes instances on one host.
+    ``count`` is the number of requests, or None to run until interrupted. ``size`` is the requested answer
+    size in bytes.
     """
 
     server: Address
@@ -73,10 +75,10 @@ class SsmpingConfig:
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class McFirstConfig:
-    """The settings of one mcfirst, which exits after ``count`` datagrams or after ``time_s``.
+    """The settings of an mcfirst run, which ends after ``count`` datagrams or after ``time_s`` seconds.
 
-    If neither is set, it waits for one datagram. A ``source`` of None means any source. ``rates_only``
-    suppresses the line for each datagram.
+    If neither limit is set, mcfirst waits for one datagram. A ``source`` of None means any source.
+    ``rates_only`` suppresses the output line for each datagram.
     """
 
     group: Address
@@ -88,5 +90,5 @@ class McFirstConfig:
 
     @property
     def limit(self) -> int | None:
-        """The number of datagrams after which it exits, or None if only the time limit applies."""
+        """The number of datagrams after which mcfirst exits, or None if only the time limit applies."""
         return 1 if self.count is None and self.time_s is None else self.count

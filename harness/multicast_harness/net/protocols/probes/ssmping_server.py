@@ -1,9 +1,9 @@
-"""A state machine for ssmpingd 0.9.1, which answers each request to the client and the requested group.
+"""A state machine for ssmpingd 0.9.1, which answers each request by both unicast and multicast.
 
 Both answers echo the request. A client may request longer answers, with the server's version or padded to as
 much as 64 KiB, so an attacker who spoofs a client address could flood a third party. Longer answers are
-therefore rate-limited (docs/internals/decisions/0014-no-amplification.md). The second answer is also sent
-only to multicast addresses, whereas the original sends it to any address with the right suffix.
+therefore rate-limited (docs/internals/decisions/0014-no-amplification.md). In addition, the second answer is
+sent only to multicast addresses, whereas the original sends it to any address with the right suffix.
 """
 
 from __future__ import annotations
@@ -27,14 +27,22 @@ from multicast_harness.net.wire.membership import Address
 from multicast_harness.net.wire.ssmping import DEFAULT_GROUPS, RequestOptions
 
 _BURST = 3
-"""The burst of longer answers allowed per client, which tolerates clock drift relative to the server."""
+"""The number of enlarged answers that ssmpingd may send to one client in a burst.
+
+An enlarged answer is longer than its request and is therefore rate-limited. Allowing a burst tolerates clock
+drift between the client and the server.
+"""
 _ANSWERS = 2
-"""Answers per request: one to the client and one to the group."""
+"""The number of answers that ssmpingd sends per request: one to the client and one to the group."""
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class ServerCounters:
-    """Server counters: requests, payload bytes received and sent, and longer answers sent and withheld."""
+    """The traffic counters of ssmpingd: requests, and payload bytes received and sent.
+
+    ``longer`` counts the answers that were longer than their request, and ``withheld`` counts the longer
+    answers that the rate limit refused.
+    """
 
     requests: int = 0
     received_bytes: int = 0
@@ -44,7 +52,10 @@ class ServerCounters:
 
 
 class SsmpingServer:
-    """ssmpingd as a ``Program``. It runs until interrupted and then exits with status 0."""
+    """A state machine that emulates ssmpingd and implements the ``Program`` interface.
+
+    The server runs until it is interrupted and then exits with status 0.
+    """
 
     def __init__(self, config: SsmpingServerConfig) -> None:
         self._config = config
@@ -54,7 +65,10 @@ class SsmpingServer:
 
     @property
     def sockets(self) -> SocketSpec:
-        """One socket on the server's port, with loopback so that local clients also receive multicast."""
+        """The socket to open: a single socket on the server's port.
+
+        Multicast loopback is enabled so that clients on the same host also receive the multicast answers.
+        """
         config = self._config
         return SocketSpec(
             version=config.version, local=config.local, port=config.port, hops=config.hops, loop=True
@@ -66,7 +80,7 @@ class SsmpingServer:
         return []
 
     def receive(self, datagram: IncomingDatagram, now: float) -> Iterable[Effect]:
-        """Answer a request to the client, and also to the requested group if that group is valid."""
+        """Send a unicast answer to the client, and a multicast answer if the requested group is valid."""
         request, client = datagram.payload, datagram.sender
         wishes = None if self._over else ssmping.parse_request(request)
         if wishes is None:
@@ -89,7 +103,10 @@ class SsmpingServer:
     def _grant(
         self, wishes: RequestOptions, request_bytes: int, client: Address, now: float
     ) -> RequestOptions:
-        """Return the granted options: all of them, or only those that do not lengthen the answer."""
+        """Return the request options that the server will honour.
+
+        If the rate limit is exceeded, options that would make the answer longer than the request are removed.
+        """
         length = wishes.reply_bytes(request_bytes)
         if length <= request_bytes:
             return wishes
@@ -120,7 +137,7 @@ class SsmpingServer:
         return []
 
     def next_deadline(self) -> float | None:
-        """Return None, because the server has no timers."""
+        """Return None as the next timer deadline, because the ssmpingd server has no timers."""
         return None
 
     def interrupt(self, now: float) -> Iterable[Effect]:
@@ -138,10 +155,12 @@ class SsmpingServer:
 
 
 class _RateLimiter:
-    """The rate limiter for longer answers: one per client per period, and a total in bytes per second.
+    """Limits the rate of ssmpingd answers that are longer than their request.
 
-    Each client's entry is the time up to which it has used its allowance (GCRA). Entries in the past have no
-    effect and are dropped. The total limit bounds the number of entries.
+    Each client may receive one such answer per period, and there is a total limit in bytes per second. For
+    each client, the limiter stores the time up to which the client has used its allowance (generic cell rate
+    algorithm). Times in the past have no effect and are dropped. The total limit bounds the number of clients
+    stored.
     """
 
     def __init__(self, config: SsmpingServerConfig) -> None:
@@ -152,7 +171,10 @@ class _RateLimiter:
         self._shares: dict[Address, float] = {}
 
     def take(self, client: Address, cost: int, now: float) -> bool:
-        """Charge a longer answer to the limits. Return False if either limit would be exceeded."""
+        """Charge an answer that is longer than its request to ssmpingd's per-client and total rate limits.
+
+        Return False if sending the answer would exceed either limit.
+        """
         self._refill(now)
         share_s = max(now, self._shares.get(client, now)) + self._every_s
         if cost > self._left or share_s - now > _BURST * self._every_s:

@@ -1,8 +1,8 @@
-"""The answer statistics of ssmping and asmping, computed in whole microseconds with their arithmetic.
+"""The answer statistics of ssmping and asmping, computed in whole microseconds as in the original tools.
 
 The results match ssmping 0.9.1 to the last digit: integer sums, a truncated mean, and the population standard
-deviation from an integer square root. The only exceptions are that this reports 0 % where ssmping would print
-a negative loss or divide by zero requests.
+deviation from an integer square root. The only difference is that this module reports 0 % where ssmping would
+print a negative loss or divide by zero requests.
 """
 
 from __future__ import annotations
@@ -13,7 +13,10 @@ from multicast_harness.net.protocols.probes.program import Cast, PeerStatistics
 from multicast_harness.net.wire.membership import Address
 
 _DUPLICATE_WINDOW = 100
-"""The duplicate table size. A sequence number is remembered until another has the same remainder."""
+"""The size of the table that detects duplicate answers.
+
+A sequence number is remembered until another number with the same remainder modulo this size arrives.
+"""
 _SECOND_US = 1_000_000
 
 
@@ -23,13 +26,16 @@ def milliseconds(time_us: int) -> str:
 
 
 def square_root(number: int) -> int:
-    """Return ssmping's integer square root, which truncates but rounds up one below a perfect square."""
+    """Return the integer square root as ssmping computes it.
+
+    The result is rounded down, except that it is rounded up if the number is one less than a perfect square.
+    """
     root = math.isqrt(number)
     return root + 1 if root > 0 and number == (root + 1) ** 2 - 1 else root
 
 
 class AnswerStatistics:
-    """The answer statistics for one ``Cast``."""
+    """The statistics for either the unicast or the multicast answers that ssmping receives."""
 
     def __init__(self) -> None:
         self.received = 0
@@ -42,7 +48,10 @@ class AnswerStatistics:
         self._squares = 0
 
     def is_new(self, sequence: int) -> bool:
-        """Record a sequence number and return whether it is new. If not, count it as a duplicate."""
+        """Record an answer's sequence number and return whether that number is new.
+
+        A sequence number that was seen before is counted as a duplicate.
+        """
         slot = sequence % _DUPLICATE_WINDOW
         if self._recent.get(slot) == sequence:
             self.duplicates += 1
@@ -64,7 +73,7 @@ class AnswerStatistics:
         return max(0, 100 * (requests - self.received) // requests) if requests > 0 else 0
 
     def loss_since_first(self, sent: int) -> int:
-        """Return the loss in percent, ignoring the requests before the first one that was answered."""
+        """Return the packet loss in percent, counted from the first request that was answered."""
         return self.loss(sent - (self.first or 1) + 1)
 
     @property
@@ -78,7 +87,7 @@ class AnswerStatistics:
         return square_root(self._squares // self.received - self._mean_us**2)
 
     def rtt_line(self) -> str:
-        """Format the line of round-trip statistics."""
+        """Format the output line that shows the round-trip time statistics."""
         times = (self._min_us, self._mean_us, self._max_us, self._deviation_us)
         return f"   rtt min/avg/max/std-dev = {'/'.join(milliseconds(time) for time in times)} ms"
 

@@ -9,14 +9,16 @@ from dataclasses import dataclass
 
 TOKEN_S = 3.0
 TOKEN_COEFFICIENT_S = 0.65
-"""Added to the token timeout for each node beyond the first two."""
+"""The time, in seconds, added to the token timeout for each node beyond the first two."""
 _CONSENSUS = 1.2
 _HOLD = 0.8
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class TotemConfig:
-    """The settings shared by a ring's nodes. ``for_cluster`` derives those that depend on the node count.
+    """The Totem settings that all nodes of a ring share.
+
+    Use ``for_cluster`` to derive the settings that depend on the number of nodes.
 
     - ``token_s``: the time without a token after which the ring is abandoned.
     - ``retransmit_s``: the delay before the last token is retransmitted.
@@ -33,19 +35,34 @@ class TotemConfig:
     join_s: float = 0.05
     merge_s: float = 0.2
     most_visits_without_progress: int = 2500
-    """fail_recv_const: token rotations after which a node that still lacks a message declares itself failed.
+    """The number of token rotations after which a node that still lacks a message declares itself failed.
+
+    This is corosync's ``fail_recv_const``.
     """
     idle_visits: int = 30
-    """seqno_unchanged_const: token rotations without a new message after which the token is held."""
+    """The number of token rotations without a new message after which the ring counts as idle and the token
+    is held.
+
+    This is corosync's ``seqno_unchanged_const``.
+    """
     misses: int = 5
-    """miss_count_const: token rotations to wait for a message before requesting its retransmission."""
+    """The number of token rotations that a node waits for a missing message before requesting retransmission.
+
+    This is corosync's ``miss_count_const``.
+    """
     window: int = 50
-    """window_size: the maximum number of messages that all nodes together may send per rotation."""
+    """The maximum number of messages that all nodes together may send per token rotation (corosync's
+    ``window_size``).
+    """
     most_messages: int = 17
-    """max_messages: the maximum number of messages that a node may send while it has the token."""
+    """The maximum number of messages that a node may send while it holds the token (corosync's
+    ``max_messages``).
+    """
     join_pause_s: float = 0.0
-    """How long a gathering node delays its join message, so that one message covers several updates. corosync
-    has no such delay, so if n nodes start together, each sends n join messages.
+    """The time for which a node in the gather state delays its join message.
+
+    The delay lets one message cover several membership updates. corosync has no such delay, so if n nodes
+    start together, each node sends n join messages.
     """
 
     @classmethod
@@ -59,7 +76,9 @@ class TotemConfig:
         retransmit_s: float | None = None,
         consensus_s: float | None = None,
     ) -> TotemConfig:
-        """Return the settings for a cluster configured with this many nodes (corosync.conf(5))."""
+        """Return the Totem settings for a cluster with the given number of configured nodes
+        (corosync.conf(5)).
+        """
         token_s += token_coefficient_s * max(0, nodes - 2)
         if retransmit_s is None:
             retransmit_s = token_s / (retransmits_before_loss + 0.2)

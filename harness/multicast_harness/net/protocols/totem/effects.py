@@ -1,4 +1,7 @@
-"""The effects of a Totem node: requested actions and status events, returned in chronological order."""
+"""The actions that a Totem node requests and the status events that it reports.
+
+The node's state machine returns these objects in chronological order.
+"""
 
 from __future__ import annotations
 
@@ -9,7 +12,7 @@ from multicast_harness.net.wire.totem import Message, RingId
 
 
 class GatherReason(Enum):
-    """The reason why a node abandons its ring to form a new one.
+    """The reason why a Totem node abandons its ring and starts forming a new ring.
 
     The values are stored in run.jsonl and read back, so they must not change.
     """
@@ -49,14 +52,18 @@ class Delivered:
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class Gathering:
-    """The node is not in a ring and is trying to form one."""
+    """An event that indicates that the Totem node is not in a ring and is trying to form a new ring."""
 
     why: GatherReason
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class RingInstalled:
-    """The node has entered a new ring. ``joined`` and ``left`` are relative to its previous ring."""
+    """An event that indicates that the Totem node has entered a new ring.
+
+    ``joined`` and ``left`` list the members that were added and removed compared with the node's previous
+    ring.
+    """
 
     ring: RingId
     members: tuple[int, ...]
@@ -73,7 +80,10 @@ class RetransmitRequested:
 
 @dataclass(frozen=True, slots=True)
 class Reopen:
-    """Reopen the sockets, as corosync does on token loss. This makes the host report its group again."""
+    """A request to reopen the node's sockets, as corosync does on token loss.
+
+    Reopening makes the host send a new membership report for the cluster's group.
+    """
 
 
 Effect = SendToAll | SendToNode | Delivered | Gathering | RingInstalled | RetransmitRequested | Reopen

@@ -7,7 +7,11 @@ from multicast_harness.net.wire.totem import Token
 
 
 class FlowControl:
-    """One node's contribution to the token's counters for the last rotation."""
+    """Tracks one Totem node's contribution to the flow control counters in the token.
+
+    The counters hold the number of messages sent and the number of messages queued during the last token
+    rotation.
+    """
 
     def __init__(self, config: TotemConfig) -> None:
         self._config = config
@@ -22,7 +26,10 @@ class FlowControl:
         return min(allowed, share) if share else allowed
 
     def count(self, token: Token, sent: int) -> None:
-        """Update the token's counters, replacing this node's contribution from the previous rotation."""
+        """Update the flow control counters in the Totem token.
+
+        This node's current values replace the values that it contributed in the previous token rotation.
+        """
         token.sent = max(0, token.sent + sent - self._sent)
         token.backlog = max(0, token.backlog + self._waiting - self._backlog)
         self._sent, self._backlog = sent, self._waiting

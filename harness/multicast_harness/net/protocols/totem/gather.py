@@ -6,7 +6,9 @@ from multicast_harness.net.wire.totem import Join
 
 
 class Gather:
-    """The membership that a node proposes in its join messages, and the nodes that propose the same."""
+    """The state of the Totem gather phase: this node's proposed ring membership, and the nodes that agree
+    with it.
+    """
 
     def __init__(self, node: int) -> None:
         self._node = node
@@ -23,11 +25,11 @@ class Gather:
 
     @property
     def is_agreed(self) -> bool:
-        """Whether all proposed members have sent the same proposal."""
+        """Whether all members of the proposed ring have sent the same membership proposal as this node."""
         return self._agreed.issuperset(self.proposed)
 
     def begin(self) -> None:
-        """Start a new round in which no other node has agreed yet."""
+        """Start a new round of membership consensus, in which no other node has agreed yet."""
         self._agreed = {self._node}
 
     def matches(self, join: Join) -> bool:
@@ -39,14 +41,15 @@ class Gather:
         self._agreed.add(node)
 
     def fail_unresponsive(self) -> None:
-        """Mark the nodes that have not agreed in time as failed."""
+        """Mark as failed the nodes that have not agreed to the proposed membership in time."""
         self.failed |= self.nodes - self._agreed
 
     def learn(self, join: Join, members: frozenset[int]) -> bool:
-        """Merge a join message into the proposal, and return whether it contained new information.
+        """Merge a join message into this node's proposed membership, and return whether the message had new
+        information.
 
-        ``members`` are the members of this node's previous ring. Only their reports of failed nodes are
-        trusted.
+        ``members`` are the members of this node's previous ring. Lists of failed nodes are trusted only if
+        they come from these members.
         """
         known = join.nodes <= self.nodes and join.failed <= self.failed
         if known or join.sender in self.failed:

@@ -1,4 +1,7 @@
-"""The multicast group that corosync and cman derive from a cluster name. Different names can collide."""
+"""The multicast group that corosync and cman derive from a cluster name.
+
+Different cluster names can map to the same group.
+"""
 
 from __future__ import annotations
 
@@ -7,7 +10,7 @@ from ipaddress import IPv4Address, IPv6Address
 from multicast_harness.net.wire.membership import Address
 
 PORT = 5405
-"""The port on which messages are received. They are sent from ``PORT - 1``."""
+"""The default UDP port on which corosync receives messages. Messages are sent from ``PORT - 1``."""
 
 
 def identifier(name: str) -> int:

@@ -1,4 +1,4 @@
-"""A node's ordered log of the messages of one ring, including the gaps in it."""
+"""A Totem node's ordered log of the messages in one ring, which also tracks missing messages."""
 
 from __future__ import annotations
 
@@ -7,24 +7,35 @@ from collections.abc import Iterator
 from multicast_harness.net.wire.totem import Multicast
 
 MAX_LOG_LENGTH = 16384
-"""The maximum number of messages beyond those that all nodes have received (QUEUE_RTR_ITEMS_SIZE_MAX)."""
+"""The maximum number of messages that a Totem node stores until all nodes have received them.
+
+This is corosync's QUEUE_RTR_ITEMS_SIZE_MAX.
+"""
 
 
 class MessageLog:
-    """The received messages of a ring by sequence number, stored until all nodes have them."""
+    """Stores the messages received in a Totem ring, by sequence number, until all nodes have
+    received them.
+    """
 
     def __init__(self) -> None:
         self._messages: dict[int, Multicast] = {}
         self._misses: dict[int, int] = {}
         self.complete_up_to = 0
-        """All messages up to this sequence number have been received. This is the node's "aru"."""
+        """The sequence number up to which this node has received all messages.
+
+        Totem calls this value "aru" (all received up to).
+        """
         self.highest = 0
         self.released_up_to = 0
-        """All nodes have the messages up to this sequence number, so they are no longer stored."""
+        """The sequence number up to which all nodes have received the messages.
+
+        These messages are no longer stored.
+        """
 
     @property
     def limit(self) -> int:
-        """The highest sequence number that can currently be valid."""
+        """The highest sequence number that the message log currently accepts."""
         return self.released_up_to + MAX_LOG_LENGTH
 
     def get(self, sequence: int) -> Multicast | None:
@@ -32,7 +43,7 @@ class MessageLog:
         return self._messages.get(sequence)
 
     def add(self, message: Multicast) -> None:
-        """Store a message, unless it is a duplicate or beyond ``limit``."""
+        """Store a Totem message, unless it is a duplicate or its sequence number exceeds ``limit``."""
         sequence = message.sequence
         if not self.released_up_to < sequence <= self.limit or sequence in self._messages:
             return
@@ -56,7 +67,7 @@ class MessageLog:
                     yield sequence
 
     def release(self, up_to: int) -> None:
-        """Discard the messages up to ``up_to``, which all nodes have received."""
+        """Discard the messages with sequence numbers up to ``up_to``, which all nodes have received."""
         while self.released_up_to < up_to:
             self.released_up_to += 1
             self._messages.pop(self.released_up_to, None)

@@ -51,7 +51,7 @@ from multicast_harness.net.wire.totem import (
 
 _FROM_OTHERS = frozenset({GatherReason.JOIN, GatherReason.MERGE, GatherReason.FOREIGN_MESSAGE})
 _RING_STEP = 4
-"""The increment from the highest ring sequence number seen to that of a new ring."""
+"""The amount added to the highest known ring sequence number to obtain the number of a new ring."""
 
 
 class State(Enum):
@@ -72,11 +72,16 @@ class _Timer(Enum):
     MERGE = "merge"
 
     __hash__ = object.__hash__
-    """Hash by identity, because Enum rehashes the member name on every call."""
+    """Hash enum members by identity, which is faster than the default of hashing the member name on every
+    call.
+    """
 
 
 class TotemNode:
-    """One Totem node. ``rings_before`` is the sequence number of its last ring before it started."""
+    """The state machine of one Totem node.
+
+    ``rings_before`` is the sequence number of the last ring that the node belonged to before it started.
+    """
 
     def __init__(self, node: int, config: TotemConfig, rings_before: int = 0) -> None:
         self.node = node
@@ -112,7 +117,7 @@ class TotemNode:
         return self._take_effects(now)
 
     def send(self, data: bytes, now: float) -> list[Effect]:
-        """Queue a message for delivery to all nodes of the ring, including this one."""
+        """Queue a message for delivery to all nodes of the ring, including the local node."""
         self._waiting.append(data)
         self._cancel_hold()
         return self._take_effects(now)
@@ -137,7 +142,9 @@ class TotemNode:
         return min(self._timers.values()) if self._timers else None
 
     def _take_effects(self, now: float) -> list[Effect]:
-        """Process looped-back messages, then return and clear the accumulated effects."""
+        """Process the messages that the node sent to itself, then return and clear the pending actions and
+        events.
+        """
         while self._own:
             self._handle(self._own.popleft(), now)
         effects, self._effects = self._effects, []
@@ -237,7 +244,7 @@ class TotemNode:
             self._enter_gather(GatherReason.TOKEN_LOST_WHILE_FORMING, now)
 
     def _on_foreign_node(self, sender: int, why: GatherReason, now: float) -> None:
-        """Handle a message that reveals a node outside the ring."""
+        """Handle a message that reveals the existence of a node outside the current ring."""
         new = sender not in self._gather.nodes
         if self.state is State.OPERATIONAL or (self.state is State.GATHER and new):
             self._gather.nodes.add(sender)
@@ -277,7 +284,10 @@ class TotemNode:
     # --- forming a ring -------------------------------------------------------------------------------------
 
     def _propose(self, now: float) -> None:
-        """As the representative, send a commit token around the nodes that agreed."""
+        """Propose a new ring by sending a commit token to the nodes that agreed on the membership.
+
+        Only the ring's representative does this.
+        """
         nodes = self._gather.proposed
         ring = RingId(self.node, self._highest_ring + _RING_STEP)
         states = (OldState(),) * len(nodes)
@@ -301,7 +311,9 @@ class TotemNode:
                 pass  # a late duplicate
 
     def _enter_commit(self, token: CommitToken, now: float) -> None:
-        """Record this node's old ring state in the commit token and forward it."""
+        """Enter the COMMIT state: record this node's old ring state in the commit token, and forward the
+        token.
+        """
         log = self._log
         mine = OldState(
             ring=self._old_ring,
@@ -334,7 +346,10 @@ class TotemNode:
         self._wait_for_token(now)
 
     def _enter_recovery(self, token: CommitToken, now: float) -> None:
-        """Start recovery. The commit token has visited every node and holds all of their old ring states."""
+        """Enter the Totem RECOVERY state.
+
+        By now, the commit token has visited every node and holds each node's state from its old ring.
+        """
         self.state = State.RECOVERY
         self._commit = token
         self._recovery = Recovery(token, self._old_ring, self.members, self._log)
@@ -360,7 +375,9 @@ class TotemNode:
         self._wait_for_token(now)
 
     def _enter_operational(self, recovery: Recovery) -> None:
-        """Deliver the old ring's remaining messages, then the new membership."""
+        """Enter the OPERATIONAL state: deliver the old ring's remaining messages, then announce the new
+        membership.
+        """
         recovery.restore_messages(self._log)
         self._deliver(self._log.highest)
         self._deliver(self._log.highest, of=recovery.from_old_ring)
@@ -437,7 +454,11 @@ class TotemNode:
         return len(self._waiting) if self._recovery is None else len(self._recovery.waiting)
 
     def _retransmit(self, token: Token, log: MessageLog, allowed: int) -> int:
-        """Retransmit the requested messages that this node has, and add its own requests to the token."""
+        """Retransmit the messages that the token requests, and add this node's own retransmission requests to
+        the token.
+
+        Only messages that this node has received can be retransmitted.
+        """
         sent = 0
         for request in tuple(token.retransmit):
             message = log.get(request[1]) if request[0] == self.ring else None
@@ -474,7 +495,11 @@ class TotemNode:
         return count
 
     def _is_stuck(self, token: Token, log: MessageLog) -> bool:
-        """Record this node's progress in the token. Return whether it has stalled the ring for too long."""
+        """Update the Totem token's "all received up to" value, and return whether the local node has stalled
+        the ring.
+
+        The node has stalled the ring if it has been missing messages for too long.
+        """
         before, self._last_received = self._last_received, token.all_received_up_to
         behind = log.complete_up_to < token.all_received_up_to
         if behind or token.held_back_by in (self.node, NO_NODE):
@@ -497,9 +522,9 @@ class TotemNode:
                 self._deliver(self._log.highest)
 
     def _deliver(self, up_to: int, of: frozenset[int] | None = None) -> None:
-        """Deliver messages in order up to the first gap.
+        """Deliver messages in sequence order, stopping at the first missing message.
 
-        If ``of`` is given, skip gaps and deliver only the messages from those nodes.
+        If ``of`` is given, skip missing messages and deliver only the messages from the nodes in ``of``.
         """
         while self._delivered_up_to < up_to:
             message = self._log.get(self._delivered_up_to + 1)

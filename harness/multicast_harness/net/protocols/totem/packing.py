@@ -12,7 +12,12 @@ from collections.abc import Iterator
 from multicast_harness.net.wire.totem import MULTICAST_HEADER
 
 _HEAD = struct.Struct("<HHBBH")
-"""Version, type, "last message continues" flag, "first message is a continuation" flag, message count."""
+"""The binary header of a packet that contains packed application messages in Totem.
+
+The header has five fields: the version, the type, two fragmentation flags and the message count. The first
+flag indicates that the last message continues in the next packet. The second flag indicates that the first
+message continues from the previous packet.
+"""
 _LENGTH = struct.Struct("<H")
 _HEADS = _HEAD.size + _LENGTH.size
 _IP_AND_UDP = {4: 28, 6: 48}
@@ -29,7 +34,7 @@ def payload_capacity(net_mtu: int, version: int) -> int:
 
 
 def fragment(data: bytes, size: int) -> Iterator[bytes]:
-    """Yield the packets of one message, each with at most ``size`` bytes of it."""
+    """Split an application message into packets that each carry at most ``size`` bytes of message data."""
     parts = [data[start : start + size] for start in range(0, len(data), size)] or [b""]
     for number, part in enumerate(parts):
         goes_on, continues = number < len(parts) - 1, number > 0
@@ -43,7 +48,10 @@ class Assembler:
         self._parts: dict[int, bytes] = {}
 
     def add(self, sender: int, packet: bytes) -> bytes | None:
-        """Add a packet and return the message that it completes. Return None if incomplete or malformed."""
+        """Add a received fragment, and return the reassembled message if it is now complete.
+
+        Return None if the message is incomplete or the packet is malformed.
+        """
         if len(packet) < _HEADS:
             return None
         _, _, goes_on, continues, _ = _HEAD.unpack_from(packet)

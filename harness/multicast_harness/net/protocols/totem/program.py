@@ -1,11 +1,13 @@
-"""A cluster node as a host program: a Totem node, its sockets and an application that sends messages.
+"""A program that emulates a cluster node: a Totem state machine, its sockets and an application that sends
+messages.
 
-All nodes send at the same rate, so each knows how many messages to expect from the others. Datagrams from
+All nodes send at the same rate, so each node knows how many messages to expect from its peers. Datagrams from
 hosts outside the cluster are ignored, as in corosync when each cluster has a separate key.
 
-A real token makes a few thousand hops per second, which is impossible in an accelerated lab. Each node
-therefore holds the token for ``hop_s``, and limits that count rotations are scaled down to represent the same
-time. The token is not delayed while a ring forms, which takes a few milliseconds in any cluster.
+A real token makes a few thousand hops per second, which is impossible in a lab that runs faster than real
+time. Each node therefore holds the token for ``hop_s``, and limits that are measured in token rotations are
+scaled down to represent the same duration. The token is not delayed while a ring forms, because ring
+formation takes only a few milliseconds in any cluster.
 """
 
 from __future__ import annotations
@@ -39,9 +41,15 @@ from multicast_harness.net.wire.malformed import Malformed
 from multicast_harness.net.wire.membership import Address
 
 REAL_HOP_S = 0.0006
-"""The token's time per hop, measured with corosync 3.1.7 on a single machine under load."""
+"""The time, in seconds, that a real Totem token takes from one node to the next.
+
+The value was measured with corosync 3.1.7 on a single machine under load.
+"""
 _LARGEST_WINDOW = MAX_LOG_LENGTH // 4
-"""Upper bound for the window. A ring stops sending when its messages could overflow a node's log."""
+"""The upper limit for the Totem flow control window, in messages.
+
+A ring stops sending when its messages could overflow a node's message log.
+"""
 _NUMBER_BYTES = 4
 _TOKEN_HOPS = 64
 
@@ -50,9 +58,9 @@ _TOKEN_HOPS = 64
 class ClusterNodeConfig:
     """The configuration of one cluster node.
 
-    ``nodes`` lists the addresses of all nodes, including this one, and their order determines the node IDs.
-    If ``group`` is None, messages are unicast to each node (udpu). The application sends a message of
-    ``size`` bytes every ``period_s``.
+    ``nodes`` lists the addresses of all nodes, including the local node, and their order determines the node
+    IDs. If ``group`` is None, messages are unicast to each node (udpu). The node's application sends a
+    message of ``size`` bytes every ``period_s``.
     """
 
     own: Address
@@ -69,7 +77,7 @@ class ClusterNodeConfig:
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class RingFormed(Event):
-    """The node has entered a new ring with these members."""
+    """An event for a node that has entered a new Totem ring, with the addresses of the ring's members."""
 
     ring: str
     members: tuple[Address, ...]
@@ -77,16 +85,17 @@ class RingFormed(Event):
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class RingLost(Event):
-    """The node has abandoned its ring and is trying to form another."""
+    """An event for a node that has abandoned its Totem ring and is trying to form a new ring."""
 
     why: ring.GatherReason
 
 
 def scale_for_hop_time(config: TotemConfig, hop_s: float) -> TotemConfig:
-    """Scale the rotation counts so that they represent the same durations with a hop time of ``hop_s``.
+    """Adapt Totem settings to a token that takes ``hop_s`` seconds to pass from one node to the next.
 
-    The message limits are raised to match the throughput of a real ring. While a ring forms, one join message
-    answers all those received within one hop time.
+    Limits that count token rotations are scaled to represent the same durations as in a real ring. The
+    message limits are raised to match the throughput of a real ring. While a ring forms, one join message
+    answers all join messages received within ``hop_s``.
     """
     factor = min(1.0, REAL_HOP_S / hop_s)
 
@@ -108,7 +117,9 @@ class _Packed(bytes):
     """A serialised message that also carries its parsed form, so in-process receivers can skip parsing."""
 
     meaning: tuple[totem.Message, int]
-    """The message, which must not be modified, and the highest node ID that it refers to."""
+    """The parsed Totem message, which must not be modified, and the highest node ID that the message refers
+    to.
+    """
 
 
 def _pack(message: totem.Message) -> _Packed:
@@ -119,7 +130,10 @@ def _pack(message: totem.Message) -> _Packed:
 
 @lru_cache(maxsize=512)
 def _read(payload: bytes) -> tuple[totem.Message, int]:
-    """Parse a message, caching the result for all nodes in this process. Raises Malformed."""
+    """Parse a Totem message, caching the result for all nodes in this process.
+
+    Raises Malformed if the payload is not a valid message.
+    """
     message = totem.parse(payload)
     return message, totem.highest_node(message)
 
@@ -152,9 +166,9 @@ class ClusterNode:
 
     @property
     def sockets(self) -> SocketSpec:
-        """The sockets to open: one on the host's address for tokens, and one for the group.
+        """The sockets to open: a unicast socket on the host's address for tokens, and a multicast socket.
 
-        If there is a group, all datagrams are sent from ``port - 1``.
+        If the cluster uses a multicast group, all datagrams are sent from ``port - 1``.
         """
         config = self._config
         to_group = config.group is not None
@@ -208,7 +222,7 @@ class ClusterNode:
         return effects
 
     def next_deadline(self) -> float | None:
-        """Return the time of the next queued token, timer or application message."""
+        """Return the earliest time at which a queued token, a timer or an application message is due."""
         if self._ended:
             return None
         due_s = self._node.next_deadline()
@@ -274,7 +288,10 @@ class ClusterNode:
         return done
 
     def _deliver(self, effect: ring.Delivered, done: list[Effect]) -> None:
-        """Count a message from another node once it has been reassembled."""
+        """Process a message fragment that Totem delivered from another node.
+
+        The application message is counted once all of its fragments have arrived.
+        """
         data = self._assembler.add(effect.sender, effect.data)
         if data is None:
             return

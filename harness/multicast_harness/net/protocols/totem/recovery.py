@@ -1,4 +1,4 @@
-"""Totem recovery, in which nodes from the same old ring exchange the messages that some of them missed."""
+"""Totem recovery, in which nodes from the same previous ring exchange the messages that some nodes missed."""
 
 from __future__ import annotations
 
@@ -10,15 +10,18 @@ from multicast_harness.net.wire.malformed import Malformed
 from multicast_harness.net.wire.totem import CommitToken, Multicast, RingId, Token
 
 _INSTALLED, _SETTLED, _ROTATIONS = 2, 3, 2
-"""Counts of quiet token visits: the visit that fixes the final sequence number, the first visit on which
-recovery can settle, and the number of settled visits needed to finish.
+"""Thresholds for finishing Totem recovery, measured in consecutive visits of the token to a node.
+
+Only visits on which no messages are left to retransmit are counted. On visit number ``_INSTALLED``, the node
+records the final sequence number. From visit number ``_SETTLED``, the node checks whether all messages have
+been received. Recovery finishes after this check has succeeded on ``_ROTATIONS`` consecutive visits.
 """
 
 
 class Recovery:
-    """One node's recovery state.
+    """The state of one Totem node during recovery.
 
-    ``log`` holds the new ring's messages, each wrapping an old ring's message.
+    ``log`` holds the messages of the new ring, each of which encapsulates a message from an old ring.
     """
 
     def __init__(self, token: CommitToken, old: RingId, members: tuple[int, ...], log: MessageLog) -> None:
@@ -38,13 +41,19 @@ class Recovery:
             self.waiting.extend(totem.pack(message) for message in found if message is not None)
 
     def begin(self) -> bool:
-        """Start recovery, and return whether the first token should indicate messages to recover."""
+        """Start Totem recovery, and return whether this node has messages from the old ring to retransmit.
+
+        The result determines the recovery flag of the first token.
+        """
         self.has_begun = True
         self._set_recovering = bool(self.waiting)
         return self._set_recovering
 
     def is_over(self, token: Token) -> bool:
-        """Record this node's state in the token, and return whether all nodes have all messages."""
+        """Record this node's recovery progress in the token, and return whether recovery is complete.
+
+        Recovery is complete when all nodes have received all messages.
+        """
         if self.waiting:
             if not token.recovering:
                 token.recovering = self._set_recovering = True
