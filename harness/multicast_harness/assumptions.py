@@ -16,13 +16,6 @@ MAX_SHOWN = 6
 A longer list would hide the important assumptions.
 """
 
-SHARED_QUERIER_STATE = "share one querier state"
-"""The phrase that identifies the assumption that all VLANs of a Linux bridge share one querier state.
-
-The assumption applies to a snooping bridge with several VLANs. ``mcast import`` writes the phrase into a
-scenario file, and ``mcast fix`` searches the file for the phrase.
-"""
-
 
 class AssumptionKind(StrEnum):
     """The reason why the simulated network may differ from the input files.

@@ -1,10 +1,9 @@
 # yaml-language-server: $schema=../../schema/scenario.schema.json
 scenario: Docker's FORWARD policy drops the traffic of bridged guests
 source:
-  - "Linux, net/bridge/br_netfilter_hooks.c: bridged IP packets traverse the FORWARD chain if bridge-nf-call-iptables is 1"
-symptom:
-  - the guests of one hypervisor lose the network after Docker is installed on it
-  - the hypervisor itself is still reachable
+  - "Linux, net/bridge/br_netfilter_hooks.c: bridged IP packets traverse the FORWARD chain if bridge-nf-call-iptables
+    is 1"
+symptom: unicast is also lost between the same hosts
 about: >-
   With br_netfilter loaded, the IP packets that vmbr0 forwards traverse the host's FORWARD chain, whose policy Docker
   sets to DROP. The host's own packets are not forwarded, so they pass.

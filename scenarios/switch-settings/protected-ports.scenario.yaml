@@ -1,13 +1,12 @@
 # yaml-language-server: $schema=../../schema/scenario.schema.json
 scenario: Two nodes on protected ports cannot reach each other
 source:
-  - "Cisco, Catalyst 2960-X Security Configuration Guide, Protected Ports: no unicast, multicast or broadcast passes between them"
-symptom:
-  - two nodes on the same switch do not see each other, but both see the third
-  - unicast fails too
+  - "Cisco, Catalyst 2960-X Security Configuration Guide, Protected Ports: no unicast, multicast or broadcast passes
+    between them"
+symptom: unicast is also lost between the same hosts
 about: >-
-  All server ports have `switchport protected`. The setting is local to one switch, so it separates n1 from n2 but
-  does not affect n3 on the other switch.
+  All server ports have `switchport protected`. The setting is local to one switch, so it separates n1 from n2 but does
+  not affect n3 on the other switch.
 speed: 10
 duration: 20s
 network:

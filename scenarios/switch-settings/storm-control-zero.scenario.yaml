@@ -2,9 +2,7 @@
 scenario: A storm control level of 0 blocks all multicast from a port
 source:
   - "Cisco, Catalyst 3750 command reference, storm-control: level 0 blocks all multicast except BPDU and CDP frames"
-symptom:
-  - one node neither sends nor receives multicast
-  - unicast works
+symptom: some hosts receive no multicast while the others are unaffected
 about: >-
   `storm-control multicast level 0.00` looks as if it disabled the feature, but it sets a limit of zero. The port drops
   the node's datagrams and its membership reports.

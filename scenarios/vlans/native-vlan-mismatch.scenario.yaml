@@ -1,7 +1,8 @@
 # yaml-language-server: $schema=../../schema/scenario.schema.json
 scenario: The two ends of a trunk have different native VLANs
 source:
-  - 'Cisco CCNP course notes, "Describing Issues with 802.1Q Native VLANs": a frame of one native VLAN arrives in the other'
+  - 'Cisco CCNP course notes, "Describing Issues with 802.1Q Native VLANs": a frame of one native VLAN arrives in the
+    other'
 symptom:
   - the cluster splits into parts that cannot exchange multicast
   - unicast is also lost between the same hosts

@@ -1,7 +1,8 @@
 # yaml-language-server: $schema=../../schema/scenario.schema.json
 scenario: The cluster's VLAN is suspended on one switch
 source:
-  - "Cisco IE 5000 software configuration guide, Configuring VLANs: ports stay assigned to an unusable VLAN and are inactive"
+  - "Cisco IE 5000 software configuration guide, Configuring VLANs: ports stay assigned to an unusable VLAN and are
+    inactive"
 symptom:
   - some hosts receive no multicast while the others are unaffected
   - unicast is also lost between the same hosts

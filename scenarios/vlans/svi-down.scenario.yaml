@@ -1,13 +1,15 @@
 # yaml-language-server: $schema=../../schema/scenario.schema.json
 scenario: The querier is configured, but its VLAN interface is down
 source:
-  - "Dell C9010 administrator guide, Configuring the Switch as Querier: the querier needs an address on the VLAN interface"
+  - "Dell C9010 administrator guide, Configuring the Switch as Querier: the querier needs an address on the VLAN
+    interface"
   - "Cisco document 68131: what a missing querier looks like on two switches"
 symptom:
   - the cluster splits into parts that cannot exchange multicast
 about: >-
-  The snooping querier takes its source address from the VLAN interface (SVI). That interface is shut down and the switch
-  has no other address, so it sends no queries. Switching does not need the SVI, so unicast works between all nodes.
+  The snooping querier takes its source address from the VLAN interface (SVI). That interface is shut down and the
+  switch has no other address, so it sends no queries. Switching does not need the SVI, so unicast works between all
+  nodes.
 speed: 50
 duration: 40s
 network:

@@ -6,8 +6,8 @@ symptom:
   - some hosts receive no multicast while the others are unaffected
   - unicast is also lost between the same hosts
 about: >-
-  The node has its address on a VLAN interface such as eno1.40, and its switch port is an untagged member of VLAN 40. Both
-  configurations name the same VLAN and the link is up, but each end discards the frames of the other.
+  The node has its address on a VLAN interface such as eno1.40, and its switch port is an untagged member of VLAN 40.
+  Both configurations name the same VLAN and the link is up, but each end discards the frames of the other.
 speed: 50
 duration: 40s
 network:

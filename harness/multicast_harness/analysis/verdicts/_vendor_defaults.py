@@ -190,7 +190,7 @@ class Domain:
         """Return whether more than half of the given timeout has elapsed by the end of the expectation's time
         window.
 
-        A timeout of 0 never expires.
+        The result is true for a timeout of 0, so that an unverified "never expires" is reported too.
         """
         return 2 * self._evaluated.until_s > timeout_s
 

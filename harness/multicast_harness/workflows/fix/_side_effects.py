@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
-from multicast_harness.assumptions import SHARED_QUERIER_STATE, Assumption, AssumptionKind
+from multicast_harness.assumptions import Assumption, AssumptionKind
 from multicast_harness.net.protocols.dialect import Dialect
 from multicast_harness.plan.types.model import Plan, PlanSwitch
 from multicast_harness.scenario.loader import LoadedVariant
@@ -17,8 +17,6 @@ def unproven_effects(variant: LoadedVariant, before: Plan, after: Plan) -> Itera
     By default, a Linux bridge has one querier state for all VLANs. After receiving a query in any VLAN, the
     bridge stops flooding in every VLAN, so VLANs without a querier lose their multicast traffic.
     """
-    if any(SHARED_QUERIER_STATE in assumption.reason for assumption in after.assumptions):
-        return  # the importer has already named the bridge
     had_querier = {switch.name for switch in before.switches if _has_querier(switch)}
     added = [switch for switch in after.switches if _has_querier(switch) and switch.name not in had_querier]
     vlan = next((switch.vlan for switch in added if switch.vlan is not None), None)
@@ -31,7 +29,7 @@ def unproven_effects(variant: LoadedVariant, before: Plan, after: Plan) -> Itera
         ):
             reason = (
                 f"the fix was evaluated only for VLAN {vlan}; if a snooping Linux bridge also carries "
-                f"other VLANs, they {SHARED_QUERIER_STATE}, and the new querier can stop multicast in them"
+                f"other VLANs, they share one querier state, and the new querier can stop multicast in them"
             )
             section = "bridges" if bridge.chassis in variant.scenario.network.bridges else "switches"
             place = variant.where(("network", section, bridge.chassis)).problem(reason)
