@@ -103,6 +103,7 @@ def differences(scenario: Data, draft: Draft, with_rules: Collection[str] = ()) 
             found[f"bond of {switch.name}"] = _compare(mapping(written.get("bond")), switch.bond)
     if draft.cluster:
         found["cluster configuration"] = _cluster(scenario, draft.cluster)
+        found["message size"] = _message_size(scenario, draft.message_size)
     return found
 
 
@@ -231,6 +232,14 @@ def _link(written: Any, link: DraftLink) -> str:
 def has_cluster(scenario: Data) -> bool:
     """Return whether the traffic of a scenario includes a corosync ring."""
     return any("corosync" in mapping(traffic) for traffic in mapping(scenario.get("traffic")).values())
+
+
+def _message_size(scenario: Data, needed: int | None) -> str:
+    rings = (ring for ring in map(mapping, mapping(scenario.get("traffic")).values()) if "corosync" in ring)
+    sizes = [ring.get("size") for ring in rings]
+    if needed is None or not sizes or any(isinstance(size, int) and size >= needed for size in sizes):
+        return ""
+    return f"the messages are too small to test the MTUs; set size to {needed} in the cluster's traffic"
 
 
 def _cluster(scenario: Data, cluster: str) -> str:

@@ -160,6 +160,8 @@ class Draft:
     links: tuple[DraftLink, ...]
     cluster: str
     """The original text of the cluster configuration, or an empty string."""
+    message_size: int | None = None
+    """The size of the messages that fill the cluster's packets, or None if MTUs cannot matter."""
     remarks: tuple[str, ...] = ()
     assumptions: tuple[Assumption, ...] = ()
     """The parts of the input that could affect the result but that the draft ignores, guesses or

@@ -28,6 +28,7 @@ from multicast_harness.ingest.draft._host_bridges import (
     sibling_bridges,
 )
 from multicast_harness.ingest.draft._host_path import HostPath
+from multicast_harness.ingest.draft._packet_sizes import with_largest_packets
 from multicast_harness.ingest.draft._port_index import PortIndex, untagged_vlan
 from multicast_harness.ingest.draft._site import Site, named_switches
 from multicast_harness.ingest.draft._switch_assumptions import switch_assumptions
@@ -80,6 +81,7 @@ def draft(  # noqa: PLR0913  the first six parameters are released
     hosts: Sequence[DraftNode] = (),
     ports: Iterable[tuple[str, str]] = (),
     complete: bool = False,
+    network_only: bool = False,
 ) -> Draft:
     """Build a draft of the network around the cluster's VLAN, which is detected unless ``vlan`` is given.
 
@@ -87,7 +89,8 @@ def draft(  # noqa: PLR0913  the first six parameters are released
     ``cabling`` contains the connections from an earlier draft, which apply unless the input contradicts them.
     ``hosts`` lists additional nodes, on switch ports or on host bridges, and ``ports`` lists additional
     switch ports that are in use. If ``complete`` is true, the draft includes all ports and VLANs of each
-    switch, instead of only the ports and VLANs that can affect the nodes.
+    switch, instead of only the ports and VLANs that can affect the nodes. If ``network_only`` is true, the
+    caller supplies the traffic, so the draft does not consider the size of the cluster's packets.
     """
     placement = _Placement(found, cluster, vlan, evidence or Evidence(), cabling or _Cabling())
     site = placement.site(hosts, ports)
@@ -122,6 +125,8 @@ def draft(  # noqa: PLR0913  the first six parameters are released
         vlan_groups={number: others for number, others in groups.items() if others},
         cabling=placement.cabling(site),
     )
+    if not network_only:
+        drafted = with_largest_packets(drafted, cluster, found)
     return replace(drafted, outline=placement.outline(drafted))
 
 

@@ -227,6 +227,8 @@ def _traffic(draft: Draft) -> Iterator[str]:
         return
     yield "  ring:"
     yield "    corosync: all"
+    if draft.message_size is not None:
+        yield f"    size: {draft.message_size}  # messages that fill a packet test the MTUs on the path"
     yield "    config: |"
     yield from (f"      {line}".rstrip() for line in without_secrets(draft.cluster).splitlines())
     yield from step

@@ -71,7 +71,14 @@ class Site:
         devices = [*self.switches.values(), *self.hosts]
         cabling = None if cabled is None else cabled.cabling
         found = draft(
-            devices, self.cluster, self.cluster_text, vlan, self.evidence, cabling=cabling, hosts=hosts
+            devices,
+            self.cluster,
+            self.cluster_text,
+            vlan,
+            self.evidence,
+            cabling=cabling,
+            hosts=hosts,
+            network_only=True,
         )
         return fit_to_scenario(redact_draft(found, devices), devices)
 
