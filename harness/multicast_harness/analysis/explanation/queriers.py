@@ -52,7 +52,7 @@ def explain_never_queried(case: TracedDatagram, switch: str) -> Iterator[str]:
     if stopped:
         yield root_cause(f"the querier on {stopped[0]} was {describe_querier_change(case, stopped[0])}")
     elif elsewhere:
-        yield root_cause(_other_domain(case, switch, elsewhere[0]))
+        yield root_cause(_other_domain(case, switch, elsewhere))
     elif _other_protocol(case, domain):
         present, missing = ("MLD", "IGMP") if case.protocol == "igmp" else ("IGMP", "MLD")
         yield root_cause(f"the network has an {present} querier but no {missing} querier")
@@ -60,14 +60,27 @@ def explain_never_queried(case: TracedDatagram, switch: str) -> Iterator[str]:
         yield root_cause(f"no switch, router or host in the network runs an {case.protocol.upper()} querier")
 
 
-def _other_domain(case: TracedDatagram, switch: str, device: str) -> str:
-    """Explain why a querier in another broadcast domain does not serve a switch."""
-    scene = case.scene
+def _other_domain(case: TracedDatagram, switch: str, devices: list[str]) -> str:
+    """Explain why the queriers in other broadcast domains do not serve a switch.
+
+    The plan omits VLANs that no host reaches, so a switch may run queriers in more VLANs than those listed.
+    """
+    scene, device = case.scene, devices[0]
     there = device if device in scene.switches else scene.hosts[device].switch
     place = device if device == there else f"{device} (attached to {there})"
     here_vlan, there_vlan = scene.switches[switch].vlan, scene.switches[there].vlan
     if here_vlan != there_vlan and there_vlan is not None:
         here = "this network" if here_vlan is None else f"VLAN {here_vlan}"
+        if device == there:
+            chassis = scene.switches[device].chassis
+            domains = (scene.switches[name] for name in devices if name in scene.switches)
+            vlans = sorted({one.vlan for one in domains if one.chassis == chassis and one.vlan} - {here_vlan})
+            *others, last = map(str, vlans)
+            listed = f"VLANs {', '.join(others)} and {last}" if others else f"VLAN {last}"
+            return (
+                f"there is no querier in {here}; {chassis} runs a querier in {listed}, but a querier serves "
+                "only its own VLAN"
+            )
         return f"there is no querier in {here}; the querier on {place} serves only VLAN {there_vlan}"
     return (
         f"there is no querier in the broadcast domain of {switch}; the querier on {place} is not linked to it"

@@ -116,8 +116,8 @@ def _explain_not_relayed(
     """
     far = onward.far
     yield consequence(
-        f"{switch} has {case.receiver} as a member on port {inward}, but forwards reports only to router "
-        f"ports, and {case.towards(switch, onward.near.port)} is not a router port",
+        f"{switch} has {case.receiver} as a member on port {case.scene.label(switch, inward)}, but forwards "
+        f"reports only to router ports, and {case.towards(switch, onward.near.port)} is not a router port",
         rules.REPORTS_TO_ROUTERS[case.protocol],
         statement=f"{switch} has no router port towards {far.device} and does not forward the membership "
         f"reports from {case.receiver} to {far.device}",

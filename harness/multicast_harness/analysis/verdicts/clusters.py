@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterator
 from dataclasses import replace
 
+from multicast_harness.analysis.explanation import Explanation
 from multicast_harness.analysis.observations.history import History
 from multicast_harness.analysis.observations.schedule import first_due
 from multicast_harness.analysis.verdicts import phrases
@@ -16,6 +17,8 @@ from multicast_harness.plan.types.model import Cast, ExpectCluster
 from multicast_harness.plan.workloads.corosync import PlanCorosync
 
 _STOPPED = "lost in an established ring"
+_MOST_PAIRS = 48
+"""The maximum number of node pairs to trace in search of the cause of a cluster's failure."""
 
 
 def evaluate_cluster(history: History, expectation: ExpectCluster, slack_s: float = 0.0) -> Finding:
@@ -40,13 +43,19 @@ def evaluate_cluster(history: History, expectation: ExpectCluster, slack_s: floa
     if _matches_near(history, expectation, cluster, history.guard_s):
         got = f"{got}, but the ring changed too close to that time for a reliable result"
         return Finding(status=Status.INCONCLUSIVE, expected=expected, got=got)
-    first = None if expectation.whole is False else _first_lost(history, cluster, expectation.at_s)
+    losses = [] if expectation.whole is False else _first_losses(history, cluster, expectation.at_s)
+    first = traced = None
+    if losses:
+        first = traced = _with_failing_path(history, losses[0])
+        if first is None:
+            first = losses[0]
+            traced = _explicable_loss(history, cluster, losses, expectation.at_s)
     return Finding(
         status=Status.FAILED,
         expected=expected,
         got=got,
         conclusion=_conclusion(history, expectation, cluster, first),
-        first=first,
+        first=traced,
         only_lost=not _has_excess_members(history, expectation, cluster),
         receivers=everybody,
     )
@@ -113,18 +122,18 @@ def _has_excess_members(history: History, expectation: ExpectCluster, cluster: P
     return any(cluster.is_quorate(tuple(rings[node])) for node in set(rings) - set(expectation.quorate))
 
 
-def _first_lost(history: History, cluster: PlanCorosync, at_s: float) -> Violation | None:
-    """Return a lost message between the two nodes whose packet loss broke the corosync ring, or None.
+def _first_losses(history: History, cluster: PlanCorosync, at_s: float) -> list[Violation]:
+    """Return the first lost message of each node pair, starting with the pair that probably broke the ring.
 
     A node sends a message only when it holds the token, so the network may still have been healthy at the
     scheduled time of the first lost message. The lost message then also delays the messages from other nodes.
     If several node pairs start losing messages at about the same time, the pair with the most losses is
-    therefore chosen.
+    therefore listed first.
     """
     cast = Cast.MULTICAST if cluster.transport.needs_multicast else Cast.UNICAST
     stream = history.answers(cluster.number, cast)
     if stream is None:
-        return None
+        return []
     found: list[tuple[int, Violation]] = []
     last_s = at_s - cluster.period_s - cluster.uneven_s  # later messages may still await the token
     for sender in cluster.hosts:
@@ -143,25 +152,74 @@ def _first_lost(history: History, cluster: PlanCorosync, at_s: float) -> Violati
                 missing = row.count(0, lost, first_due(stream, at_s))
                 found.append((missing, Violation(pair=pair, number=number, arrived=False, what=description)))
     earliest_s = min((violation.at_s for _, violation in found), default=0.0)
-    near = [entry for entry in found if entry[1].at_s <= earliest_s + cluster.period_s + cluster.uneven_s]
-    worst = max(near, key=lambda entry: entry[0], default=(0, None))[1]
-    return None if worst is None else _with_failing_path(history, worst)
+    near_s = earliest_s + cluster.period_s + cluster.uneven_s
+    found.sort(key=lambda entry: (max(entry[1].at_s, near_s), -entry[0]))
+    return [violation for _, violation in found]
 
 
-def _with_failing_path(history: History, lost: Violation) -> Violation:
+def _explicable_loss(
+    history: History, cluster: PlanCorosync, losses: list[Violation], at_s: float
+) -> Violation:
+    """Return a lost message whose trace shows a faulty hop, or the first of ``losses`` if none is found.
+
+    One faulty path stalls the whole ring, so healthy pairs lose as many messages as the faulty pair. The
+    search tries the first loss of each pair, and then its last loss before ``at_s``. One pair for each
+    receiver comes first, so that the limited search covers as many nodes as possible.
+    """
+    first = losses[0]
+    if _is_dropped(history, replace(first, number=first.number + 1)):
+        return first  # the tables were just changing, and the verdict explains the following message
+    by_receiver: dict[str, Violation] = {}
+    for lost in losses:
+        by_receiver.setdefault(lost.pair.receiver, lost)
+    others = [lost for lost in losses if by_receiver[lost.pair.receiver] is not lost]
+    chosen = [*by_receiver.values(), *others][:_MOST_PAIRS]
+    end = first_due(first.pair.stream, at_s - cluster.period_s - cluster.uneven_s)
+    for lost in (*chosen[1:], *(last for lost in chosen if (last := _last_loss(history, lost, end)))):
+        found = next((path for path in _paths(lost) if _is_dropped(history, path)), None)
+        if found is not None:
+            is_later = found.at_s > first.at_s + cluster.period_s + cluster.uneven_s
+            return replace(found, what=f"{LOST} (earlier losses are unexplained)") if is_later else found
+    return first
+
+
+def _last_loss(history: History, lost: Violation, end: int) -> Violation | None:
+    """Return the pair's last lost message after ``lost`` and before the sequence number ``end``, or None."""
+    flow = history.flow(lost.pair.stream.number, lost.pair.sender)
+    number = flow.heard.get(lost.pair.receiver, bytearray(flow.count)).rfind(0, lost.number + 1, end)
+    return replace(lost, number=number) if number >= 0 else None
+
+
+def _with_failing_path(history: History, lost: Violation) -> Violation | None:
     """Return a violation that identifies the direction and type of corosync traffic that the network drops.
+
+    Return None if the network forwards all traffic between the two nodes.
+    """
+    return next((path for path in _paths(lost) if not _trace(history, path).passes), None)
+
+
+def _paths(lost: Violation) -> Iterator[Violation]:
+    """Yield a lost message for each direction and type of corosync traffic between its two nodes.
 
     A fault that affects only one direction, or only the unicast token, stops the messages in both directions.
     The first lost message therefore does not necessarily show the faulty path.
     """
-    from multicast_harness.analysis.explanation import explain  # noqa: PLC0415  only needed for failures
-
     pair = lost.pair
     for stream in dict.fromkeys((pair.stream, replace(pair.stream, cast=Cast.UNICAST))):
         for sender, receiver in ((pair.sender, pair.receiver), (pair.receiver, pair.sender)):
-            if not explain(history, stream, sender, receiver, lost.at_s).passes:
-                return replace(lost, pair=replace(pair, stream=stream, sender=sender, receiver=receiver))
-    return lost
+            yield replace(lost, pair=replace(pair, stream=stream, sender=sender, receiver=receiver))
+
+
+def _is_dropped(history: History, lost: Violation) -> bool:
+    """Return whether a hop drops or may drop a message, and the message was not delivered."""
+    found = _trace(history, lost)
+    return not found.passes and not found.delivered
+
+
+def _trace(history: History, lost: Violation) -> Explanation:
+    from multicast_harness.analysis.explanation import explain  # noqa: PLC0415  only needed for failures
+
+    return explain(history, lost.pair.stream, lost.pair.sender, lost.pair.receiver, lost.at_s)
 
 
 def _cluster(history: History, expectation: ExpectCluster) -> PlanCorosync:

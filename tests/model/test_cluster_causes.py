@@ -1,0 +1,55 @@
+"""The report on a failed cluster traces the faulty path and uses the names from the configuration."""
+
+import pytest
+from multicast_harness.analysis.verdicts.judge import Status, judge
+
+from tests.model.predicted import plan_of, records_of
+
+HEAD = "scenario: A cluster\nsource: a test\nspeed: 30\nduration: 20s\n"
+TAIL = (
+    "traffic: {ring: {corosync: all, cluster_name: pve}}\nexpect: [{cluster: ring, at: 20s, ring: whole}]\n"
+)
+ACL = """\
+network:
+  switches:
+    sw:
+      profile: class-b
+      querier: on
+      acls: {X: [{action: deny, protocol: igmp}, {action: permit}]}
+      ports: {ea: {}, eb: {}, ec: {}, ed: {}}
+  nodes: {a: {on: "sw:ea"}, b: {on: "sw:eb"}, c: {on: "sw:ec"}, d: {on: "sw:ed"}}
+"""
+OTHER_VLANS = """\
+network:
+  switches:
+    core:
+      profile: class-b
+      vlans: {10: {querier: on}, 50: {}, 100: {querier: on}}
+      ports: {down: {mode: trunk}, e1: {vlan: 50}, e2: {vlan: 10}, e3: {vlan: 100}}
+    tor:
+      profile: arista
+      vlans: {50: {}}
+      ports: {up: {mode: trunk}, Et7: {vlan: 50}}
+  links: [["core:down", "tor:up"]]
+  nodes: {a: {on: "core:e1"}, b: {on: "tor:Et7"}, x: {on: "core:e2"}, y: {on: "core:e3"}}
+"""
+
+
+def failure_of(tmp_path, text):
+    plan = plan_of(tmp_path, text)
+    (verdict,) = judge(plan, records_of(plan))
+    assert verdict.status is Status.FAILED
+    return verdict
+
+
+@pytest.mark.parametrize("node", "abcd")
+def test_the_trace_leads_to_the_node_whose_reports_are_filtered(tmp_path, node):
+    verdict = failure_of(tmp_path, HEAD + ACL.replace(f"e{node}: {{}}", f"e{node}: {{acl_in: X}}") + TAIL)
+    assert verdict.first_wrong.receiver == node
+    assert f"inbound ACL X on port e{node}" in verdict.cause
+
+
+def test_the_cause_lists_the_vlans_with_a_querier_and_names_the_member_port(tmp_path):
+    verdict = failure_of(tmp_path, HEAD + OTHER_VLANS + TAIL.replace("corosync: all", "corosync: [a, b]"))
+    assert "no querier in VLAN 50; core runs a querier in VLANs 10 and 100" in verdict.cause
+    assert any("b as a member on port Et7," in reason for reason in verdict.explanation.stopped_at.because)
