@@ -97,6 +97,40 @@ variants:
       bridges: {<bridge>: {snooping: off}}
       nodes: {<guest>: {on: <bridge>}}
       vxlans: {<vxlan>: {group: 239.0.0.5, endpoints: {<listener>: <bridge>}}}
+  <named>:
+    duration: 8s
+    network:
+      switches:
+        <edge>:
+          profile: cisco-catalyst
+          querier: on
+          mlag_peer: <peer>
+          lines: {snooping: "<edgefile>.cfg:2"}
+          vlans: {44: {acl_in: <acl>, acl_out: <acl>}}
+          acls: {<acl>: [{action: deny, protocol: igmp, line: "<aclfile>.cfg:7"}, {action: permit}]}
+          ports:
+            <port>: {vlan: 44, acl_in: <acl>}
+            <shut>: {vlan: 44, state: down, lines: {state: "<portfile>.cfg:9"}}
+            <channel>: {vlan: 44, members: [<member>, <second>], lacp: active}
+        <peer>: {profile: cisco-catalyst, mlag_peer: <edge>, vlans: [44]}
+      bridges:
+        <docker>:
+          snooping: off
+          bond: {mode: 802.3ad, on: ["<edge>:<member>", "<edge>:<second>"]}
+          forward_firewall:
+            host: <hypervisor>
+            interface: <uplink>
+            iptables: "-A FORWARD -i <uplink> -j DROP"
+      links: [[<edge>, <peer>], {between: [<switch>, <own>], vlan: 44}, [<switch>, <edge>]]
+      nodes:
+        <denied>: {on: "<edge>:<port>"}
+        <cut>: {on: "<edge>:<shut>"}
+        <hypervisor>: {on: <docker>}
+        <container>: {on: <docker>}
+    expect:
+      - {deliver: <stream>, to: <denied>, result: all}
+      - {deliver: <stream>, to: <cut>, result: all}
+      - {deliver: <stream>, to: <container>, result: all}
   <fix>:
     role: fix
     network: {switches: {<switch>: {querier: on}}}
@@ -122,7 +156,7 @@ about: <<manual>>
 VALIDATED = """
     address address6 asmping by cluster count default_route destination discovery except fast_leave_ports
     found group groups heals link link_down link_up load mac matrix mcfirst mesh mld_querier
-    mld_router_ports no_unregistered_ports node omping on_port others primary querier queries quorate
+    mld_router_ports no_unregistered_ports node omping on_port others port primary querier queries quorate
     receivers refused_groups repair reports reports_to restart_switch ring root router router_ports server
     silence sources ssmping start_mld_querier start_querier starts static_groups stop_mld_querier
     stop_querier stops storm_control stream subnet subnet6 switch votes
@@ -230,6 +264,8 @@ def leaked(text, found):
         ([], "engineer", "<chain>", "-j DROP"),
         (["fault"], "customer", "<switch>", "set protocols igmp interface"),
         (["overlay"], "engineer", "<vxlan>", "233.252.0."),
+        (["named"], "engineer", "<portfile>", "is shut down"),
+        (["named"], "customer", "<shut>", "is shut down"),
         (["savedvariant"], "engineer", "<<comment>>", "-m comment --comment"),
         (["savedvariant"], "customer", "<chain>", "drops the datagram in its firewall"),
         (["typedvariant"], "engineer", "<<remark>>", "iptables -A INPUT -d 233.252.0."),

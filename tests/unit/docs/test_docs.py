@@ -1,8 +1,9 @@
 """Check the documentation: YAML examples load, transcripts match, and named files and commands exist."""
 
 import re
-import runpy
 import shutil
+import subprocess
+import sys
 import textwrap
 from pathlib import Path
 
@@ -214,8 +215,13 @@ def test_reference_has_every_key():
 
 
 def test_the_command_line_reference_is_current():
-    generator = runpy.run_path(str(ROOT / "docs/tools/command_reference.py"))
-    assert generator["render"]().split() == generator["PAGE"].read_text("utf-8").split(), "run: make docs"
+    # A new process is needed because click caches the help option of a command that another test has invoked.
+    script = "import runpy, sys; print(runpy.run_path(sys.argv[1])['render']())"
+    command = [sys.executable, "-c", script, str(ROOT / "docs/tools/command_reference.py")]
+    rendered = subprocess.run(command, capture_output=True, text=True, check=True, timeout=120).stdout
+    assert rendered.split() == (ROOT / "docs/reference/command-line.md").read_text("utf-8").split(), (
+        "run: make docs"
+    )
 
 
 def test_the_example_of_the_python_api_runs(tmp_path, monkeypatch, capsys):

@@ -22,6 +22,7 @@ from pathlib import Path
 from typing import Any, TypeVar
 
 from multicast_harness.assumptions import Assumption
+from multicast_harness.plan.types._filters import FilterKind
 from multicast_harness.plan.types.by_protocol import ByProtocol
 from multicast_harness.plan.types.model import Plan, PlanHost
 from multicast_harness.plan.workloads.corosync import PlanCorosync
@@ -273,6 +274,7 @@ def _names(plan: Plan) -> Iterator[tuple[str, str]]:
             yield "platform", switch.profile
             yield "platform", switch.title
         yield from (("port", port.name) for port in switch.ports if not is_generic_interface(port.name))
+    yield from _configured_names(plan)
     yield from (("VXLAN", vxlan.name) for vxlan in plan.vxlans)
     yield from (("traffic", stream.name) for stream in plan.streams)
     yield from (("traffic", tool.name) for tool in plan.tools)
@@ -282,6 +284,26 @@ def _names(plan: Plan) -> Iterator[tuple[str, str]]:
         yield "text", text
         yield "text", " ".join(line.strip() for line in text.splitlines())
     yield from (("expectation", expectation.where.text) for expectation in plan.expectations)
+
+
+def _configured_names(plan: Plan) -> Iterator[tuple[str, str]]:
+    """Yield the names of ports, ACLs and files that a plan has taken from switch configurations."""
+    names = [("port", fault.port) for fault in plan.disconnections]
+    lines = [fault.line for fault in plan.disconnections]
+    for switch in plan.switches:
+        for port in switch.ports:
+            names += (("port", name) for name in (port.label, *port.members))
+            lines += (port.line, *(line for _, line in port.lines))
+        for packet_filter in switch.filters:
+            if packet_filter.kind is not FilterKind.PRIVATE_VLAN:
+                names.append(("name", packet_filter.name))
+            lines += (packet_filter.line, *(rule.line for rule in packet_filter.rules))
+            if packet_filter.kind is FilterKind.FIREWALL:
+                yield from _firewall_names("\n".join(rule.text for rule in packet_filter.rules))
+    names += (("file", line.rpartition(":")[0] or line) for line in lines)
+    for role, name in dict.fromkeys(names):
+        if not is_generic_interface(name.replace(" ", "")) and not (name.isalpha() and is_allowed(name)):
+            yield role, name
 
 
 def _host_names(host: PlanHost) -> Iterator[tuple[str, str]]:

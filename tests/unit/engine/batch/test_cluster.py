@@ -67,7 +67,7 @@ def test_commands_print_the_same(command, file, address, monkeypatch, capsys):
 
     def printed(*options):
         code = cli.execute([*command, *options])
-        return code, re.sub(r"judged in \S+ s", "judged", capsys.readouterr().out)
+        return code, re.sub(r"(candidates?) in \S+ s", r"\1", capsys.readouterr().out)
 
     here = printed("--jobs", "1")
     assert here[1]

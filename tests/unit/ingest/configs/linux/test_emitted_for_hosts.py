@@ -9,6 +9,7 @@ VALUES = {
     "bridge": "vmbr0",
     "port": "eno1",
     "vlan": "44",
+    "vlans": "44",
     "version": "3",
     "hundredths": "6000",
     "group": "239.192.3.20",
