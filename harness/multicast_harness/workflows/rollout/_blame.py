@@ -127,10 +127,12 @@ def _align(
 
     Unmatched old lines count as removed, and unmatched new lines count as added.
     """
-    words = (
+    old_words, new_words = (
         [lines[index].partition(" ")[0] for index in side] for side, lines in ((before, old), (after, new))
     )
-    for tag, old_start, old_end, new_start, new_end in SequenceMatcher(None, *words).get_opcodes():
+    for tag, old_start, old_end, new_start, new_end in SequenceMatcher(
+        None, old_words, new_words
+    ).get_opcodes():
         removed, added = before[old_start:old_end], after[new_start:new_end]
         if tag == "equal" or len(removed) == len(added) == 1:
             yield from zip_longest(removed, added)

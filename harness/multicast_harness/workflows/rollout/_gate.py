@@ -119,9 +119,8 @@ class ChangeCheck:
         if any(found.worse for found in comparisons):
             assumptions = [assumption for assumption in assumptions if assumption.reason != CLUSTER_ONLY]
         rejections = tuple(self._rejections())
-        blamed = {
-            (line.file, line.line) for found in (*comparisons, *rejections) for line in found.responsible
-        }
+        blamed = {(line.file, line.line) for found in comparisons for line in found.responsible}
+        blamed.update((line.file, line.line) for found in rejections for line in found.responsible)
         blamed.update((str(file.path), 0) for file in self._new if file.is_rejected and rejections)
         by_place: dict[tuple[str, int, str], Unverified] = {}
         for item in (item for item in unverified if (item.file, item.line) not in blamed):

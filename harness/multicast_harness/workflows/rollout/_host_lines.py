@@ -107,7 +107,8 @@ def _raises_token(old: Cluster, new: Cluster, file: Configuration) -> bool:
     """
     if any("consensus" in line.text for line in file.ledger.lines):
         return False
-    return (new.token_ms or 0) > (old.token_ms or _DEFAULT_TOKEN_MS.get(file.platform.name, math.inf))
+    default_ms = _DEFAULT_TOKEN_MS.get(file.platform.name, math.inf)
+    return (new.token_ms or 0) > (old.token_ms or default_ms)
 
 
 def _bridges_are_simulated(old: Configuration, new: Configuration, inventory: Inventory) -> bool:

@@ -17,7 +17,7 @@ from multicast_harness.assumptions import Assumption, AssumptionKind
 from multicast_harness.ingest.configs.base.model import STANDARD_MTU
 from multicast_harness.ingest.configs.base.vlan_ranges import vlans as listed_vlans
 from multicast_harness.ingest.draft._port_usage import Interface, interfaces
-from multicast_harness.ingest.draft.model import Draft, DraftNode, DraftSwitch, ScenarioValue
+from multicast_harness.ingest.draft.model import Draft, DraftLink, DraftNode, DraftSwitch, ScenarioValue
 from multicast_harness.ingest.draft.names import to_scenario_name
 from multicast_harness.ingest.draft.ports import DEFAULT_VLAN
 from multicast_harness.ingest.draft.uplinks import uplink
@@ -235,7 +235,7 @@ class Networks:
         if workload.packet != workload_of(self._today.cluster).packet:
             return workload.packet
         cluster, in_use = self._inventory.cluster, self._inventory.in_use
-        ends = (end for item in (*cluster.nodes, *cluster.links, *cluster.switches) for end in item.ends)
+        ends = _ends(cluster.nodes, cluster.links, cluster.switches)
         ports = filter(None, (in_use.get(switch, {}).get(port) for switch, port in ends))
         sizes = (
             found.device.max_packet_size(port) for found in ports for port in found.members or (found.port,)
@@ -276,7 +276,7 @@ class Networks:
         """Return a draft scenario without unconnected ports and without the VLANs that cannot affect
         ``vlan``.
         """
-        used = {end for item in (*draft.nodes, *draft.links, *draft.switches) for end in item.ends}
+        used = set(_ends(draft.nodes, draft.links, draft.switches))
 
         def trimmed(switch: DraftSwitch) -> DraftSwitch:
             settings = dict(switch.settings)
@@ -441,9 +441,14 @@ class Networks:
         return [self._stand_ins[key] for key in keys if key in self._stand_ins]
 
 
+def _ends(*groups: Sequence[DraftNode | DraftLink | DraftSwitch]) -> Iterator[tuple[str, str]]:
+    """Yield the switch and port of every link end of the given nodes, links and host bridges."""
+    return (end for group in groups for item in group for end in item.ends)
+
+
 def _without_transit(draft: Draft, bypassed: frozenset[str]) -> Draft:
     """Remove switches that have two links and nothing else, and join those links."""
-    occupied = {name for item in (*draft.nodes, *draft.switches) for name, _ in item.ends}
+    occupied = {name for name, _ in _ends(draft.nodes, draft.switches)}
     links, removed = list(draft.links), set()
     for name in sorted(bypassed - occupied):
         own = [link for link in links if name in link.between]
