@@ -13,7 +13,7 @@ from multicast_harness.engine.kernels._support import require_supported_host
 from multicast_harness.errors import HostError
 
 BUILD = "mcast kernel build"
-MARK = "-mcast3"
+MARK = "-mcast4"
 """The suffix that the harness appends to the release string of the kernels it builds.
 
 The number in the suffix is the version of the patches and configuration. Kernels with a different suffix are
