@@ -19,19 +19,16 @@ from functools import lru_cache
 
 from multicast_harness.net.protocols.probes.program import (
     AnswerReceived,
-    Cast,
     Effect,
-    Endpoint,
     Event,
     IncomingDatagram,
-    Join,
     PeerStatistics,
     ProgramExited,
     RequestSentToAll,
     SocketSpec,
-    Transmit,
 )
 from multicast_harness.net.protocols.totem import effects as ring
+from multicast_harness.net.protocols.totem._transport import Transport, UdpTransport
 from multicast_harness.net.protocols.totem.config import TotemConfig
 from multicast_harness.net.protocols.totem.messages import MAX_LOG_LENGTH
 from multicast_harness.net.protocols.totem.node import State, TotemNode
@@ -51,7 +48,6 @@ _LARGEST_WINDOW = MAX_LOG_LENGTH // 4
 A ring stops sending when its messages could overflow a node's message log.
 """
 _NUMBER_BYTES = 4
-_TOKEN_HOPS = 64
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -139,24 +135,23 @@ def _read(payload: bytes) -> tuple[totem.Message, int]:
 
 
 class ClusterNode:
-    """A cluster node that implements the probes' ``Program`` interface."""
+    """A cluster node that implements the probes' ``Program`` interface.
 
-    def __init__(self, config: ClusterNodeConfig) -> None:
+    Without a ``transport``, the node uses plain UDP with the group, port and hop limit in ``config``.
+    """
+
+    def __init__(self, config: ClusterNodeConfig, transport: Transport | None = None) -> None:
+        self.transport: Transport = transport or UdpTransport(
+            own=config.own, nodes=config.nodes, group=config.group, port=config.port, hops=config.hops
+        )
         self._config = config
         self._own = config.nodes.index(config.own) + 1
-        self._senders = frozenset(map(int, config.nodes))
-        """The node addresses as integers, for faster lookup."""
         self._peers = tuple(address for address in config.nodes if address != config.own)
         self._node = TotemNode(self._own, scale_for_hop_time(config.ring, config.hop_s))
         self._assembler = Assembler()
         self._room = payload_capacity(config.net_mtu, config.own.version)
         self._tokens: list[tuple[float, totem.Message]] = []
-        self._endpoints = tuple(Endpoint(address=address, port=config.port) for address in config.nodes)
-        self._to_all = tuple(
-            Endpoint(address=address, port=config.port)
-            for address in (self._peers if config.group is None else (config.group,))
-        )
-        self._cast = Cast.UNICAST if config.group is None else Cast.MULTICAST
+        self._cast = self.transport.cast
         self._sends_at_s = math.inf
         self._sent = 0
         self._is_in_ring = False
@@ -166,51 +161,43 @@ class ClusterNode:
 
     @property
     def sockets(self) -> SocketSpec:
-        """The sockets to open: a unicast socket on the host's address for tokens, and a multicast socket.
-
-        If the cluster uses a multicast group, all datagrams are sent from ``port - 1``.
-        """
-        config = self._config
-        to_group = config.group is not None
-        return SocketSpec(
-            version=config.own.version,
-            local=config.own,
-            port=config.port,
-            group=config.group,
-            group_port=config.port,
-            hops=config.hops if to_group else _TOKEN_HOPS,
-            unicast_hops=_TOKEN_HOPS,
-            sends_from=config.port - 1 if to_group else None,
-        )
+        """The sockets that the transport needs."""
+        return self.transport.sockets
 
     # --- driver interface -----------------------------------------------------------------------------------
 
     def start(self, now: float, port: int) -> Iterable[Effect]:
-        """Join the group and start looking for the other nodes."""
+        """Start the transport and start looking for the other nodes."""
         del port
         self._sends_at_s = now + self._config.period_s
-        joined = () if self._config.group is None else (Join(group=self._config.group),)
-        return [*joined, *self._apply_effects(self._node.start(now))]
+        effects: list[Effect] = []
+        self.transport.start(now, effects)
+        return effects + self._apply_effects(self._node.start(now))
 
     def receive(self, datagram: IncomingDatagram, now: float) -> Iterable[Effect]:
         """Process a datagram from another node. Tokens are queued for ``hop_s`` before being processed."""
-        if self._ended or int(datagram.sender.address) not in self._senders:
+        if self._ended:
             return ()
-        payload = datagram.payload
+        effects: list[Effect] = []
+        payload = self.transport.receive(datagram, now, effects)
+        if payload is None:
+            return effects
         try:
             message, highest = payload.meaning if isinstance(payload, _Packed) else _read(payload)
         except Malformed:
-            return ()
+            return effects
         if highest > len(self._config.nodes):
-            return ()
+            return effects
         if isinstance(message, totem.Token) and self._node.state is State.OPERATIONAL:
             self._tokens.append((now + self._config.hop_s, message))
-            return ()
-        return self._apply_effects(self._node.receive(message, now))
+            return effects
+        return effects + self._apply_effects(self._node.receive(message, now))
 
     def tick(self, now: float) -> Iterable[Effect]:
         """Process queued tokens and expired timers, and send the next application message if it is due."""
         effects: list[Effect] = []
+        if self.transport.due_s <= now:
+            self.transport.tick(now, effects)
         while self._tokens and self._tokens[0][0] <= now:
             effects += self._apply_effects(self._node.receive(self._tokens.pop(0)[1], now))
         due_s = self._node.next_deadline()
@@ -228,6 +215,7 @@ class ClusterNode:
         due_s = self._node.next_deadline()
         if due_s is None or due_s > self._sends_at_s:
             due_s = self._sends_at_s
+        due_s = min(due_s, self.transport.due_s)
         return min(due_s, self._tokens[0][0]) if self._tokens else due_s
 
     def refused(self, error: int, now: float) -> Iterable[Effect]:
@@ -271,11 +259,9 @@ class ClusterNode:
                     if effect.sender != self._own:
                         self._deliver(effect, done)
                 case ring.SendToAll():
-                    payload = _pack(effect.message)
-                    done += [Transmit(payload=payload, to=endpoint) for endpoint in self._to_all]
+                    self.transport.send_to_all(_pack(effect.message), done)
                 case ring.SendToNode():
-                    endpoint = self._endpoints[effect.node - 1]
-                    done.append(Transmit(payload=_pack(effect.message), to=endpoint))
+                    self.transport.send_to_node(effect.node, _pack(effect.message), done)
                 case ring.RingInstalled():
                     self._is_in_ring = True
                     members = tuple(nodes[number - 1] for number in effect.members)
