@@ -85,7 +85,7 @@ def build(variant: LoadedVariant, *, ipv6: bool = False, origin: LoadedVariant |
     streams_found = plan_streams(scenario.traffic, names, moments, mistakes)
     vxlans = plan_vxlans(scenario.network, names, network.switches, len(streams_found) + 1, mistakes)
     streams_found += memberships(vxlans)
-    tools_found = plan_tools(scenario, names, moments, mistakes, len(streams_found) + 1)
+    tools_found = plan_tools(scenario, names, moments, mistakes, len(streams_found) + 1, network.hosts)
     check_late(scenario, tools_found, names, mistakes)
     starting = tuple(starting_steps(scenario.network, names, network, streams_found))
     network = disconnect_late_devices(network, names)

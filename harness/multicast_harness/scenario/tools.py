@@ -8,12 +8,15 @@ from typing import Annotated, Any, ClassVar, Literal, get_args
 
 from pydantic import Field, Tag
 
+from multicast_harness.scenario._cluster_options import KnetKeys, QuorumKeys
 from multicast_harness.scenario.fields import (
     DeviceName,
+    Duration,
     Group,
     HostSelection,
     Length,
     Moment,
+    OnOff,
     Rate,
     TimeExpression,
 )
@@ -162,7 +165,7 @@ class McfirstUse(ToolUse):
     )
 
 
-class CorosyncSettings(Strict):
+class CorosyncSettings(KnetKeys):
     """The ring settings of a corosync.conf. Each node can have different settings."""
 
     cluster_name: str = Field(
@@ -177,6 +180,9 @@ class CorosyncSettings(Strict):
     group: Group | None = Field(
         None, description="The mcastaddr setting. Defaults to the group derived from the cluster name."
     )
+    broadcast: OnOff = Field(
+        False, description="Whether the udp transport uses broadcast instead of multicast."
+    )
     port: int = Field(5405, ge=2, le=65535, description="The mcastport setting.")
     ttl: int = Field(1, ge=0, le=255, description="The TTL or hop limit.")
     netmtu: int = Field(
@@ -184,6 +190,13 @@ class CorosyncSettings(Strict):
     )
     token: Length | None = Field(
         None, description="The token timeout. Defaults to 3 s, plus 0.65 s for each node beyond two."
+    )
+    token_coefficient: Duration | None = Field(
+        None,
+        description=(
+            "The time that each node beyond two adds to the token timeout. Defaults to 650 ms, or to 0 if "
+            "token is set in the scenario."
+        ),
     )
     consensus: Length | None = Field(None, description="The consensus timeout. Defaults to 1.2 x token.")
     config: str | None = Field(
@@ -196,7 +209,7 @@ class CorosyncSettings(Strict):
     )
 
 
-class CorosyncUse(ToolUse, CorosyncSettings):
+class CorosyncUse(ToolUse, QuorumKeys, CorosyncSettings):
     """Run corosync on the listed nodes.
 
     The nodes form a ring, and an application on each node sends messages to all nodes.

@@ -302,6 +302,31 @@ class ClusterLost(ToolRecord):
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
+class ClusterQuorum(ToolRecord):
+    """A record that a cluster node's quorum state or vote counts changed."""
+
+    quorate: bool
+    votes: int
+    expected_votes: int
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class ClusterLink(ToolRecord):
+    """A record that a cluster node marked its kronosnet link to ``peer`` as up or down."""
+
+    peer: str
+    link: int
+    up: bool
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class ClusterMtu(ToolRecord):
+    """A record that a cluster node changed the maximum payload size of its kronosnet packets."""
+
+    size: int
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
 class Ended:
     """The last record of a run, which states how the run ended.
 

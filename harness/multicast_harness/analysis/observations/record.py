@@ -22,7 +22,10 @@ from multicast_harness.analysis.observations.causes import parse_cause
 from multicast_harness.analysis.observations.model import (
     Arrived,
     ClusterFormed,
+    ClusterLink,
     ClusterLost,
+    ClusterMtu,
+    ClusterQuorum,
     Ended,
     HostDisturbance,
     Igmp,
@@ -65,6 +68,9 @@ KINDS: dict[str, type[Record]] = {
     "tool-ended": ToolEnded,
     "cluster-formed": ClusterFormed,
     "cluster-lost": ClusterLost,
+    "cluster-quorum": ClusterQuorum,
+    "cluster-link": ClusterLink,
+    "cluster-mtu": ClusterMtu,
     "ended": Ended,
 }
 """The record classes, keyed by the short name that identifies each class in ``run.jsonl``."""

@@ -9,6 +9,7 @@ from dataclasses import dataclass
 from typing import Generic, TypedDict, TypeVar
 
 from multicast_harness.plan.resolve.names import ErrorCollector, Loc, Names
+from multicast_harness.plan.types.devices import PlanHost
 from multicast_harness.plan.types.tools import Made
 from multicast_harness.scenario.tools import ToolUse
 
@@ -34,6 +35,8 @@ class Use(Generic[Written]):
     common: Common
     names: Names
     mistakes: ErrorCollector
+    devices: tuple[PlanHost, ...] = ()
+    """The planned hosts and their additional interfaces."""
 
     def mistake(self, key: str | Loc, message: str) -> None:
         """Add a validation error at a key, or a path of keys, within a probe tool's entry in the scenario

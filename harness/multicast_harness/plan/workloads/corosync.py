@@ -6,18 +6,25 @@ The nodes form a Totem ring, and an application sends messages to all nodes in t
 from __future__ import annotations
 
 import math
-from collections.abc import Iterator
 from dataclasses import dataclass, replace
 from typing import TYPE_CHECKING, ClassVar, Self
 
 from multicast_harness.net.protocols.probes.program import Cast
 from multicast_harness.net.protocols.totem.config import TOKEN_COEFFICIENT_S, TOKEN_S, TotemConfig
+from multicast_harness.net.protocols.totem.group import PORT
 from multicast_harness.net.wire.membership import Address
 from multicast_harness.net.wire.totem import MULTICAST_HEADER
+from multicast_harness.plan.types._optional import optional
 from multicast_harness.plan.types.model import PlanStream
-from multicast_harness.plan.workloads.cluster_nodes import PlanClusterNodes, starts
+from multicast_harness.plan.workloads.cluster_nodes import PlanClusterNodes
 from multicast_harness.plan.workloads.probe_replies import build_reply_streams
-from multicast_harness.scenario.cluster_config.model import Times, Transport
+from multicast_harness.scenario.cluster_config.model import (
+    KnetLink,
+    KnetSettings,
+    QuorumOptions,
+    Times,
+    Transport,
+)
 from multicast_harness.scenario.source.duration import text as seconds
 
 if TYPE_CHECKING:
@@ -35,13 +42,14 @@ _MIN_HOP_S = 0.05
 
 A faster token rotation would add CPU load without changing the results.
 """
+_DEFAULT_KNET, _DEFAULT_QUORUM = KnetSettings(), QuorumOptions()
 _PACKING = 10
 """The number of framing bytes that precede an application message inside a Totem packet."""
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class PlanCorosync(PlanClusterNodes):
-    """A corosync cluster running on ``hosts``, which are assigned node IDs from 1 in order.
+    """A corosync cluster running on ``hosts``.
 
     A value of None in ``times`` selects corosync's default for the number of nodes. The application on each
     node sends a message of ``size`` bytes every ``message_s`` seconds. ``votes`` lists each node's votes in
@@ -63,41 +71,47 @@ class PlanCorosync(PlanClusterNodes):
     votes: tuple[int, ...]
     expected_votes: int
     differing: tuple[tuple[str, PlanCorosync], ...]
+    broadcast: bool = optional(False)
+    knet: KnetSettings = optional(_DEFAULT_KNET)  # noqa: RUF009  it returns a field
+    quorum: QuorumOptions = optional(_DEFAULT_QUORUM)  # noqa: RUF009  it returns a field
+    """The quorum options. ``expected_votes`` does not include the votes of a quorum device by default."""
+    qnetd_host: str = optional("")
+    """The host or interface on which qnetd listens, if ``quorum`` has a device."""
+    configured_ids: tuple[int, ...] = optional(())
+    """The node IDs in the order of ``hosts``, unless they count up from 1. Use ``node_ids``."""
+    link_hosts: tuple[tuple[str, ...], ...] = optional(())
+    """The interface of each node on each link, unless ``hosts`` form the only link. Use ``endpoints``."""
+    verbatim: tuple[tuple[str, str], ...] = optional(())
+    """The settings of the embedded corosync.conf that the scenario does not override, under their cmap keys.
+
+    The installed corosync receives these settings unchanged, including those that the model ignores.
+    """
 
     @classmethod
     def planned(cls, use: Use[CorosyncUse]) -> Self:
         """Plan the cluster from its scenario entry, collecting validation errors."""
-        from multicast_harness.plan.workloads.corosync_settings import (  # noqa: PLC0415  it reads files: a lab does not
-            planned_quorum,
-            read_embedded_config,
-            ring_settings,
-        )
+        from multicast_harness.plan.workloads.corosync_settings import _cluster_settings, _node_settings  # noqa: PLC0415  it reads files: a lab does not
 
-        written = use.written
-        hosts = use.hosts("corosync", written.corosync)
-        found = read_embedded_config(use, written, ("config",), hosts)
-        quorum = planned_quorum(use, found, hosts)
-        common = cls(
-            **use.common,
-            **ring_settings(use, written, found),
-            hosts=hosts,
-            message_s=1 / written.messages,
-            size=written.size,
-            two_node=quorum.two_node,
-            votes=quorum.votes,
-            expected_votes=quorum.expected,
-            starts=starts(use, written.starts, hosts),
-            differing=(),
-        )
-        return replace(common, differing=tuple(common._exceptions(use)))
+        common = cls(**use.common, **_cluster_settings(use), differing=())
+        differing = tuple((name, replace(common, **own)) for name, own in _node_settings(use, common))
+        return replace(common, differing=differing)
 
-    def _exceptions(self, use: Use[CorosyncUse]) -> Iterator[tuple[str, PlanCorosync]]:
-        from multicast_harness.plan.workloads.corosync_settings import read_embedded_config, ring_settings  # noqa: PLC0415  as above
+    @property
+    def node_ids(self) -> tuple[int, ...]:
+        """The corosync node IDs, in the order of ``hosts``."""
+        return self.configured_ids or tuple(range(1, len(self.hosts) + 1))
 
-        for name, written in use.written.except_.items():
-            if use.node("except", name, self.hosts):
-                found = read_embedded_config(use, written, ("except", name, "config"), self.hosts)
-                yield name, replace(self, **ring_settings(use, written, found, self))
+    def endpoints(self, link: KnetLink) -> tuple[str, ...]:
+        """Return the interface that each node uses for a link, such as n1.eth1, in the order of ``hosts``.
+
+        The transports udp and udpu use the only entry of ``knet.links``.
+        """
+        numbers = [known.number for known in self.knet.links]
+        return self.link_hosts[numbers.index(link.number)] if self.link_hosts else self.hosts
+
+    def port_of(self, link: KnetLink) -> int:
+        """Return the UDP port of a link."""
+        return self.port if link.number == 0 else link.port or PORT + link.number
 
     def on(self, host: str) -> PlanCorosync:
         """Return the cluster configuration that applies on the given node."""
@@ -107,10 +121,16 @@ class PlanCorosync(PlanClusterNodes):
     def ports(self) -> tuple[tuple[str, int], ...]:
         """The (host, UDP port) pairs that corosync uses.
 
-        Each node receives on its configured port and sends from that port number minus 1.
+        Kronosnet uses one port for each link. With the other transports, each node receives on its configured
+        port and sends from that port number minus 1.
         """
-        received = {name: self.on(name).port for name in self.hosts}
-        return tuple((name, port) for name, own in received.items() for port in (own, own - 1))
+        return tuple(pair for index, name in enumerate(self.hosts) for pair in self.on(name)._ports(index))
+
+    def _ports(self, index: int) -> tuple[tuple[str, int], ...]:
+        if self.transport is Transport.KNET:
+            return tuple((self.endpoints(link)[index], self.port_of(link)) for link in self.knet.links)
+        interface = self.endpoints(self.knet.links[0])[index]
+        return (interface, self.port), (interface, self.port - 1)
 
     def is_quorate(self, members: tuple[str, ...]) -> bool:
         """Return whether a ring has quorum, i.e. more than half of the expected votes (votequorum(5))."""

@@ -7,6 +7,7 @@ the cluster-wide settings.
 from __future__ import annotations
 
 from collections import ChainMap
+from collections.abc import Iterator
 from dataclasses import dataclass, replace
 from pathlib import Path
 from typing import TYPE_CHECKING, Any
@@ -15,12 +16,74 @@ from multicast_harness.errors import ScenarioError
 from multicast_harness.net.protocols.totem.group import group_of
 from multicast_harness.plan.resolve.names import Loc
 from multicast_harness.plan.types.tool_use import Use
+from multicast_harness.plan.workloads._cluster_links import match_nodes, node_ids, node_links, plan_links
+from multicast_harness.plan.workloads._quorum_options import plan_quorum_options
+from multicast_harness.plan.workloads._verbatim import inline_key, verbatim_settings
+from multicast_harness.plan.workloads.cluster_nodes import starts
 from multicast_harness.scenario.cluster_config.model import ClusterConfig, Times, Transport
 from multicast_harness.scenario.cluster_config.read import read
 from multicast_harness.scenario.tools import CorosyncSettings, CorosyncUse
 
 if TYPE_CHECKING:  # avoids a circular import
     from multicast_harness.plan.workloads.corosync import PlanCorosync
+
+
+def _cluster_settings(use: Use[CorosyncUse]) -> dict[str, Any]:
+    """Return the settings that all nodes share, keyed by ``PlanCorosync`` field name."""
+    written = use.written
+    hosts = use.hosts("corosync", written.corosync)
+    found = read_embedded_config(use, written, ("config",), hosts)
+    ring = ring_settings(use, written, found)
+    quorum = planned_quorum(use, found, hosts)
+    entries = match_nodes(use, found, hosts)
+    ids = node_ids(entries, hosts)
+    knet, link_hosts = plan_links(use, found, entries, hosts, ring["transport"])
+    options, qnetd_host = plan_quorum_options(use, found, dict(zip(hosts, ids, strict=True)))
+    return {
+        **ring,
+        "port": _first_port(written, ring["port"]),
+        "hosts": hosts,
+        "message_s": 1 / written.messages,
+        "size": written.size,
+        "two_node": quorum.two_node,
+        "votes": quorum.votes,
+        "expected_votes": quorum.expected,
+        "starts": starts(use, written.starts, hosts),
+        "knet": knet,
+        "link_hosts": () if link_hosts == (hosts,) else link_hosts,
+        "quorum": options,
+        "qnetd_host": qnetd_host,
+        "configured_ids": () if ids == tuple(range(1, len(hosts) + 1)) else ids,
+        "verbatim": verbatim_settings(found.settings if found else (), written),
+    }
+
+
+def _node_settings(use: Use[CorosyncUse], cluster: PlanCorosync) -> Iterator[tuple[str, dict[str, Any]]]:
+    """Yield each node that is listed under ``except``, with the settings that apply to it."""
+    secrets = [inline_key(use.written.config)]
+    for name, written in use.written.except_.items():
+        if not use.node("except", name, cluster.hosts):
+            continue
+        found = read_embedded_config(use, written, ("except", name, "config"), cluster.hosts)
+        secrets.append(secrets[0] if found is None else inline_key(written.config))
+        own = ring_settings(use, written, found, cluster)
+        own["port"] = _first_port(written, own["port"])
+        knet = node_links(use, name, found, cluster.knet)
+        own["knet"] = replace(knet, key_number=secrets.index(secrets[-1]))
+        own["verbatim"] = verbatim_settings(found.settings if found else cluster.verbatim, written)
+        if found is not None and any(key.startswith("quorum.") for key, _ in found.settings):
+            quorum = planned_quorum(use, found, cluster.hosts)
+            ids = dict(zip(cluster.hosts, cluster.node_ids, strict=True))
+            options, _ = plan_quorum_options(use, found, ids)
+            device = options.device if cluster.qnetd_host else None
+            own |= {"two_node": quorum.two_node, "quorum": replace(options, device=device)}
+            own["expected_votes"] = options.expected_votes or sum(cluster.votes)
+        yield name, own
+
+
+def _first_port(written: CorosyncSettings, port: int) -> int:
+    link = written.links.get(0)
+    return port if link is None or link.port is None else link.port
 
 
 def read_embedded_config(
@@ -68,6 +131,7 @@ def ring_settings(
         "cluster_name": name,
         "transport": Transport(chosen["transport"]),
         "group": group,
+        "broadcast": chosen["broadcast"] and Transport(chosen["transport"]) is Transport.UDP,
         "port": chosen["port"],
         "hops": chosen["ttl"],
         "net_mtu": chosen["netmtu"],
@@ -86,6 +150,7 @@ def _configured_keys(found: ClusterConfig | None) -> dict[str, Any]:
             "cluster_name": found.name or None,
             "transport": found.transport,
             "group": found.group,
+            "broadcast": found.broadcast,
             "port": found.port,
             "ttl": found.ttl,
             "netmtu": found.net_mtu,
@@ -103,6 +168,7 @@ def _common_keys(cluster: PlanCorosync | None) -> dict[str, Any]:
         "cluster_name": cluster.cluster_name,
         "transport": cluster.transport,
         "group": cluster.group,
+        "broadcast": cluster.broadcast,
         "port": cluster.port,
         "ttl": cluster.hops,
         "netmtu": cluster.net_mtu,
@@ -116,10 +182,12 @@ def _given(values: dict[str, Any]) -> dict[str, Any]:
 def _with_written(times: Times, written: CorosyncSettings) -> Times:
     """Return the Totem timers with the values from the scenario file applied.
 
-    A token timeout in a scenario is the total timeout, regardless of the number of nodes.
+    A token timeout in a scenario is the total timeout, unless the scenario also sets a coefficient.
     """
     if written.token is not None:
         times = replace(times, token_s=written.token, token_coefficient_s=0.0)
+    if written.token_coefficient is not None:
+        times = replace(times, token_coefficient_s=written.token_coefficient)
     return times if written.consensus is None else replace(times, consensus_s=written.consensus)
 
 
@@ -141,12 +209,7 @@ def planned_quorum(use: Use[CorosyncUse], found: ClusterConfig | None, hosts: tu
     two_node = written.two_node
     if found is not None and "two_node" not in written.model_fields_set:
         two_node = found.two_node
-    if two_node and len(hosts) != 2:
-        use.mistake(
-            "two_node", f"two_node is only modelled for two nodes, but the cluster has {len(hosts)} nodes"
-        )
-    listed = found.nodes if found is not None and len(found.nodes) == len(hosts) else ()
-    by_host = {host: node.votes for host, node in zip(hosts, listed, strict=False)}
+    by_host = {host: node.votes for host, node in match_nodes(use, found, hosts).items()}
     by_host = {**dict.fromkeys(hosts, 1), **by_host}
     for name, votes in written.votes.items():
         if use.node("votes", name, hosts):

@@ -13,6 +13,7 @@ from itertools import combinations
 
 from multicast_harness.plan.resolve.names import ErrorCollector, Loc, Names
 from multicast_harness.plan.resolve.times import TimeResolver
+from multicast_harness.plan.types.devices import PlanHost
 from multicast_harness.plan.types.tool_use import Common, Use
 from multicast_harness.plan.types.tools import STREAMS_PER_TOOL, Made, PlanTool
 from multicast_harness.scenario.model import Scenario
@@ -29,7 +30,12 @@ real seconds.
 
 
 def plan_tools(
-    scenario: Scenario, names: Names, moments: TimeResolver, mistakes: ErrorCollector, first_number: int
+    scenario: Scenario,
+    names: Names,
+    moments: TimeResolver,
+    mistakes: ErrorCollector,
+    first_number: int,
+    hosts: tuple[PlanHost, ...] = (),
 ) -> tuple[PlanTool, ...]:
     """Plan all probe tools of a scenario, numbering them from ``first_number``.
 
@@ -54,7 +60,7 @@ def plan_tools(
             start_s=start_s,
             stop_s=stop_s,
         )
-        use = Use(written=written, common=common, names=names, mistakes=mistakes)
+        use = Use(written=written, common=common, names=names, mistakes=mistakes, devices=hosts)
         found.append(PLAN_CLASSES[type(written)].planned(use))
     _check_ports(found, scenario.speed, mistakes)
     return tuple(found)

@@ -11,7 +11,14 @@ from multicast_harness.errors import Problem, ScenarioError
 from multicast_harness.net.protocols.totem.group import PORT
 from multicast_harness.net.wire.membership import Address
 from multicast_harness.scenario.cluster_config import keys
+from multicast_harness.scenario.cluster_config._cmap import (
+    flatten,
+    knet_settings,
+    public_settings,
+    quorum_options,
+)
 from multicast_harness.scenario.cluster_config.model import (
+    MAX_LINKS,
     ClusterConfig,
     ClusterNode,
     Program,
@@ -70,6 +77,7 @@ class _Reader:
             )
         if broadcast and group is not None:
             self._add_error(interface, "broadcast and mcastaddr are mutually exclusive")
+        cmap = flatten(self._root)
         return ClusterConfig(
             program=Program.COROSYNC,
             name=name,
@@ -85,6 +93,9 @@ class _Reader:
             two_node=self._is_on(quorum, "two_node"),
             version=self._integer(totem, "config_version", 0, 1 << 64),
             remarks=tuple(self._remarks),
+            knet=knet_settings(cmap, nodes),
+            quorum=quorum_options(cmap),
+            settings=public_settings(cmap),
         )
 
     # --- sections -----------------------------------------------------------------------------------------
@@ -171,8 +182,12 @@ class _Reader:
     def _nodes(self, totem: Section) -> Iterator[ClusterNode]:
         seen: dict[int, Entry] = {}
         for section in (node for nodelist in self._root.named("nodelist") for node in nodelist.named("node")):
-            address = section.last("ring0_addr")
-            if address is None:
+            links = tuple(
+                (link, entry.value)
+                for link in range(MAX_LINKS)
+                if (entry := section.last(f"ring{link}_addr"))
+            )
+            if not links:
                 self._add_error(section, "this node has no ring0_addr")
                 continue
             number = self._integer(section, "nodeid", 1, (1 << 32) - 1)
@@ -184,7 +199,8 @@ class _Reader:
                     )
                 seen.setdefault(number, entry)
             yield ClusterNode(
-                address=address.value,
+                address=links[0][1],
+                links=links,
                 name=_text(section, "name"),
                 node_id=number,
                 votes=_or_default(self._integer(section, "quorum_votes", 0, 1 << 16), 1),

@@ -35,6 +35,13 @@ COROSYNC = {
         quorumdev_poll
         """
     ),
+    "quorum.device": _words("model timeout sync_timeout votes master_wins"),
+    "quorum.device.net": _words(
+        """
+        tls host port algorithm tie_breaker connect_timeout force_ip_version
+        keep_active_partition_tie_breaker
+        """
+    ),
 }
 """The keys that corosync recognises in each section of corosync.conf.
 
