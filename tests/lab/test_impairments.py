@@ -20,7 +20,7 @@ from multicast_harness.analysis.observations.model import Arrived
 from multicast_harness.analysis.observations.record import read
 from multicast_harness.analysis.verdicts.judge import Status
 from multicast_harness.engine.netns.links.fabric import Fabric, LinkSpec, SwitchSpec
-from multicast_harness.engine.netns.links.losses import Losses
+from multicast_harness.engine.netns.links.losses import Losses, drop_oversized, require_silent_drops
 from multicast_harness.engine.netns.links.relay import Relay
 from multicast_harness.engine.netns.linux.namespaces import inside
 from multicast_harness.engine.netns.linux.userns import has_capabilities
@@ -41,6 +41,7 @@ needs_capabilities = pytest.mark.skipif(
 
 LIMIT_S = 10.0
 PORT = 5405
+IP_RECVERR = 11
 GROUP = IPv4Address("239.192.0.1")
 FENCE = IPv4Address("224.0.0.200")
 N1_CABLE = (End(device="n1", port="eth0"), End(device="sw1", port="p1"))
@@ -481,6 +482,33 @@ def test_a_redundant_link_takes_over_after_the_change_over_and_gives_back(tmp_pa
     ring = "state: up}, [sw1, sw2]]\n  spanning_tree: {change_over: 1s}\n#"
     outcome = run(tmp_path, body, MTU=ring)
     passes(outcome)
+
+
+@needs_capabilities
+@pytest.mark.parametrize("cause", ["loss", "small port"])
+def test_a_socket_that_asks_for_errors_gets_none_for_a_lost_frame(cause: str) -> None:
+    hosts = [host(1, "sw1", mtu=9000, port_mtu=1500), host(2, "sw1", mtu=9000)]
+    with Fabric(switches=[SwitchSpec(name="sw1", mac="02:00:00:01:00:01", mtu=9000)], hosts=hosts) as fabric:
+        namespace = fabric.host_fd("n1")
+        fabric.set_neighbours("n1", [(hosts[1].address, hosts[1].mac)])
+        require_silent_drops(namespace)
+        losses = Losses(namespace, "eth0", unnoticed=True)
+        if cause == "loss":
+            losses.set((Impairment(loss=1.0, larger_than=1500),))
+        else:
+            drop_oversized(namespace, "eth0", 1500)
+        with inside(namespace):
+            sender = socket.socket(socket.AF_INET, socket.SOCK_DGRAM)
+        with inside(fabric.host_fd("n2")):
+            receiver = socket.socket(socket.AF_INET, socket.SOCK_DGRAM)
+        with sender, receiver:
+            receiver.bind(("", PORT))
+            receiver.settimeout(LIMIT_S)
+            sender.setsockopt(socket.IPPROTO_IP, IP_RECVERR, 1)
+            for size in (4000, 1472):
+                assert sender.sendto(bytes(size), (str(hosts[1].address), PORT)) == size
+            assert len(receiver.recv(9000)) == 1472
+        losses.close()
 
 
 @needs_capabilities

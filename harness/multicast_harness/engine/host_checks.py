@@ -368,10 +368,10 @@ def _probe_data_plane(fabric: Fabric) -> Iterator[Finding]:
         cost="frame loss and silent link failures cannot be simulated, and nodes cannot use the 'host' key",
     )
     yield _try(
-        "nftables fwd (frame loss on Open vSwitch links)",
+        "nftables fwd (frame loss that the sender cannot see)",
         lambda: lose(unnoticed=True),
         cure=error_hints.FORWARDING,
-        cost="frame loss and silent link failures cannot be simulated on native Open vSwitch links",
+        cost="frame loss cannot be simulated for native Open vSwitch or the installed kronosnet",
     )
 
 

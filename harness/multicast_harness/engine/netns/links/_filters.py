@@ -8,7 +8,7 @@ matches both an ingress port and an egress port runs on the bridge's forward hoo
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Iterator, Sequence
+from collections.abc import Callable, Iterable, Iterator, Sequence
 from itertools import product
 
 from multicast_harness.engine.netns.links.fabric import Fabric
@@ -22,8 +22,7 @@ from multicast_harness.engine.netns.linux.nft import Base, Cmp, Expression, Hook
 from multicast_harness.net.protocols.firewall.conditions import Field, RangeCondition
 from multicast_harness.plan.types._filtering import LinkFilter, link_filters
 from multicast_harness.plan.types._filters import FilterRule, SwitchFilter
-from multicast_harness.plan.types.model import Plan
-from multicast_harness.scenario.profiles import DataPlane
+from multicast_harness.plan.types.model import End, Plan
 
 _TABLE = "filters"
 _PRIORITY = -10
@@ -54,10 +53,11 @@ _FIRST_FRAGMENT: Rule = (*_FRAGMENT_OFFSET, nft.compare(bytes(2)))
 _LATER_FRAGMENT: Rule = (*_FRAGMENT_OFFSET, nft.compare(bytes(2), Cmp.NFT_CMP_NEQ))
 
 
-def install_filters(plan: Plan, fabric: Fabric) -> None:
+def install_filters(plan: Plan, fabric: Fabric, is_unnoticed: Callable[[End], bool]) -> None:
     """Install the packet filters of all lab switches as nftables rules.
 
-    Raises HostRefusedError if the kernel lacks a required netfilter hook.
+    ``is_unnoticed`` returns whether drops at a link end must be hidden from the sender. Raises
+    HostRefusedError if the kernel lacks a required netfilter hook.
     """
     switches = {switch.name: switch for switch in plan.switches}
     on_port = {name for vxlan in plan.vxlans for name in vxlan.on_port}
@@ -72,8 +72,7 @@ def install_filters(plan: Plan, fabric: Fabric) -> None:
             namespace, device = fabric.link_interface(switch.name, end.port)
             owner = f"namespace {namespace}"  # the VLANs of a real bridge share one
         if owner not in tables:
-            unnoticed = switch is not None and switch.data_plane is DataPlane.OPENVSWITCH
-            tables[owner] = _Table(namespace, nft.NFPROTO_NETDEV, *drop_action(unnoticed=unnoticed))
+            tables[owner] = _Table(namespace, nft.NFPROTO_NETDEV, *drop_action(unnoticed=is_unnoticed(end)))
         for item in filters:
             tables[owner].add_link_filter(device, item)
     for table in tables.values():

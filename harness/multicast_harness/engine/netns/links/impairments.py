@@ -5,12 +5,23 @@ Packet loss is implemented with nftables rules. All other impairments are implem
 
 from __future__ import annotations
 
+from functools import cached_property
+
 from multicast_harness.engine.netns.links._filters import install_filters
 from multicast_harness.engine.netns.links.fabric import Fabric
-from multicast_harness.engine.netns.links.losses import Losses, loss_rules
+from multicast_harness.engine.netns.links.losses import (
+    Losses,
+    drop_oversized,
+    loss_rules,
+    require_silent_drops,
+)
 from multicast_harness.engine.netns.links.relay import Relay
+from multicast_harness.errors import HostRefusedError
 from multicast_harness.net.sockets.loop import Loop
 from multicast_harness.plan.types.model import End, ImpairedEnd, Plan
+from multicast_harness.plan.types.tools import Made
+from multicast_harness.plan.workloads.corosync import PlanCorosync
+from multicast_harness.scenario.cluster_config.model import Transport
 from multicast_harness.scenario.profiles import DataPlane
 
 
@@ -22,12 +33,14 @@ class ImpairedLinks:
     """
 
     def __init__(self, plan: Plan, fabric: Fabric, loop: Loop) -> None:
+        self._plan = plan
         self._fabric = fabric
         self._switches = {switch.name: switch.data_plane for switch in plan.switches}
         self._losses: dict[End, Losses] = {}
         self._relay = Relay(plan.relayed, fabric, loop, speed=plan.speed, seed=plan.seed)
         self._try_losses(plan)
-        install_filters(plan, fabric)
+        install_filters(plan, fabric, self._is_unnoticed)
+        self._hide_small_ports()
 
     def set(self, impaired: ImpairedEnd) -> None:
         """Replace the egress impairments of a link end."""
@@ -46,9 +59,35 @@ class ImpairedLinks:
     def _is_unnoticed(self, end: End) -> bool:
         """Return whether frame drops at one end of a link must be hidden from the sending program.
 
-        Open vSwitch must not see a send error when a frame is dropped. See ``Losses``.
+        Open vSwitch and the programs on hosts must not see a send error when a frame is dropped. See
+        ``Losses``.
         """
-        return self._switches.get(end.device) is DataPlane.OPENVSWITCH
+        if end.device in self._switches:
+            return self._switches[end.device] is DataPlane.OPENVSWITCH
+        return self._hides_from_hosts
+
+    @cached_property
+    def _hides_from_hosts(self) -> bool:
+        """Whether the kernel can hide frame drops from the programs on hosts.
+
+        The built-in programs ignore send errors, so they also work on a kernel without this feature. Raises
+        HostRefusedError if the plan runs the installed kronosnet, which a send error would block.
+        """
+        try:
+            require_silent_drops(self._fabric.host_fd(self._plan.hosts[0].name))
+        except HostRefusedError:
+            if _runs_installed_knet(self._plan):
+                raise
+            return False
+        return True
+
+    def _hide_small_ports(self) -> None:
+        """Prevent send errors on hosts whose switch port has a smaller MTU than the host."""
+        mtus = {(switch.name, port.name): port.mtu for switch in self._plan.switches for port in switch.ports}
+        for host in self._plan.hosts:
+            mtu = mtus[host.switch, host.port]
+            if mtu < host.mtu and self._hides_from_hosts:
+                drop_oversized(self._fabric.host_fd(host.name), host.interface, mtu)
 
     def _try_losses(self, plan: Plan) -> None:
         """Install the plan's first packet loss rules temporarily, so that missing kernel support is detected
@@ -57,8 +96,9 @@ class ImpairedLinks:
         later = (impaired for action in plan.actions for impaired in action.impaired)
         tried: set[bool] = set()
         for impaired in (*plan.impaired, *later):
-            unnoticed = self._is_unnoticed(impaired.end)
-            if unnoticed not in tried and any(loss_rules(impairment) for impairment in impaired.impairments):
+            if not any(loss_rules(impairment) for impairment in impaired.impairments):
+                continue
+            if (unnoticed := self._is_unnoticed(impaired.end)) not in tried:
                 tried.add(unnoticed)
                 losses = self._losses_of(impaired.end)
                 losses.set(impaired.impairments)
@@ -81,3 +121,12 @@ class ImpairedLinks:
         self._relay.close()
         for losses in self._losses.values():
             losses.close()
+
+
+def _runs_installed_knet(plan: Plan) -> bool:
+    return any(
+        tool.on(host).transport is Transport.KNET
+        for tool in plan.tools
+        if isinstance(tool, PlanCorosync) and tool.made is Made.SYSTEM
+        for host in tool.hosts
+    )

@@ -4,16 +4,17 @@ Random loss uses the kernel's random numbers, which cannot be seeded. Two runs t
 frames, and expectations about the loss need tolerances. The hook runs before the AF_PACKET taps of the
 interface, so a capture on that interface does not show the lost frames.
 
-A drop at this hook is reported to a sender on a packet socket (ENOBUFS), but not to a sender on a UDP or raw
-IP socket. A real link never reports losses, and Open vSwitch reacts to the error by discarding the frames
-queued behind the lost frame. Frames from Open vSwitch are therefore dropped in a way that its daemon cannot
-detect.
+A plain drop at this hook is reported (ENOBUFS) to a sender that uses a packet socket or has set IP_RECVERR. A
+real link never reports losses. Open vSwitch reacts to the error by discarding the frames queued behind the
+lost frame, and kronosnet repeats the send for ever. Frames from hosts and from Open vSwitch are therefore
+forwarded to an interface that does not exist, which discards them without an error.
 
 Incoming frames are not affected. Delayed frames are handled by ``Relay``.
 """
 
 from __future__ import annotations
 
+import socket
 import struct
 from collections.abc import Iterable
 
@@ -49,13 +50,11 @@ _ETHERNET_HEADER = 14
 _A_MILLION = 1_000_000
 _DESTINATION_MAC = 0
 _CHAIN = "egress"
-_LOOPBACK_INDEX = 1
-"""The interface index of the loopback interface, ``lo``.
-
-In a switch's namespace the loopback interface is down, so the kernel discards frames that are sent to it.
-"""
+_VLAN_TAG = 4
+_UNUSED_INDEX = 0x7FFFFFFF
+"""An interface index that no interface in a lab has."""
 _DROPPED: Rule = (verdict(DROP),)
-_SILENTLY_DROPPED: Rule = send_by(_LOOPBACK_INDEX)
+_SILENTLY_DROPPED: Rule = send_by(_UNUSED_INDEX)
 
 _KINDS: dict[FrameKind, tuple[Rule, ...]] = {
     FrameKind.ALL: ((),),
@@ -78,6 +77,49 @@ def drop_action(*, unnoticed: bool) -> tuple[Rule, str]:
     If ``unnoticed`` is true, the sender does not get an error for the dropped frame.
     """
     return (_SILENTLY_DROPPED, FORWARDING) if unnoticed else (_DROPPED, EGRESS_HOOK)
+
+
+def require_silent_drops(namespace: int) -> None:
+    """Raise HostRefusedError if the kernel cannot drop a frame without an error for its sender."""
+    table = "silent-drop-test"
+    _commit(
+        namespace,
+        (
+            new_table(NFPROTO_NETDEV, table),
+            new_chain(NFPROTO_NETDEV, table, _CHAIN),
+            new_rule(NFPROTO_NETDEV, table, _CHAIN, _SILENTLY_DROPPED),
+            del_table(NFPROTO_NETDEV, table),
+        ),
+        "hide packet loss from the sender",
+    )
+
+
+def drop_oversized(namespace: int, device: str, far_mtu: int) -> None:
+    """Silently drop the outgoing UDP packets that exceed the MTU at the far end of an interface's link.
+
+    The veth driver would drop these packets too, but it reports the drop to the sender. Like the driver, the
+    rule leaves room for a VLAN tag. TCP is exempt because its packets are segmented after this hook.
+    """
+    table = f"oversized-{device}"
+    limit = far_mtu + _ETHERNET_HEADER + _VLAN_TAG
+    size = (meta(Meta.NFT_META_LEN), to_network_order(), _compare_number(limit, Cmp.NFT_CMP_GT))
+    udp = (meta(Meta.NFT_META_L4PROTO), compare(bytes((socket.IPPROTO_UDP,))))
+    _commit(
+        namespace,
+        (
+            new_table(NFPROTO_NETDEV, table),
+            new_chain(NFPROTO_NETDEV, table, _CHAIN, Hook.NETDEV_EGRESS, 0, device),
+            new_rule(NFPROTO_NETDEV, table, _CHAIN, (*size, *udp, *_SILENTLY_DROPPED)),
+        ),
+        f"drop oversized packets on {device}",
+    )
+
+
+def _commit(namespace: int, messages: tuple[bytes, ...], purpose: str) -> None:
+    with inside(namespace):
+        netlink = NetlinkSocket(NETLINK_NETFILTER)
+    with netlink:
+        netlink.transaction(messages, purpose, needs=FORWARDING)
 
 
 def loss_rules(impairment: Impairment, lost: Rule = _DROPPED) -> tuple[Rule, ...]:
@@ -107,7 +149,7 @@ class Losses:
     """The nftables rules that drop outgoing frames on one interface to simulate packet loss.
 
     The interface's namespace is given by a file descriptor. With ``unnoticed``, drops are hidden even from
-    senders that use packet sockets. That option requires ``lo`` to be down in the namespace.
+    senders that use packet sockets or IP_RECVERR.
     """
 
     def __init__(self, namespace: int, device: str, *, unnoticed: bool = False) -> None:
