@@ -177,8 +177,11 @@ Address = Annotated[
     IPv4Address, BeforeValidator(parse_address), WithJsonSchema({"type": "string", "format": "ipv4"})
 ]
 HostAddress = Annotated[
-    IPv4Address, BeforeValidator(parse_host_address), WithJsonSchema({"type": "string", "format": "ipv4"})
+    IPv4Address,
+    BeforeValidator(parse_host_address),
+    WithJsonSchema({"type": "string", "pattern": r"^\d+(\.\d+){3}(/\d+)?$", "examples": ["10.77.1.1/24"]}),
 ]
+"""The IPv4 address of a host. It is an ``IPv4Interface`` if it was written with a prefix length."""
 AnyAddress = Annotated[
     IPv4Address | IPv6Address,
     BeforeValidator(parse_any_address),

@@ -104,7 +104,8 @@ class Plugged(Strict):
     vlan: VlanId | None = Field(None, description=_ACCESS)
     tagged: _Tagged = Field(False, description=_TAGGED)
     address: HostAddress | None = Field(
-        None, description="The IPv4 address. Defaults to the next address in the subnet."
+        None,
+        description="The IPv4 address, optionally with a prefix length. Defaults to the next in subnet.",
     )
     address6: HostAddress6 | None = Field(
         None,
@@ -340,7 +341,8 @@ class Router(Strict):
     vlan: VlanId | None = Field(None, description=_ACCESS)
     tagged: _Tagged = Field(False, description=_TAGGED)
     address: HostAddress | None = Field(
-        None, description="The IPv4 address. Defaults to an address at the end of the subnet."
+        None,
+        description="The IPv4 address, optionally with a prefix length. Defaults to the end of subnet.",
     )
     mtu: int | None = Field(None, ge=68, le=65520, description="The MTU of the router's interface.")
     querier: QuerierSetting = Field(True, description="The IGMP querier: on, off, or its settings.")
@@ -478,7 +480,10 @@ class Network(Strict):
         ),
     )
     mtu: int = Field(1500, ge=68, le=65520, description="The default MTU, used wherever no MTU is set.")
-    subnet: Subnet = Field(IPv4Network("10.77.0.0/16"), description="The subnet of all IPv4 addresses.")
+    subnet: Subnet = Field(
+        IPv4Network("10.77.0.0/16"),
+        description="The subnet of the IPv4 addresses that have no prefix length.",
+    )
     subnet6: Subnet6 = Field(
         IPv6Network("fd77::/64"),
         description="The subnet of the nodes' IPv6 addresses, used if a stream or a setting needs IPv6.",

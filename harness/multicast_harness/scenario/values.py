@@ -7,7 +7,7 @@ ValueError with a user-facing message.
 from __future__ import annotations
 
 import re
-from ipaddress import AddressValueError, IPv4Address, IPv4Network, IPv6Address
+from ipaddress import AddressValueError, IPv4Address, IPv4Interface, IPv4Network, IPv6Address
 from typing import Any
 
 from multicast_harness.scenario.source.duration import parse as duration
@@ -26,6 +26,8 @@ At a higher rate, a single process cannot send and record the datagrams without 
 """
 LAST_VLAN = 4094
 _THIS_NETWORK = IPv4Network("0.0.0.0/8")
+_POINT_TO_POINT = 31
+"""The longest prefix length of an interface address (RFC 3021)."""
 SHORTEST_PREFIX, LONGEST_PREFIX = 8, 29
 SMALLEST_MTU, LARGEST_MTU = 68, 65520
 """The smallest and largest supported MTU.
@@ -172,12 +174,22 @@ def parse_address(value: Any) -> IPv4Address:
 
 
 def parse_host_address(value: Any) -> IPv4Address:
-    """Parse the IPv4 address of a node or router. IPv6 addresses belong under a separate key."""
-    if ":" in str(value):
+    """Parse the IPv4 address of a node or router. IPv6 addresses belong under a separate key.
+
+    An address with a prefix length is returned as an ``IPv4Interface``.
+    """
+    text, slash, length = str(value).partition("/")
+    if ":" in text:
         parse_address6(value)
         msg = f'{value} is an IPv6 address; use "address6: {value}" instead'
         raise ValueError(msg)
-    return parse_address(value)
+    if not slash:
+        return parse_address(value)
+    address = parse_address(text)
+    if not (length.isascii() and length.isdecimal() and SHORTEST_PREFIX <= int(length) <= _POINT_TO_POINT):
+        msg = f'"{value}" has an unsupported prefix length; use /{SHORTEST_PREFIX} to /{_POINT_TO_POINT}'
+        raise ValueError(msg)
+    return IPv4Interface((address, int(length)))
 
 
 def parse_any_address(value: Any) -> IPv4Address | IPv6Address:

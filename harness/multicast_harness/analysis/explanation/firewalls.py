@@ -7,7 +7,7 @@ from __future__ import annotations
 
 import re
 from dataclasses import replace
-from ipaddress import IPv4Interface, IPv6Address, IPv6Interface, ip_address
+from ipaddress import IPv6Address, IPv6Interface, ip_address
 
 from multicast_harness.analysis.explanation._reasons import root_cause
 from multicast_harness.analysis.explanation.subject import TracedDatagram
@@ -97,7 +97,7 @@ def _dropping_rule(case: TracedDatagram, name: str, direction: Direction, packet
 
 def _addresses(case: TracedDatagram, host: PlanHost) -> tuple[OwnAddress, ...]:
     plan = case.scene.plan
-    found: list[OwnAddress] = [IPv4Interface((host.address, plan.prefix_length))]
+    found: list[OwnAddress] = [plan.address_of(host)]
     if host.address6 is not None:
         found.append(IPv6Interface((host.address6, plan.prefix_length6)))
     if host.link_local is not None:

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import random
 from collections.abc import Mapping
-from ipaddress import IPv4Address, IPv4Network
+from ipaddress import IPv4Address
 
 from multicast_harness.engine.common.host_programs import InstalledProgram, ProgramRole, ToolKind, address_of
 from multicast_harness.ingest.outputs.probes.probe_lines import OmpingParser
@@ -21,7 +21,7 @@ The lines are not needed because the run's records already contain the replies.
 
 def broadcast_of(plan: Plan, host: PlanHost) -> IPv4Address:
     """Return the broadcast address of a host's network, to which omping replies in ``ipbc`` mode."""
-    return IPv4Network((host.address, plan.prefix_length), strict=False).broadcast_address
+    return plan.address_of(host).network.broadcast_address
 
 
 def _program(plan: Plan, tool: PlanOmping, host: PlanHost, chance: random.Random) -> Omping:

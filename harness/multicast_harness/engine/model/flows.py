@@ -231,7 +231,7 @@ class Flows:
 
     def _gets_to(self, flow: _Flow, name: str) -> DatagramType | None:
         kind = self._kind_for(flow, name)
-        first = self.paths.first_step(self.paths.leaves_by(flow.sender, name), kind)
+        first = self.paths.first_step(self.paths.leaves_by(flow.sender, name, kind.group.version), kind)
         return None if first is None else self.paths.gets_to(kind, first[0].name, name, first[1])
 
     def _kind_for(self, flow: _Flow, name: str) -> DatagramType:
@@ -297,7 +297,8 @@ class Flows:
         if flow.stream.is_host_local:
             return
         for name, out in addressed:
-            end = (self.paths.leaves_by(flow.sender, name) if name else flow.sender).end
+            egress = self.paths.leaves_by(flow.sender, name, flow.kind.group.version) if name else flow.sender
+            end = None if egress is None else egress.end
             if out and end is not None:
                 end.carry_data(
                     StreamDatagram(

@@ -11,7 +11,7 @@ from __future__ import annotations
 import math
 from collections.abc import Callable, Iterable
 from dataclasses import replace
-from ipaddress import IPv4Interface, IPv6Interface
+from ipaddress import IPv6Interface
 from random import Random
 from typing import TYPE_CHECKING
 
@@ -122,7 +122,9 @@ class Host:
         self._is_genuine = not plan.emulated
         machines = {
             config.dialect: MembershipHost(config, chance, port=INTERFACE)
-            for config in (plan.emulated.values() or _linux(plan, network.prefix_length, speed))
+            for config in (
+                plan.emulated.values() or _linux(plan, plan.prefix_length or network.prefix_length, speed)
+            )
         }
         self._igmp = machines.get(Dialect.IGMP)
         self._mld = machines.get(Dialect.MLD)
@@ -475,7 +477,7 @@ def _firewall(plan: PlanHost, network: Plan) -> HostFirewall | None:
 
 def _addresses(host: PlanHost, plan: Plan) -> tuple[OwnAddress, ...]:
     """Return a host's addresses with their prefixes, IPv4 first."""
-    found: list[OwnAddress] = [IPv4Interface((host.address, plan.prefix_length))]
+    found: list[OwnAddress] = [plan.address_of(host)]
     if host.address6 is not None and host.link_local is not None:
         found += [IPv6Interface((host.address6, plan.prefix_length6)), IPv6Interface((host.link_local, 64))]
     return tuple(found)

@@ -83,7 +83,7 @@ class Network:
         Switch.connect_vlans(self.switches.values())
         chance = Random(f"{plan.seed}")  # noqa: S311  reproducible report delays
         routes = Routes(plan.hosts, plan.switches, plan.links)
-        if any(host.node for host in plan.hosts):
+        if any(host.node or host.prefix_length for host in plan.hosts):
             self.flows.paths.routes = routes
         if any(host.forwards for host in plan.hosts):
             self.flows.paths.routing = Routing(plan.routes)

@@ -48,7 +48,7 @@ class Paths:
         self._found: dict[str, dict[str, LinkEnd]] = {}
         self.routes: Routes | None = None
         """The routes that select the egress interface of multihomed nodes, or None if no node is
-        multihomed.
+        multihomed or has its own subnet.
         """
         self.routing = Routing(())
         self.next_hops: NextHops | None = None
@@ -85,18 +85,25 @@ class Paths:
                     waiting.append(there)
         return found
 
-    def leaves_by(self, sender: Host, target: str) -> Host:
-        """Return the egress interface for unicast from a sender to a host, regardless of source address."""
+    def leaves_by(self, sender: Host, target: str, version: int) -> Host | None:
+        """Return the egress interface for unicast from a sender to a host, regardless of source address.
+
+        Return None if the packets never leave the sender, because the gateway that they need does not exist.
+        """
         if self.routes is None:
             return sender
-        return self._hosts[self.routes.interface(sender.plan, self._hosts[target].plan.address)]
+        to = self._hosts[target].plan
+        if version == 4 and self.routes.lacks_gateway(sender.plan, to):
+            return None
+        address = to.address if version == 4 or to.address6 is None else to.address6
+        return self._hosts[self.routes.interface(sender.plan, address)]
 
-    def first_step(self, sender: Host, kind: DatagramType) -> Step | None:
+    def first_step(self, sender: Host | None, kind: DatagramType) -> Step | None:
         """Return the first switch and ingress port that a sender's datagrams reach.
 
-        Return None if the datagrams are dropped on the sender's own link.
+        Return None if the datagrams are dropped on the sender's own link, or if there is no egress interface.
         """
-        end = sender.end
+        end = None if sender is None else sender.end
         if end is None or not end.passes(kind):
             return None
         return self._switches[end.far_device], end.far_port

@@ -145,7 +145,7 @@ class ProgramDriver:
         for effect in effects:
             match effect:
                 case Transmit():
-                    error = self._send(effect.payload, effect.to)
+                    error = self._send(effect.payload, effect.to, effect.socket)
                     if error:
                         self._carry_out(self._program.refused(error, moments.now()))
                     continue

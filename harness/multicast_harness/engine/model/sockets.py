@@ -8,7 +8,7 @@ from __future__ import annotations
 
 import errno
 from collections.abc import Iterable, Iterator
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 from typing import Protocol
 
 from multicast_harness.engine.model.cables import DatagramType
@@ -41,6 +41,23 @@ class Owner(Protocol):
     def refused(self, error: int) -> None:
         """Handle a socket error that was caused by a datagram that the program sent earlier."""
         ...
+
+
+@dataclass(frozen=True, slots=True)
+class NumberedOwner:
+    """The owner of one of a program's additional sockets, which marks datagrams with the socket's number."""
+
+    program: Owner
+    number: int
+    group_beginning: bytes = b""
+
+    def receive(self, datagram: IncomingDatagram) -> None:
+        """Pass a datagram to the program."""
+        self.program.receive(replace(datagram, socket=self.number))
+
+    def refused(self, error: int) -> None:
+        """Pass a socket error to the program."""
+        self.program.refused(error)
 
 
 Recipient = tuple[Owner, bool]
@@ -152,7 +169,7 @@ class Sockets:
 
     __slots__ = (
         *("_depart", "_largest", "_let_go", "_number", "_recent", "_network", "_paths"),
-        *("filters", "group_port", "host", "is_open", "owner", "port", "wanted"),
+        *("filters", "group_port", "host", "is_open", "others", "owner", "port", "wanted"),
     )
 
     def __init__(
@@ -172,6 +189,8 @@ class Sockets:
         self.group_port = port if wanted.group_port is None else wanted.group_port
         self.filters: dict[Address, SourceFilter] = {}
         """The source filter of each multicast group that the program's multicast socket has joined."""
+        self.others: list[Sockets] = []
+        """The program's additional sockets, in the order of ``SocketSpec.others``."""
         self.is_open = True
         self._network = network
         self._depart = network.depart
@@ -190,11 +209,13 @@ class Sockets:
         """The source port of all outgoing datagrams."""
         return self.port if self.wanted.sends_from is None else self.wanted.sends_from
 
-    def send(self, payload: bytes, to: Endpoint) -> int:
-        """Send a datagram from the program's main socket.
+    def send(self, payload: bytes, to: Endpoint, socket: int = 0) -> int:
+        """Send a datagram from the program's main socket, or from one of its additional sockets.
 
         Return the errno that the kernel would set, or 0 on success.
         """
+        if socket:
+            return self.others[socket - 1].send(payload, to)
         if len(payload) > self._largest:
             return errno.EMSGSIZE
         path = self._path(to, len(payload))
@@ -246,6 +267,8 @@ class Sockets:
                 del self.filters[group]
                 self.host.want(group, self._number, None)
             self._network.closed(self)
+            for other in self.others:
+                other.close()
 
 
 def _of_sources(sources: Iterable[Address]) -> SourceFilter | None:

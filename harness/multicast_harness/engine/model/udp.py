@@ -10,7 +10,7 @@ from __future__ import annotations
 import errno
 from collections.abc import Iterator
 from dataclasses import dataclass
-from ipaddress import IPv4Address, IPv4Network
+from ipaddress import IPv4Address
 from itertools import count, cycle
 
 from multicast_harness.engine.model.cables import Datagram, DatagramType, StreamDatagram
@@ -22,6 +22,7 @@ from multicast_harness.engine.model.paths import Reached, packet_sizes
 from multicast_harness.engine.model.sockets import (
     MAX_PAYLOAD,
     DatagramPath,
+    NumberedOwner,
     Owner,
     Recipient,
     Recipients,
@@ -87,9 +88,9 @@ class Udp:
         self._streams = {stream.number: stream for stream in plan.streams if stream.cast is Cast.MULTICAST}
         self._streamed = {(stream.group, stream.port) for stream in self._streams.values()}
         self._wire_numbers = {host.name: number for number, host in enumerate(plan.hosts, 1)}
+        subnets = {plan.address_of(host).network for host in plan.hosts}
         self._broadcast = {_ALL_HOSTS} | {
-            IPv4Network((host.address, plan.prefix_length), strict=False).broadcast_address
-            for host in plan.hosts
+            subnet.broadcast_address for subnet in subnets if subnet.broadcast_address not in self._by_address
         }
         self._connections: dict[str, Connections] = {
             name: Connections() for name, host in hosts.items() if host.is_guarded
@@ -98,13 +99,26 @@ class Udp:
     # --- sockets ------------------------------------------------------------------------------------------
 
     def open(self, name: str, wanted: SocketSpec, owner: Owner) -> Sockets:
-        """Open a program's sockets on a host. Raises OSError in the same cases as the kernel."""
-        host = self._hosts[name]
-        if wanted.local is not None and self._by_address.get(wanted.local) is not host:
+        """Open a program's sockets on a host. Raises OSError in the same cases as the kernel.
+
+        A socket that is bound to another address of the same node belongs to the interface with that address.
+        """
+        opened = self._bind(name, wanted, owner)
+        try:
+            for number, other in enumerate(wanted.others, 1):
+                opened.others.append(self._bind(name, other, NumberedOwner(owner, number)))
+        except OSError:
+            opened.close()
+            raise
+        return opened
+
+    def _bind(self, name: str, wanted: SocketSpec, owner: Owner) -> Sockets:
+        host = self._hosts[name] if wanted.local is None else self._by_address.get(wanted.local)
+        if host is None or host.plan.owner != self._hosts[name].plan.owner:
             raise OSError(errno.EADDRNOTAVAIL, "Cannot assign requested address")
         port = wanted.port or next(self._ports)
         opened = Sockets(self, host, wanted, owner, port=port, number=next(self._numbers))
-        others = self._open.setdefault(name, [])
+        others = self._open.setdefault(host.name, [])
         if any(collide(opened, other) for other in others):
             raise OSError(errno.EADDRINUSE, "Address already in use")
         others.append(opened)
@@ -144,8 +158,12 @@ class Udp:
         is_broadcast = to.address in self._broadcast
         to_many = to.address.is_multicast or is_broadcast
         target = self._by_address.get(to.address)
-        source = wanted.local or _source(host, to.address)
-        mtu = MAX_PAYLOAD[6] + 48 if target is host else host.plan.mtu
+        egress = host
+        if target is not None and target is not host:
+            egress = self._flows.paths.leaves_by(host, target.name, to.address.version) or host
+        # A server on the wildcard address answers from the address at which it received the request.
+        source = wanted.local or _source(host if wanted.port else egress, to.address)
+        mtu = MAX_PAYLOAD[6] + 48 if target is host else egress.plan.mtu
         addressed = FrameKind.MULTICAST if to_many else FrameKind.UNICAST
         hops = wanted.hops if to_many or wanted.unicast_hops is None else wanted.unicast_hops
         kind = DatagramType(
@@ -170,7 +188,7 @@ class Udp:
         sender = self._leaves_by(path)
         for host in path.hosts:
             self._arrive(host, path, payload)
-        if path.alone and sender.end is not None:
+        if path.alone and sender is not None and sender.end is not None:
             to = path.target.name if path.target is not None else ""
             sender.end.carry_data(_ProgramDatagram(kind=path.kind, to=to, path=path, payload=payload))
 
@@ -210,13 +228,15 @@ class Udp:
                 path.changed[name] = kind
             yield self._hosts[name]
 
-    def _leaves_by(self, path: DatagramPath) -> Host:
+    def _leaves_by(self, path: DatagramPath) -> Host | None:
         """Return the interface through which a socket's datagrams leave the sending host.
 
-        For unicast, the host's routes determine the interface.
+        For unicast, the host's routes determine the interface. Return None if the datagrams never leave.
         """
         host = path.socket.host
-        return host if path.target is None else self._flows.paths.leaves_by(host, path.target.name)
+        if path.target is None:
+            return host
+        return self._flows.paths.leaves_by(host, path.target.name, path.to.address.version)
 
     # --- receiving ----------------------------------------------------------------------------------------
 
@@ -324,11 +344,12 @@ class Udp:
             kinds=kinds_of(FrameKind.UNICAST, error.hops),
             sizes=(error.size,),
         )
-        first = self._flows.paths.first_step(host, kind)
-        if first is None or host.end is None:
+        egress = self._flows.paths.leaves_by(host, sender.name, error.source.version)
+        first = self._flows.paths.first_step(egress, kind)
+        if first is None or egress is None or egress.end is None:
             return
         if any(end.chancy(kind) for end in self._flows.impaired):
-            host.end.carry_data(_PortUnreachable(kind=kind, to=sender.name, path=path))
+            egress.end.carry_data(_PortUnreachable(kind=kind, to=sender.name, path=path))
         elif self._flows.paths.gets_to(kind, first[0].name, sender.name, first[1]):
             self._refused(path)
 

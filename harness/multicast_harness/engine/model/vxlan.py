@@ -115,7 +115,7 @@ class VxlanSwitch(Switch):
             kinds=kinds_of(FrameKind.MULTICAST if to_many else FrameKind.UNICAST, hops),
             sizes=(HEADERS[group.version],),
         )
-        leaves_by = sender if to_many else self._paths.leaves_by(sender, receiver.name)
+        leaves_by = sender if to_many else self._paths.leaves_by(sender, receiver.name, group.version)
         first = self._paths.first_step(leaves_by, kind)
         if first is None or not sender.lets_out(kind, to):
             return False

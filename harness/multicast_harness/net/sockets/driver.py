@@ -11,6 +11,7 @@ import errno
 import socket
 import struct
 from collections.abc import Iterable
+from functools import partial
 from ipaddress import IPv4Address, IPv6Address, ip_address
 from typing import Protocol
 
@@ -113,6 +114,7 @@ class ProbeSockets:
         prefix.
         """
         self.group: socket.socket | None = None
+        self.others: list[socket.socket] = []
         self.own = self.sender = self._open(wanted, buffer=wanted.buffer)
         try:
             self._set_up(self.own, wanted, wanted.port)
@@ -122,6 +124,9 @@ class ProbeSockets:
                 self._set_up(self.sender, wanted, wanted.sends_from)
             if wanted.group is not None:
                 self._open_group(wanted, wanted.group)
+            for other in wanted.others:
+                self.others.append(self._open(other, buffer=other.buffer))
+                self._set_up(self.others[-1], other, other.port)
         except OSError:
             self.close()
             raise
@@ -182,7 +187,7 @@ class ProbeSockets:
         datagrams as drops.
         """
         group = None if self.is_filtered else self.group
-        opened = (sock for sock in (self.own, group) if sock is not None and sock.fileno() >= 0)
+        opened = (sock for sock in (self.own, group, *self.others) if sock is not None and sock.fileno() >= 0)
         return self._dropped + sum(
             int(struct.unpack("=9I", sock.getsockopt(socket.SOL_SOCKET, _SO_MEMINFO, 36))[8])
             for sock in opened
@@ -195,8 +200,8 @@ class ProbeSockets:
     def close(self) -> None:
         """Close the probe program's sockets. This method may be called more than once."""
         self._dropped = self.dropped()
-        self.own.close()
-        self.sender.close()
+        for sock in (self.own, self.sender, *self.others):
+            sock.close()
         if self.group is not None:
             self.group.close()
 
@@ -238,6 +243,8 @@ class Driver:
         loop.watch(self.sockets.own.fileno(), lambda: self._read(self.sockets.own, by_group=False))
         if (group := self.sockets.group) is not None:
             loop.watch(group.fileno(), lambda: self._read(group, by_group=True))
+        for number, other in enumerate(self.sockets.others, 1):
+            loop.watch(other.fileno(), partial(self._read, other, by_group=False, number=number))
 
     # --- public interface -----------------------------------------------------------------------------------
 
@@ -263,7 +270,7 @@ class Driver:
         """
         if self._is_open:
             self._is_open = False
-            for sock in (self.sockets.own, self.sockets.group):
+            for sock in (self.sockets.own, self.sockets.group, *self.sockets.others):
                 if sock is not None:
                     self._loop.unwatch(sock.fileno())
             self.sockets.close()
@@ -277,7 +284,7 @@ class Driver:
             now = self._clock.now()
             self._apply_effects(self._program.tick(now), now)
 
-    def _read(self, sock: socket.socket, *, by_group: bool) -> None:
+    def _read(self, sock: socket.socket, *, by_group: bool, number: int = 0) -> None:
         for _ in range(_READ_BATCH):
             if not self._is_open:
                 return
@@ -293,7 +300,9 @@ class Driver:
                 continue
             hops, to = _read_ancillary(ancillary)
             sender = self._senders.get(address[:2]) or self._new_sender(address)
-            datagram = IncomingDatagram(payload=payload, sender=sender, by_group=by_group, hops=hops, to=to)
+            datagram = IncomingDatagram(
+                payload=payload, sender=sender, by_group=by_group, hops=hops, to=to, socket=number
+            )
             now = self._clock.now()
             self._apply_effects(self._program.receive(datagram, now), now)
 
@@ -332,7 +341,9 @@ class Driver:
 
     def _transmit(self, effect: Transmit, now: float) -> None:
         try:
-            if self._connected and not effect.to.address.is_multicast:
+            if effect.socket:
+                self.sockets.others[effect.socket - 1].sendto(effect.payload, self._target(effect.to))
+            elif self._connected and not effect.to.address.is_multicast:
                 self.sockets.sender.send(effect.payload)
             elif effect.source is not None:
                 control = _source_address_cmsg(effect.source)

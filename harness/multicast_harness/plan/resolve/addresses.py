@@ -112,8 +112,10 @@ class AddressPlan:
 
     def usable(self, address: IPv4Address) -> bool:
         """Return whether ``address`` is a valid host address in the subnet."""
-        reserved = (self.subnet.network_address, self.subnet.broadcast_address)
-        return address in self.subnet and address not in reserved
+        # A /31 has no network or broadcast address (RFC 3021).
+        ends = (self.subnet.network_address, self.subnet.broadcast_address)
+        is_reserved = address in ends and self.subnet.num_addresses > len(ends)
+        return address in self.subnet and not is_reserved and _is_host_address(address)
 
     def is_in_other_subnet(self, address: IPv4Address) -> bool:
         """Return whether ``address`` is a valid host address outside the subnet."""

@@ -350,7 +350,8 @@ def _timer(interval_s: float, speed: float) -> str:
 def _host(host: PlanHost, plan: Plan) -> Iterator[str]:
     """Yield the lines of text that describe a host, its queriers and its emulated IGMP and MLD stacks."""
     port = plan.port_label(host.switch, host.port)
-    words = [f"{host.name:<8} {host.address!s:<15} {host.mac}  {host.switch}:{port}, MTU {host.mtu}"]
+    address = f"{host.address}/{host.prefix_length}" if host.prefix_length else str(host.address)
+    words = [f"{host.name:<8} {address:<15} {host.mac}  {host.switch}:{port}, MTU {host.mtu}"]
     if host.bond:
         words.append(host.bond)
     if not host.up:

@@ -2,10 +2,7 @@
 
 Each interface is a separate host in the plan, and the interfaces of a node share one network stack. ``n1`` is
 the interface with the default route, which programs use unless they specify another interface, such as
-``n1.eth1``. Each interface reaches the addresses in its own network directly, as if every network had a
-separate subnet. All other addresses are reached through the default route. If two interfaces are in the same
-network, the first interface sends the replies for both, as happens with two routes to one subnet. This module
-is pure.
+``n1.eth1``. ``next_hops.Routes`` selects the interface for each destination. This module is pure.
 """
 
 from __future__ import annotations

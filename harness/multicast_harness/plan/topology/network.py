@@ -130,7 +130,7 @@ def plan_network(
         root = settings is not None and settings.starts_at(device.name)
         begins = _configured(replace(device, root=root), profile, written, resolver, mistakes)
         if begins is not None:
-            begins = begins.in_subnet(network.subnet.prefixlen)
+            begins = begins.in_subnet(device.prefix_length or network.subnet.prefixlen)
             configured[device.name] = ByProtocol({Dialect.IGMP: begins})
             planned.append(_switch(device, profile, written, configured[device.name], ports_of[device.name]))
     entries = {
@@ -262,7 +262,7 @@ def _hosts(
                 most_memberships=written.igmp_max_memberships or 0,
             )
             if written.host is not None:
-                machine = emulated(written.host, host, network.subnet.prefixlen)
+                machine = emulated(written.host, host, host.prefix_length or network.subnet.prefixlen)
                 host = replace(host, emulated=ByProtocol({Dialect.IGMP: machine}))
             if written.igmp_version is not None:
                 host = replace(host, forced_version=ByProtocol({Dialect.IGMP: written.igmp_version}))
@@ -285,7 +285,7 @@ def _with_querier(
     if setting is None:
         return (host,)
     try:
-        prefix_length = network.subnet.prefixlen
+        prefix_length = host.prefix_length or network.subnet.prefixlen
         querier = router_querier(setting, mac=host.mac, address=host.address, prefix_length=prefix_length)
     except ValueError as error:
         mistakes.add((*device.loc, "querier"), str(error))
@@ -324,6 +324,7 @@ def _host(device: Device, written: Nodes | Router, place: Place, kind: PeerKind)
         up=written.port == "up",
         interface=device.interface,
         node=device.node,
+        prefix_length=device.prefix_length,
         bond="" if bond is None or not bond.is_aggregate else describe_bond(bond),
     )
 

@@ -1,13 +1,15 @@
 """Unicast routing between networks: the outgoing interfaces and next-hop routers.
 
-A network is a set of switches connected by links, whether those links are up or down. All networks share one
-subnet, so a host treats every other host as a neighbour. The address of a host behind a router resolves to
-that router's MAC address, as with proxy ARP (RFC 1027). This module has no side effects.
+A network is a set of switches connected by links, whether those links are up or down. The address of a host
+behind a router resolves to that router's MAC address, as with proxy ARP (RFC 1027), so a scenario needs no
+gateway settings. This module has no side effects.
 """
 
 from __future__ import annotations
 
 from collections.abc import Iterable, Iterator, Mapping, Sequence
+from functools import cached_property
+from ipaddress import IPv4Network
 
 from multicast_harness.net.wire.membership import Address
 from multicast_harness.plan.resolve.reachability import breadth_first_search
@@ -84,25 +86,32 @@ def _networks(switches: Iterable[str], links: Iterable[PlanLink]) -> dict[str, s
 
 
 class Routes:
-    """Determines the interface through which each node reaches an address."""
+    """Determines the interface through which each node reaches an address.
+
+    Between interfaces that have their own subnets, the longest matching prefix selects the interface, as in
+    Linux, regardless of cabling and link state. An interface or a destination in the plan's common subnet has
+    no prefix that identifies its network, so the interface that is cabled to the destination's network is
+    used. The first interface wins a tie. All other addresses are reached through the default route.
+    A router has a route to every host, so it always selects the interface by the cabling.
+    """
 
     def __init__(
         self, hosts: Iterable[PlanHost], switches: Iterable[PlanSwitch], links: Iterable[PlanLink]
     ) -> None:
         self._hosts = tuple(hosts)
         self._switches = tuple(switches)
-        links = tuple(links)
-        self._joined: dict[str, list[str]] = {switch.name: [] for switch in self._switches}
-        for link in links:
-            self._joined[link.a[0]].append(link.b[0])
-            self._joined[link.b[0]].append(link.a[0])
+        self._links = tuple(links)
         self._found: dict[str, Mapping[Address, str]] = {}
-        self._next_hops = NextHops(self._hosts, links)
+        self._next_hops = NextHops(self._hosts, self._links)
+        self._subnets: dict[str, IPv4Network] = {
+            host.name: subnet for host in self._hosts if (subnet := host.subnet) is not None
+        }
 
     def of(self, node: str) -> Mapping[Address, str]:
-        """Return a node's routes as a mapping from destination address to outgoing interface.
+        """Return a node's host routes as a mapping from destination address to outgoing interface.
 
-        The default route is omitted. Interfaces are identified by their names in the plan.
+        Host routes take precedence over the routes to the node's subnets and over the default route.
+        Interfaces are identified by their names in the plan.
         """
         if node not in self._found:
             self._found[node] = dict(self._routes(node))
@@ -113,8 +122,25 @@ class Routes:
 
         ``host`` is any interface of that node.
         """
-        node = host.node or host.name
-        return self.of(node).get(address, node)
+        node = host.owner
+        return self.of(node).get(address) or self._connected(self._interfaces[node], address) or node
+
+    def lacks_gateway(self, host: PlanHost, target: PlanHost) -> bool:
+        """Return whether a node's IPv4 packets to ``target`` need a router that does not exist.
+
+        This applies even if both hosts are attached to the same switch.
+        """
+        own = self._interfaces[host.owner]
+        if not (own[0].prefix_length and target.prefix_length) or target.owner == host.owner:
+            return False
+        if target.address in self.of(host.owner) or self._connected(own, target.address):
+            return False
+        if self._next_hops.over(own[0].switch, target.switch) is not None:
+            return False
+        return not any(
+            self._connected(router, own[0].address) and self._connected(router, target.address)
+            for router in self._routers
+        )
 
     def answers(self, host: PlanHost, source: Address) -> bool:
         """Return whether a packet from ``source`` passes the strict reverse path check at ``host``.
@@ -126,19 +152,49 @@ class Routes:
             return True
         return self.interface(host, source) == host.name
 
+    @cached_property
+    def _interfaces(self) -> dict[str, list[PlanHost]]:
+        found: dict[str, list[PlanHost]] = {}
+        for host in self._hosts:
+            found.setdefault(host.owner, []).append(host)
+        return found
+
+    @cached_property
+    def _routers(self) -> list[list[PlanHost]]:
+        return [interfaces for interfaces in self._interfaces.values() if interfaces[0].forwards]
+
+    @cached_property
+    def _network_of(self) -> dict[str, str]:
+        return _networks((switch.name for switch in self._switches), self._links)
+
+    @cached_property
+    def _in_own_subnet(self) -> frozenset[Address]:
+        return frozenset(host.address for host in self._hosts if host.prefix_length)
+
+    def _connected(self, own: Iterable[PlanHost], address: Address) -> str:
+        """Return the interface whose subnet is the longest match for an address, or an empty string."""
+        matching = (host for host in own if host.prefix_length and address in self._subnets[host.name])
+        best = max(matching, key=lambda host: host.prefix_length, default=None)
+        return "" if best is None else best.name
+
     def _routes(self, node: str) -> Iterator[tuple[Address, str]]:
-        own = [host for host in self._hosts if node in (host.node, host.name)]
+        own = self._interfaces[node]
         if len(own) == 1:
             return
         known: set[Address] = set()
+        if self._subnets and not own[0].forwards:
+            known.update(address for address in self._in_own_subnet if self._connected(own, address))
         for host in own:
-            network = breadth_first_search(host.switch, lambda switch: self._joined[switch])
+            network = self._network_of[host.switch]
+            siblings = [other for other in own if self._network_of[other.switch] == network]
             for address in self._addresses(network):
-                if address not in known:
+                needs_router = host.prefix_length and address in self._in_own_subnet and not host.forwards
+                if address not in known and not needs_router:
                     known.add(address)
-                    if host.node:
-                        yield address, host.name
-        if own and own[0].forwards:
+                    interface = self._connected(siblings, address) or host.name
+                    if interface != node or self._subnets:
+                        yield address, interface
+        if own[0].forwards:
             yield from self._behind_routers(own, known)
 
     def _behind_routers(self, own: Sequence[PlanHost], known: set[Address]) -> Iterator[tuple[Address, str]]:
@@ -149,7 +205,7 @@ class Routes:
             # The path from one of the router's own networks may lead through the router itself, which then
             # gives the egress interface.
             by = next((way[1] for _, way in ways if way[0] in own), ways[0][0] if ways else None)
-            if by is not None and by.node:
+            if by is not None and (by.node or self._subnets):
                 addresses = (host.address, host.address6)
                 yield from (
                     (address, by.name)
@@ -157,11 +213,11 @@ class Routes:
                     if address is not None and address not in known
                 )
 
-    def _addresses(self, network: Mapping[str, str]) -> Iterator[Address]:
+    def _addresses(self, network: str) -> Iterator[Address]:
         for host in self._hosts:
-            if host.switch in network:
+            if self._network_of[host.switch] == network:
                 yield from (address for address in (host.address, host.address6) if address is not None)
         for switch in self._switches:
-            if switch.name in network:
+            if self._network_of[switch.name] == network:
                 yield switch.address
                 yield from (querier.address for querier in switch.querier_ready.values())

@@ -11,6 +11,7 @@ from multicast_harness.plan.resolve import addresses
 from multicast_harness.plan.resolve.addresses import AddressPlan
 from multicast_harness.plan.resolve.device_names import domain_name
 from multicast_harness.plan.resolve.names import ErrorCollector, Loc, Names
+from multicast_harness.plan.topology._subnets import find_subnets, longest_match, with_prefix_length
 from multicast_harness.plan.topology.interfaces import list_node_interfaces
 from multicast_harness.plan.topology.routers import list_router_interfaces
 from multicast_harness.plan.topology.vlans import written_address
@@ -47,6 +48,8 @@ class Device:
 
     The name is set only for a node's additional interfaces. See ``NodeInterface``.
     """
+    prefix_length: int = 0
+    """The prefix length of the device's own subnet, or 0 if the device is in ``network.subnet``."""
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -78,6 +81,7 @@ def number_devices(
         nodes=_nodes(network, names, room),
         routers=_routers(network, room),
     )
+    found = _with_subnets(found, mistakes)
     if room.fits:
         if used is not None:
             found = _with_free_addresses(found, room, used)
@@ -95,6 +99,28 @@ def number_devices(
             f"routers {room.routers}, switches {room.switches}{each_vlan}",
         )
     return found
+
+
+def _with_subnets(found: NumberedDevices, mistakes: ErrorCollector) -> NumberedDevices:
+    """Add a prefix length to each device that is in a subnet other than ``network.subnet``."""
+    nodes = [(device, entry.address) for device, entry in found.nodes]
+    subnets = find_subnets([*nodes, *((device, entry.address) for device, entry in found.routers)], mistakes)
+    if not subnets:
+        return found
+
+    def placed(device: Device, switch: Switch) -> Device:
+        subnet = longest_match(subnets, device.address) if _has_address(switch, device.vlan) else None
+        return device if subnet is None else replace(device, prefix_length=subnet.prefixlen)
+
+    return NumberedDevices(
+        switches=tuple((placed(device, entry), entry) for device, entry in found.switches),
+        nodes=tuple(
+            (with_prefix_length(device, entry.address, subnets), entry) for device, entry in found.nodes
+        ),
+        routers=tuple(
+            (with_prefix_length(device, entry.address, subnets), entry) for device, entry in found.routers
+        ),
+    )
 
 
 def _with_free_addresses(found: NumberedDevices, room: AddressPlan, used: Collection[str]) -> NumberedDevices:
@@ -189,7 +215,7 @@ def _routers(network: Network, room: AddressPlan) -> tuple[tuple[Device, Router]
                 number=number,
                 loc=interface.loc,
                 mac=addresses.router_mac(number),
-                address=interface.entry.address or room.router(number),
+                address=IPv4Address(int(interface.entry.address or room.router(number))),
                 mtu=interface.entry.mtu or network.mtu,
                 interface=interface.interface,
                 node=interface.node,
@@ -203,7 +229,7 @@ def _routers(network: Network, room: AddressPlan) -> tuple[tuple[Device, Router]
 def _check_addresses(
     devices: Iterable[Device], room: AddressPlan, anywhere: set[str], mistakes: ErrorCollector
 ) -> None:
-    """Check that the devices' IP addresses are unique and inside the subnet.
+    """Check that the devices' IP addresses are unique and inside their subnets.
 
     The devices named in ``anywhere`` may have addresses outside the subnet.
     """
@@ -212,8 +238,11 @@ def _check_addresses(
         vlan = () if device.vlan is None else ("vlans", str(device.vlan))
         loc = (*device.loc, *vlan, "address")
         is_elsewhere = device.name in anywhere and room.is_in_other_subnet(device.address)
-        if not is_elsewhere and not room.usable(device.address):
-            mistakes.add(loc, room.describe_invalid_address(device.name, device.address))
+        own = room
+        if device.prefix_length:
+            own = replace(room, subnet=IPv4Network((device.address, device.prefix_length), strict=False))
+        if not is_elsewhere and not own.usable(device.address):
+            mistakes.add(loc, own.describe_invalid_address(device.name, device.address))
         elif device.address in holders:
             mistakes.add(
                 loc, f"{holders[device.address]} and {device.name} have the same address, {device.address}"

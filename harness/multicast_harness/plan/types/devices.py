@@ -6,7 +6,7 @@ import shlex
 from collections.abc import Iterable
 from dataclasses import dataclass
 from enum import Enum
-from ipaddress import IPv4Address, IPv6Address
+from ipaddress import IPv4Address, IPv4Network, IPv6Address
 
 from multicast_harness.net.protocols.dialect import Dialect, solicited_node
 from multicast_harness.net.protocols.host_config import HostConfig
@@ -196,6 +196,18 @@ class PlanHost:
 
     forwards: bool = False
     """Whether this host is an interface of a router that forwards unicast traffic between its interfaces."""
+    prefix_length: int = optional(0)
+    """The prefix length of the interface's own subnet, or 0 if it is in the plan's common subnet."""
+
+    @property
+    def subnet(self) -> IPv4Network | None:
+        """The interface's own subnet, or None if the interface is in the plan's common subnet."""
+        return IPv4Network((self.address, self.prefix_length), strict=False) if self.prefix_length else None
+
+    @property
+    def owner(self) -> str:
+        """The name of the node or router that has this interface."""
+        return self.node or self.name
 
     @property
     def own_groups(self) -> tuple[IPv6Address, ...]:

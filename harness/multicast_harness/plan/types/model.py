@@ -12,11 +12,13 @@ from __future__ import annotations
 from collections.abc import Iterator
 from dataclasses import dataclass
 from functools import cached_property
+from ipaddress import IPv4Interface
 from pathlib import Path
 from typing import TYPE_CHECKING
 
 from multicast_harness.assumptions import Assumption
 from multicast_harness.errors import Problem
+from multicast_harness.net.wire.membership import Address
 from multicast_harness.plan.types._conditional import ConditionalAssumption
 from multicast_harness.plan.types._disconnections import Disconnection
 from multicast_harness.plan.types._optional import optional
@@ -211,6 +213,18 @@ class Plan:
         """Return a host by name. Raises KeyError if it does not exist."""
         return self._hosts[name]
 
+    def host_with(self, address: Address) -> PlanHost | None:
+        """Return the interface that has an IPv4 or IPv6 address, or None if no host has the address."""
+        return self._by_address.get(address)
+
+    def interfaces_of(self, name: str) -> tuple[PlanHost, ...]:
+        """Return all interfaces of the node or router that has the named interface, the default one first."""
+        return self._interfaces[self._hosts[name].owner]
+
+    def address_of(self, host: PlanHost) -> IPv4Interface:
+        """Return the IPv4 address of an interface with its prefix length."""
+        return IPv4Interface((host.address, host.prefix_length or self.prefix_length))
+
     def switch(self, name: str) -> PlanSwitch:
         """Return a switch by name. Raises KeyError if it does not exist."""
         return self._switches[name]
@@ -242,6 +256,22 @@ class Plan:
     @cached_property
     def _hosts(self) -> dict[str, PlanHost]:
         return {host.name: host for host in self.hosts}
+
+    @cached_property
+    def _by_address(self) -> dict[Address, PlanHost]:
+        return {
+            address: host
+            for host in self.hosts
+            for address in (host.address, host.address6, host.link_local)
+            if address is not None
+        }
+
+    @cached_property
+    def _interfaces(self) -> dict[str, tuple[PlanHost, ...]]:
+        found: dict[str, tuple[PlanHost, ...]] = {}
+        for host in self.hosts:
+            found[host.owner] = (*found.get(host.owner, ()), host)
+        return found
 
     @cached_property
     def _switches(self) -> dict[str, PlanSwitch]:

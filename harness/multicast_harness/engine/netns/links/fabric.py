@@ -35,6 +35,7 @@ _LACP_TICK_S = 0.1
 _SPARE_FDS = 64
 _NET_SETTINGS = Path("/proc/sys/net")
 _IPV4_SETTINGS = _NET_SETTINGS / "ipv4/conf"
+_ABSENT_GATEWAY = IPv4Address("169.254.0.1")
 _QUEUE_LENGTH = 1000
 """The kernel's default transmit queue length for a veth interface.
 
@@ -346,7 +347,7 @@ class Fabric:
             # Add the addresses after the link is up. Otherwise the kernel loses its source filters if there
             # is no carrier.
             batch += () if spec.inet6 is None else host_ipv6.addresses(spec.index, spec.inet6)
-            batch += [messages.route(spec.index, address) for address in spec.routes]
+            batch += _routes(spec)
         self._host_request(host, batch)
         self._wiring.carrier_follows(host, INTERFACE, up=up)
 
@@ -391,16 +392,24 @@ def _configure(host: HostSpec) -> None:
         ipv6=host.ipv6 if host.mtu >= ipv6.MIN_MTU else None,
     )
     inet6 = () if host.inet6 is None else host_ipv6.addresses(host.index, host.inet6)
-    prefix_length = host.address.max_prefixlen if host.node else host.prefix_length
     batch: tuple[bytes | bytearray, ...] = (
         messages.host_settings(host.index, settings),
-        messages.address(host.index, IPv4Interface((host.address, prefix_length))),
+        messages.address(host.index, IPv4Interface((host.address, host.prefix_length))),
         *inet6,
         messages.link_up(host.index),
-        *(messages.route(host.index, address) for address in host.routes),
+        *_routes(host),
     )
     with NetlinkSocket() as socket:
         socket.request(batch, f"configure {host.interface} of {host.name}")
+
+
+def _routes(host: HostSpec) -> list[bytes]:
+    """Return the messages that add an interface's routes. The interface must be up."""
+    return [
+        *(messages.route(host.index, address) for address in host.routes),
+        *(messages.route(host.index, address, gateway=_ABSENT_GATEWAY) for address in host.unreachable),
+        *((messages.default_route(host.index),) if host.default_route else ()),
+    ]
 
 
 def _forward(host: HostSpec) -> None:

@@ -45,6 +45,7 @@ _ADDR_GEN_MODE_NONE = 1
 _RT_TABLE_MAIN = 254
 _RTPROT_STATIC = 4
 _RTN_UNICAST = 1
+_RTNH_F_ONLINK = 4
 _RT_SCOPE_UNIVERSE, _RT_SCOPE_LINK = 0, 253
 """The route scopes from linux/rtnetlink.h. A directly connected address has link scope."""
 _U32 = struct.Struct("=I")
@@ -397,17 +398,29 @@ def neighbour(index: int, ip: Address, mac: str) -> bytes:
     return encode(message, RTM_NEWNEIGH, _CHANGE | NLM_F_CREATE)
 
 
-def route(index: int, to: Address) -> bytes:
-    """Return the message that adds or replaces a host route through an interface."""
+def route(index: int, to: Address, *, gateway: IPv4Address | None = None) -> bytes:
+    """Return the message that adds or replaces a host route through an interface.
+
+    The unspecified address gives the default route. A gateway need not be in the interface's subnet.
+    """
     message = rtmsg()
     message["family"] = socket.AF_INET if to.version == 4 else socket.AF_INET6
-    message["dst_len"] = to.max_prefixlen
+    message["dst_len"] = 0 if to.is_unspecified else to.max_prefixlen
     message["table"] = _RT_TABLE_MAIN
     message["proto"] = _RTPROT_STATIC
-    message["scope"] = _RT_SCOPE_LINK if to.version == 4 else _RT_SCOPE_UNIVERSE
+    message["scope"] = _RT_SCOPE_LINK if to.version == 4 and gateway is None else _RT_SCOPE_UNIVERSE
     message["type"] = _RTN_UNICAST
     message["attrs"] = [("RTA_DST", str(to)), ("RTA_OIF", index)]
+    if gateway is not None:
+        message["flags"] = _RTNH_F_ONLINK
+        message["attrs"].append(("RTA_GATEWAY", str(gateway)))
     return encode(message, RTM_NEWROUTE, _CHANGE | NLM_F_CREATE | NLM_F_REPLACE)
+
+
+@cache
+def default_route(index: int) -> bytes:
+    """Return the message that adds an IPv4 default route through an interface. The message is cached."""
+    return route(index, IPv4Address(0))
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)

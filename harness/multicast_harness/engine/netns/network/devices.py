@@ -228,7 +228,9 @@ class Devices:
             with self.enter_host(name):
                 if bonded:
                     version = mld_version(self._plan, host)
-                    self._bonded[name] = FailoverReporter(host, self._plan.prefix_length, version)
+                    self._bonded[name] = FailoverReporter(
+                        host, host.prefix_length or self._plan.prefix_length, version
+                    )
                 for dialect in host.querier:
                     self._queriers[dialect, name] = RouterQuerier(
                         host, self._loop, self._clock, self._emit, dialect=dialect
@@ -621,9 +623,11 @@ class Devices:
         out of captures.
         """
         for tool in self._plan.tools:
-            for name in names:
-                if tool.unicasts and name in tool.parties:
-                    self._set_neighbours_of_tool(name, tool)
+            parties = self._addresses_of(tool) if tool.unicasts else []
+            owners = {party.owner for _, party in parties}
+            for owner in dict.fromkeys(self._plan.host(name).owner for name in names):
+                if owner in owners:
+                    self._add_neighbours(owner, [entry for entry in parties if entry[1].owner != owner])
         for stream in self._plan.streams:
             if stream.cast is Cast.MULTICAST:
                 continue
@@ -639,15 +643,16 @@ class Devices:
         """Yield every unicast destination that a router may have to forward to."""
         for tool in self._plan.tools:
             if tool.unicasts:
-                yield from ((address_of(party, tool), party) for party in map(self._plan.host, tool.parties))
+                yield from self._addresses_of(tool)
         for stream in self._plan.streams:
             if stream.cast is Cast.UNICAST:
                 receivers = map(self._plan.host, stream.receivers)
                 yield from ((receiver.unicast_for(stream.group), receiver) for receiver in receivers)
 
-    def _set_neighbours_of_tool(self, name: str, tool: PlanTool) -> None:
-        others = (self._plan.host(other) for other in tool.parties if other != name)
-        self._add_neighbours(name, [(address_of(other, tool), other) for other in others])
+    def _addresses_of(self, tool: PlanTool) -> list[tuple[Address, PlanHost]]:
+        """Return the address of every interface of the nodes that run a tool, paired with the interface."""
+        interfaces = (interface for party in tool.parties for interface in self._plan.interfaces_of(party))
+        return [(address_of(interface, tool), interface) for interface in interfaces]
 
     def _add_neighbours(self, name: str, neighbours: list[tuple[Address, PlanHost]]) -> None:
         """Add permanent neighbour entries to a host.

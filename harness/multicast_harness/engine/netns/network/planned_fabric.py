@@ -16,7 +16,7 @@ from multicast_harness.engine.netns.network._real_devices import RealDevices
 from multicast_harness.net.protocols.dialect import Dialect
 from multicast_harness.plan.settings.hosts import UNSOLICITED_V2_S, UNSOLICITED_V3_S
 from multicast_harness.plan.topology.next_hops import Routes
-from multicast_harness.plan.types.model import Plan, PlanHost, PlanLink, PlanSwitch
+from multicast_harness.plan.types.model import PeerKind, Plan, PlanHost, PlanLink, PlanSwitch
 from multicast_harness.scenario.profiles import DataPlane
 
 
@@ -50,11 +50,12 @@ def _switch_spec(switch: PlanSwitch, plan: Plan) -> SwitchSpec:
 def _host_spec(host: PlanHost, plan: Plan, routes: Routes, members: int) -> HostSpec:
     others = [other.name for other in plan.hosts if host.node and other.node == host.node]
     port = next(port for port in plan.switch(host.switch).ports if port.name == host.port)
+    candidates = plan.hosts if host.prefix_length and not host.node else ()
     return HostSpec(
         name=host.name,
         mac=host.mac,
         address=host.address,
-        prefix_length=plan.prefix_length,
+        prefix_length=_prefix_length(host, plan),
         ipv6=plan.ipv6,
         switch=host.switch,
         port=host.port,
@@ -70,12 +71,26 @@ def _host_spec(host: PlanHost, plan: Plan, routes: Routes, members: int) -> Host
         interface=host.interface,
         index=INTERFACE_INDEX - (others.index(host.name) + 1 if others else 0),
         node=host.node,
-        routes=tuple(to for to, by in routes.of(host.node).items() if by == host.name) if host.node else (),
+        routes=tuple(to for to, by in routes.of(host.owner).items() if by == host.name),
+        default_route=not host.node and host.kind is PeerKind.NODE,
+        unreachable=tuple(other.address for other in candidates if routes.lacks_gateway(host, other)),
         strict_reverse_path=host.strict_reverse_path,
         forwards=host.forwards,
         bridged=any(host.name in vxlan.on_port for vxlan in plan.vxlans),
         members=members,
     )
+
+
+def _prefix_length(host: PlanHost, plan: Plan) -> int:
+    """Return the prefix length with which an interface is configured.
+
+    An additional interface gets a /32 if an earlier interface has the same subnet. The kernel would otherwise
+    choose between the two routes by the order in which the interfaces last came up.
+    """
+    if not host.node:
+        return host.prefix_length or plan.prefix_length
+    first = next(other for other in plan.interfaces_of(host.name) if other.subnet == host.subnet)
+    return host.prefix_length if host.prefix_length and first is host else host.address.max_prefixlen
 
 
 def _inet6(host: PlanHost, plan: Plan) -> HostIPv6 | None:

@@ -75,6 +75,11 @@ class SocketSpec:
     group_beginning: bytes = b""
     buffer: int | None = None
     """The send and receive buffer size in bytes, or None for the system default."""
+    others: tuple[SocketSpec, ...] = ()
+    """Additional unicast sockets, which may be bound to any address of the node.
+
+    They are numbered from 1 in ``Transmit.socket`` and ``IncomingDatagram.socket``. The main socket is 0.
+    """
 
 
 @dataclass(slots=True, kw_only=True, unsafe_hash=True)
@@ -90,15 +95,20 @@ class IncomingDatagram:
     by_group: bool
     hops: int | None = None
     to: Address | None = None
+    socket: int = 0
 
 
 @dataclass(slots=True, kw_only=True, unsafe_hash=True)
 class Transmit:
-    """Send a datagram from the main socket. If ``source`` is None, the kernel picks the source address."""
+    """Send a datagram from the main socket, or from the additional socket with the number ``socket``.
+
+    If ``source`` is None, the kernel picks the source address.
+    """
 
     payload: bytes
     to: Endpoint
     source: Address | None = None
+    socket: int = 0
 
 
 class Event:
