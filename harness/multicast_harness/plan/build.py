@@ -32,6 +32,7 @@ from multicast_harness.plan.topology.vxlans import (
     with_vxlan_titles,
     with_vxlans,
 )
+from multicast_harness.plan.types._outages import find_outages
 from multicast_harness.plan.types.model import Action, Plan
 from multicast_harness.plan.workloads.shared_sockets import check_ports
 from multicast_harness.plan.workloads.tool_runs import ended_by_s, finish_tools, plan_tools
@@ -95,6 +96,7 @@ def build(variant: LoadedVariant, *, ipv6: bool = False, origin: LoadedVariant |
     check_steps(actions, vxlans, mistakes)
     check_ports(network.hosts, drafts.all, tools_found, timeline.joiners, mistakes)
     expectations = Expectations(variant, names, network, moments, mistakes)
+    expectations.outages = find_outages(actions)
     duration_s = _duration_s(variant, drafts, actions, expectations, mistakes)
     streams = finish(drafts.all, duration_s, frozenset(timeline.leavers), names)
     tools = finish_tools(drafts.tools, duration_s)

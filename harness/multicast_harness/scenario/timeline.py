@@ -51,6 +51,11 @@ ACTIONS = (
     "restart_switch",
     "restart_node",
     "forge",
+    "shutdown",
+    "crash",
+    "boot",
+    "power_off",
+    "power_on",
 )
 
 
@@ -111,6 +116,19 @@ class Step(Strict):
             "Make a node send a query, report or leave message that its network stack would never send."
         ),
     )
+    shutdown: DeviceName | None = Field(
+        None, description="Shut a host down cleanly: its programs exit, and its links go down 2 s later."
+    )
+    crash: DeviceName | None = Field(
+        None, description="Stop a host without warning: its programs are killed, and its links go down."
+    )
+    boot: DeviceName | None = Field(
+        None, description="Start a host after a shutdown or a crash. Its cluster software starts afresh."
+    )
+    power_off: SwitchName | None = Field(
+        None, description="Switch a switch off, which takes all of its links down."
+    )
+    power_on: SwitchName | None = Field(None, description="Switch a switch on again, with empty tables.")
 
     @property
     def action(self) -> str:

@@ -1,21 +1,31 @@
 """The members of each cluster node's corosync ring over time.
 
 As in corosync's own tools, a node that has lost its ring continues to list the old members until a new ring
-is formed.
+is formed. A node that has been shut down or has crashed is in no ring.
 """
 
 from __future__ import annotations
 
 from bisect import bisect_right
-from collections.abc import Iterable
+from collections.abc import Iterable, Iterator
+from dataclasses import replace
 
-from multicast_harness.analysis.observations.model import ClusterFormed, ClusterLost, ToolRecord
+from multicast_harness.analysis.observations.model import (
+    ClusterFormed,
+    ClusterLost,
+    ToolRecord,
+    ToolReplies,
+    ToolRequests,
+)
+from multicast_harness.plan.types._outages import find_outages, is_running
+from multicast_harness.plan.types.model import Plan
 
 
 class ClusterLog:
     """The corosync ring membership history of every cluster in a run."""
 
-    def __init__(self, records: Iterable[ToolRecord]) -> None:
+    def __init__(self, records: Iterable[ToolRecord], plan: Plan | None = None) -> None:
+        self._outages = {} if plan is None else find_outages(plan.actions)
         self._rings: dict[tuple[int, str], list[ClusterFormed]] = {}
         self.records = tuple(record for record in records if isinstance(record, ClusterFormed | ClusterLost))
         """The ring formation and ring loss records of all cluster nodes, in their original order."""
@@ -23,14 +33,23 @@ class ClusterLog:
             if isinstance(record, ClusterFormed):
                 self._rings.setdefault((record.tool, record.host), []).append(record)
 
+    def is_running(self, node: str, at_s: float) -> bool:
+        """Return whether a node is on at ``at_s``."""
+        return is_running(self._outages, node, at_s)
+
+    def _survives(self, record: ToolRecord, at_s: float) -> bool:
+        """Return whether the state in a record still applies at ``at_s``, with no outage in between."""
+        outages = self._outages.get(record.host, ())
+        return not any(outage.from_s <= at_s and record.at_s < outage.until_s for outage in outages)
+
     def members(self, cluster: int, node: str, at_s: float) -> tuple[str, ...]:
         """Return the members of a node's corosync ring at ``at_s``, including the node itself.
 
-        The result is empty until the node has joined its first ring.
+        The result is empty while the node is off, and until it has joined its first ring after starting.
         """
         rings = self._rings.get((cluster, node), ())
         index = bisect_right(rings, at_s, key=lambda ring: ring.at_s)
-        return rings[index - 1].members if index else ()
+        return rings[index - 1].members if index and self._survives(rings[index - 1], at_s) else ()
 
     def together_s(self, cluster: int, node: str, other: str) -> float:
         """Return the time at which ``other`` first became a member of the corosync ring of ``node``.
@@ -44,3 +63,30 @@ class ClusterLog:
         """Return the times in (from_s, until_s] at which a node joined a new ring."""
         rings = self._rings.get((cluster, node), ())
         return tuple(ring.at_s for ring in rings if from_s < ring.at_s <= until_s)
+
+
+def continue_numbers(records: Iterable[ToolRecord], plan: Plan) -> Iterator[ToolRecord]:
+    """Yield the records, with the messages of each booted node numbered as if it had never stopped.
+
+    A node numbers its messages from 1 after each boot, but a message's number determines its scheduled time.
+    """
+    outages = find_outages(plan.actions)
+    if not outages:
+        yield from records
+        return
+    tools = {tool.number: tool for tool in plan.tools}
+
+    def skipped(record: ToolRecord, sender: str) -> int:
+        tool = tools[record.tool]
+        boots = [outage.until_s for outage in outages.get(sender, ()) if outage.until_s <= record.at_s]
+        if not boots or tool.program != "corosync":
+            return 0
+        return max(0, round((boots[-1] - tool.start_of(sender)) / tool.period_s))
+
+    for record in records:
+        if isinstance(record, ToolRequests):
+            yield replace(record, first=record.first + skipped(record, record.host))
+        elif isinstance(record, ToolReplies):
+            yield replace(record, sequence=record.sequence + skipped(record, record.peer))
+        else:
+            yield record

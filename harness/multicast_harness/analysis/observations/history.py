@@ -10,7 +10,7 @@ from __future__ import annotations
 from collections.abc import Iterable
 from dataclasses import dataclass, field
 
-from multicast_harness.analysis.observations.cluster_log import ClusterLog
+from multicast_harness.analysis.observations.cluster_log import ClusterLog, continue_numbers
 from multicast_harness.analysis.observations.membership import MembershipLog
 from multicast_harness.analysis.observations.model import (
     VIRTUAL_TIME_BUFFER_S,
@@ -137,8 +137,8 @@ class History:
         """The latest timestamp in the records."""
         self._take_sent(sent)
         self.steps = tuple(steps)
-        self.tools = ToolLog(tools)
-        self.clusters = ClusterLog(tools)
+        self.tools = ToolLog(continue_numbers(tools, self.plan))
+        self.clusters = ClusterLog(tools, self.plan)
         self._take_tools()
         self.impairments = tuple(impairments)
         self.members = MembershipLog(self.plan, self._streams.values(), members, self.guard_s)

@@ -114,6 +114,7 @@ def _lacks(tool: PlanCorosync, version: str) -> str:
 
 COROSYNC = ToolKind(
     program=_program,
+    is_service=True,
     records={**COMMON, RingFormed: _formed, RingLost: _lost, RingLogged: _logged},
     installed=InstalledProgram(
         command_lines=_command_lines,

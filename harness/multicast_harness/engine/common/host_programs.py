@@ -6,7 +6,7 @@ This module performs no I/O. ``KINDS`` is the registry of tool kinds.
 from __future__ import annotations
 
 import random
-from collections.abc import Callable, Iterable, Mapping
+from collections.abc import Callable, Iterable, Iterator, Mapping
 from dataclasses import dataclass, field
 from enum import Enum
 from typing import Any, Protocol
@@ -15,6 +15,7 @@ from multicast_harness.engine.common.event_records import COMMON, RecordConverte
 from multicast_harness.ingest.outputs.probes.probe_lines import ProbeEvent
 from multicast_harness.net.protocols.probes.program import Event, Program
 from multicast_harness.net.wire.membership import Address
+from multicast_harness.plan.types._outages import find_outages
 from multicast_harness.plan.types.model import Plan, PlanHost
 from multicast_harness.plan.types.tools import PlanTool
 
@@ -50,7 +51,8 @@ class ScheduledProgram:
     """A probe program that runs on a host from ``start_s`` until it exits or is interrupted at ``stop_s``.
 
     An omping program has the client role although it also answers requests. A program with the listener role
-    exits by itself at ``stop_s``. The ``program`` object has not been started yet.
+    exits by itself at ``stop_s``. The ``program`` object has not been started yet. If ``killed`` is true,
+    the host crashes at ``stop_s``, so the program ends without sending or printing anything.
     """
 
     host: str
@@ -58,6 +60,27 @@ class ScheduledProgram:
     program: Program
     start_s: float
     stop_s: float
+    killed: bool = False
+
+
+KILLED = -9
+"""The exit status of a program whose host has crashed, as ``subprocess`` reports a SIGKILL."""
+
+
+def lives(plan: Plan, host: str, start_s: float, stop_s: float) -> Iterator[tuple[float, float, bool]]:
+    """Yield the periods between ``start_s`` and ``stop_s`` in which a host is running.
+
+    Each period has a start, an end and a flag that is true if the period ends in a crash.
+    """
+    for outage in find_outages(plan.actions).get(host, ()):
+        if outage.from_s >= stop_s:
+            break
+        if outage.from_s > start_s:
+            yield start_s, outage.from_s, not outage.clean
+        start_s = max(start_s, outage.until_s)
+        if start_s >= stop_s:
+            return
+    yield start_s, stop_s, False
 
 
 def _no_servers(plan: Plan, tool: PlanTool, installed: bool) -> Iterable[ScheduledProgram]:
@@ -105,7 +128,8 @@ class ToolKind:
     ``program`` is a function that takes the plan, the tool, a host and a random generator, and creates the
     built-in program for that host. ``servers`` is a function that returns the server programs that must run
     on other hosts. Its arguments are the plan, the tool, and a flag that selects the installed server
-    program. ``records`` holds the converters for events that map to exactly one run record.
+    program. ``records`` holds the converters for events that map to exactly one run record. If
+    ``is_service`` is true, the program starts again when its host boots.
     """
 
     program: Callable[[Plan, Any, PlanHost, random.Random], Program]
@@ -113,6 +137,7 @@ class ToolKind:
     servers: Callable[[Plan, Any, bool], Iterable[ScheduledProgram]] = _no_servers
     records: Mapping[type[Event], RecordConverter] = field(default_factory=lambda: COMMON)
     installed: InstalledProgram | None = None
+    is_service: bool = False
 
 
 def address_of(host: PlanHost, tool: PlanTool) -> Address:

@@ -7,10 +7,12 @@ they are given addresses. This module performs no I/O, and all randomness comes 
 from __future__ import annotations
 
 import random
+from dataclasses import replace
+from itertools import islice
 
 from multicast_harness.engine.common.corosync import COROSYNC
 from multicast_harness.engine.common.discovery import DISCOVERY
-from multicast_harness.engine.common.host_programs import InstalledProgram, ScheduledProgram, ToolKind
+from multicast_harness.engine.common.host_programs import InstalledProgram, ScheduledProgram, ToolKind, lives
 from multicast_harness.engine.common.mcfirst import MCFIRST
 from multicast_harness.engine.common.omping import OMPING
 from multicast_harness.engine.common.ssmping import SSMPING
@@ -52,19 +54,26 @@ def programs_of(
     """Create the programs for a probe tool: any server first, then one program per host in order.
 
     With ``installed``, the result describes the third-party programs, whose server handles both IP versions
-    in one process.
+    in one process. A program ends when its host stops, and a service has a new program after each boot.
     """
     kind = KINDS[type(tool)]
-    found = list(kind.servers(plan, tool, installed))
+    most = None if kind.is_service else 1
+    found = [
+        replace(server, start_s=start_s, stop_s=stop_s, killed=killed)
+        for server in kind.servers(plan, tool, installed)
+        for start_s, stop_s, killed in islice(lives(plan, server.host, server.start_s, server.stop_s), 1)
+    ]
     for name in tool.hosts:
         chance = random.Random(f"{chance_seed} {tool.number} {name}")  # noqa: S311  must be reproducible
-        found.append(
+        found.extend(
             ScheduledProgram(
                 host=name,
                 role=kind.role,
                 program=kind.program(plan, tool, plan.host(name), chance),
-                start_s=tool.start_of(name),
-                stop_s=tool.stop_s,
+                start_s=start_s,
+                stop_s=stop_s,
+                killed=killed,
             )
+            for start_s, stop_s, killed in islice(lives(plan, name, tool.start_of(name), tool.stop_s), most)
         )
     return tuple(found)

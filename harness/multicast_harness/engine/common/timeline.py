@@ -105,10 +105,21 @@ class Timeline:
             case ActionKind.REPORT_AGAIN:
                 network.report_again(action.target)
             case ActionKind.FORGE:
-                if action.forgery is not None:
-                    network.forge(action.target, action.forgery)
+                self._forge(action)
+            case (
+                ActionKind.SHUTDOWN
+                | ActionKind.CRASH
+                | ActionKind.BOOT
+                | ActionKind.POWER_OFF
+                | ActionKind.POWER_ON
+            ):
+                pass  # programs follow the plan's outages, and other actions change the network
             case _:
                 assert_never(action.kind)
+
+    def _forge(self, action: Action) -> None:
+        if action.forgery is not None:
+            self._network.forge(action.target, action.forgery)
 
     def _configure(self, action: Action) -> None:
         if action.target in self._askers:

@@ -10,7 +10,7 @@ from collections.abc import Iterable
 from functools import partial
 
 from multicast_harness.engine.common.base import Emit
-from multicast_harness.engine.common.host_programs import ProgramRole, ScheduledProgram
+from multicast_harness.engine.common.host_programs import KILLED, ProgramRole, ScheduledProgram
 from multicast_harness.engine.common.probe_programs import programs_of
 from multicast_harness.engine.common.probe_records import HostToolRecorder, ToolRecords
 from multicast_harness.engine.model.event_queue import EventQueue
@@ -105,8 +105,15 @@ class _Part:
             self._at_work.start()
 
     def interrupt(self) -> None:
-        """Interrupt the program as Ctrl-C would, if it is running."""
-        if self._at_work is not None and self._at_work.ended is None:
+        """Interrupt the program as Ctrl-C would, or kill it if its host crashes."""
+        if self._at_work is None or self._at_work.ended is not None:
+            return
+        if self.hosted.killed:
+            self._at_work.close()
+            self._at_work = None
+            self._moments.now()
+            self._account(ProgramExited(status=KILLED), self._moments.recorded_s)
+        else:
             self._at_work.interrupt()
 
     def end(self) -> None:

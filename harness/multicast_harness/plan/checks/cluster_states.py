@@ -5,6 +5,7 @@ from __future__ import annotations
 from multicast_harness.plan.checks.reader import Reader
 from multicast_harness.plan.checks.reports import bounds
 from multicast_harness.plan.resolve.names import Loc
+from multicast_harness.plan.types._outages import is_running
 from multicast_harness.plan.types.model import ExpectCluster, Origin
 from multicast_harness.plan.workloads.corosync import PlanCorosync
 from multicast_harness.scenario.expectations import ClusterState
@@ -40,10 +41,10 @@ class ClusterReader(Reader):
                 )
         members = None
         if isinstance(written.ring, dict):
-            members = tuple(self._members(tool, written.ring, (*loc, "ring")))
+            members = tuple(self._members(tool, written.ring, (*loc, "ring"), at_s))
         quorate = written.quorate
         if quorate is not None:
-            quorate = self._nodes(tool, quorate, (*loc, "quorate"))
+            quorate = self._nodes(tool, quorate, (*loc, "quorate"), at_s)
         if len(self.mistakes) > before:
             return None
         return ExpectCluster(
@@ -58,7 +59,7 @@ class ClusterReader(Reader):
         )
 
     def _members(
-        self, tool: PlanCorosync, written: dict[str, tuple[str, ...]], loc: Loc
+        self, tool: PlanCorosync, written: dict[str, tuple[str, ...]], loc: Loc, at_s: float
     ) -> list[tuple[str, tuple[str, ...]]]:
         """Return the ring members that each cluster node is expected to see.
 
@@ -66,13 +67,14 @@ class ClusterReader(Reader):
         """
         found = []
         for name, sees in written.items():
-            for node in self._nodes(tool, (name,), (*loc, name)):
-                others = self._nodes(tool, sees, (*loc, name))
+            for node in self._nodes(tool, (name,), (*loc, name), at_s):
+                others = self._nodes(tool, sees, (*loc, name), at_s)
                 found.append((node, tuple(host for host in tool.hosts if host == node or host in others)))
         return found
 
-    def _nodes(self, tool: PlanCorosync, written: tuple[str, ...], loc: Loc) -> tuple[str, ...]:
+    def _nodes(self, tool: PlanCorosync, written: tuple[str, ...], loc: Loc, at_s: float) -> tuple[str, ...]:
+        """Resolve a list of nodes. A group of nodes, such as "all", excludes the nodes that are off."""
         found = self.names.who(written, loc, self.mistakes, everyone=tool.hosts)
         if outsiders := [name for name in found if name not in tool.hosts]:
             self.mistakes.add(loc, f"the cluster {tool.name} does not include {', '.join(outsiders)}")
-        return found
+        return tuple(name for name in found if name in written or is_running(self.outages, name, at_s))

@@ -17,6 +17,7 @@ from multicast_harness.plan.checks.tables import TableReader
 from multicast_harness.plan.resolve.names import ErrorCollector, Loc, Names
 from multicast_harness.plan.resolve.times import TimeResolver
 from multicast_harness.plan.topology.network import PlannedNetwork
+from multicast_harness.plan.types._outages import Outages
 from multicast_harness.plan.types.model import (
     ROUNDING,
     UNBOUNDED,
@@ -79,6 +80,8 @@ class Expectations:
         self._network = network
         self._moments = moments
         self._mistakes = mistakes
+        self.outages: Outages = {}
+        """The periods in which hosts are off."""
 
     # --- duration -------------------------------------------------------------------------------------------
 
@@ -200,6 +203,7 @@ class Expectations:
                 moments=self._moments,
                 mistakes=self._mistakes,
                 streams=streams,
+                outages=self.outages,
                 speed=self._variant.scenario.speed,
                 duration_s=duration_s,
             )

@@ -2,11 +2,12 @@
 
 from __future__ import annotations
 
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 
 from multicast_harness.plan.resolve.names import ErrorCollector, Names
 from multicast_harness.plan.resolve.times import TimeResolver
 from multicast_harness.plan.topology.network import PlannedNetwork
+from multicast_harness.plan.types._outages import Outages
 from multicast_harness.plan.workloads.traffic import Streams
 
 
@@ -24,3 +25,4 @@ class Reader:
     streams: Streams
     speed: float
     duration_s: float
+    outages: Outages = field(default_factory=dict)

@@ -6,6 +6,7 @@ from collections.abc import Iterator, Sequence
 
 from multicast_harness.plan.resolve.device_names import chassis_of, owner_of
 from multicast_harness.plan.resolve.names import ErrorCollector, Loc, Names
+from multicast_harness.plan.steps._link_power import LinkPower
 from multicast_harness.plan.steps.changes import Change
 from multicast_harness.plan.steps.no_ops import NoOpDetector
 from multicast_harness.plan.topology.aggregates import Aggregates, Member
@@ -47,6 +48,7 @@ class LinkSteps:
         self._now_s = 0.0
         self._loops: set[tuple[Loc, tuple[str, ...]]] = set()
         self._up = {(link.a, link.b): link.up for link in network.links}
+        self._power = LinkPower(self._cables, network.aggregates, names.switches)
 
     def until(self, at_s: float) -> Iterator[tuple[float, Loc, Change]]:
         """Yield the changes in bonds' active member links that are due by ``at_s``.
@@ -143,25 +145,58 @@ class LinkSteps:
         """
         return self._impairments.relayed(self._cables)
 
-    def link(self, names: tuple[str, ...], loc: Loc, *, up: bool) -> Change | None:
+    def link(self, names: tuple[str, ...], loc: Loc, *, up: bool) -> tuple[Change, ...]:
         """Bring a link up or down."""
         lanes = self.cable(names, loc)
         if not lanes:
-            return None
+            return ()
         if (member := self._member(names)) is not None:
             return self._link_of_bond(member, loc, up=up)
         self._idle.cable(lanes, loc, up=up)
-        for lane in lanes:
-            self._switch_link(lane, loc, up=up)
+        return (self._set_lanes(lanes, loc, up=up, has_power=self._power.has_power(lanes[0])),)
+
+    def power(self, devices: Sequence[str], loc: Loc, *, on: bool) -> tuple[Change, ...]:
+        """Switch devices on or off, and return the changes to their links."""
+        self._power.switch(devices, on=on)
+        return self._follow_power(loc)
+
+    def stands_in_for(self, switch: str) -> tuple[str, ...]:
+        """Return the running switches whose bond members are simulated as ports of a switch that is off."""
+        return self._power.stands_in_for(switch)
+
+    def _follow_power(self, loc: Loc) -> tuple[Change, ...]:
+        changes = [
+            self._set_lanes(lanes, loc, up=up)
+            for lanes, up in self._power.update()
+            if any(map(self._idle.is_plugged, lanes))
+        ]
+        members = sorted(self._power.members(), key=lambda entry: not entry[1])
+        changes += (
+            self._set_member(member, loc, up=up)
+            for member, up in members
+            if self._aggregates.is_down(member) is up
+        )
+        return tuple(changes)
+
+    def _set_lanes(self, lanes: Sequence[Cable], loc: Loc, *, up: bool, has_power: bool = True) -> Change:
         kind = ActionKind.LINK_UP if up else ActionKind.LINK_DOWN
         text = f"link {describe_link(lanes, self._labels)} {'up' if up else 'down'}"
+        if not has_power:
+            return Change(kind=kind, text=f"{text} (one end has no power)")
+        lanes = [lane for lane in lanes if not up or self._idle.is_plugged(lane)]
+        for lane in lanes:
+            self._switch_link(lane, loc, up=up)
         active = [lane for lane in lanes if lane[0] not in self._network.wiring.inactive_ends]
         return Change(
             kind=kind, text=text if active else f"{text} (the port is inactive)", ends=_ends(active)
         )
 
-    def _link_of_bond(self, member: Member, loc: Loc, *, up: bool) -> Change | None:
+    def _link_of_bond(self, member: Member, loc: Loc, *, up: bool) -> tuple[Change, ...]:
         """Bring one member link of an aggregated bond up or down. The bond's logical switch port stays up."""
+        self._power.plug(member, up=up)
+        if self._power.affects(member.aggregate):
+            text = f"link {member.name} {'up' if up else 'down'} (one end has no power)"
+            return self._follow_power(loc) or (Change(kind=ActionKind.IMPAIR, text=text),)
         if not up and self._aggregates.is_last(member):
             first = member.aggregate.ends[0]
             host = member.aggregate.host
@@ -172,7 +207,10 @@ class LinkSteps:
                 f"this step would take down the last member link of {host}; to take down the whole bond, "
                 f"specify {host} instead",
             )
-            return None
+            return ()
+        return (self._set_member(member, loc, up=up),)
+
+    def _set_member(self, member: Member, loc: Loc, *, up: bool) -> Change:
         self._aggregates.set_link(member, up=up)
         impaired = self._impairments.set_link(member.aggregate.ends, member.cable, up=up)
         self._notify_bond(member, loc)

@@ -46,6 +46,18 @@ class NoOpDetector:
         """A warning for each step that has no effect."""
         return tuple((loc, text) for loc, text in self._found if loc not in self._effective)
 
+    def is_plugged(self, lane: Cable) -> bool:
+        """Return whether a link is enabled, regardless of whether its ends have power."""
+        return self._plugged.get(frozenset(lane), True)
+
+    def runs_querier(self, host: str, dialect: Dialect) -> bool | None:
+        """Return whether a host's querier is running, or None if the host has no querier."""
+        return self._runs.get((host, dialect)) if host in self._querying_hosts else None
+
+    @cached_property
+    def _querying_hosts(self) -> frozenset[str]:
+        return frozenset(host.name for host in self._network.hosts if host.querier)
+
     def querier(self, name: str, dialect: Dialect, loc: Loc, *, on: bool, switch: bool | None) -> None:
         """Record that a timeline step starts or stops a querier.
 

@@ -66,6 +66,18 @@ class SwitchSteps:
         changes = (self._querier(target, dialect, loc, on=on) for target in among)
         return tuple(change for change in changes if change is not None)
 
+    def turn(self, name: str, dialect: Dialect, loc: Loc, *, on: bool) -> Change | None:
+        """Start or stop the querier of a host or a broadcast domain.
+
+        Return None if the device has no such querier, or if the querier is already in that state.
+        """
+        configured = self._configured.get(name, NEITHER).get(dialect)
+        if configured is None:
+            runs = self._idle.runs_querier(name, dialect)
+        else:
+            runs = configured.behaviour.querier is not None
+        return None if runs is None or runs is on else self._querier(name, dialect, loc, on=on)
+
     def _querier(self, name: str, dialect: Dialect, loc: Loc, *, on: bool) -> Change | None:
         label, key = _QUERIERS[dialect]
         if any(host.name == name and dialect not in host.querier for host in self._network.hosts):

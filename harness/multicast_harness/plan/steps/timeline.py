@@ -10,6 +10,7 @@ from multicast_harness.net.protocols.dialect import Dialect
 from multicast_harness.plan.resolve.names import ErrorCollector, Loc, Names
 from multicast_harness.plan.resolve.times import TimeResolver
 from multicast_harness.plan.settings.firewall import PlanWarning
+from multicast_harness.plan.steps._power_steps import POWER_ACTIONS, PowerSteps, halting_steps
 from multicast_harness.plan.steps.bond_actions import bond_actions
 from multicast_harness.plan.steps.cable_steps import LinkSteps
 from multicast_harness.plan.steps.changes import Change
@@ -62,6 +63,7 @@ class Timeline:
         self._idle = NoOpDetector(network)
         self._switches = SwitchSteps(names, network, self._idle, mistakes)
         self._cables = LinkSteps(names, network, self._idle, mistakes)
+        self._power = PowerSteps(names, self._cables, self._switches, mistakes)
         self.leavers: set[tuple[str, int]] = set()
         """A (node, stream number) pair for every step in the timeline that leaves a group."""
         self.joiners: set[tuple[str, int]] = set()
@@ -84,7 +86,7 @@ class Timeline:
             if end_s is not None and last_s > end_s:
                 message = f"{seconds(last_s)} is after the end of the scenario ({seconds(end_s)})"
                 self._mistakes.add(("timeline", index, "at" if step.flap is None else "flap"), message)
-            timed.extend((moment_s, loc, part) for moment_s, part in parts)
+            timed.extend((moment_s, loc, part) for moment_s, part in (*parts, *halting_steps(step, at_s)))
         actions: list[Action] = []
         for at_s, loc, step in sorted(timed, key=lambda entry: entry[0]):
             if self._tree is not None:
@@ -160,7 +162,9 @@ class Timeline:
             case tuple() as names if step.repair is not None:
                 change = self._cables.repair(names, here)
             case tuple() as names:
-                change = self._cables.link(names, here, up=step.link_up is not None)
+                return self._cables.link(names, here, up=step.link_up is not None)
+            case str() as name if step.action in POWER_ACTIONS:
+                return self._power.changes(step, name, here)
             case str() as name:
                 return self._device(step, name, here)
             case never:

@@ -109,6 +109,10 @@ class Aggregates:
         """
         return next(iter(self._members.get(name, ())), None)
 
+    def is_down(self, member: Member) -> bool:
+        """Return whether a member link is down."""
+        return member.cable in self._states[member.aggregate.host].down
+
     def is_shared(self, name: str) -> bool:
         """Return whether a member link belongs to several link aggregates.
 

@@ -33,6 +33,11 @@ class ActionKind(Enum):
     FORGE = "forge"
     CHANGE_OVER = "change over"
     REPORT_AGAIN = "report again"
+    SHUTDOWN = "shutdown"
+    CRASH = "crash"
+    BOOT = "boot"
+    POWER_OFF = "power off"
+    POWER_ON = "power on"
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -70,6 +75,10 @@ class Action:
     - FORGE: the host ``target`` sends ``forgery``.
     - CHANGE_OVER: from now on, the bond ``target`` uses only the member links listed in ``ends``.
     - REPORT_AGAIN: the host ``target`` immediately reports all of its memberships.
+    - SHUTDOWN/CRASH/BOOT: the programs on the host ``target`` exit, are killed or start again.
+    - POWER_OFF/ON: the switch ``target`` loses or regains power.
+
+    Separate actions carry out the effects of the last five kinds on links, queriers and tables.
     """
 
     at_s: float

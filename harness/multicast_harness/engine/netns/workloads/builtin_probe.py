@@ -6,7 +6,7 @@ tool. This is recorded as a result and is not a lab failure.
 
 from __future__ import annotations
 
-from multicast_harness.engine.common.host_programs import ScheduledProgram
+from multicast_harness.engine.common.host_programs import KILLED, ScheduledProgram
 from multicast_harness.engine.common.probe_records import HostToolRecorder
 from multicast_harness.engine.netns.linux.sockets import overflows
 from multicast_harness.engine.netns.network.devices import Devices
@@ -54,11 +54,12 @@ class BuiltinProbe:
         self._overflows = 0
         self._asked = 0
         self._is_settled = False
+        self._has_failed = False
 
     @property
     def has_ended(self) -> bool:
         """Whether the program has exited."""
-        return self._account.has_ended
+        return self._has_failed or (self._driver is not None and self._driver.ended is not None)
 
     def open(self) -> None:
         """Open the sockets, so that datagrams from peers are not rejected before the program starts."""
@@ -96,6 +97,13 @@ class BuiltinProbe:
         if self._driver is not None and not self.has_ended:
             self._driver.interrupt()
 
+    def kill(self) -> None:
+        """End the program without letting it send or print anything."""
+        if self._driver is not None and not self.has_ended:
+            self._driver.close()
+            self._driver, self._has_failed = None, True
+            self._account(ProgramExited(status=KILLED), self._clock.now())
+
     def end(self) -> None:
         """Force the probe program to exit by interrupting it repeatedly.
 
@@ -126,6 +134,6 @@ class BuiltinProbe:
             self._driver.close()
 
     def _fail(self, error: OSError, message: str) -> None:
-        at_s = self._clock.now()
+        at_s, self._has_failed = self._clock.now(), True
         self._account(OutputLine(text=f"{message}: {error.strerror}", error=True), at_s)
         self._account(ProgramExited(status=_FAILED), at_s)

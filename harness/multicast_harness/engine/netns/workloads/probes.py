@@ -22,6 +22,7 @@ from multicast_harness.engine.netns.workloads.builtin_probe import BuiltinProbe
 from multicast_harness.engine.netns.workloads.installed_probe import EXIT_TIMEOUT_S, InstalledProbe
 from multicast_harness.engine.netns.workloads.installed_programs import command_line
 from multicast_harness.net.sockets.loop import Loop
+from multicast_harness.plan.types._outages import find_outages, is_running
 from multicast_harness.plan.types.model import Plan
 from multicast_harness.plan.types.tools import Made, PlanTool
 
@@ -96,8 +97,14 @@ class Probes:
             parts = [(hosted, part) for hosted, part in self._parts if hosted.start_s == start_s]
             parts.sort(key=lambda entry: order.index(entry[0].role))
             self._loop.call_at(self._clock.real(start_s), partial(self._begin, [part for _, part in parts]))
+        outages = find_outages(self._plan.actions)
         for hosted, part in self._in_stop_order():
-            if hosted.role is not ProgramRole.LISTENER and hosted.stop_s < self._plan.duration_s:
+            is_stopped = not is_running(outages, hosted.host, hosted.stop_s)
+            if hosted.killed:
+                self._loop.call_at(self._clock.real(hosted.stop_s), getattr(part, "kill", part.close))
+            elif is_stopped or (
+                hosted.role is not ProgramRole.LISTENER and hosted.stop_s < self._plan.duration_s
+            ):
                 self._loop.call_at(self._clock.real(hosted.stop_s), part.interrupt)
 
     def _in_stop_order(self) -> list[tuple[ScheduledProgram, Part]]:
