@@ -51,6 +51,16 @@ class Transport(Protocol):
         """
         ...
 
+    @property
+    def changes(self) -> int:
+        """A counter that rises whenever the transport changes which messages it sends or accepts, or how."""
+        ...
+
+    @property
+    def varies(self) -> bool:
+        """Whether an unchanged network may deliver one message to a node and lose the next."""
+        ...
+
     def start(self, now: float, effects: list[Effect]) -> None:
         """Start the transport."""
 
@@ -76,6 +86,8 @@ class UdpTransport:
 
     due_s = math.inf
     is_steady = True
+    changes = 0
+    varies = False
 
     def __init__(
         self, *, own: Address, nodes: tuple[Address, ...], group: Address | None, port: int, hops: int
