@@ -33,10 +33,13 @@ class Connections:
             return State.NEW
         return State.ESTABLISHED
 
-    def passed(self, direction: Direction, own: Endpoint, other: Endpoint) -> None:
-        """Update the table for a datagram that the host's firewall accepted."""
+    def passed(self, direction: Direction, own: Endpoint, other: Endpoint) -> bool:
+        """Update the table for a datagram that the firewall accepted, and return whether the table changed."""
         known = self._known.get((own, other))
         if known is None:
             self._known[own, other] = _Connection(direction)
-        elif known.began is not direction:
+        elif known.began is not direction and not known.answered:
             known.answered = True
+        else:
+            return False
+        return True

@@ -11,7 +11,7 @@ datagrams that were sent under the old state.
 
 from __future__ import annotations
 
-from collections.abc import Iterable
+from collections.abc import Callable, Iterable
 from dataclasses import dataclass, replace
 from functools import partial
 
@@ -89,6 +89,8 @@ class Flows:
         """A counter that is incremented whenever the forwarding state or the set of listeners may have
         changed.
         """
+        self.on_change: Callable[[], None] | None = None
+        """A callback that is invoked before each change that may affect unicast."""
         self._agenda = agenda
         self._switches = switches
         self._hosts = hosts
@@ -150,6 +152,8 @@ class Flows:
     def changing_all(self) -> None:
         """Record all pending deliveries before a network change that may affect any stream."""
         self.version += 1
+        if self.on_change is not None:
+            self.on_change()
         for flow in self._flows:
             self._catch_up(flow)
 

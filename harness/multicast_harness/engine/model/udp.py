@@ -13,6 +13,7 @@ from dataclasses import dataclass
 from ipaddress import IPv4Address
 from itertools import count, cycle
 
+from multicast_harness.engine.model._change_notices import ChangeNotices
 from multicast_harness.engine.model.cables import Datagram, DatagramType, StreamDatagram
 from multicast_harness.engine.model.connections import Connections
 from multicast_harness.engine.model.event_queue import EventQueue
@@ -75,6 +76,8 @@ class Udp:
         self.depart = agenda.depart
         self._hosts = hosts
         self._flows = flows
+        self._notices = ChangeNotices(agenda, flows)
+        flows.on_change = self._notices.announce
         self._open: dict[str, list[Sockets]] = {}
         self._ports = cycle(_EPHEMERAL_PORTS)
         numbers = [stream.number for stream in plan.streams]
@@ -110,6 +113,8 @@ class Udp:
         except OSError:
             opened.close()
             raise
+        if wanted.watches_network:
+            self._notices.watch(opened)
         return opened
 
     def _bind(self, name: str, wanted: SocketSpec, owner: Owner) -> Sockets:
@@ -122,12 +127,14 @@ class Udp:
         if any(collide(opened, other) for other in others):
             raise OSError(errno.EADDRINUSE, "Address already in use")
         others.append(opened)
+        self._notices.announce()
         self.something_changed()
         return opened
 
     def closed(self, sockets: Sockets) -> None:
         """Remove a program's closed sockets."""
         self._open[sockets.host.name].remove(sockets)
+        self._notices.announce()
         self.something_changed()
 
     def something_changed(self) -> None:
@@ -319,8 +326,8 @@ class Udp:
             passes = path.rulings[key] = host.firewall_accepts(
                 direction, path.kind_at(host.name), path.to.address, state
             )
-        if passes and state is not None:
-            connections.passed(direction, own, other)
+        if passes and state is not None and connections.passed(direction, own, other):
+            self._notices.announce()
         return passes
 
     # --- ICMP errors --------------------------------------------------------------------------------------

@@ -57,6 +57,9 @@ _IP_TTL, _IP_PKTINFO, _IP_RECVTTL = 2, 8, 12  # linux/in.h
 _IPV6_RECVPKTINFO, _IPV6_PKTINFO, _IPV6_RECVHOPLIMIT, _IPV6_HOPLIMIT = 49, 50, 51, 52  # linux/in6.h
 _HOPS_LEFT = ((socket.IPPROTO_IP, _IP_TTL), (socket.IPPROTO_IPV6, _IPV6_HOPLIMIT))
 _SO_MEMINFO = 55
+_MTU_DISCOVER = {4: (socket.IPPROTO_IP, 10), 6: (socket.IPPROTO_IPV6, 23)}  # linux/in.h, linux/in6.h
+_PMTUDISC_PROBE = 3
+"""The mode that forbids fragmentation and ignores the path MTU that the kernel has learned."""
 
 
 class Clock(Protocol):
@@ -150,6 +153,8 @@ class ProbeSockets:
         else:
             own.setsockopt(socket.IPPROTO_IPV6, socket.IPV6_UNICAST_HOPS, hops)
         send_groups_via(own, wanted.version, self._via, hops=wanted.hops, loop=wanted.loop)
+        if not wanted.fragments:
+            own.setsockopt(*_MTU_DISCOVER[wanted.version], _PMTUDISC_PROBE)
         if wanted.broadcast:
             own.setsockopt(socket.SOL_SOCKET, socket.SO_BROADCAST, 1)
         if wanted.local is None:

@@ -72,6 +72,12 @@ class KnetConfig:
     phase_s: float = 0.0
 
 
+def ping_timers(token_s: float, pong_count: int) -> tuple[float, float]:
+    """Return the ping interval and timeout that corosync derives from the token timeout, in seconds."""
+    token_ms = round(token_s * 1000)
+    return token_ms // (2 * pong_count) / 1000, token_ms // pong_count / 1000
+
+
 def smallest_data_mtu(crypto: Crypto) -> int:
     """Return the data MTU that applies until path MTU discovery has finished."""
     return crypto.data_mtu(_SMALLEST_UDP_PAYLOAD)

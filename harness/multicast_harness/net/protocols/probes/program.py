@@ -80,6 +80,10 @@ class SocketSpec:
 
     They are numbered from 1 in ``Transmit.socket`` and ``IncomingDatagram.socket``. The main socket is 0.
     """
+    fragments: bool = True
+    """Whether the kernel and routers may fragment datagrams. If not, the program must keep within the MTU."""
+    watches_network: bool = False
+    """Whether the program wants to receive ``NetworkChanged`` from a simulated network."""
 
 
 @dataclass(slots=True, kw_only=True, unsafe_hash=True)
@@ -96,6 +100,17 @@ class IncomingDatagram:
     hops: int | None = None
     to: Address | None = None
     socket: int = 0
+
+
+@dataclass(slots=True, kw_only=True, unsafe_hash=True)
+class NetworkChanged(IncomingDatagram):
+    """A notice from a simulated network that it may now treat unicast datagrams differently.
+
+    If ``is_repeatable``, equal datagrams are all lost or all delivered without delay until the next notice.
+    Real networks send no notices.
+    """
+
+    is_repeatable: bool
 
 
 @dataclass(slots=True, kw_only=True, unsafe_hash=True)
