@@ -8,7 +8,13 @@ from ipaddress import IPv4Address
 
 from multicast_harness.analysis.observations.model import ClusterLink, ClusterMtu
 from multicast_harness.engine.common.event_records import EventContext, RecordConverter
-from multicast_harness.net.protocols.knet.config import TICK_S, KnetConfig, LinkConfig, LinkPolicy, ping_timers
+from multicast_harness.net.protocols.knet.config import (
+    TICK_S,
+    KnetConfig,
+    LinkConfig,
+    LinkPolicy,
+    ping_timers,
+)
 from multicast_harness.net.protocols.knet.events import LinkChanged, MtuChanged
 from multicast_harness.net.protocols.knet.transport import KnetTransport
 from multicast_harness.net.protocols.probes.program import Event
@@ -22,7 +28,9 @@ from multicast_harness.scenario.cluster_config import model as configured
 _BROADCAST = IPv4Address("255.255.255.255")
 
 
-def create_transport(plan: Plan, tool: PlanCorosync, host: str, token_s: float, rng: random.Random) -> Transport:
+def create_transport(
+    plan: Plan, tool: PlanCorosync, host: str, token_s: float, rng: random.Random
+) -> Transport:
     """Create the transport for a node. ``tool`` and ``token_s`` are the settings that apply on that node."""
     own = tool.hosts.index(host)
     if tool.transport is not configured.Transport.KNET:
@@ -66,11 +74,16 @@ def _link(plan: Plan, tool: PlanCorosync, link: configured.KnetLink, own: int, t
 
 def _link_record(event: LinkChanged, when: EventContext) -> ClusterLink:
     peer = when.name(event.peer)
-    return ClusterLink(at_s=when.at_s, tool=when.tool, host=when.host, peer=peer, link=event.link, up=event.up)
+    return ClusterLink(
+        at_s=when.at_s, tool=when.tool, host=when.host, peer=peer, link=event.link, up=event.up
+    )
 
 
 def _mtu_record(event: MtuChanged, when: EventContext) -> ClusterMtu:
     return ClusterMtu(at_s=when.at_s, tool=when.tool, host=when.host, size=event.size)
 
 
-TRANSPORT_RECORDS: Mapping[type[Event], RecordConverter] = {LinkChanged: _link_record, MtuChanged: _mtu_record}
+TRANSPORT_RECORDS: Mapping[type[Event], RecordConverter] = {
+    LinkChanged: _link_record,
+    MtuChanged: _mtu_record,
+}

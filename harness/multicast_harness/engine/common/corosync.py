@@ -13,6 +13,7 @@ from pathlib import Path
 from typing import Any
 
 from multicast_harness.analysis.observations.model import ClusterFormed, ClusterLost
+from multicast_harness.engine.common._cluster_transport import TRANSPORT_RECORDS, create_transport
 from multicast_harness.engine.common.corosync_log import CorosyncLines, RingLogged, configuration
 from multicast_harness.engine.common.event_records import COMMON, EventContext
 from multicast_harness.engine.common.host_programs import InstalledProgram, ProgramRole, ToolKind, address_of
@@ -27,8 +28,8 @@ _NODE = Path(__file__).parents[1] / "netns" / "workloads" / "corosync_node.py"
 
 
 def _program(plan: Plan, tool: PlanCorosync, host: PlanHost, chance: random.Random) -> ClusterNode:
-    del chance
     tool = tool.on(host.name)
+    ring = _ring(tool.times, len(tool.hosts))
     return ClusterNode(
         ClusterNodeConfig(
             own=address_of(host, tool),
@@ -40,8 +41,9 @@ def _program(plan: Plan, tool: PlanCorosync, host: PlanHost, chance: random.Rand
             period_s=tool.message_s,
             size=tool.size,
             hop_s=tool.hop_s(plan.speed),
-            ring=_ring(tool.times, len(tool.hosts)),
-        )
+            ring=ring,
+        ),
+        create_transport(plan, tool, host.name, ring.token_s, chance),
     )
 
 
@@ -115,7 +117,7 @@ def _lacks(tool: PlanCorosync, version: str) -> str:
 COROSYNC = ToolKind(
     program=_program,
     is_service=True,
-    records={**COMMON, RingFormed: _formed, RingLost: _lost, RingLogged: _logged},
+    records={**COMMON, **TRANSPORT_RECORDS, RingFormed: _formed, RingLost: _lost, RingLogged: _logged},
     installed=InstalledProgram(
         command_lines=_command_lines,
         reader=CorosyncLines,

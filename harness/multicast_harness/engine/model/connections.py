@@ -34,7 +34,7 @@ class Connections:
         return State.ESTABLISHED
 
     def passed(self, direction: Direction, own: Endpoint, other: Endpoint) -> bool:
-        """Update the table for a datagram that the firewall accepted, and return whether the table changed."""
+        """Track a datagram that the firewall accepted, and return whether the table changed."""
         known = self._known.get((own, other))
         if known is None:
             self._known[own, other] = _Connection(direction)

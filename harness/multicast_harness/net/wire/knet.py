@@ -58,7 +58,7 @@ class Crypto:
         return length + padding + self.overhead
 
     def data_mtu(self, udp_payload: int) -> int:
-        """Return the number of data bytes that kronosnet puts in a UDP payload of at most the given length."""
+        """Return the number of data bytes that kronosnet puts in a UDP payload of the given length."""
         room = udp_payload - self.overhead
         if self.block:
             room -= room % self.block + 1
@@ -165,7 +165,12 @@ def _parse_body(kind: int, sender: int, body: bytes) -> Packet:
         link, sent_s, sequence, timed = _PING_FIELDS.unpack_from(body)
         is_reply = kind == _PONG
         return Ping(
-            sender=sender, link=link, sent_s=sent_s, sequence=sequence, is_reply=is_reply, is_timed=bool(timed)
+            sender=sender,
+            link=link,
+            sent_s=sent_s,
+            sequence=sequence,
+            is_reply=is_reply,
+            is_timed=bool(timed),
         )
     if kind in (_PROBE, _PROBE_REPLY):
         link, size = _PROBE_FIELDS.unpack_from(body)

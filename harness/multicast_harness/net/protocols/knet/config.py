@@ -17,6 +17,7 @@ PING_PRECISION = 2048
 PMTUD_INTERVAL_S = 30.0
 IP_AND_UDP = {4: 28, 6: 48}
 """The length of the IP and UDP headers for each IP version."""
+_LARGEST_PACKET = 65535
 _SMALLEST_UDP_PAYLOAD = 508
 """The minimum IPv4 MTU less the largest headers that kronosnet supports, those of IPv6 and SCTP."""
 
@@ -51,6 +52,11 @@ class LinkConfig:
     def headers(self) -> int:
         """The length of the IP and UDP headers on this link."""
         return IP_AND_UDP[self.addresses[0].version]
+
+    @property
+    def largest_udp_payload(self) -> int:
+        """The length of the largest UDP payload that the local interface sends without fragmentation."""
+        return min(self.interface_mtu, _LARGEST_PACKET) - self.headers
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)

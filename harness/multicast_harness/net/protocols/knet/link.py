@@ -128,5 +128,7 @@ class Link:
             self._pong_s = (self.ping_tick - self._period) * TICK_S
             precision = self.config.ping_precision
             added = min(omitted, precision - self._samples)
-            self._latency_s *= self._samples / (self._samples + added) * (1 - 1 / precision) ** (omitted - added)
+            self._latency_s *= (
+                self._samples / (self._samples + added) * (1 - 1 / precision) ** (omitted - added)
+            )
             self._samples += added

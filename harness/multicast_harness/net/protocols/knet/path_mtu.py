@@ -27,7 +27,6 @@ from multicast_harness.net.wire import knet
 _MAX_PROBES = 29
 """The number of probes after which a search fails. Kronosnet spends one more to learn the interface's MTU."""
 _MIN_PATIENCE, _MAX_PATIENCE = 2, 128
-_LARGEST_PACKET = 65535
 
 
 @dataclass(slots=True, kw_only=True)
@@ -60,7 +59,9 @@ class PathMtuDiscovery:
     ``on_validity`` is called after discovery has changed a link's ``has_valid_mtu``.
     """
 
-    def __init__(self, config: KnetConfig, links: Iterable[Link], on_validity: Callable[[Link], None]) -> None:
+    def __init__(
+        self, config: KnetConfig, links: Iterable[Link], on_validity: Callable[[Link], None]
+    ) -> None:
         self._config = config
         self._crypto = config.crypto
         self._smallest = smallest_data_mtu(config.crypto)
@@ -83,7 +84,7 @@ class PathMtuDiscovery:
 
     def full_data_mtu(self, link: Link) -> int:
         """Return the data MTU of a link whose whole path supports the MTU of the local interface."""
-        return self._crypto.data_mtu(min(link.config.interface_mtu, _LARGEST_PACKET) - link.config.headers)
+        return self._crypto.data_mtu(link.config.largest_udp_payload)
 
     def link_changed(self, link: Link, now: float) -> None:
         """Abandon the current round and start a new round at the next tick.
@@ -184,7 +185,7 @@ class PathMtuDiscovery:
             if self._config.fixed_mtu:
                 path.data_mtu = self._crypto.data_mtu(self._config.fixed_mtu - config.headers)
             elif link in self._unsettled and now - path.probed_s >= self._interval_s - ROUNDING_S:
-                size = min(config.interface_mtu, _LARGEST_PACKET)
+                size = config.largest_udp_payload + config.headers
                 ping = self._crypto.wire_length(knet.LARGEST_HEADER) + config.headers
                 self._search = _Search(link=link, good=ping, bad=size + 1, size=size)
                 self._send_probe(self._search, now, effects)

@@ -46,7 +46,7 @@ class Peer:
         self._seen, self._seen_before, self._fragments = set(), set(), {}
 
     def receive(self, data: Data) -> bytes | None:
-        """Return the message that a packet completes, or None if it is a duplicate or fragments are missing."""
+        """Return the message that a packet completes. Return None for duplicates and incomplete messages."""
         sequence = data.sequence
         if sequence in self._seen or sequence in self._seen_before:
             return None

@@ -11,7 +11,13 @@ from __future__ import annotations
 import math
 from dataclasses import replace
 
-from multicast_harness.net.protocols.knet.config import ROUNDING_S, TICK_S, KnetConfig, LinkPolicy, last_tick_until
+from multicast_harness.net.protocols.knet.config import (
+    ROUNDING_S,
+    TICK_S,
+    KnetConfig,
+    LinkPolicy,
+    last_tick_until,
+)
 from multicast_harness.net.protocols.knet.events import LinkChanged
 from multicast_harness.net.protocols.knet.link import Link
 from multicast_harness.net.protocols.knet.path_mtu import PathMtuDiscovery
@@ -41,7 +47,9 @@ class KnetTransport:
         self._config = config
         self._crypto = config.crypto
         self._peers = {
-            node: Peer(tuple(Link(link, node, socket) for socket, link in enumerate(config.links)), config.policy)
+            node: Peer(
+                tuple(Link(link, node, socket) for socket, link in enumerate(config.links)), config.policy
+            )
             for node in range(1, len(config.nodes) + 1)
             if node != config.own
         }
@@ -49,8 +57,10 @@ class KnetTransport:
         self._active = dict.fromkeys(self._links)
         """The links that are not idle, as an ordered set."""
         self._discovery = PathMtuDiscovery(config, self._links, self._select_links)
-        self._loopback = Endpoint(address=config.links[0].addresses[config.own - 1], port=config.links[0].port)
-        self._zero_s = math.inf
+        self._loopback = Endpoint(
+            address=config.links[0].addresses[config.own - 1], port=config.links[0].port
+        )
+        self._zero_s = 0.0
         """The time of tick 0 on the driver's clock. All other times are counted from it."""
         self._heartbeat_s = TICK_S
         self._sequence = 0
@@ -86,7 +96,11 @@ class KnetTransport:
     @property
     def varies(self) -> bool:
         """Whether consecutive messages to a peer use different links, some of which may lose them."""
-        return self._config.policy is LinkPolicy.ROUND_ROBIN and len(self._config.links) > 1 and not self.is_steady
+        return (
+            self._config.policy is LinkPolicy.ROUND_ROBIN
+            and len(self._config.links) > 1
+            and not self.is_steady
+        )
 
     def start(self, now: float, effects: list[Effect]) -> None:
         """Start the timers. All peers are unreachable until they have answered enough pings."""
@@ -114,7 +128,11 @@ class KnetTransport:
         if not links or len(payload) > size * _MAX_FRAGMENTS:
             return
         self._sequence = self._sequence % _MAX_SEQUENCE + 1
-        parts = [payload] if len(payload) <= size else [payload[at : at + size] for at in range(0, len(payload), size)]
+        parts = (
+            [payload]
+            if len(payload) <= size
+            else [payload[at : at + size] for at in range(0, len(payload), size)]
+        )
         for number, part in enumerate(parts, 1):
             data = knet.Data(
                 sender=self._config.own,
@@ -125,10 +143,10 @@ class KnetTransport:
                 fragment=number,
             )
             packet = knet.pack(data, self._crypto)
-            for link in links:
-                # A fixed MTU can exceed the interface's MTU, and the kernel then rejects the packet.
-                if not self._config.fixed_mtu or len(packet) + link.config.headers <= link.config.interface_mtu:
-                    effects.append(link.transmit(packet))
+            carriers = links
+            if self._config.fixed_mtu:  # it can exceed the interface's MTU, and the kernel does not fragment
+                carriers = [link for link in links if len(packet) <= link.config.largest_udp_payload]
+            effects += [link.transmit(packet) for link in carriers]
 
     def receive(self, datagram: IncomingDatagram, now: float, effects: list[Effect]) -> bytes | None:
         """Process a datagram, and return the Totem message that it completes, if any.
@@ -136,8 +154,6 @@ class KnetTransport:
         Packets with other crypto settings or from unknown addresses are ignored, and so is data from a peer
         that is considered unreachable.
         """
-        if self._zero_s == math.inf:
-            return None
         if isinstance(datagram, NetworkChanged):
             self._resume(now - self._zero_s, effects, is_repeatable=datagram.is_repeatable)
             return None
@@ -147,7 +163,11 @@ class KnetTransport:
             return None
         peer = self._peers.get(packet.sender)
         if peer is None:
-            return packet.payload if isinstance(packet, knet.Data) and datagram.sender == self._loopback else None
+            return (
+                packet.payload
+                if isinstance(packet, knet.Data) and datagram.sender == self._loopback
+                else None
+            )
         if crypto != self._crypto.identifier or int(datagram.sender.address) not in peer.addresses:
             return None
         if isinstance(packet, knet.Data):
