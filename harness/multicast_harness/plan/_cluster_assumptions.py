@@ -11,28 +11,23 @@ from dataclasses import dataclass
 from multicast_harness.assumptions import Assumption, AssumptionKind
 from multicast_harness.plan.resolve.names import Loc
 from multicast_harness.plan.types._conditional import AssumptionCondition, ConditionalAssumption
-from multicast_harness.plan.types.model import ExpectCluster, Plan
+from multicast_harness.plan.types.model import Plan
 from multicast_harness.plan.types.tools import Made
 from multicast_harness.plan.workloads.corosync import PlanCorosync
+from multicast_harness.scenario._cluster_options import KnetKeys
 from multicast_harness.scenario.cluster_config._audit import audit
-from multicast_harness.scenario.cluster_config._gaps import Audit, Gap, Scope, quote
+from multicast_harness.scenario.cluster_config._gaps import SECOND_LINK, Audit, Gap, quote
+from multicast_harness.scenario.cluster_config.keys import ONLY_KNET
 from multicast_harness.scenario.cluster_config.model import Transport
 from multicast_harness.scenario.loader import LoadedVariant
 from multicast_harness.scenario.source import FilePosition, Mapping, Node, Scalar
 from multicast_harness.scenario.tools import CorosyncSettings, CorosyncUse
 
-_KNET = "knet is simulated as udpu, without knet's link monitoring, path MTU discovery and fragmentation"
-_DEFAULT_KNET = f"the default transport is knet (corosync 2 would use multicast), and {_KNET}"
+_DEFAULT_KNET = "no transport is set, so knet is assumed, as in corosync 3 (corosync 2 would use multicast)"
 _DEFAULT_UDP = (
     "no transport is set, so multicast is assumed, as in corosync 2 (corosync 3 would use knet); check "
     '"corosync -v", then set "transport: udp" for version 2 or "transport: knet" for version 3'
 )
-_MIXED_TRANSPORTS = (
-    "knet and udpu nodes cannot communicate, but the built-in corosync implementation treats both "
-    "transports as the same"
-)
-_LAB_LOSS = "a lab drops frames at the sender, which can block a real knet node instead of isolating it"
-_LAB_NETMTU = "the configuration that is generated for the installed corosync omits netmtu with knet"
 _SLOW_ROTATION = (
     "the built-in corosync implementation passes the token much more slowly than the real one, which can "
     "exceed the token timeout at this speed and cluster size"
@@ -41,8 +36,7 @@ _MULTICAST_LOST = (
     "a built-in implementation replaces corosync; the real corosync reacts to multicast loss with different "
     "timing (minutes later in an idle ring) and rejoins its group"
 )
-_TWO_NODE = "two_node implies wait_for_all, which is not modelled, so a node that starts alone has quorum"
-_EXPECTED_VOTES = "corosync raises expected_votes to the number of votes present, which is not modelled"
+_KNET_KEYS = frozenset(KnetKeys.model_fields) - {"links"}
 _NO_CONFIG = Audit(gaps=(), settings={})
 
 _Found = Assumption | ConditionalAssumption
@@ -111,27 +105,16 @@ def cluster_assumptions(variant: LoadedVariant, plan: Plan, name: str) -> Iterat
     nodes = {
         host: _Source(variant, (*common.loc, "except", host), own) for host, own in written.except_.items()
     }
-    judges_quorum = any(
-        isinstance(expectation, ExpectCluster)
-        and expectation.tool == tool.number
-        and expectation.quorate is not None
-        for expectation in plan.expectations
-    )
     for source in (common, *nodes.values()):
-        yield from (
-            source.at_gap(gap) for gap in source.audit.gaps if judges_quorum or gap.scope is Scope.ALL
-        )
+        for gap in source.audit.gaps:
+            yield _unless_installed(source.at_gap(gap), tool) if gap.is_passed_on else source.at_gap(gap)
         yield from _addresses(source, tool, plan)
-    yield from _transport(common, tool, plan)
+    yield from _transport(common, tool)
+    yield from _omitted_parts(common, tool)
     for host, source in nodes.items():
-        if source.written.config is not None or source.written.model_fields_set & {"transport"}:
-            yield from _transport(source, tool.on(host), plan)
-        if {tool.transport, tool.on(host).transport} == {Transport.KNET, Transport.UDPU}:
-            yield _unless_installed(source.at_key("transport", _MIXED_TRANSPORTS), tool)
+        yield from _transport(source, tool.on(host))
         if source.written.config is not None:
-            yield from _mismatches(common, source, judges_quorum=judges_quorum)
-    if judges_quorum:
-        yield from _quorum(common, tool)
+            yield from _mismatches(common, source, tool)
     slow = common.at_key("token", _SLOW_ROTATION, AssumptionKind.STAND_IN)
     yield _when(AssumptionCondition.SLOW_ROTATION, slow, tool)
     if tool.transport.needs_multicast:
@@ -154,41 +137,50 @@ def _unless_installed(assumption: Assumption, tool: PlanCorosync) -> _Found:
     return _when(AssumptionCondition.PREDICTED, assumption, tool) if tool.made is Made.SYSTEM else assumption
 
 
-def _transport(source: _Source, tool: PlanCorosync, plan: Plan) -> Iterator[_Found]:
-    is_set = "transport" in source.written.model_fields_set or source.value("transport") is not None
-    if tool.transport is Transport.KNET:
-        stand_in = source.at_key("transport", _KNET if is_set else _DEFAULT_KNET, AssumptionKind.STAND_IN)
-        yield _unless_installed(stand_in, tool)
-        if tool.made is Made.SYSTEM:
-            yield from _installed_knet(source, tool, plan)
-    elif not is_set and source.value("version") is not None and source.audit.encryption[0] != "cman":
-        yield source.at_key("transport", _DEFAULT_UDP, AssumptionKind.GUESS)
+def _transport(source: _Source, tool: PlanCorosync) -> Iterator[Assumption]:
+    """Yield an assumption for a transport that was guessed, and for each key that the transport ignores."""
+    given = source.written.model_fields_set
+    is_set = "transport" in given or source.value("transport") is not None
+    if not is_set and source.value("version") is not None and source.audit.encryption[0] != "cman":
+        if tool.transport is not Transport.KNET:
+            yield source.at_key("transport", _DEFAULT_UDP, AssumptionKind.GUESS)
+        elif ONLY_KNET.isdisjoint(source.audit.settings):
+            yield source.at_key("transport", _DEFAULT_KNET, AssumptionKind.GUESS)
+    ignored = set() if tool.transport is Transport.KNET else given & _KNET_KEYS
+    if source.written.broadcast and tool.transport is not Transport.UDP:
+        ignored.add("broadcast")
+    for key in sorted(ignored):
+        yield source.at_key(key, f"{key} has no effect with the {tool.transport.value} transport")
 
 
-def _installed_knet(source: _Source, tool: PlanCorosync, plan: Plan) -> Iterator[_Found]:
-    """Yield an assumption for each difference between a lab and a real network that affects the installed
-    kronosnet library.
-    """
-    if "netmtu" in source.written.model_fields_set or source.value("netmtu") is not None:
-        yield _when(AssumptionCondition.IN_LAB, source.at_key("netmtu", _LAB_NETMTU), tool)
-    ports = (port for switch in plan.switches for port in switch.ports if port.peer in tool.hosts)
-    if any(end.impairments and end.end.device in tool.hosts for end in plan.impaired_ever) or any(
-        port.mtu < plan.host(port.peer).mtu for port in ports
-    ):
-        yield _when(
-            AssumptionCondition.IN_LAB, source.at_key("tool", _LAB_LOSS, AssumptionKind.STAND_IN), tool
+def _omitted_parts(source: _Source, tool: PlanCorosync) -> Iterator[Assumption]:
+    """Yield an assumption for each configured link or quorum device that the plan leaves out."""
+    planned = {link.number for link in tool.knet.links}
+    for number, address in source.audit.links.items():
+        if number not in planned and number != min(source.audit.links):
+            reason = (
+                f"link {number} is not simulated, because the nodes in the scenario do not have its "
+                f'addresses; add the interfaces, or name them with "links: {{{number}: eth1}}"'
+                if tool.transport is Transport.KNET
+                else SECOND_LINK
+            )
+            text = quote(f"ring{number}_addr", address.value)
+            yield source.at_gap(Gap(line=address.line, text=text, reason=reason))
+    device = source.audit.device
+    if device is not None and not tool.qnetd_host and "quorum_device" not in source.written.model_fields_set:
+        reason = (
+            "the quorum device and its votes are not simulated, because no node in the scenario has this "
+            'address; add the node, or name it with "quorum_device: NODE"'
         )
-    if source.written.config is not None and source.audit.encryption != ("aes256", "sha256"):
-        reason = "the installed corosync always runs knet with aes256 and sha256, which changes packet sizes"
-        yield _when(AssumptionCondition.IN_LAB, source.at_key("crypto_cipher", reason), tool)
+        yield source.at_gap(Gap(line=device.line, text=quote("host", device.value), reason=reason))
 
 
 def _addresses(source: _Source, tool: PlanCorosync, plan: Plan) -> Iterator[Assumption]:
     """Yield an assumption for each corosync address setting that conflicts with the simulated cluster
     network.
 
-    The simulation runs the cluster on the interfaces that the scenario names. The corosync configuration can
-    select a different network only if a node is multihomed or the configuration uses the other IP version.
+    If the scenario does not have the configured addresses, the cluster runs on the interfaces that the
+    scenario names. That can be a different network only if a node is multihomed or uses the other IP version.
     """
     addresses = source.audit.addresses
     wrong_version = f"ipv{6 if tool.version == 4 else 4}"
@@ -199,8 +191,10 @@ def _addresses(source: _Source, tool: PlanCorosync, plan: Plan) -> Iterator[Assu
             "ip_version", f"the cluster runs over IPv{tool.version}, as the scenario specifies"
         )
     interfaces = Counter(host.node or host.name for host in plan.hosts)
-    hosts = [plan.host(name) for name in tool.hosts]
+    hosts = [plan.host(name) for name in tool.endpoints(tool.knet.links[0])]
     if all(interfaces[host.node or host.name] == 1 for host in hosts):
+        return
+    if (link := source.written.links.get(0)) is not None and link.on is not None:
         return
     reason = "the cluster uses the interfaces specified in the scenario, regardless of the configured address"
     used = {str(address) for host in hosts for address in (host.address, host.address6)}
@@ -211,39 +205,30 @@ def _addresses(source: _Source, tool: PlanCorosync, plan: Plan) -> Iterator[Assu
         yield source.at_key("bindnetaddr", reason)
 
 
-def _mismatches(common: _Source, node: _Source, *, judges_quorum: bool) -> Iterator[Assumption]:
-    """Yield an assumption for each node-specific corosync setting that the simulation ignores.
-
-    In such a setting, one node's configuration differs from the rest of the cluster, but the difference is
-    not modelled.
-    """
-    if node.audit.encryption != common.audit.encryption:
+def _mismatches(common: _Source, node: _Source, tool: PlanCorosync) -> Iterator[_Found]:
+    """Yield an assumption for each difference in a node's configuration that the simulation ignores."""
+    if tool.transport is not Transport.KNET and (
+        node.audit.encryption != common.audit.encryption or node.value("key") != common.value("key")
+    ):
         key = next(
-            (key for key in ("crypto_cipher", "crypto_hash") if node.value(key) != common.value(key)),
+            (key for key in ("crypto_cipher", "crypto_hash", "key") if node.value(key) != common.value(key)),
             "secauth",
         )
-        yield node.at_key(key, "this node's encryption differs from the cluster's, which is not modelled")
-    elif node.audit.encryption != ("none", "none") and node.value("key") != common.value("key"):
-        yield node.at_key("key", "this node's key differs from the cluster's, which is not modelled")
+        yield node.at_key(
+            key, "this node's encryption differs from the cluster's, which is modelled only for knet"
+        )
+    if node.audit.device is not None and not tool.qnetd_host:
+        reason = "a quorum device that only some nodes use is not simulated"
+        yield node.at_gap(Gap(line=node.audit.device.line, text="", reason=reason))
     if common.written.config is None:
         return
     if node.value("config_version") != common.value("config_version"):
         reason = "a node with an older config_version than its peers exits, which is not modelled"
-        yield node.at_key("config_version", reason)
-    own, shared = ({address.value for address in source.audit.addresses} for source in (node, common))
-    if own and shared and own != shared:
+        yield _unless_installed(node.at_key("config_version", reason), tool)
+    if node.audit.nodes and common.audit.nodes and node.audit.nodes != common.audit.nodes:
         reason = "this node's node list differs from the cluster's, which is not modelled"
-        yield node.at_gap(Gap(line=node.audit.addresses[0].line, text="", reason=reason))
-    for key in ("two_node", "expected_votes") if judges_quorum else ():
-        if node.value(key) != common.value(key):
-            yield node.at_key(key, "per-node quorum settings are not modelled")
-
-
-def _quorum(source: _Source, tool: PlanCorosync) -> Iterator[_Found]:
-    if tool.two_node and source.value("wait_for_all") != "0":
-        yield _when(AssumptionCondition.INCOMPLETE_START, source.at_key("two_node", _TWO_NODE), tool)
-    if not tool.two_node and tool.expected_votes < sum(tool.votes):
-        yield source.at_key("expected_votes", _EXPECTED_VOTES)
+        line = next((address.line for address in node.audit.addresses), 1)
+        yield node.at_gap(Gap(line=line, text="", reason=reason))
 
 
 def _key_positions(node: Node) -> Iterator[FilePosition]:

@@ -2,12 +2,11 @@
 
 import json
 import textwrap
-from dataclasses import replace
 
 import pytest
-from multicast_harness.analysis.verdicts.judge import judge
 from multicast_harness.engine.runner import plan_file
 from multicast_harness.engine.runner.predict import predict
+from multicast_harness.errors import ScenarioError
 from multicast_harness.plan.build import build_all
 from multicast_harness.scenario.cluster_config import keys
 
@@ -75,25 +74,23 @@ def test_a_fully_modelled_configuration_has_no_assumptions(reported):
 @pytest.mark.parametrize(
     ("part", "lines", "reason"),
     [
-        ("node", "ring1_addr: 10.9.0.1", "first link"),
-        ("totem", "interface {\nlinknumber: 1\n}", "first link"),
-        ("totem", "knet_pmtud_interval: 10", "kronosnet settings"),
+        ("node", "ring1_addr: 10.9.0.1", "link 1 is not simulated"),
+        ("totem", "interface {\nlinknumber: 1\n}", "link 1 is not simulated"),
+        ("totem", "knet_compression_model: zlib", "not modelled"),
         ("totem", "heartbeat_failures_allowed: 3", "not modelled"),
         ("totem", "tokn: 5000", 'did you mean "token"'),
         ("totem", "ip_version: ipv6", "IPv4"),
-        ("quorum", "wait_for_all: 1", "wait_for_all is not modelled"),
-        ("quorum", "last_man_standing: 1", "last_man_standing is not modelled"),
-        ("quorum", "auto_tie_breaker: 1", "auto_tie_breaker is not modelled"),
-        ("quorum", "expected_votes: 1", "raises expected_votes"),
-        ("quorum", "device {\nmodel: net\n}", "quorum device"),
+        ("quorum", "expected_votes_tracking: 1", "not modelled"),
+        ("quorum", "device {\nmodel: net\nnet {\nhost: 10.9.9.9\n}\n}", "no node in the scenario has this"),
         ("rest", "qourum {\ntwo_node: 1\n}", "section is not modelled"),
         ("rest", "token: 5000", "not recognised"),
     ],
 )
 def test_an_ignored_setting_is_reported_at_its_line(reported, part, lines, reason):
     found = reported(HEAD + embedded(corosync_conf(**{part: lines}, transport="knet")))
-    assert set(found) == {"transport: knet", lines.splitlines()[0]}
-    assert reason in found[lines.splitlines()[0]]
+    ((line, reasons),) = found.items()
+    assert line in lines.splitlines()
+    assert reason in reasons
 
 
 @pytest.mark.parametrize(
@@ -113,13 +110,19 @@ def test_an_ignored_setting_is_reported_at_its_line(reported, part, lines, reaso
         ({"rest": "system {\nsched_rr: on\n}"}, "sched_rr: on"),
     ],
 )
-def test_a_configuration_that_corosync_rejects_is_reported(reported, settings, line):
-    assert "would not start" in reported(HEAD + embedded(corosync_conf(**settings)))[line]
+def test_a_configuration_that_corosync_rejects_is_an_error(plan_of, settings, line):
+    config = corosync_conf(**settings)
+    number = config.splitlines().index(line) + 1
+    with pytest.raises(
+        ScenarioError, match=f"line {number} of the cluster configuration: corosync would not"
+    ):
+        plan_of(HEAD + embedded(config))
 
 
-def test_knet_requires_node_ids(reported):
+def test_knet_requires_node_ids(plan_of):
     config = corosync_conf(transport="knet").replace("nodeid: 2\n", "")
-    assert "requires a nodeid" in reported(HEAD + embedded(config))["node {"]
+    with pytest.raises(ScenarioError, match="requires a nodeid"):
+        plan_of(HEAD + embedded(config))
 
 
 def test_encryption_is_valid_without_knet_in_a_file_for_corosync_2(reported):
@@ -132,51 +135,40 @@ def test_a_new_known_key_is_reported_until_a_rule_covers_it(reported, monkeypatc
     assert set(reported(HEAD + embedded(corosync_conf(totem="future_option: 1")))) == {"future_option: 1"}
 
 
-def test_broadcast_is_reported(reported):
-    config = corosync_conf(totem="interface {\nlinknumber: 0\nbroadcast: yes\n}", transport="udp")
-    assert set(reported(HEAD + embedded(config))) == {"broadcast: yes"}
+def test_a_key_that_the_transport_ignores_is_reported(reported):
+    assert "no effect with the udp transport" in reported(HEAD + "    knet_mtu: 1400\n")["knet_mtu: 1400"]
 
 
 def test_a_default_transport_is_reported(reported):
-    assert "default transport is knet" in reported(HEAD + embedded(corosync_conf(transport="")))["config: |"]
+    assert "knet is assumed" in reported(HEAD + embedded(corosync_conf(transport="")))["config: |"]
     old = corosync_conf(transport="", totem="interface {\nringnumber: 0\n}")
     assert "multicast is assumed, as in corosync 2" in reported(HEAD + embedded(old))["config: |"]
-
-
-def test_quorum_options_are_omitted_if_no_expectation_is_about_quorum(reported):
-    config = corosync_conf(quorum="wait_for_all: 1")
-    assert reported(HEAD.replace(", quorate: all", "") + embedded(config)) == {}
 
 
 @pytest.mark.parametrize(
     ("common", "own", "reason"),
     [
         ("secauth: on", "secauth: off", "encryption differs"),
-        ("secauth: on\nkey: first-zebra", "key: second-zebra\nsecauth: on", "key differs"),
+        ("key: first-zebra", "key: second-zebra", "encryption differs"),
         ("config_version: 2", "config_version: 1", "config_version"),
     ],
 )
 def test_a_node_with_incompatible_settings_is_reported(reported, plan_of, common, own, reason):
-    text = HEAD + embedded(corosync_conf(totem=common, transport="knet"))
-    text += "    except:\n      n3:\n" + embedded(corosync_conf(totem=own, transport="knet"), 8)
+    text = HEAD + embedded(corosync_conf(totem=f"{common}\nrrp_mode: none"))
+    text += "    except:\n      n3:\n" + embedded(corosync_conf(totem=f"{own}\nrrp_mode: none"), 8)
     assert reason in reported(text)[own.splitlines()[0]]
     assert "zebra" not in plan_file.dump(plan_of(text))
-
-
-def test_mixed_knet_and_udpu_is_reported(reported):
-    text = HEAD + "    transport: udpu\n    except: {n3: {transport: knet}}\n"
-    assert "cannot communicate" in reported(text)["except: {n3: {transport: knet}}"]
 
 
 def test_secrets_under_unknown_keys_are_not_quoted(plan_of):
     config = corosync_conf(totem="kye: zebra", quorum="device {\nnet {\npassword: zebra\n}\n}")
     plan = plan_of(HEAD + embedded(config))
-    assert [assumption.text for assumption in plan.assumptions] == ["kye", "device"]
+    assert [assumption.text for assumption in plan.assumptions] == ["kye", "password"]
     assert "zebra" not in plan_file.dump(plan)
 
 
 def test_a_quoted_configuration_is_reported_at_its_key(plan_of):
-    config = json.dumps(corosync_conf(quorum="wait_for_all: 1"))
+    config = json.dumps(corosync_conf(totem="send_join: 80"))
     (assumption,) = plan_of(f"{HEAD}    config: {config}\nseed: 2\n").assumptions
     assert assumption.line == HEAD.count("\n") + 1
 
@@ -198,39 +190,25 @@ def test_cluster_conf(reported):
 </cluster>
 """
     found = reported(HEAD + embedded(config))
-    assert [line.split()[0] for line in found] == ["<cman", "<totem", "<quorumd", "<altname"]
+    assert [line.split()[0] for line in found] == ["<totem", "<quorumd", "<altname"]
 
 
 def predicted_reasons(plan):
     return " ".join(assumption.reason for assumption in predict(plan).outcome.assumptions)
 
 
-def test_knet_is_a_stand_in_only_where_the_installed_corosync_does_not_run(plan_of):
-    plan = plan_of(HEAD + "    transport: knet\n    tool: system\n")
+def test_a_setting_is_ignored_only_where_the_installed_corosync_does_not_run(plan_of):
+    plan = plan_of(HEAD + "    tool: system\n" + embedded(corosync_conf(totem="send_join: 80")))
     assert plan.assumptions == ()
+    assert ("totem.send_join", "80") in plan.tools[0].verbatim
     assert "cannot run an installed program" in predicted_reasons(plan)
-    assert "knet is simulated as udpu" in predicted_reasons(plan)
-
-
-def test_loss_at_an_installed_knet_node_is_reported_for_a_lab(plan_of):
-    timeline = "timeline: [{at: 5s, silence: {from: n3, to: sw1}}]\n"
-    plan = plan_of(f"{HEAD}    transport: knet\n    tool: system\n{timeline}")
-    started, *records = predict(plan).records
-    (verdict,) = judge(plan, (replace(started, backend="netns"), *records))
-    (assumption,) = verdict.assumptions
-    assert "a lab drops frames at the sender" in assumption.reason
+    assert "this cluster setting is not modelled" in predicted_reasons(plan)
 
 
 @pytest.mark.parametrize(("speed", "is_reported"), [(1, False), (100, True)])
 def test_a_slow_token_is_reported(plan_of, speed, is_reported):
     plan = plan_of(f"{HEAD}    transport: udpu\n    token: 1s\nspeed: {speed}\n")
     assert ("token timeout" in predicted_reasons(plan)) is is_reported
-
-
-@pytest.mark.parametrize(("starts", "is_reported"), [("{}", False), ("{n2: 20s}", True)])
-def test_two_node_is_reported_if_a_node_starts_alone(plan_of, starts, is_reported):
-    text = HEAD.replace("count: 3", "count: 2") + f"    two_node: on\n    starts: {starts}\n"
-    assert ("wait_for_all" in predicted_reasons(plan_of(text))) is is_reported
 
 
 @pytest.mark.parametrize(("at", "is_reported"), [("100s", False), ("300s", True)])

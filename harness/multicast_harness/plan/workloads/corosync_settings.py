@@ -20,7 +20,14 @@ from multicast_harness.plan.workloads._cluster_links import match_nodes, node_id
 from multicast_harness.plan.workloads._quorum_options import plan_quorum_options
 from multicast_harness.plan.workloads._verbatim import inline_key, verbatim_settings
 from multicast_harness.plan.workloads.cluster_nodes import starts
-from multicast_harness.scenario.cluster_config.model import ClusterConfig, Times, Transport
+from multicast_harness.scenario.cluster_config._corosync_rejections import REJECTED, quorum_conflicts
+from multicast_harness.scenario.cluster_config.model import (
+    ClusterConfig,
+    KnetSettings,
+    QuorumOptions,
+    Times,
+    Transport,
+)
 from multicast_harness.scenario.cluster_config.read import read
 from multicast_harness.scenario.tools import CorosyncSettings, CorosyncUse
 
@@ -39,6 +46,7 @@ def _cluster_settings(use: Use[CorosyncUse]) -> dict[str, Any]:
     ids = node_ids(entries, hosts)
     knet, link_hosts = plan_links(use, found, entries, hosts, ring["transport"])
     options, qnetd_host = plan_quorum_options(use, found, dict(zip(hosts, ids, strict=True)))
+    _check_combination(use, knet, options, quorum)
     return {
         **ring,
         "port": _first_port(written, ring["port"]),
@@ -79,6 +87,19 @@ def _node_settings(use: Use[CorosyncUse], cluster: PlanCorosync) -> Iterator[tup
             own |= {"two_node": quorum.two_node, "quorum": replace(options, device=device)}
             own["expected_votes"] = options.expected_votes or sum(cluster.votes)
         yield name, own
+
+
+def _check_combination(
+    use: Use[CorosyncUse], knet: KnetSettings, options: QuorumOptions, quorum: Quorum
+) -> None:
+    """Report scenario keys that corosync would reject together with the other settings."""
+    given = use.written.model_fields_set
+    found = list(quorum_conflicts(options, two_node=quorum.two_node, votes=quorum.votes))
+    if knet.cipher != "none" and knet.hash == "none":
+        found.append(("hash", "a cipher also requires a hash"))
+    for key, rule in found:
+        place = next((name for name in (key, "quorum_device", "cipher", "config") if name in given), ())
+        use.mistake(place, REJECTED + rule)
 
 
 def _first_port(written: CorosyncSettings, port: int) -> int:

@@ -12,13 +12,11 @@ from multicast_harness.assumptions import AssumptionKind
 from multicast_harness.scenario.cluster_config import keys
 from multicast_harness.scenario.cluster_config._corosync_audit import TIMERS
 from multicast_harness.scenario.cluster_config._gaps import (
-    BROADCAST,
     NOT_MODELLED,
     REPEATED,
     SECOND_LINK,
     Audit,
     Gap,
-    Scope,
     Setting,
     quote,
 )
@@ -28,7 +26,7 @@ from multicast_harness.scenario.source.suggestions import closest
 
 _PLANNED = {
     "cluster": {"name"},
-    "cluster/cman": {"two_node", "expected_votes", "port", "transport"},
+    "cluster/cman": {"two_node", "expected_votes", "port", "transport", "broadcast"},
     "cluster/cman/multicast": {"addr", "ttl"},
     "cluster/totem": TIMERS | {"netmtu"},
     "cluster/clusternodes": set(),
@@ -54,7 +52,7 @@ _SERVICE_ELEMENTS = _words(
 
 These services do not affect how the ring forms.
 """
-_INACTIVE = {"broadcast": "no", "vsftype": "none", "send_join": "0", "heartbeat_failures_allowed": "0"}
+_INACTIVE = {"vsftype": "none", "send_join": "0", "heartbeat_failures_allowed": "0"}
 
 
 def audit(root: Element) -> Audit:
@@ -86,7 +84,7 @@ def _element_gaps(element: Element, path: str) -> Iterator[Gap]:
             yield Gap(line=child.line, text=text, reason=SECOND_LINK)
         elif child.name == "quorumd":
             reason = "the quorum disk and its votes are not modelled"
-            yield Gap(line=child.line, text=text, reason=reason, scope=Scope.QUORUM)
+            yield Gap(line=child.line, text=text, reason=reason)
         elif child_path not in _PLANNED:
             yield Gap(line=child.line, text=text, reason="this element is not modelled")
         elif child.name in seen and child.name != "clusternode":
@@ -101,11 +99,9 @@ def _attribute_gaps(element: Element, path: str) -> Iterator[Gap]:
     for key, value in element.attributes.items():
         if _INACTIVE.get(key) == value or key in _HARMLESS.get(element.name, ()):
             continue
-        if key == "broadcast" or (key, value) == ("transport", "udpb"):
-            yield Gap(line=element.line, text=quote(key, value), reason=BROADCAST)
-        elif key in _PLANNED[path]:
+        if key in _PLANNED[path]:
             continue
-        elif key in known:
+        if key in known:
             yield Gap(line=element.line, text=quote(key, value), reason=NOT_MODELLED)
         else:
             reason = f"this attribute is not recognised, so it was ignored{closest(key, known)}"

@@ -6,24 +6,15 @@ Every key is reported, unless the plan uses it or this module lists it as having
 from __future__ import annotations
 
 import re
-from collections.abc import Iterator, Mapping
+from collections.abc import Iterator
 
 from multicast_harness.assumptions import AssumptionKind
 from multicast_harness.scenario.cluster_config import keys
-from multicast_harness.scenario.cluster_config._corosync_rejections import encryption_of, rejections
-from multicast_harness.scenario.cluster_config._gaps import (
-    BROADCAST,
-    NOT_MODELLED,
-    REPEATED,
-    SECOND_LINK,
-    Audit,
-    Gap,
-    Scope,
-    Setting,
-    quote,
-)
+from multicast_harness.scenario.cluster_config._cmap import Cmap, flatten, link_number, text
+from multicast_harness.scenario.cluster_config._corosync_rejections import is_votequorum
+from multicast_harness.scenario.cluster_config._gaps import NOT_MODELLED, Audit, Gap, Setting, quote
 from multicast_harness.scenario.cluster_config.keys import _words
-from multicast_harness.scenario.cluster_config.model import ClusterConfig
+from multicast_harness.scenario.cluster_config.model import ClusterConfig, Transport
 from multicast_harness.scenario.cluster_config.sections import Entry, Section
 from multicast_harness.scenario.source.suggestions import closest
 
@@ -33,153 +24,176 @@ TIMERS = _words(
     seqno_unchanged_const miss_count_const window_size max_messages
     """
 )
-_PLANNED = {
-    "totem": TIMERS | {"cluster_name", "transport", "netmtu", "token_coefficient"},
-    "totem.interface": {"ringnumber", "linknumber", "mcastaddr", "mcastport", "ttl"},
-    "totem.interface.member": {"memberaddr"},
-    "nodelist.node": {"ring0_addr", "quorum_votes"},
-    "quorum": {"expected_votes", "two_node", "provider"},
+PLANNED = {
+    "totem": TIMERS
+    | _words(
+        """
+        cluster_name transport netmtu token_coefficient link_mode knet_mtu knet_pmtud_interval secauth
+        crypto_cipher crypto_hash
+        """
+    ),
+    "totem.interface": _words(
+        """
+        ringnumber linknumber mcastaddr mcastport ttl broadcast knet_link_priority knet_ping_interval
+        knet_ping_timeout knet_ping_precision knet_pong_count
+        """
+    ),
+    "totem.interface.member": _words("memberaddr"),
+    "nodelist": frozenset[str](),
+    "nodelist.node": _words("name nodeid quorum_votes") | {f"ring{number}_addr" for number in range(8)},
+    "quorum": _words(
+        """
+        provider expected_votes two_node wait_for_all last_man_standing last_man_standing_window
+        auto_tie_breaker auto_tie_breaker_node allow_downscale
+        """
+    ),
+    "quorum.device": _words("timeout sync_timeout votes"),
+    "quorum.device.net": _words("host port connect_timeout keep_active_partition_tie_breaker"),
 }
+"""The keys of each section whose values the plan uses."""
 _HARMLESS = {
     # Corosync 1 selects its wire compatibility outside any section.
     "": {"compatibility"},
     "totem": {
         # The planner compares these between the nodes, and with the scenario.
-        *("config_version", "ip_version", "secauth", "crypto_cipher", "crypto_hash", "key"),
+        *("config_version", "ip_version", "key"),
         # These are local to a node, or only affect its log.
         *("version", "nodeid", "clear_node_high_bit", "threads", "token_warning", "keyfile"),
         *("crypto_model", "crypto_type", "crypto_compat"),
         # All nodes of a plan are listed in the configuration.
         "block_unlisted_ips",
+        # These only tune an option that is reported itself.
+        *("knet_compression_threshold", "knet_compression_level"),
     },
     "totem.interface": {"bindnetaddr"},
-    "nodelist.node": {"name", "nodeid"},
-    # These only tune an option that is reported itself.
-    "quorum": {"last_man_standing_window", "auto_tie_breaker_node", "leaving_timeout", "quorumdev_poll"},
+    "quorum": {"leaving_timeout", "quorumdev_poll"},
+    # Like the cluster's key, the certificates of the quorum device are not part of the configuration.
+    "quorum.device.net": {"tls", "force_ip_version"},
 }
 _LOCAL_SECTIONS = frozenset({"logging", "uidgid", "system", "qb", "aisexec", "amf", "service", "event"})
 """The corosync.conf sections that have no effect on the network.
 
 They configure logging, permissions, scheduling and the services that run on top of the ring.
 """
-_INACTIVE = {
-    "broadcast": {"no", "off", "0", "false"},
-    "vsftype": {"none"},
-    "send_join": {"0"},
-    "heartbeat_failures_allowed": {"0"},
-    "cancel_token_hold_on_retransmit": {"no"},
-    "knet_compression_model": {"none"},
-    "knet_transport": {"udp"},
-    "knet_mtu": {"0"},
-    **{
-        key: {"0"}
-        for key in (
-            *("wait_for_all", "last_man_standing", "auto_tie_breaker"),
-            *("allow_downscale", "expected_votes_tracking"),
-        )
-    },
+MODELLED_VALUES = {
+    key: re.compile(pattern)
+    for key, pattern in {
+        "vsftype": "none",
+        "send_join": "0",
+        "heartbeat_failures_allowed": "0",
+        "cancel_token_hold_on_retransmit": "no",
+        "knet_transport": "udp",
+        "expected_votes_tracking": "0",
+        "master_wins": "0",
+        "model": "net",
+        "algorithm": "ffsplit|lms",
+        "tie_breaker": "lowest|highest|[1-9][0-9]*",
+    }.items()
 }
-"""The values of each corosync.conf key that are equivalent to corosync's default behaviour.
-
-The plan assumes the default behaviour, so the audit does not report these values.
-"""
-_MULTI_LINK = re.compile(r"link_mode|knet_link_priority|rrp_\w+")
-_OTHER_LINK = re.compile(r"ring[1-7]_addr")
+"""The keys for which only some values are modelled, each with a pattern for those values."""
 _UNKNOWN_KEY = "this key is not recognised, so it was ignored"
+_HEURISTICS = "the heuristics of the quorum device are never run, so they do not influence its vote"
 
 
 def audit(root: Section, config: ClusterConfig) -> Audit:
     """Return the settings in a parsed corosync.conf that the simulation does not model."""
+    cmap = flatten(root)
     interfaces = [section for totem in root.named("totem") for section in totem.named("interface")]
-    first = next((section for section in interfaces if _link_number(section) == "0"), None)
+    first = [section for section in interfaces if link_number(section) == 0]
     nodes = [node for section in root.named("nodelist") for node in section.named("node")]
-    has_more_links = any(_link_number(section) != "0" for section in interfaces) or any(
-        _OTHER_LINK.fullmatch(entry.key) for node in nodes for entry in node.entries
-    )
-    global_sections = (*root.named("totem"), *filter(None, [first]), *root.named("quorum"))
     settings = {
         entry.key: Setting(entry.line, entry.value)
-        for section in global_sections
+        for section in (*root.named("totem"), *first, *root.named("quorum"))
         for entry in section.entries
     }
+    has_more_links = len(config.knet.links) > 1 or len(first) < len(interfaces)
     gaps = (
-        *rejections(root, config, settings, has_more_links=has_more_links),
-        *_section_gaps(root, "", first, has_more_links=has_more_links),
-        *_provider_gaps(settings),
+        *_section_gaps(root, "", has_more_links=has_more_links),
+        *_provider_gaps(cmap),
+        *_link_gaps(interfaces, first, config),
+        *_device_gaps(cmap, config),
     )
     addresses = filter(None, (node.last("ring0_addr") for node in nodes))
     return Audit(
         gaps=gaps,
         settings=settings,
         addresses=tuple(Setting(entry.line, entry.value) for entry in addresses),
-        encryption=encryption_of(settings),
+        encryption=(config.knet.cipher, config.knet.hash),
+        links={
+            link.number: Setting(entry.line, entry.value)
+            for link in config.knet.links
+            if (entry := cmap.get(f"nodelist.node.0.ring{link.number}_addr"))
+        },
+        nodes=frozenset(config.nodes),
+        device=next(
+            (
+                Setting(cmap[key].line, text(cmap, "quorum.device.net.host"))
+                for key in ("quorum.device.net.host", "quorum.device.model")
+                if config.quorum.device is not None and key in cmap
+            ),
+            None,
+        ),
     )
 
 
-def _link_number(interface: Section) -> str:
-    entry = interface.last("ringnumber") or interface.last("linknumber")
-    return "0" if entry is None else entry.value
-
-
-def _section_gaps(
-    section: Section, path: str, first: Section | None, *, has_more_links: bool
-) -> Iterator[Gap]:
+def _section_gaps(section: Section, path: str, *, has_more_links: bool) -> Iterator[Gap]:
     for entry in section.entries:
-        if (has_more_links or not _MULTI_LINK.fullmatch(entry.key)) and (gap := _entry_gap(entry, path)):
+        if (has_more_links or not entry.key.startswith("rrp_")) and (gap := _entry_gap(entry, path)):
             yield gap
     for child in section.sections:
         child_path = f"{path}.{child.name}" if path else child.name
-        text = quote(child.name)
-        if child_path in _LOCAL_SECTIONS:
-            continue
-        if child_path == "quorum.device":
-            reason = "the quorum device and its votes are not modelled"
-            yield Gap(line=child.line, text=text, reason=reason, scope=Scope.QUORUM)
-        elif child_path == "totem.interface" and child is not first:
-            yield Gap(
-                line=child.line, text=text, reason=REPEATED if _link_number(child) == "0" else SECOND_LINK
-            )
-        elif child_path in _PLANNED or child_path == "nodelist":
-            yield from _section_gaps(child, child_path, first, has_more_links=has_more_links)
-        else:
-            yield Gap(line=child.line, text=text, reason="this section is not modelled")
+        if child_path in PLANNED:
+            yield from _section_gaps(child, child_path, has_more_links=has_more_links)
+        elif child_path == "quorum.device.heuristics":
+            if (mode := child.last("mode")) is not None and mode.value != "off":
+                yield Gap(line=child.line, text=quote(child.name), reason=_HEURISTICS)
+        elif child_path not in _LOCAL_SECTIONS:
+            yield Gap(line=child.line, text=quote(child.name), reason="this section is not modelled")
 
 
 def _entry_gap(entry: Entry, path: str) -> Gap | None:
     key = entry.key
-    if key in _PLANNED.get(path, ()) or key in _HARMLESS.get(path, ()):
+    if key in PLANNED.get(path, ()) or key in _HARMLESS.get(path, ()):
         return None
-    text = quote(key, entry.value)
-    if path == "nodelist.node" and _OTHER_LINK.fullmatch(key):
-        return Gap(line=entry.line, text=text, reason=SECOND_LINK)
     known = keys.COROSYNC.get(path, frozenset())
     if key not in known:
         # The value of an unknown key is never quoted, because it may be a secret under a misspelt name.
         reason = _UNKNOWN_KEY + closest(key, known)
         return Gap(line=entry.line, text=quote(key), reason=reason, kind=AssumptionKind.NOT_PARSED)
-    if entry.value.lower() in _INACTIVE.get(key, ()):
+    if key in MODELLED_VALUES and MODELLED_VALUES[key].fullmatch(entry.value):
         return None
-    if path == "quorum":
-        reason = f"{key} is not modelled, so quorum is a simple majority of the expected votes"
-        return Gap(line=entry.line, text=text, reason=reason, scope=Scope.QUORUM)
-    return Gap(line=entry.line, text=text, reason=_reason(key))
+    reason = "the redundant rings of corosync 2 are not modelled" if key.startswith("rrp_") else NOT_MODELLED
+    return Gap(line=entry.line, text=quote(key, entry.value), reason=reason, is_passed_on=True)
 
 
-def _reason(key: str) -> str:
-    if key == "broadcast":
-        return BROADCAST
-    if _MULTI_LINK.fullmatch(key):
-        return "link selection in a cluster with several links is not modelled"
-    return "kronosnet settings are not modelled" if key.startswith("knet_") else NOT_MODELLED
+def _link_gaps(interfaces: list[Section], first: list[Section], config: ClusterConfig) -> Iterator[Gap]:
+    for interface in first[1:]:
+        reason = (
+            "link 0 is configured twice; only the first section sets its group, port and TTL in the model"
+        )
+        yield Gap(line=interface.line, text=quote(interface.name), reason=reason)
+    numbers = {link.number for link in config.knet.links}
+    for interface in interfaces:
+        number, entry = link_number(interface), interface.last("ringnumber")
+        if number and entry is not None and config.transport is Transport.KNET:
+            reason = f"corosync 3 ignores ringnumber, but the model applies this section to link {number}"
+            yield Gap(line=entry.line, text=quote(entry.key, entry.value), reason=reason)
+        elif number and number not in numbers:
+            reason = f"link {number} is not simulated, because the node list has no addresses for it"
+            yield Gap(line=interface.line, text=quote(interface.name), reason=reason)
 
 
-def _provider_gaps(settings: Mapping[str, Setting]) -> Iterator[Gap]:
-    provider = settings.get("provider")
+def _device_gaps(cmap: Cmap, config: ClusterConfig) -> Iterator[Gap]:
+    if config.quorum.device is not None and config.nodes and not config.name:
+        reason = "corosync-qdevice does not start without a cluster_name, but the device is simulated"
+        yield Gap(line=cmap["quorum.device.model"].line, text="", reason=reason)
+
+
+def _provider_gaps(cmap: Cmap) -> Iterator[Gap]:
+    provider = cmap.get("quorum.provider")
     if provider is None:
         reason = "the configuration has no quorum provider, so corosync_votequorum is assumed"
-        yield Gap(line=1, text="", reason=reason, kind=AssumptionKind.GUESS, scope=Scope.QUORUM)
-    elif provider.value != "corosync_votequorum":
+        yield Gap(line=1, text="", reason=reason, kind=AssumptionKind.GUESS)
+    elif not is_votequorum(cmap):
         reason = "only the quorum provider corosync_votequorum is modelled"
-        yield Gap(
-            line=provider.line, text=quote("provider", provider.value), reason=reason, scope=Scope.QUORUM
-        )
+        yield Gap(line=provider.line, text=quote("provider", provider.value), reason=reason)

@@ -5,26 +5,17 @@ from __future__ import annotations
 import re
 from collections.abc import Mapping
 from dataclasses import dataclass, field
-from enum import Enum
 
 from multicast_harness.assumptions import AssumptionKind
+from multicast_harness.scenario.cluster_config.model import ClusterNode
 
 SECOND_LINK = "only the first link of the cluster is modelled"
-BROADCAST = "broadcast is not modelled, so the ring runs over multicast"
 NOT_MODELLED = "this cluster setting is not modelled"
 REPEATED = "only the first section of this kind is modelled"
 
 _SAFE_NAME = re.compile(r"[A-Za-z_][\w.-]{0,47}")
 _SAFE_VALUE = re.compile(r"[\w.:-]{1,45}")
 _SECRET_KEY = re.compile(r"key|pass|secret|cert", re.IGNORECASE)
-
-
-class Scope(Enum):
-    """The verdicts that an ignored cluster setting can affect: all verdicts, or only verdicts on quorum."""
-
-    ALL = "all"
-    QUORUM = "quorum"
-    """The ignored setting affects only expectations about quorum, and does not change ring membership."""
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -39,7 +30,8 @@ class Gap:
     text: str
     reason: str
     kind: AssumptionKind = AssumptionKind.NOT_MODELLED
-    scope: Scope = Scope.ALL
+    is_passed_on: bool = False
+    """Whether the installed corosync receives the setting, which only the built-in implementation ignores."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -67,6 +59,11 @@ class Audit:
     addresses: tuple[Setting, ...] = ()
     """The address of each cluster node on the first corosync link (ring 0)."""
     encryption: tuple[str, str] = ("none", "none")
+    links: Mapping[int, Setting] = field(default_factory=dict)
+    """The address of the first node on each link, by link number."""
+    nodes: frozenset[ClusterNode] = frozenset()
+    device: Setting | None = None
+    """The host of the quorum device, if there is one."""
 
 
 def quote(key: str, value: str = "") -> str:

@@ -21,6 +21,7 @@ from multicast_harness.scenario.cluster_config.model import (
     ClusterConfig,
     ClusterNode,
     Program,
+    QuorumOptions,
     Times,
     Transport,
 )
@@ -146,6 +147,7 @@ class _Reader:
             two_node=cman.attributes.get("two_node", "").lower() in _YES,
             version=self._integer(root, "config_version", 0, 1 << 31),
             remarks=tuple(self._remarks),
+            quorum=QuorumOptions(wait_for_all=False),  # cman has no such option, even with two_node
         )
 
     def _transport(self, cman: Element) -> Transport:

@@ -13,10 +13,13 @@ from multicast_harness.net.wire.membership import Address
 from multicast_harness.scenario.cluster_config import keys
 from multicast_harness.scenario.cluster_config._cmap import (
     flatten,
+    integer,
     knet_settings,
+    link_number,
     public_settings,
     quorum_options,
 )
+from multicast_harness.scenario.cluster_config._corosync_rejections import REJECTED, rejections
 from multicast_harness.scenario.cluster_config.model import (
     MAX_LINKS,
     ClusterConfig,
@@ -29,23 +32,27 @@ from multicast_harness.scenario.cluster_config.sections import Entry, Section, p
 from multicast_harness.scenario.source.suggestions import closest
 
 _RING_ADDRESS = re.compile(r"ring[0-7]_addr")
-_YES = frozenset({"yes", "on", "1", "true"})
-_MIN_TIMEOUT_MS = 30
-"""The minimum timeout, in milliseconds, that corosync accepts."""
-_DEFAULT_RETRANSMITS = 4
 
 
 def read(text: str, file: Path) -> ClusterConfig:
     """Parse a corosync.conf. Raises ScenarioError listing everything that corosync would reject."""
     problems: list[Problem] = []
-    found = examine(parse(text, file, problems), file, problems)
+    root = parse(text, file, problems)
+    found = examine(root, file, problems)
+    problems = problems or [
+        Problem(file=file, line=at.line, column=at.column, message=REJECTED + rule)
+        for at, rule in rejections(root, flatten(root), found)
+    ]
     if problems:
         raise ScenarioError(tuple(problems))
     return found
 
 
 def examine(root: Section, file: Path, problems: list[Problem]) -> ClusterConfig:
-    """Extract as much of the configuration as possible, and append any errors to ``problems``."""
+    """Extract as much of the configuration as possible, and append unreadable values to ``problems``.
+
+    This function accepts excerpts. ``read`` also checks whether corosync would start.
+    """
     return _Reader(root, file, problems).config()
 
 
@@ -67,7 +74,7 @@ class _Reader:
         nodes = tuple(self._nodes(totem))
         times = self._times(totem)
         group = self._group(interface, transport)
-        broadcast = self._is_on(interface, "broadcast")
+        broadcast = _text(interface, "broadcast") == "yes"
         name = _text(totem, "cluster_name")
         if transport is Transport.UDP and group is None and not name and not broadcast:
             self._add_error(
@@ -75,8 +82,8 @@ class _Reader:
                 "the udp transport has no multicast group; set mcastaddr, or set cluster_name so that "
                 "corosync can derive the group from it",
             )
-        if broadcast and group is not None:
-            self._add_error(interface, "broadcast and mcastaddr are mutually exclusive")
+        if broadcast and (entry := interface.last("mcastaddr")) is not None:
+            self._add_warning(entry, "mcastaddr has no effect because broadcast is enabled")
         cmap = flatten(self._root)
         return ClusterConfig(
             program=Program.COROSYNC,
@@ -85,13 +92,13 @@ class _Reader:
             nodes=nodes,
             group=group,
             broadcast=broadcast,
-            port=self._integer(interface, "mcastport", 1, 65535) or PORT,
+            port=self._integer(interface, "mcastport", 0, 65535) or PORT,
             ttl=_or_default(self._integer(interface, "ttl", 0, 255), 1),
-            net_mtu=self._integer(totem, "netmtu", 1, 65536),
+            net_mtu=self._integer(totem, "netmtu") or None,
             times=times,
-            expected_votes=self._integer(quorum, "expected_votes", 1, 1 << 31),
-            two_node=self._is_on(quorum, "two_node"),
-            version=self._integer(totem, "config_version", 0, 1 << 64),
+            expected_votes=self._integer(quorum, "expected_votes") or None,
+            two_node=bool(integer(quorum.last("two_node"))),
+            version=self._integer(totem, "config_version", most=(1 << 64) - 1),
             remarks=tuple(self._remarks),
             knet=knet_settings(cmap, nodes),
             quorum=quorum_options(cmap),
@@ -120,8 +127,7 @@ class _Reader:
         """
         interfaces = list(totem.named("interface"))
         for interface in interfaces:
-            number = interface.last("ringnumber") or interface.last("linknumber")
-            if number is None or number.value == "0":
+            if link_number(interface) == 0:
                 return interface
         return Section(name="interface", line=totem.line, column=totem.column)
 
@@ -153,7 +159,7 @@ class _Reader:
             }
             return Transport.UDP if old and not written & keys.ONLY_KNET else Transport.KNET
         try:
-            return Transport(entry.value.lower())
+            return Transport(entry.value)
         except ValueError:
             known = [transport.value for transport in Transport]
             listed = ", ".join(known)
@@ -170,14 +176,14 @@ class _Reader:
         except ValueError:
             self._add_error(entry, f"mcastaddr: {entry.value!r} is not an IP address")
             return None
-        if not group.is_multicast:
-            self._add_error(entry, f"mcastaddr: {group} is not a multicast address")
-        elif not transport.needs_multicast:
+        if not transport.needs_multicast:
             self._add_warning(
                 entry,
                 f"mcastaddr has no effect because the {transport.value} transport does not use multicast",
             )
-        return group
+        elif not group.is_multicast and _text(interface, "broadcast") != "yes":
+            self._add_error(entry, f"mcastaddr: {group} is not a multicast address")
+        return group if group.is_multicast else None
 
     def _nodes(self, totem: Section) -> Iterator[ClusterNode]:
         seen: dict[int, Entry] = {}
@@ -190,7 +196,7 @@ class _Reader:
             if not links:
                 self._add_error(section, "this node has no ring0_addr")
                 continue
-            number = self._integer(section, "nodeid", 1, (1 << 32) - 1)
+            number = self._integer(section, "nodeid") or None
             entry = section.last("nodeid")
             if number is not None and entry is not None:
                 if number in seen:
@@ -203,7 +209,7 @@ class _Reader:
                 links=links,
                 name=_text(section, "name"),
                 node_id=number,
-                votes=_or_default(self._integer(section, "quorum_votes", 0, 1 << 16), 1),
+                votes=_or_default(self._integer(section, "quorum_votes"), 1),
             )
         for interface in totem.named("interface"):  # corosync 1.4 lists udpu nodes here
             for member in interface.named("member"):
@@ -211,28 +217,21 @@ class _Reader:
                     yield ClusterNode(address=address.value)
 
     def _times(self, totem: Section) -> Times:
-        def seconds(key: str, least_ms: int = _MIN_TIMEOUT_MS) -> float | None:
-            value = self._integer(totem, key, least_ms, 1 << 31)
-            return None if value is None else value / 1000
+        """Read the timers. Corosync replaces 0 with the default, except for the token coefficient."""
 
         def count(key: str) -> int | None:
-            return self._integer(totem, key, 1, 1 << 31)
+            return self._integer(totem, key) or None
 
-        retransmits = count("token_retransmits_before_loss_const")
-        token_s, retransmit_s = seconds("token"), seconds("token_retransmit")
-        entry = totem.last("token")
-        least_s = _MIN_TIMEOUT_MS / 1000 * ((retransmits or _DEFAULT_RETRANSMITS) + 0.2)
-        if entry is not None and token_s is not None and retransmit_s is None and token_s < least_s:
-            self._add_error(
-                entry,
-                "corosync rejects this token timeout as too short for the number of retransmits; use at "
-                f"least {least_s * 1000:.0f} ms",
-            )
+        def seconds(key: str) -> float | None:
+            value = count(key)
+            return None if value is None else value / 1000
+
+        coefficient = self._integer(totem, "token_coefficient")
         return Times(
-            token_s=token_s,
-            token_coefficient_s=seconds("token_coefficient", 0),
-            retransmits_before_loss=retransmits,
-            retransmit_s=retransmit_s,
+            token_s=seconds("token"),
+            token_coefficient_s=None if coefficient is None else coefficient / 1000,
+            retransmits_before_loss=count("token_retransmits_before_loss_const"),
+            retransmit_s=seconds("token_retransmit"),
             hold_s=seconds("hold"),
             consensus_s=seconds("consensus"),
             join_s=seconds("join"),
@@ -244,17 +243,14 @@ class _Reader:
             max_messages=count("max_messages"),
         )
 
-    def _integer(self, section: Section, key: str, least: int, most: int) -> int | None:
+    def _integer(self, section: Section, key: str, least: int = 0, most: int = (1 << 32) - 1) -> int | None:
         entry = section.last(key)
         if entry is None:
             return None
-        if re.fullmatch(r"[0-9]{1,20}", entry.value) and least <= int(entry.value) <= most:
-            return int(entry.value)
+        if (value := integer(entry)) is not None and least <= value <= most:
+            return value
         self._add_error(entry, f"{key}: expected a number from {least} to {most}, got {entry.value!r}")
         return None
-
-    def _is_on(self, section: Section, key: str) -> bool:
-        return _text(section, key).lower() in _YES
 
     def _add_error(self, at: Entry | Section, message: str) -> None:
         self._problems.append(Problem(file=self._file, line=at.line, column=at.column, message=message))

@@ -130,7 +130,9 @@ CLUSTER_CONF = f"""\
 """
 COROSYNC_CONF = (
     CLUSTER.replace(
-        "  version: 2\n", f"  # {MARKER}\n  key: {MARKER}\n  crypto_cipher: aes256\n  future_limit: 7\n"
+        "  version: 2\n",
+        f"  version: 2\n  # {MARKER}\n  key: {MARKER}\n  secauth: on\n  crypto_cipher: aes256\n"
+        "  rrp_mode: none\n  future_limit: 7\n",
     )
     + f"quorum {{\n device {{\n model: net\n heuristics {{\n exec_a: /bin/check {MARKER}\n }}\n }}\n}}\n"
 )

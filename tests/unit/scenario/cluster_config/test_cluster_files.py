@@ -128,13 +128,13 @@ def test_unknown_keys_are_told_with_what_was_meant():
     [
         ("transport: udp", "transport: upd", "6:3 unsupported transport 'upd' (supported: udp, udpu, knet)"),
         ("239.192.3.20", "10.0.0.1", "11:5 mcastaddr: 10.0.0.1 is not a multicast address"),
-        ("5407", "70000", "12:5 mcastport: expected a number from 1 to 65535, got '70000'"),
+        ("5407", "70000", "12:5 mcastport: expected a number from 0 to 65535, got '70000'"),
         (
             "token: 1000",
             "token: 100",
             (
-                "8:3 corosync rejects this token timeout as too short for the number of retransmits; use "
-                "at least 126 ms"
+                "8:3 corosync would not start, because the token timeout is too short for the number of "
+                "retransmits; use at least 126 ms"
             ),
         ),
         ("nodeid: 2", "nodeid: 1", "25:5 nodeid 1 is already used by the node on line 19"),

@@ -20,6 +20,7 @@ from multicast_harness.ingest.configs.linux.links import Host, is_group
 from multicast_harness.ingest.outputs.base.text import Line
 from multicast_harness.net.protocols.totem.group import group_of
 from multicast_harness.scenario.cluster_config import cluster_conf, corosync_conf
+from multicast_harness.scenario.cluster_config._corosync_audit import MODELLED_VALUES, PLANNED
 from multicast_harness.scenario.cluster_config.cluster_conf import Element
 from multicast_harness.scenario.cluster_config.model import ClusterConfig
 from multicast_harness.scenario.cluster_config.sections import Section, parse
@@ -38,11 +39,19 @@ _TIMERS = (
     "|fail_recv_const|seqno_unchanged_const|miss_count_const|window_size|max_messages"
 )
 _USED = re.compile(
-    rf"(?:totem\.(?:cluster_name|transport|netmtu|rrp_mode|ip_version|{_TIMERS})"
-    r"|totem\.interface\.(?:ringnumber|linknumber|bindnetaddr|mcastaddr|mcastport|ttl|broadcast|member\.memberaddr)"
-    r"|nodelist\.node\.(?:name|nodeid|quorum_votes|ring[0-7]_addr)"
-    r"|quorum\.(?:expected_votes|two_node|device\.model))=.*"
-    r"|totem\.version=2|quorum\.provider=corosync_votequorum"
+    "|".join(
+        (
+            *(
+                rf"{re.escape(section)}\.(?:{'|'.join(sorted(names))})=.*"
+                for section, names in PLANNED.items()
+            ),
+            *(
+                rf"(?:totem|quorum)[\w.]*\.{key}=(?:{values.pattern})"
+                for key, values in MODELLED_VALUES.items()
+            ),
+            r"(?:totem\.(?:rrp_mode|ip_version|interface\.bindnetaddr)|quorum\.device\.model)=.*|totem\.version=2",
+        )
+    )
 )
 """Matches the corosync.conf settings that the cluster model uses, written as ``section.key=value``."""
 _HARMLESS = re.compile(r"(?:(?:logging|uidgid)\..*|totem\.(?:config_version|token_warning)|compatibility)=.*")
@@ -53,15 +62,14 @@ These are logging, access to the local daemon, and the version of the file.
 _ON_CHANGE = re.compile(
     r"(?:totem\.(?:secauth|crypto_\w+|keyfile|threads|clear_node_high_bit)|(?:service|aisexec|amf|system)\..*)=.*"
     r"|quorum\.device\.heuristics\.exec_.*"
-    r"|totem\.(?:link_mode=passive|interface\.knet_transport=udp)"
-    r"|quorum\.(?:last_man_standing|auto_tie_breaker|allow_downscale)=0"
+    r"|quorum\.device\.net\.(?:tls|force_ip_version)=.*"
 )
 """Matches the corosync.conf settings that matter only when they are changed.
 
-These are encryption, process settings, quorum heuristics and default values. A change can prevent a node from
-joining the cluster.
+These are encryption, process settings and quorum heuristics. A change can prevent a node from joining the
+cluster.
 """
-_USED_SECTIONS = frozenset({"totem", "interface", "member", "nodelist", "node", "quorum", "device"})
+_USED_SECTIONS = frozenset({"totem", "interface", "member", "nodelist", "node", "quorum", "device", "net"})
 _ATTRIBUTES = {
     "cluster": re.compile("name|config_version|alias"),
     "cman": re.compile("transport|broadcast|port|expected_votes|two_node|keyfile|debug"),
@@ -138,12 +146,12 @@ def _corosync_lines(ledger: LineCoverage, lines: Sequence[Line], root: Section) 
             ledger.note(lines[section.line - 1], LineStatus.USED if is_used else LineStatus.WITHOUT_INFLUENCE)
         for entry in section.entries:
             setting, line = f"{path}{entry.key}={entry.value}", lines[entry.line - 1]
-            if _USED.fullmatch(setting):
+            if _ON_CHANGE.fullmatch(setting):
+                ledger.assess(line, Impact.ON_CHANGE, _NOT_MODELLED)
+            elif _USED.fullmatch(setting):
                 ledger.mark_used(line)
             elif _HARMLESS.fullmatch(setting):
                 ledger.mark_irrelevant(line)
-            elif _ON_CHANGE.fullmatch(setting):
-                ledger.assess(line, Impact.ON_CHANGE, _NOT_MODELLED)
             else:
                 ledger.mark_not_understood(line, _NOT_MODELLED)
 
