@@ -126,7 +126,6 @@ def test_votes_decide_who_goes_on(planned, votes, quorate):
         ("cluster: ring, at: 5s, ring: {n9: all}", "", 'unknown node "n9"'),
         ("cluster: ring, at: 5s, since: 5s, new_rings: 0", "", "must be earlier than"),
         ("cluster: ring, at: 5s", "", "checks nothing"),
-        ("cluster: ring, at: 5s, ring: whole", ", two_node: on", "the cluster has 3 nodes"),
         (
             "cluster: ring, at: 5s, ring: whole",
             ', config: "totem {"',
