@@ -91,7 +91,8 @@ def test_a_bond_across_two_switches_survives_either(tmp_path, switch, node, ring
     assert rings(made, 30, node=node) == [ring]
     made = plan_of(tmp_path, MLAG.replace("STEPS", f"{{at: 5s, power_off: {switch}}}"))
     assert rings(made, 30, node=node) == [ring]
-    assert any("while it is off" in assumption.reason for assumption in made.assumptions) is (switch == "sw1")
+    assert made.host("n3").switch != switch
+    assert not any("while it is off" in assumption.reason for assumption in made.assumptions)
 
 
 def test_an_mlag_bond_fails_with_both_switches_and_returns_with_one(tmp_path):

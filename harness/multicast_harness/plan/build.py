@@ -14,7 +14,7 @@ from multicast_harness.errors import ScenarioError
 from multicast_harness.plan._stand_ins import with_assumptions
 from multicast_harness.plan.checks.expectations import Expectations
 from multicast_harness.plan.plan_warnings import warnings_of
-from multicast_harness.plan.resolve.names import ErrorCollector, read_names
+from multicast_harness.plan.resolve.names import ErrorCollector, Names, read_names
 from multicast_harness.plan.resolve.times import TimeResolver
 from multicast_harness.plan.steps.late_start import (
     check_late,
@@ -24,7 +24,7 @@ from multicast_harness.plan.steps.late_start import (
 )
 from multicast_harness.plan.steps.timeline import Timeline
 from multicast_harness.plan.topology.ipv6 import has_ipv6, with_ipv6
-from multicast_harness.plan.topology.network import plan_network, uses_port_model
+from multicast_harness.plan.topology.network import PlannedNetwork, plan_network, uses_port_model
 from multicast_harness.plan.topology.vxlans import (
     check_steps,
     memberships,
@@ -72,16 +72,7 @@ def build(variant: LoadedVariant, *, ipv6: bool = False, origin: LoadedVariant |
     variant = with_vxlans(variant)
     scenario = variant.scenario
     mistakes = ErrorCollector(variant)
-    names = read_names(scenario.network, mistakes)
-    model = None
-    if uses_port_model(scenario.network):
-        from multicast_harness.plan.topology._port_model import build_port_model  # noqa: PLC0415  most files have no named ports
-
-        model = build_port_model(variant, names, mistakes, origin or variant)
-        names = model.names
-    network = plan_network(scenario.network, names, mistakes, variant.profiles, model)
-    if ipv6 or has_ipv6(scenario):
-        network = with_ipv6(network, scenario.network, names, mistakes, variant.profiles)
+    names, network = _plan_devices(variant, origin or variant, mistakes, ipv6=ipv6)
     moments = TimeResolver(scenario.timeline, mistakes)
     streams_found = plan_streams(scenario.traffic, names, moments, mistakes)
     vxlans = plan_vxlans(scenario.network, names, network.switches, len(streams_found) + 1, mistakes)
@@ -132,6 +123,29 @@ def build(variant: LoadedVariant, *, ipv6: bool = False, origin: LoadedVariant |
     return replace(
         plan, warnings=(*variant.warnings, *(variant.where(loc).problem(text) for loc, text in found))
     )
+
+
+def build_network(variant: LoadedVariant) -> PlannedNetwork:
+    """Plan the network of a valid variant. Unlike a plan, the result lists the members of every bond."""
+    variant = with_vxlans(variant)
+    return _plan_devices(variant, variant, ErrorCollector(variant), ipv6=False)[1]
+
+
+def _plan_devices(
+    variant: LoadedVariant, origin: LoadedVariant, mistakes: ErrorCollector, *, ipv6: bool
+) -> tuple[Names, PlannedNetwork]:
+    scenario = variant.scenario
+    names = read_names(scenario.network, mistakes)
+    model = None
+    if uses_port_model(scenario.network):
+        from multicast_harness.plan.topology._port_model import build_port_model  # noqa: PLC0415  most files have no named ports
+
+        model = build_port_model(variant, names, mistakes, origin)
+        names = model.names
+    network = plan_network(scenario.network, names, mistakes, variant.profiles, model)
+    if ipv6 or has_ipv6(scenario):
+        network = with_ipv6(network, scenario.network, names, mistakes, variant.profiles)
+    return names, network
 
 
 def _duration_s(

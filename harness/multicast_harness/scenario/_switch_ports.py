@@ -8,6 +8,7 @@ from typing import Annotated, Any, ClassVar, Literal, Self
 
 from pydantic import AfterValidator, BeforeValidator, Field, WithJsonSchema, model_validator
 
+from multicast_harness.scenario.bonds import LacpRate
 from multicast_harness.scenario.fields import Mtu, OnOff, VlanId
 from multicast_harness.scenario.strict import Strict
 from multicast_harness.scenario.values import LAST_VLAN, parse_names, parse_vlan
@@ -113,6 +114,13 @@ class SwitchPort(Strict):
     )
     members: _Members = Field((), description="The member ports of a port-channel.")
     lacp: _Lacp = Field("off", description='The LACP mode of a port-channel. "off" is a static port-channel.')
+    lacp_rate: LacpRate | None = Field(
+        None,
+        description=(
+            "The LACP rate of a port-channel. A silent member is removed after 3 s only if both ends are "
+            "fast. Defaults to the rate of the other end, or to slow."
+        ),
+    )
     mlag: int | None = Field(
         None,
         ge=0,
@@ -139,7 +147,7 @@ class SwitchPort(Strict):
         for key in ("native", "vlans"):
             if key in given and "mode" not in given:
                 raise ValueError(f'"{key}" applies only to a trunk; add "mode: trunk"')
-        for key in ("lacp", "mlag"):
+        for key in ("lacp", "lacp_rate", "mlag"):
             if key in given and "members" not in given:
                 raise ValueError(f'"{key}" applies only to a port-channel; list its ports under "members"')
         return self

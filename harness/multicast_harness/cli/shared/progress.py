@@ -57,11 +57,12 @@ class ProgressLine:
                 assert_never(event)
         self._show()
 
-    def set_progress(self, done: int, doing: str) -> None:
-        """Set the number of completed runs and the name of the current run.
+    def set_progress(self, done: int, doing: str, *, total: int | None = None) -> None:
+        """Set the number of completed runs, the name of the current run and, optionally, a new total.
 
         This method is for callers that do not produce run events.
         """
+        self._total = self._total if total is None else total
         self._done, self._doing = done, {doing: "predict"}
         self._show()
 

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
+from dataclasses import replace
 
 from multicast_harness.plan.resolve.device_names import chassis_of, owner_of
 from multicast_harness.plan.resolve.names import ErrorCollector, Loc, Names
@@ -23,7 +24,7 @@ from multicast_harness.plan.topology.links import (
 from multicast_harness.plan.topology.network import PlannedNetwork
 from multicast_harness.plan.topology.vlans import report_unknown_switch
 from multicast_harness.plan.types.impairment import Impairment
-from multicast_harness.plan.types.model import ActionKind, End
+from multicast_harness.plan.types.model import ActionKind, End, ImpairedEnd
 from multicast_harness.scenario.links import CableDirection, Impair, Silence
 from multicast_harness.scenario.timeline import Step
 
@@ -68,6 +69,22 @@ class LinkSteps:
         found = (self._aggregates.member(name) for name in names)
         return next((member for member in found if member is not None), None)
 
+    def _shares(
+        self, names: Sequence[str], ends: tuple[End, ...]
+    ) -> Iterator[tuple[Member | None, tuple[End, ...]]]:
+        """Yield the member link that a step names, or None, with the link ends that the step affects.
+
+        If several aggregates share the member link, yield each of them with its ends on the same sides.
+        """
+        member = self._member(names)
+        sharing = () if member is None else self._aggregates.sharing(member)
+        if len(sharing) < 2:
+            yield member, ends
+            return
+        places = [(shared, list(enumerate(shared.aggregate.ends))) for shared in sharing]
+        sides = {index % 2 for _, own in places for index, end in own if end in ends}
+        yield from ((shared, tuple(end for i, end in own if i % 2 in sides)) for shared, own in places)
+
     def _notify_bond(self, member: Member | None, loc: Loc) -> None:
         """Notify a bond of a change in one of its member links."""
         if member is not None:
@@ -82,12 +99,12 @@ class LinkSteps:
         if found is None:
             return None
         ends, words = found
-        member = self._member(written.between or (written.from_ or "", written.to or ""))
-        change = self._impair(
-            step, ends, words, resolve(written), loc, "" if member is None else member.cable
-        )
-        self._notify_bond(member, loc)
-        return change
+        changes = []
+        for member, own in self._shares(written.between or (written.from_ or "", written.to or ""), ends):
+            cable = "" if member is None else member.cable
+            changes.append(self._impair(step, own, words, resolve(written), loc, cable))
+            self._notify_bond(member, loc)
+        return replace(changes[0], impaired=tuple(end for change in changes for end in change.impaired))
 
     def _impair(
         self, step: Step, ends: tuple[End, ...], words: str, impairment: Impairment, loc: Loc, cable: str
@@ -126,14 +143,16 @@ class LinkSteps:
         if not lanes:
             return None
         member = self._member(names)
-        cable = "" if member is None else member.cable
         words = describe_link(lanes, self._labels) if member is None else member.name
-        if not self._impairments.impaired(_ends(lanes), cable):
-            self._mistakes.add(
-                loc, f"there is nothing to repair: the link {words} has no impairment at that time"
-            )
-        impaired = self._impairments.repair(_ends(lanes), cable)
-        self._notify_bond(member, loc)
+        impaired: tuple[ImpairedEnd, ...] = ()
+        for shared, ends in self._shares(names, _ends(lanes)):
+            cable = "" if shared is None else shared.cable
+            if not impaired and not self._impairments.impaired(ends, cable):
+                self._mistakes.add(
+                    loc, f"there is nothing to repair: the link {words} has no impairment at that time"
+                )
+            impaired += self._impairments.repair(ends, cable)
+            self._notify_bond(shared, loc)
         return Change(kind=ActionKind.REPAIR, text=f"repair {words}", impaired=impaired)
 
     @property
@@ -151,7 +170,8 @@ class LinkSteps:
         if not lanes:
             return ()
         if (member := self._member(names)) is not None:
-            return self._link_of_bond(member, loc, up=up)
+            sharing = self._aggregates.sharing(member)
+            return tuple(change for shared in sharing for change in self._link_of_bond(shared, loc, up=up))
         self._idle.cable(lanes, loc, up=up)
         return (self._set_lanes(lanes, loc, up=up, has_power=self._power.has_power(lanes[0])),)
 
@@ -224,13 +244,6 @@ class LinkSteps:
         VLAN, unless a name selects a single VLAN (sw1.20).
         """
         written = tuple(dict.fromkeys(names))
-        if shared := next(filter(self._aggregates.is_shared, written), None):
-            self._mistakes.add(
-                loc,
-                f"{shared} is a member of a port-channel that several hosts or bridges share, so a step "
-                "cannot change it alone; specify the port-channel instead",
-            )
-            return ()
         names = tuple(map(self._planned_name, written))
         bonds = (name for bond in self._network.bonds for name in (bond.device.name, bond.device.chassis))
         devices = (*self._names.switches, *self._names.domains, *self._names.hosts, *bonds)

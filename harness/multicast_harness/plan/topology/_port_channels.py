@@ -7,7 +7,7 @@ one member link.
 
 from __future__ import annotations
 
-from collections.abc import Hashable, Iterable, Mapping, Sequence
+from collections.abc import Collection, Hashable, Iterable, Mapping, Sequence
 from dataclasses import dataclass, replace
 
 from multicast_harness.assumptions import AssumptionKind
@@ -18,6 +18,7 @@ from multicast_harness.plan.types._disconnections import DisconnectionKind
 
 AnyEnd = SwitchEnd | HostEnd
 _LACP_MODES = frozenset({"active", "passive"})
+MLAG_STAND_IN = "an MLAG port-channel is simulated as a port of"
 _NO_FALLBACK = (
     "a port-channel that does not form is treated as down, but some platforms use its members as individual "
     "ports, so part of the traffic may pass"
@@ -64,9 +65,16 @@ class LogicalLink:
 
 
 def bundle_links(
-    links: Iterable[PhysicalLink], switches: Mapping[str, Chassis], errors: ErrorCollector
+    links: Iterable[PhysicalLink],
+    switches: Mapping[str, Chassis],
+    errors: ErrorCollector,
+    failing: Collection[str] = (),
 ) -> tuple[LogicalLink, ...]:
-    """Return the logical links in file order, and report ports that are connected more than once."""
+    """Return the logical links in file order, and report ports that are connected more than once.
+
+    ``failing`` names the switches that lose power during the run. An MLAG port is simulated on the switch of
+    its first member, so the members on those switches come last.
+    """
     groups: dict[frozenset[Hashable], list[PhysicalLink]] = {}
     for link in links:
         group = groups.setdefault(frozenset((link.a.key, link.b.key)), [])
@@ -74,6 +82,7 @@ def bundle_links(
         group.append(replace(link, a=link.b, b=link.a) if is_reversed else link)  # type: ignore[arg-type]
     _check_ports_used_once((link for group in groups.values() for link in group), errors)
     bundles = [_negotiate(_merge(group, switches, errors), errors) for group in groups.values()]
+    bundles = [_survivors_first(bundle, failing) for bundle in bundles] if failing else bundles
     users: dict[Hashable, list[tuple[int, AnyEnd]]] = {}
     for index, bundle in enumerate(bundles):
         for end in (bundle.a, bundle.b):
@@ -86,6 +95,13 @@ def bundle_links(
     for bundle in bundles:
         _assume_mlag(bundle, errors)
     return tuple(bundles)
+
+
+def _survivors_first(bundle: LogicalLink, failing: Collection[str]) -> LogicalLink:
+    def fails(pair: tuple[AnyEnd, SwitchEnd]) -> int:
+        return sum(isinstance(end, SwitchEnd) and end.chassis.name in failing for end in pair)
+
+    return replace(bundle, members=tuple(sorted(bundle.members, key=fails)))
 
 
 def channel_mode(end: AnyEnd) -> str:
@@ -270,7 +286,7 @@ def _assume_mlag(bundle: LogicalLink, errors: ErrorCollector) -> None:
             errors.assume(
                 (*first.chassis.loc, "ports", first.name, "mlag"),
                 AssumptionKind.STAND_IN,
-                f"an MLAG port-channel is simulated as a port of {own}; of its settings on {peer}, only the "
+                f"{MLAG_STAND_IN} {own}; of its settings on {peer}, only the "
                 "state, LACP mode, VLANs and MTU are evaluated",
                 line=first.port.lines.get("mlag", ""),
             )

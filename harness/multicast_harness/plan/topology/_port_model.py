@@ -51,7 +51,8 @@ def build_port_model(
     listed = _with_vlans(
         names, {(each, vlan) for each in switches.values() for vlan in each.listed_vlans}, switches
     )
-    links = bundle_links(LinkReader(network, listed, switches, errors).read(), switches, errors)
+    failing = {step.power_off for step in origin.scenario.timeline if step.power_off is not None}
+    links = bundle_links(LinkReader(network, listed, switches, errors).read(), switches, errors, failing)
     graph = DomainGraph(links)
     used = graph.reach(attach_host(link, link.a)[0] for link in links if isinstance(link.a, HostEnd))
     always = [

@@ -24,7 +24,7 @@ from multicast_harness.plan.topology.cables import PortRequest, number_ports
 from multicast_harness.plan.topology.numbering import Device, NumberedDevices
 from multicast_harness.plan.topology.ports import Place, Wiring
 from multicast_harness.plan.types.devices import End, PlanLink
-from multicast_harness.scenario.bonds import Bond, BondMode
+from multicast_harness.scenario.bonds import Bond, BondMode, LacpRate
 
 
 def wire_ports(model: PortModel, devices: NumberedDevices, mtu: int, errors: ErrorCollector) -> Wiring:
@@ -211,6 +211,9 @@ class _Wirer:
         if len(link.members) < 2:
             return
         is_static = "off" in map(channel_mode, link.members[0])
+        rates = {end.port.lacp_rate for pair in link.members for end in pair if isinstance(end, SwitchEnd)}
+        rates.add(None if bond is None else bond.lacp_rate)
+        rate = LacpRate.FAST if rates - {None} == {LacpRate.FAST} else LacpRate.SLOW
         bond = bond or Bond.model_construct(mode=BondMode.BALANCE_XOR if is_static else BondMode.LACP, on=())
         member_names = []
         for pair in link.members:
@@ -224,7 +227,7 @@ class _Wirer:
         self._wiring.aggregates.append(
             Aggregate(
                 host=name,
-                written=bond.model_copy(update={"on": ("",) * len(link.members)}),
+                written=bond.model_copy(update={"on": ("",) * len(link.members), "lacp_rate": rate}),
                 ends=tuple(ends),
                 member_names=tuple(member_names),
             )

@@ -113,13 +113,13 @@ class Aggregates:
         """Return whether a member link is down."""
         return member.cable in self._states[member.aggregate.host].down
 
-    def is_shared(self, name: str) -> bool:
-        """Return whether a member link belongs to several link aggregates.
+    def sharing(self, member: Member) -> tuple[Member, ...]:
+        """Return a member link as a member of each link aggregate that uses the same physical link.
 
-        This happens if the link carries several VLAN interfaces, because each VLAN interface has its own
+        There are several if the link carries several VLAN interfaces, because each VLAN interface has its own
         aggregate.
         """
-        return len(self._members.get(name, ())) > 1
+        return tuple(max((self._members[name] for name in member.names), key=len))
 
     @cached_property
     def _members(self) -> dict[str, list[Member]]:

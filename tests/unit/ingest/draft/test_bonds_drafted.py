@@ -120,6 +120,16 @@ def test_a_group_of_ports_is_a_bond_of_its_node(drafted, mode, expected):
     assert network["nodes"]["n2"]["on"] == "core"
 
 
+@pytest.mark.parametrize(("fast_members", "rate"), [(2, "fast"), (1, None)])
+def test_a_port_channel_is_fast_only_if_all_of_its_members_are(drafted, fast_members, rate):
+    modes = ["active\n lacp rate fast" if number < fast_members else "active" for number in range(2)]
+    text = switch("core", *(port.format(mode=mode) for port, mode in zip(LAG, modes, strict=True)))
+    text += "interface Port-channel5\n description n1\n switchport access vlan 44\n"
+    _, network = drafted(core__cfg=text)
+    assert network["switches"]["core"]["ports"]["Port-channel5"].get("lacp_rate") == rate
+    assert network["nodes"]["n1"]["bond"].get("lacp_rate") is None
+
+
 def test_an_lacp_bond_to_two_switches_keeps_both_ports(drafted):
     _, network = drafted(host__txt=IFUPDOWN.replace("active-backup", "802.3ad"), **two_switches())
     assert network["nodes"]["n1"]["bond"] == {"mode": "802.3ad", "on": [LEFT, RIGHT]}

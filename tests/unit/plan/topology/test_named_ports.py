@@ -287,17 +287,6 @@ def test_vlan_interfaces_share_a_trunk_port(planned):
     assert {end.device for end in plan.actions[0].ends} == {"alder.40", "alder.50", "n1", "n1.b"}
 
 
-def test_a_step_cannot_change_one_member_of_a_shared_port_channel(planned):
-    nic = '{{bond: {{mode: 802.3ad, on: ["alder:Gi5", "alder:Gi6"]}}, vlan: {}, tagged: on}}'.format
-    [message] = errors(
-        planned,
-        (GI1, "Gi1: {mode: trunk, members: [Gi5, Gi6], lacp: active,"),
-        (N1, f"n1: {{nics: {{a: {nic(40)}, b: {nic(50)}}}}}"),
-        '{at: 5s, link_down: "alder:Gi5"}',
-    )
-    assert message.endswith("specify the port-channel instead")
-
-
 def bond(mode, *ends):
     return (N1, f"n1: {{bond: {{mode: {mode}, on: {list(ends)}}}}}")
 

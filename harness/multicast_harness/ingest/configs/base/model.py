@@ -215,6 +215,8 @@ class Port:
     description: str = ""
     lacp: str = ""
     """The LACP mode of a LAG: active, passive or off. Empty if it is unknown."""
+    is_lacp_fast: bool = False
+    """Whether a LAG, or every one of its member ports, is configured with the fast LACP rate."""
     mlag: int | None = None
     """The identifier that a LAG shares with its counterpart on the MLAG, vPC, VLT or VSX peer."""
     is_peer_link: bool = False

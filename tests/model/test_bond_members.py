@@ -1,0 +1,61 @@
+"""The members of port-channels: their LACP rate, and members that several VLAN interfaces share."""
+
+from __future__ import annotations
+
+import pytest
+from multicast_harness.plan.types.model import ActionKind
+from predicted import plan_of
+
+SCENARIO = """
+    scenario: two VLANs on one bond
+    source: made for this test
+    duration: 200s
+    network:
+      switches:
+        sw1:
+          profile: class-d
+          vlans: [10, 20]
+          ports: {Po1: {mode: trunk, members: [e1, e2], lacp: active SWITCH}}
+      nodes:
+        n1:
+          nics:
+            eth0: {bond: &bond {mode: 802.3ad, on: ["sw1:e1", "sw1:e2"] HOST}, vlan: 10, tagged: on}
+            eth1: {bond: *bond, vlan: 20, tagged: on}
+    timeline: [STEPS]
+"""
+SILENCE = '{at: 10s, silence: {between: ["n1:eno2", sw1]}}'
+
+
+def plan(folder, steps, host="", switch=""):
+    rates = [f", lacp_rate: {rate}" if rate else "" for rate in (host, switch)]
+    text = SCENARIO.replace("STEPS", steps).replace(" HOST", rates[0]).replace(" SWITCH", rates[1])
+    return plan_of(folder, text)
+
+
+def lossy(action):
+    return {impaired.end.device for impaired in action.impaired if impaired.impairments}
+
+
+@pytest.mark.parametrize(
+    ("host", "switch", "after_s"),
+    [("", "", 90), ("fast", "", 3), ("fast", "fast", 3), ("fast", "slow", 90), ("", "fast", 90)],
+)
+def test_a_silent_member_is_removed_at_the_slower_rate_of_the_two_ends(tmp_path, host, switch, after_s):
+    actions = plan(tmp_path, SILENCE, host, switch).actions
+    assert {action.at_s for action in actions if "is removed" in action.text} == {10 + after_s}
+
+
+@pytest.mark.parametrize("name", ["n1:eno2", "n1.eth1:eno2", "sw1:e2"])
+def test_a_shared_member_goes_down_for_every_vlan_interface(tmp_path, name):
+    actions = plan(tmp_path, f'{{at: 10s, link_down: "{name}"}}').actions
+    lost = {device for action in actions if action.at_s == 10 for device in lossy(action)}
+    assert lost == {"n1", "n1.eth1", "sw1.10", "sw1.20"}
+
+
+def test_a_shared_member_can_be_silenced_in_one_direction_and_repaired(tmp_path):
+    steps = '{at: 10s, silence: {from: "sw1:e2", to: n1}}, {at: 20s, repair: "sw1:e2"}'
+    silence, repair = plan(tmp_path, steps).actions
+    assert lossy(silence) == {"sw1.10", "sw1.20"}
+    assert repair.kind is ActionKind.REPAIR
+    assert len(repair.impaired) == 4
+    assert not lossy(repair)
