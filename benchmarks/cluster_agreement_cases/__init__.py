@@ -1,0 +1,1 @@
+"""The cases and the comparison of ``benchmarks/cluster_agreement.py``."""
