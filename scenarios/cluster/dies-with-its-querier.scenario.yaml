@@ -22,9 +22,9 @@ expect:
 variants:
   one-querier:
     role: fault
-    about: There is no backup querier, so the memberships expire, the ring splits and all nodes lose quorum.
+    about: There is no backup querier, so the memberships expire and the ring splits.
     expect:
-      - {cluster: ring, at: 395s, ring: split, quorate: none}
+      - {cluster: ring, at: 395s, ring: split}
   switch-takes-over:
     role: fix
     about: The querier is also enabled on the switch, so queries continue and the ring stays intact.

@@ -7,8 +7,8 @@ symptom: multicast works for a few minutes, then stops on all nodes
 about: >-
   The ring forms immediately and is quorate for more than four minutes, until the memberships on the switch expire. The
   token is sent by unicast and keeps circulating, so the ring appears intact although no multicast messages are
-  delivered. A few seconds later, one node reports FAILED TO RECEIVE, and every node ends up isolated and without
-  quorum.
+  delivered. About 40 s later, one node reports FAILED TO RECEIVE and leaves the ring. The others lose the token and
+  join the group again, which keeps them together until those memberships expire too.
 speed: 100
 duration: 330s
 topology: {use: one-switch, nodes: 3, profile: juniper-ex}
@@ -19,9 +19,9 @@ expect:
 variants:
   no-querier:
     role: fault
-    about: The network has no querier, so the ring splits and all nodes lose quorum.
+    about: The network has no querier, so the ring splits.
     expect:
-      - {cluster: ring, at: 325s, ring: split, quorate: none}
+      - {cluster: ring, at: 325s, ring: split}
   switch-queries:
     role: fix
     about: The querier is enabled on the switch, and the ring stays intact and quorate.

@@ -19,7 +19,7 @@ network:
   switches: {{sw1: {{profile: juniper-ex, querier: on}}}}
   nodes: {{n: {{count: 3, on: sw1}}}}
 traffic:
-  ring: {{corosync: all{more}}}
+  ring: {{corosync: all, messages: 10/s{more}}}
   fast: {{omping: all, count: 5}}
 timeline:
   - {{at: 20s, silence: {{from: n3, to: sw1, only: multicast}}}}

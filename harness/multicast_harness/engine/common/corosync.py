@@ -18,8 +18,15 @@ from multicast_harness.engine.common.corosync_log import CorosyncLines, RingLogg
 from multicast_harness.engine.common.event_records import COMMON, EventContext
 from multicast_harness.engine.common.host_programs import InstalledProgram, ProgramRole, ToolKind, address_of
 from multicast_harness.net.protocols.totem.config import TotemConfig
-from multicast_harness.net.protocols.totem.program import ClusterNode, ClusterNodeConfig, RingFormed, RingLost
+from multicast_harness.net.protocols.totem.program import (
+    REAL_HOP_S,
+    ClusterNode,
+    ClusterNodeConfig,
+    RingFormed,
+    RingLost,
+)
 from multicast_harness.plan.types.model import Plan, PlanHost
+from multicast_harness.plan.workloads._cluster_pace import needs_every_rotation
 from multicast_harness.plan.workloads.corosync import PlanCorosync
 from multicast_harness.scenario.cluster_config.model import Times, Transport
 
@@ -40,8 +47,8 @@ def _program(plan: Plan, tool: PlanCorosync, host: PlanHost, chance: random.Rand
             net_mtu=tool.net_mtu,
             period_s=tool.message_s,
             size=tool.size,
-            hop_s=tool.hop_s(plan.speed),
-            ring=ring,
+            hop_s=REAL_HOP_S,
+            ring=replace(ring, every_rotation=needs_every_rotation(plan)),
         ),
         create_transport(plan, tool, host.name, ring.token_s, chance),
     )

@@ -27,6 +27,7 @@ from multicast_harness.net.protocols.probes.program import (
     RequestSent,
     RequestSentToAll,
 )
+from multicast_harness.net.protocols.totem._application import MessagesRepeated
 from multicast_harness.net.wire.membership import Address
 from multicast_harness.plan.types.model import PlanHost
 from multicast_harness.plan.types.tools import PlanTool
@@ -151,6 +152,8 @@ class HostToolRecorder:
                 self._asked(int(event.peer), (event.peer,), event.sequence, at_s)
             case RequestSentToAll():
                 self._asked(_ALL, event.peers, event.sequence, at_s)
+            case MessagesRepeated():
+                self._repeated(event)
             case Join() | Leave():
                 self._change_membership(event, at_s)
             case ProgramExited():
@@ -225,6 +228,14 @@ class HostToolRecorder:
                 return
             self._write_answers(run)
         self._answers[key] = _Answers(event, at_s, at_s, event.sequence, event.sequence + 1)
+
+    def _repeated(self, event: MessagesRepeated) -> None:
+        """Extend the current series, which exist because a ring is skipped only after a complete period."""
+        answers = (self._answers[int(peer), event.cast, False] for peer in event.peers)
+        runs: tuple[_Requests | _Answers, ...] = (self._requests[_ALL], *answers)
+        for run in runs:
+            run.last_s = round(run.last_s + event.count * self._period_s, 6)
+            run.following += event.count
 
     def _continues(self, run: _Requests | _Answers, sequence: int, at_s: float) -> bool:
         """Return whether a probe request or reply continues a buffered series.

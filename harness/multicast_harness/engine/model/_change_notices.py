@@ -46,6 +46,4 @@ def _is_repeatable(impairment: Impairment) -> bool:
     """Return whether an impairment either drops or immediately forwards all unicast datagrams of one kind."""
     if impairment.kind in (FrameKind.MULTICAST, FrameKind.IGMP, FrameKind.MLD):
         return True
-    return impairment.loss in (0, 1) and not (
-        impairment.delay_s or impairment.duplicate or impairment.rate_bit_s
-    )
+    return impairment.is_repeatable

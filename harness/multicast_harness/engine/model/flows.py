@@ -91,6 +91,8 @@ class Flows:
         """
         self.on_change: Callable[[], None] | None = None
         """A callback that is invoked before each change that may affect unicast."""
+        self.watchers: list[Callable[[Address | None, bool], None]] = []
+        """The callbacks that ``invalidate`` passes its arguments to."""
         self._agenda = agenda
         self._switches = switches
         self._hosts = hosts
@@ -131,6 +133,12 @@ class Flows:
 
     # --- changes ------------------------------------------------------------------------------------------
 
+    def invalidate(self, group: Address | None = None, *, only_multicast: bool = False) -> None:
+        """Invalidate all cached paths. The arguments describe the traffic that the change may affect."""
+        self.version += 1
+        for watcher in self.watchers:
+            watcher(group, only_multicast)
+
     def changing(self, dialect: Dialect, group: Address | None) -> None:
         """Record the deliveries of a group's datagrams so far, before the switches change how they forward
         the group.
@@ -140,7 +148,7 @@ class Flows:
         if self._carried_by and (group is None or group in self._carried_by):
             self.changing_all()
             return
-        self.version += 1
+        self.invalidate(group, only_multicast=True)
         if group is None:
             for flow in self._flows:
                 if Dialect.of(flow.kind.group) is dialect:
@@ -151,7 +159,7 @@ class Flows:
 
     def changing_all(self) -> None:
         """Record all pending deliveries before a network change that may affect any stream."""
-        self.version += 1
+        self.invalidate()
         if self.on_change is not None:
             self.on_change()
         for flow in self._flows:

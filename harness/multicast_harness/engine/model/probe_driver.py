@@ -13,6 +13,7 @@ from multicast_harness.engine.model.event_queue import Alarm, EventQueue
 from multicast_harness.engine.model.udp import Udp
 from multicast_harness.net.protocols.probes.program import (
     Effect,
+    Event,
     IncomingDatagram,
     Join,
     Leave,
@@ -118,6 +119,19 @@ class ProgramDriver:
     def close(self) -> None:
         """Close the sockets without notifying a running program. Safe to call more than once."""
         self._sockets.close()
+
+    @property
+    def is_running(self) -> bool:
+        """Whether the program has neither exited nor been killed."""
+        return self._sockets.is_open
+
+    def record(self, event: Event, at_s: float) -> None:
+        """Record an event from a period that the model has skipped."""
+        self._listener(event, at_s)
+
+    def reschedule(self) -> None:
+        """Read the program's next deadline again, after the program was suspended or resumed."""
+        self._carry_out(())
 
     # --- callbacks from the model -------------------------------------------------------------------------
 

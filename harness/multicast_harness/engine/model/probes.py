@@ -13,11 +13,15 @@ from multicast_harness.engine.common.base import Emit
 from multicast_harness.engine.common.host_programs import KILLED, ProgramRole, ScheduledProgram
 from multicast_harness.engine.common.probe_programs import programs_of
 from multicast_harness.engine.common.probe_records import HostToolRecorder, ToolRecords
+from multicast_harness.engine.model._steady import ClusterSkipper
 from multicast_harness.engine.model.event_queue import EventQueue
+from multicast_harness.engine.model.flows import Flows
 from multicast_harness.engine.model.probe_driver import ProgramClock, ProgramDriver
 from multicast_harness.engine.model.udp import Udp
 from multicast_harness.net.protocols.probes.program import OutputLine, ProgramExited
+from multicast_harness.net.protocols.totem.program import ClusterNode
 from multicast_harness.plan.types.model import Plan
+from multicast_harness.plan.workloads.corosync import PlanCorosync
 
 _FAILED = 1
 _INTERRUPTS = 2
@@ -37,6 +41,11 @@ class Probes:
         self._records = tuple(ToolRecords(tool, plan.hosts, emit) for tool in plan.tools)
         self._parts: list[_Part] = []
         """The probe programs, listed in the order in which they must be stopped."""
+        self._skips_with: Flows | None = None
+
+    def skip_steady_state(self, flows: Flows) -> None:
+        """Let clusters skip their steady state. ``flows`` announces the changes in the network."""
+        self._skips_with = flows
 
     def start(self, zero_s: float) -> None:
         """Schedule the start and stop of every program. Servers start first and stop last."""
@@ -47,6 +56,7 @@ class Probes:
             for tool, records in zip(self._plan.tools, self._records, strict=True)
             for hosted in programs_of(self._plan, tool, self._plan.seed)
         ]
+        self._add_skippers(parts, moments)
         parts.sort(key=lambda part: order.index(part.hosted.role))
         for start_s in dict.fromkeys(part.hosted.start_s for part in parts):
             beginning = [part for part in parts if part.hosted.start_s == start_s]
@@ -56,6 +66,19 @@ class Probes:
         for stop_s in dict.fromkeys(ends.values()):
             ending = [part for part in self._parts if ends[part] == stop_s]
             self._agenda.at(zero_s + stop_s, partial(_interrupt, ending))
+
+    def _add_skippers(self, parts: list[_Part], moments: ProgramClock) -> None:
+        """Give each cluster a skipper, unless another kind of tool may be listening to its datagrams."""
+        if self._skips_with is None:
+            return
+        tools = self._plan.tools
+        other_ports = {tool.port for tool in tools if not isinstance(tool, PlanCorosync)}
+        for tool in tools:
+            if isinstance(tool, PlanCorosync) and other_ports.isdisjoint(port for _, port in tool.ports):
+                skipper = ClusterSkipper(self._agenda, self._skips_with, moments)
+                for part in parts:
+                    if part.account.tool is tool:
+                        part.skipper = skipper
 
     def finish(self) -> None:
         """Stop any programs that are still running and flush their records."""
@@ -77,7 +100,8 @@ class _Part:
         moments: ProgramClock,
     ) -> None:
         self.hosted = hosted
-        self._account = account
+        self.account = account
+        self.skipper: ClusterSkipper | None = None
         self._agenda = agenda
         self._udp = udp
         self._moments = moments
@@ -91,18 +115,21 @@ class _Part:
         hosted = self.hosted
         try:
             self._at_work = ProgramDriver(
-                hosted.program, hosted.host, self._udp, self._agenda, self._moments, self._account
+                hosted.program, hosted.host, self._udp, self._agenda, self._moments, self.account
             )
         except OSError as error:
             self._moments.now()
             at_s = self._moments.recorded_s
-            self._account(OutputLine(text=f"Can't open sockets: {error.strerror}", error=True), at_s)
-            self._account(ProgramExited(status=_FAILED), at_s)
+            self.account(OutputLine(text=f"Can't open sockets: {error.strerror}", error=True), at_s)
+            self.account(ProgramExited(status=_FAILED), at_s)
 
     def start(self) -> None:
         """Start the program, unless its sockets could not be opened."""
-        if self._at_work is not None:
-            self._at_work.start()
+        if self._at_work is None:
+            return
+        if self.skipper is not None and isinstance(self.hosted.program, ClusterNode):
+            self.skipper.add(self.hosted.program, self._at_work)
+        self._at_work.start()
 
     def interrupt(self) -> None:
         """Interrupt the program as Ctrl-C would, or kill it if its host crashes."""
@@ -112,7 +139,7 @@ class _Part:
             self._at_work.close()
             self._at_work = None
             self._moments.now()
-            self._account(ProgramExited(status=KILLED), self._moments.recorded_s)
+            self.account(ProgramExited(status=KILLED), self._moments.recorded_s)
         else:
             self._at_work.interrupt()
 

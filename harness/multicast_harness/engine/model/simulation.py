@@ -63,6 +63,7 @@ class Simulation:
         joins_after_s: float = 0.0,
         apart_s: float = 0.0,
         hosts_speed: float = 1.0,
+        skips_steady_state: bool = True,
     ) -> None:
         self._plan = plan
         self._settles_in_s = settles_in_s
@@ -76,6 +77,8 @@ class Simulation:
             self.network = Network(plan, self._agenda, emit, hosts_speed)
         self._timeline = Timeline(plan, self.network, self.network, emit)
         self._tools = None if not plan.tools else self._make_tools()
+        if self._tools is not None and skips_steady_state:
+            self._tools.skip_steady_state(self.network.flows)
 
     def run(self) -> None:
         """Start the network and wait for it to converge, then execute and record the timeline."""

@@ -141,7 +141,7 @@ class Udp:
         """Invalidate all cached datagram paths after a socket was opened or closed, or joined or left a
         group.
         """
-        self._flows.version += 1
+        self._flows.invalidate()
         if not self._streams:
             return
         wanted = {

@@ -9,11 +9,13 @@ from __future__ import annotations
 import math
 import time
 from collections.abc import Callable, Iterable
+from dataclasses import replace
 from pathlib import Path
 
 from multicast_harness.engine.common.priority import can_raise_priority
 from multicast_harness.net.sockets import _platform
 from multicast_harness.plan.types.model import Cast, Plan
+from multicast_harness.plan.workloads._cluster_pace import sustainable_speed
 from multicast_harness.plan.workloads.corosync import PlanCorosync
 
 LABS_PER_CORE = 12
@@ -128,6 +130,18 @@ def messages_per_second(plan: Plan) -> float:
     """Return the total number of messages that the plan's corosync nodes receive per wall-clock second."""
     rings = (tool for tool in plan.tools if isinstance(tool, PlanCorosync))
     return sum(len(ring.hosts) * (len(ring.hosts) - 1) * plan.speed / ring.period_s for ring in rings)
+
+
+def limit_speed(plan: Plan) -> tuple[Plan, tuple[str, ...]]:
+    """Return the plan at a speed that a lab can sustain, and a remark if the speed was lowered."""
+    speed = sustainable_speed(plan)
+    if speed == plan.speed:
+        return plan, ()
+    remark = (
+        f"the lab ran at speed {speed:g} instead of {plan.speed:g}, because the cluster's nodes cannot "
+        "keep up with a higher speed"
+    )
+    return replace(plan, speed=speed), (remark,)
 
 
 def weight(plan: Plan, backend: str = "") -> int:

@@ -63,6 +63,8 @@ class _Job:
     expected_s: float
     spoilt: tuple[Outcome, ...] = ()
     """The outcomes of earlier attempts that were invalidated by host load."""
+    remarks: tuple[str, ...] = ()
+    """The remarks to add to the outcome."""
 
 
 @dataclass(slots=True, kw_only=True)
@@ -172,11 +174,20 @@ class Pool:
     # --- starting -----------------------------------------------------------------------------------------
 
     def _enqueue(
-        self, key: str, request: RunRequest, *, alone: bool, spoilt: tuple[Outcome, ...] = ()
+        self,
+        key: str,
+        request: RunRequest,
+        *,
+        alone: bool,
+        spoilt: tuple[Outcome, ...] = (),
+        remarks: tuple[str, ...] = (),
     ) -> None:
         computes = _is_cpu_bound(request.backend)
         if computes and not (request.hold or request.hold_failed):  # persistent labs use the file's speed
             request = replace(request, plan=replace(request.plan, speed=1.0))
+        elif not _is_simulated(request.backend):
+            slower, notes = load.limit_speed(request.plan)
+            request, remarks = replace(request, plan=slower), (*remarks, *notes)
         plan = request.plan
         weight = load.slot_count() // load.cores() if computes else load.weight(plan, request.backend)
         job = _Job(
@@ -187,6 +198,7 @@ class Pool:
             weight=min(weight, self._places),
             expected_s=load.expected_real_s(plan),
             spoilt=spoilt,
+            remarks=remarks,
         )
         self._queue.append(job)
         self._queue.sort(key=lambda job: (job.alone, bool(job.spoilt), -job.expected_s))
@@ -375,13 +387,15 @@ class Pool:
         again = self._repeats and not self._closing
         request = plan_retry(job.request, outcome, job.spoilt) if again else None
         if request is not None:
-            self._enqueue(job.key, request, alone=True, spoilt=(*job.spoilt, outcome))
+            self._enqueue(job.key, request, alone=True, spoilt=(*job.spoilt, outcome), remarks=job.remarks)
             return
         if job.spoilt:
             outcome = replace(outcome, remarks=(*outcome.remarks, remark(job.spoilt, outcome)))
         self._finish(job, outcome)
 
     def _finish(self, job: _Job, outcome: Outcome) -> None:
+        if job.remarks:
+            outcome = replace(outcome, remarks=(*job.remarks, *outcome.remarks))
         self._finished[job.key] = outcome
         event: Event = Finished(key=job.key, outcome=outcome)
         self._listen(event)
@@ -391,6 +405,14 @@ def _is_cpu_bound(backend: str) -> bool:
     """Return whether a backend's runs are CPU-bound, as opposed to running in real time."""
     try:
         return getattr(create(backend), "computes", False)
+    except HarnessError:  # reported when the run starts
+        return False
+
+
+def _is_simulated(backend: str) -> bool:
+    """Return whether a backend simulates the network instead of building a lab."""
+    try:
+        return create(backend).virtual
     except HarnessError:  # reported when the run starts
         return False
 

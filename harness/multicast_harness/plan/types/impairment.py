@@ -94,6 +94,11 @@ class Impairment:
         return bool(self.delay_s or self.duplicate or self.rate_bit_s or self.cable)
 
     @property
+    def is_repeatable(self) -> bool:
+        """Whether equal frames are either all dropped or all forwarded without delay."""
+        return self.loss in (0, 1) and not (self.delay_s or self.duplicate or self.rate_bit_s)
+
+    @property
     def frames(self) -> str:
         """A description of the affected frames, or "" if all frames are affected.
 

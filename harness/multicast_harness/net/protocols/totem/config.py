@@ -64,6 +64,16 @@ class TotemConfig:
     The delay lets one message cover several membership updates. corosync has no such delay, so if n nodes
     start together, each node sends n join messages.
     """
+    hop_s: float = 0.0
+    """The time that a node needs to process and forward the token.
+
+    The representative keeps the token for this time multiplied by the number of members in each rotation.
+    """
+    every_rotation: bool = False
+    """Whether the token makes every rotation, instead of one rotation that stands for several idle rotations.
+
+    This is necessary if the network delays the token or drops packets at random.
+    """
 
     @classmethod
     def for_cluster(

@@ -54,15 +54,15 @@ class MessageLog:
         while self.complete_up_to + 1 in self._messages:
             self.complete_up_to += 1
 
-    def missing(self, up_to: int, patience: int) -> Iterator[int]:
+    def missing(self, up_to: int, patience: int, visits: int = 1) -> Iterator[int]:
         """Yield the sequence numbers that are still missing after ``patience`` token rotations.
 
-        Miss counts are incremented lazily, so a caller whose retransmit list is full can stop iterating
-        without counting the rest.
+        ``visits`` is the number of rotations since the previous call. Miss counts are incremented lazily, so
+        a caller whose retransmit list is full can stop iterating without counting the rest.
         """
         for sequence in range(self.complete_up_to + 1, up_to + 1):
             if sequence not in self._messages:
-                self._misses[sequence] = misses = self._misses.get(sequence, 0) + 1
+                self._misses[sequence] = misses = self._misses.get(sequence, 0) + visits
                 if misses >= patience:
                     yield sequence
 

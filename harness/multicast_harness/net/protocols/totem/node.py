@@ -17,8 +17,10 @@ import math
 from collections import deque
 from dataclasses import replace
 from enum import Enum
+from itertools import islice
 from typing import assert_never
 
+from multicast_harness.net.protocols.totem._pace import Pace
 from multicast_harness.net.protocols.totem.config import TotemConfig
 from multicast_harness.net.protocols.totem.effects import (
     Delivered,
@@ -34,7 +36,7 @@ from multicast_harness.net.protocols.totem.effects import (
 from multicast_harness.net.protocols.totem.flow import FlowControl
 from multicast_harness.net.protocols.totem.gather import Gather
 from multicast_harness.net.protocols.totem.messages import MessageLog
-from multicast_harness.net.protocols.totem.recovery import Recovery
+from multicast_harness.net.protocols.totem.recovery import Recovery, add_old_state
 from multicast_harness.net.wire.totem import (
     MAX_RETRANSMITS,
     NO_NODE,
@@ -69,12 +71,11 @@ class _Timer(Enum):
     TOKEN = "token"  # noqa: S105  not a password
     RETRANSMIT = "retransmit"
     HOLD = "hold"
+    PAUSE = "pause"
     MERGE = "merge"
 
     __hash__ = object.__hash__
-    """Hash enum members by identity, which is faster than the default of hashing the member name on every
-    call.
-    """
+    """Hash enum members by identity, which is faster than hashing their names."""
 
 
 class TotemNode:
@@ -101,11 +102,10 @@ class TotemNode:
         self._waiting: deque[bytes] = deque()
         self._sent = 0
         self._token: Token | CommitToken | None = None
-        self._rotation = -1
-        self._last_sequence = self._last_received = 0
-        self._idle_visits = self._stuck_visits = 0
-        self._is_held = False
+        self._last_received = self._stuck_visits = 0
+        self._pace = Pace(config, 1, is_representative=True)
         self._timers: dict[_Timer, float] = {}
+        self._suspended_join_s: float | None = None
         self._effects: list[Effect] = []
         self._own: deque[Message] = deque()
 
@@ -141,6 +141,33 @@ class TotemNode:
         """Return the time at which ``tick`` must next be called, or None if no timer is running."""
         return min(self._timers.values()) if self._timers else None
 
+    @property
+    def is_up_to_date(self) -> bool:
+        """Whether the node is in a ring, has nothing to send and has delivered all messages that it knows."""
+        if self.state is not State.OPERATIONAL or self._waiting or not isinstance(self._token, Token):
+            return False
+        return self._token.sequence <= self._delivered_up_to == self._log.highest
+
+    @property
+    def keeps_token(self) -> bool:
+        """Whether the node is the representative of its ring and will forward the token later."""
+        return _Timer.HOLD in self._timers or _Timer.PAUSE in self._timers
+
+    def shift(self, by_s: float) -> None:
+        """Postpone all timers, after a period at whose end the ring was in the same state as before."""
+        self._timers = {timer: due_s + by_s for timer, due_s in self._timers.items()}
+        self._pace.shift(by_s)
+
+    def suspend_joins(self) -> None:
+        """Stop repeating the join message, because no node reacts to it."""
+        self._suspended_join_s = self._timers.pop(_Timer.JOIN, self._suspended_join_s)
+
+    def resume_joins(self, now: float) -> None:
+        """Repeat the join message again, at the times that would have applied without the suspension."""
+        due_s, self._suspended_join_s = self._suspended_join_s, None
+        if due_s is not None and self.state is State.GATHER:
+            self._timers.setdefault(_Timer.JOIN, max(due_s, now + (due_s - now) % self._config.join_s))
+
     def _take_effects(self, now: float) -> list[Effect]:
         """Process the messages that the node sent to itself, then return and clear the pending actions and
         events.
@@ -164,10 +191,10 @@ class TotemNode:
             case CommitToken():
                 self._on_commit_token(message, now)
             case HoldCancel():
-                if message.ring == self.ring:
-                    self._idle_visits = 0
-                    if self.ring.representative == self.node:
-                        self._retransmit_token(now)
+                if message.ring == self.ring and _Timer.PAUSE not in self._timers:
+                    self._pace.cancel_hold()
+                    if self.ring.representative == self.node and self.state is not State.GATHER:
+                        self._timers[_Timer.HOLD] = now + self._config.hop_s
             case _:
                 assert_never(message)
 
@@ -188,6 +215,10 @@ class TotemNode:
             case _Timer.RETRANSMIT:
                 self._retransmit_token(now)
             case _Timer.HOLD:
+                self._forward_token(self._token)
+            case _Timer.PAUSE:
+                assert isinstance(self._token, Token)
+                self._pace.end_pause(self._token, now)
                 self._forward_token(self._token)
             case _Timer.MERGE:
                 if self.state is State.OPERATIONAL and self.ring.representative == self.node:
@@ -228,6 +259,7 @@ class TotemNode:
     def _consensus_expired(self, now: float) -> None:
         if self._gather.is_agreed:  # only the representative's commit token is missing
             self._gather.begin()
+            self._effects.append(Gathering(why=GatherReason.CONSENSUS_EXPIRED))
             self._timers[_Timer.TOKEN] = now + self._config.token_s
         else:
             self._gather.fail_unresponsive()
@@ -314,29 +346,13 @@ class TotemNode:
         """Enter the COMMIT state: record this node's old ring state in the commit token, and forward the
         token.
         """
-        log = self._log
-        mine = OldState(
-            ring=self._old_ring,
-            all_received_up_to=log.complete_up_to,
-            delivered_up_to=self._delivered_up_to,
-            complete=log.complete_up_to == log.highest,
-        )
-        states = [*token.states[: token.visited], mine, *token.states[token.visited + 1 :]]
-        same = [state for state in states[: token.visited + 1] if state.ring == mine.ring]
-        most = max(state.all_received_up_to for state in same)
-        states = [
-            replace(state, complete=False)
-            if state.ring == mine.ring and state.all_received_up_to < most
-            else state
-            for state in states
-        ]
         self.state = State.COMMIT
         self.ring = token.ring
         self._highest_ring = token.ring.sequence
         at = token.nodes.index(self.node)
         self._next = token.nodes[(at + 1) % len(token.nodes)]
         self._flow.reset()
-        self._commit = replace(token, states=tuple(states), visited=token.visited + 1)
+        self._commit = add_old_state(token, self._old_ring, self._log, self._delivered_up_to)
         self._timers = {}
         self._pass_commit_token(self._commit, now)
 
@@ -353,9 +369,9 @@ class TotemNode:
         self.state = State.RECOVERY
         self._commit = token
         self._recovery = Recovery(token, self._old_ring, self.members, self._log)
-        self._rotation = -1
-        self._last_sequence = self._last_received = 0
-        self._idle_visits = self._stuck_visits = 0
+        self._last_received = self._stuck_visits = 0
+        is_representative = self.ring.representative == self.node
+        self._pace = Pace(self._config, len(token.nodes), is_representative=is_representative)
         self._pass_commit_token(token, now)
 
     def _send_first_token(self, recovery: Recovery, now: float) -> None:
@@ -399,13 +415,18 @@ class TotemNode:
     def _on_token(self, received: Token, now: float) -> None:
         if self.state not in (State.OPERATIONAL, State.RECOVERY):
             return
-        if received.ring != self.ring or received.rotation <= self._rotation:
+        if received.ring != self.ring or not self._pace.is_new(received):
             return  # from another ring, or a duplicate
         log = self._log if self._recovery is None else self._recovery.log
         if received.sequence > log.limit:
             return
         token = received.copy()
-        self._count_idle_visits(token, now)
+        if self._pace.arrive(token, now):
+            self._timers.setdefault(_Timer.MERGE, now + self._config.merge_s)
+        else:
+            self._timers.pop(_Timer.MERGE, None)
+        self._timers.pop(_Timer.HOLD, None)
+        self._timers.pop(_Timer.PAUSE, None)
         if self._recovery is None:
             log.release(min(token.all_received_up_to, self._last_received, self._delivered_up_to))
         if token.retransmit:
@@ -417,38 +438,43 @@ class TotemNode:
         allowed -= again
         if token.sequence > log.limit - allowed - self._config.window:
             allowed = 0
-        self._flow.count(token, again + self._send_waiting(token, log, allowed))
+        if new := self._send_waiting(token, log, allowed):
+            self._timers.pop(_Timer.MERGE, None)
+            self._pace.sent(token, now)
+        self._flow.count(token, again + new)
         if self._is_stuck(token, log):
             self._gather.misses_messages = True
             self._gather.failed.add(self.node)
             self._enter_gather(GatherReason.FAILED_TO_RECEIVE, now)
             return
-        self._rotation = token.rotation
-        token.rotation += 1
         if self._recovery is not None and self._recovery.is_over(token):
             self._enter_operational(self._recovery)
-        token.sender = self.node
-        self._token = token
-        holds = self._is_held and self.ring.representative == self.node
-        if not holds:
-            self._forward_token(token)
+        self._pass_token(token, now)
         if self.state is State.OPERATIONAL:
             self._deliver(self._log.highest)
-        self._wait_for_token(now)
-        if holds:
-            self._timers[_Timer.HOLD] = now + self._config.hold_s
 
-    def _count_idle_visits(self, token: Token, now: float) -> None:
-        if token.sequence == self._last_sequence:
-            self._timers.setdefault(_Timer.MERGE, now + self._config.merge_s)
-            self._idle_visits += 1
+    def _pass_token(self, token: Token, now: float) -> None:
+        """Forward the token, unless this node is the representative and keeps the token for a while."""
+        token.sender = self.node
+        self._token = token
+        self._wait_for_token(now)
+        if self.ring.representative != self.node:
+            self._forward_token(token)
+        elif self._pace.is_held:
+            self._timers[_Timer.HOLD] = now + self._config.hold_s
         else:
-            self._timers.pop(_Timer.MERGE, None)
-            self._timers.pop(_Timer.HOLD, None)
-            self._idle_visits = 0
-        self._last_sequence = token.sequence
-        patience = self._config.idle_visits + (self.ring.representative == self.node)
-        self._is_held = self._recovery is None and self._idle_visits >= patience
+            is_forming = self._recovery is not None
+            if pause_s := self._pace.begin_pause(
+                token, now, is_forming=is_forming, is_stalled=self._is_stalled
+            ):
+                self._timers[_Timer.PAUSE] = now + pause_s
+            else:
+                self._forward_token(token)
+
+    @property
+    def _is_stalled(self) -> bool:
+        """Whether retransmissions have failed to repair the oldest missing message for many rotations."""
+        return self._stuck_visits > self._config.idle_visits + self._config.misses
 
     def _backlog(self) -> int:
         return len(self._waiting) if self._recovery is None else len(self._recovery.waiting)
@@ -457,7 +483,8 @@ class TotemNode:
         """Retransmit the messages that the token requests, and add this node's own retransmission requests to
         the token.
 
-        Only messages that this node has received can be retransmitted.
+        Only messages that this node has received can be retransmitted. In a stalled ring, the node requests
+        only its oldest missing message, which is enough to notice that the network has been repaired.
         """
         sent = 0
         for request in tuple(token.retransmit):
@@ -468,7 +495,9 @@ class TotemNode:
                 sent += 1
         if log.complete_up_to >= token.sequence:
             return sent
-        missing = log.missing(token.sequence, self._config.misses)
+        missing = log.missing(token.sequence, self._config.misses, self._pace.visits)
+        if self._is_stalled and not self._config.every_rotation:
+            missing = islice(missing, 1)
         while len(token.retransmit) < MAX_RETRANSMITS and (sequence := next(missing, None)) is not None:
             wish = (self.ring, sequence)
             if wish not in token.retransmit:
@@ -506,14 +535,16 @@ class TotemNode:
             token.all_received_up_to = log.complete_up_to
             token.held_back_by = NO_NODE if log.complete_up_to == token.sequence else self.node
         stands = token.all_received_up_to == before and token.held_back_by != NO_NODE
-        self._stuck_visits = self._stuck_visits + 1 if stands else 0
+        self._stuck_visits = self._stuck_visits + self._pace.visits if stands else 0
         limit = self._config.most_visits_without_progress
         return self._stuck_visits > limit and token.held_back_by == self.node
 
     def _on_multicast(self, message: Multicast, now: float) -> None:
         if message.ring != self.ring:
             self._on_foreign_node(message.sender, GatherReason.FOREIGN_MESSAGE, now)
-        elif self._recovery is not None:
+            return
+        self._pace.message_s = now
+        if self._recovery is not None:
             if message.encapsulated:  # other messages are requested again once the new ring is formed
                 self._recovery.log.add(message)
         elif not message.encapsulated:
@@ -537,8 +568,7 @@ class TotemNode:
     # --- sending --------------------------------------------------------------------------------------------
 
     def _cancel_hold(self) -> None:
-        if self._is_held:
-            self._is_held = False
+        if self._pace.is_held:
             self._to_all(HoldCancel(sender=self.node, ring=self.ring))
 
     def _to_all(self, message: Message) -> None:
@@ -555,7 +585,7 @@ class TotemNode:
 
     def _retransmit_token(self, now: float) -> None:
         if self.state is not State.GATHER:
-            self._forward_token(self._token)
+            self._forward_token(None if _Timer.PAUSE in self._timers else self._token)
             self._timers[_Timer.RETRANSMIT] = now + self._config.retransmit_s
 
     def _wait_for_token(self, now: float) -> None:

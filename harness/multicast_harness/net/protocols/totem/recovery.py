@@ -3,11 +3,12 @@
 from __future__ import annotations
 
 from collections import deque
+from dataclasses import replace
 
 from multicast_harness.net.protocols.totem.messages import MessageLog
 from multicast_harness.net.wire import totem
 from multicast_harness.net.wire.malformed import Malformed
-from multicast_harness.net.wire.totem import CommitToken, Multicast, RingId, Token
+from multicast_harness.net.wire.totem import CommitToken, Multicast, OldState, RingId, Token
 
 _INSTALLED, _SETTLED, _ROTATIONS = 2, 3, 2
 """Thresholds for finishing Totem recovery, measured in consecutive visits of the token to a node.
@@ -16,6 +17,26 @@ Only visits on which no messages are left to retransmit are counted. On visit nu
 records the final sequence number. From visit number ``_SETTLED``, the node checks whether all messages have
 been received. Recovery finishes after this check has succeeded on ``_ROTATIONS`` consecutive visits.
 """
+
+
+def add_old_state(token: CommitToken, ring: RingId, log: MessageLog, delivered_up_to: int) -> CommitToken:
+    """Return a copy of the commit token that includes the next node's state in its old ring.
+
+    Nodes from the same old ring that have received fewer messages than another node are marked as incomplete.
+    """
+    mine = OldState(
+        ring=ring,
+        all_received_up_to=log.complete_up_to,
+        delivered_up_to=delivered_up_to,
+        complete=log.complete_up_to == log.highest,
+    )
+    states = [*token.states[: token.visited], mine, *token.states[token.visited + 1 :]]
+    most = max(state.all_received_up_to for state in states[: token.visited + 1] if state.ring == ring)
+    marked = (
+        replace(state, complete=False) if state.all_received_up_to < most and state.ring == ring else state
+        for state in states
+    )
+    return replace(token, states=tuple(marked), visited=token.visited + 1)
 
 
 class Recovery:

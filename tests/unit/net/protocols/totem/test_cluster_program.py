@@ -1,6 +1,5 @@
 """A cluster's node as a program: what it opens, whom it hears, how long messages are divided."""
 
-from dataclasses import replace
 from ipaddress import IPv4Address
 
 import pytest
@@ -14,15 +13,8 @@ from multicast_harness.net.protocols.probes.program import (
     Transmit,
 )
 from multicast_harness.net.protocols.totem.config import TotemConfig
-from multicast_harness.net.protocols.totem.messages import MessageLog
 from multicast_harness.net.protocols.totem.packing import Assembler, fragment, payload_capacity
-from multicast_harness.net.protocols.totem.program import (
-    REAL_HOP_S,
-    ClusterNode,
-    ClusterNodeConfig,
-    RingFormed,
-    scale_for_hop_time,
-)
+from multicast_harness.net.protocols.totem.program import ClusterNode, ClusterNodeConfig, RingFormed
 from multicast_harness.net.wire import totem
 
 NODES = tuple(IPv4Address(f"10.77.0.{number}") for number in (1, 2, 3))
@@ -118,16 +110,3 @@ def test_the_rest_of_a_message_that_began_before_is_left_out():
     assert [assembler.add(1, packet) for packet in packets[1:]] == [None, None]
     assert assembler.add(1, b"") is None
     assert [assembler.add(1, packet) for packet in fragment(b"next", 100)] == [b"next"]
-
-
-def test_a_slower_token_lowers_what_counts_its_visits():
-    config = TotemConfig.for_cluster(3)
-    assert scale_for_hop_time(config, REAL_HOP_S) == replace(config, join_pause_s=REAL_HOP_S)
-    slow = scale_for_hop_time(config, 100 * REAL_HOP_S)
-    assert (slow.most_visits_without_progress, slow.idle_visits, slow.misses) == (25, 1, 1)
-
-
-def test_as_many_messages_go_round_with_a_slower_token():
-    config = TotemConfig.for_cluster(3)
-    assert scale_for_hop_time(config, 10 * REAL_HOP_S).window == 10 * config.window
-    assert scale_for_hop_time(config, 10_000 * REAL_HOP_S).window < MessageLog().limit / 2

@@ -1,0 +1,107 @@
+"""The application on a cluster node, which sends numbered messages and counts the messages of its peers."""
+
+from __future__ import annotations
+
+import math
+from collections.abc import Iterator
+from dataclasses import dataclass
+
+from multicast_harness.net.protocols.probes.program import (
+    AnswerReceived,
+    Cast,
+    Event,
+    PeerStatistics,
+    RequestSentToAll,
+)
+from multicast_harness.net.protocols.totem.effects import Delivered
+from multicast_harness.net.protocols.totem.effects import Effect as RingEffect
+from multicast_harness.net.protocols.totem.node import TotemNode
+from multicast_harness.net.protocols.totem.packing import Assembler, fragment
+from multicast_harness.net.wire.membership import Address
+
+_NUMBER_BYTES = 4
+_SPREAD, _MAX_SPREAD_S, _STEP_S = 0.1, 0.5, 0.1
+"""The nodes' messages are spread over a tenth of the period, but at most 0.5 s, in steps of 0.1 s.
+
+Frequent messages are therefore sent together, and rare messages separately. Each separate batch of messages
+keeps the token rotating, which shortens the time until a node notices that it fails to receive.
+"""
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class MessagesRepeated(Event):
+    """An event for ``count`` skipped periods, in each of which the node sent a message and received one
+    message from each of ``peers``.
+    """
+
+    peers: tuple[Address, ...]
+    cast: Cast
+    count: int
+
+
+class Application:
+    """Sends a message of ``size`` bytes every ``period_s`` from node number ``own``, which starts at 1.
+
+    ``room`` is the number of message bytes that fit in one Totem message.
+    """
+
+    def __init__(
+        self, nodes: tuple[Address, ...], own: int, *, cast: Cast, period_s: float, size: int, room: int
+    ) -> None:
+        self.period_s = period_s
+        self.due_s = math.inf
+        """The time at which the next message is due."""
+        self.sent_s = -math.inf
+        """The time at which the latest message was sent."""
+        self._nodes = nodes
+        self._own = own
+        self._peers = nodes[: own - 1] + nodes[own:]
+        self._cast = cast
+        self._size = size
+        self._room = room
+        self._assembler = Assembler()
+        self._sent = 0
+        self._received = [0] * (len(nodes) + 1)
+        """The number of messages received from each node, indexed by node ID."""
+
+    def start(self, now: float) -> None:
+        """Schedule the first message."""
+        offset_s = min(_SPREAD * self.period_s, _MAX_SPREAD_S) * (self._own - 1) / len(self._nodes)
+        self.due_s = now + self.period_s + offset_s // _STEP_S * _STEP_S
+
+    def send(self, node: TotemNode, now: float) -> tuple[RequestSentToAll, list[RingEffect]]:
+        """Pass the next message to Totem. Return the event to record and the effects of the Totem node."""
+        self.due_s += self.period_s
+        self.sent_s = now
+        self._sent += 1
+        data = self._sent.to_bytes(_NUMBER_BYTES, "little").ljust(self._size, b"\0")
+        effects = [effect for part in fragment(data, self._room) for effect in node.send(part, now)]
+        return RequestSentToAll(peers=self._peers, sequence=self._sent), effects
+
+    def receive(self, delivered: Delivered) -> AnswerReceived | None:
+        """Process a fragment that Totem delivered. Return an event if it completes a peer's message."""
+        sender = delivered.sender
+        if sender == self._own or (data := self._assembler.add(sender, delivered.data)) is None:
+            return None
+        self._received[sender] += 1
+        number = int.from_bytes(data[:_NUMBER_BYTES], "little")
+        return AnswerReceived(peer=self._nodes[sender - 1], cast=self._cast, sequence=number, size=len(data))
+
+    def skip(self, periods: int, members: tuple[int, ...]) -> MessagesRepeated:
+        """Account for periods in which all members of the ring received each other's messages."""
+        self.due_s += periods * self.period_s
+        self.sent_s += periods * self.period_s
+        self._sent += periods
+        others = [member for member in members if member != self._own]
+        for member in others:
+            self._received[member] += periods
+        peers = tuple(self._nodes[member - 1] for member in others)
+        return MessagesRepeated(peers=peers, cast=self._cast, count=periods)
+
+    def statistics(self) -> Iterator[PeerStatistics]:
+        """Yield the number of messages received from each peer."""
+        for number, peer in enumerate(self._nodes, 1):
+            if number != self._own:
+                yield PeerStatistics(
+                    peer=peer, cast=self._cast, sent=self._sent, received=self._received[number]
+                )
