@@ -6,17 +6,20 @@ This module creates the built-in Totem node for each host, and converts the node
 from __future__ import annotations
 
 import random
-import sys
-from collections.abc import Mapping
+from collections.abc import Iterator, Mapping
 from dataclasses import replace
-from pathlib import Path
 from typing import Any
 
 from multicast_harness.analysis.observations.model import ClusterFormed, ClusterLost
 from multicast_harness.engine.common._cluster_transport import TRANSPORT_RECORDS, create_transport
-from multicast_harness.engine.common.corosync_log import CorosyncLines, RingLogged, configuration
+from multicast_harness.engine.common._installed_corosync import INSTALLED_COROSYNC, LOGGED_RECORDS
 from multicast_harness.engine.common.event_records import COMMON, EventContext
-from multicast_harness.engine.common.host_programs import InstalledProgram, ProgramRole, ToolKind, address_of
+from multicast_harness.engine.common.host_programs import (
+    ProgramRole,
+    ScheduledProgram,
+    ToolKind,
+    address_of,
+)
 from multicast_harness.net.protocols.totem.config import TotemConfig
 from multicast_harness.net.protocols.totem.program import (
     REAL_HOP_S,
@@ -28,10 +31,7 @@ from multicast_harness.net.protocols.totem.program import (
 from multicast_harness.plan.types.model import Plan, PlanHost
 from multicast_harness.plan.workloads._cluster_pace import needs_every_rotation
 from multicast_harness.plan.workloads.corosync import PlanCorosync
-from multicast_harness.scenario.cluster_config.model import Times, Transport
-
-_NODE = Path(__file__).parents[1] / "netns" / "workloads" / "corosync_node.py"
-"""Script that runs the installed corosync together with a test application."""
+from multicast_harness.scenario.cluster_config.model import Times
 
 
 def _program(plan: Plan, tool: PlanCorosync, host: PlanHost, chance: random.Random) -> ClusterNode:
@@ -90,48 +90,19 @@ def _lost(event: RingLost, when: EventContext) -> ClusterLost:
     return ClusterLost(at_s=when.at_s, tool=when.tool, host=when.host, why=event.why.value)
 
 
-def _logged(event: RingLogged, when: EventContext) -> ClusterFormed:
-    return ClusterFormed(
-        at_s=when.at_s, tool=when.tool, host=when.host, ring=event.ring, members=event.members
-    )
-
-
-def _command_lines(plan: Plan, tool: PlanCorosync, interface: str) -> Mapping[ProgramRole, tuple[str, ...]]:
-    """Return the corosync command line, which is the same for all hosts.
-
-    Each host uses its own address to select its configuration.
-    """
-    del interface
-    addresses = tuple(address_of(plan.host(name), tool) for name in tool.hosts)
-    configurations = (configuration(tool.on(name), addresses) for name in tool.hosts)
-    nodes = (text for pair in zip(map(str, addresses), configurations, strict=True) for text in pair)
-    program = (sys.executable, "-I", str(_NODE), f"{tool.message_s:g}", str(tool.size), *nodes)
-    return {ProgramRole.CLIENT: ("unshare", "--mount", *program)}
-
-
-def _lacks(tool: PlanCorosync, version: str) -> str:
-    """Return an error message if the installed corosync does not support the transport that the plan
-    requires.
-
-    Otherwise, return an empty string. By default, newer versions are built for kronosnet only, which
-    ``corosync -v`` reports.
-    """
-    if "without_udpu" not in version.split() or tool.transport is Transport.KNET:
-        return ""
-    return f"the installed corosync was built without the {tool.transport.value} transport"
+def _servers(plan: Plan, tool: PlanCorosync, installed: bool) -> Iterator[ScheduledProgram]:
+    """Yield the quorum server if the cluster has a quorum device and runs the installed programs."""
+    if installed and tool.qnetd_host:
+        unused = _program(plan, tool, plan.host(tool.hosts[0]), random.Random(0))  # noqa: S311  never started
+        yield ScheduledProgram(
+            host=tool.qnetd_host, role=ProgramRole.SERVER, program=unused, start_s=0.0, stop_s=tool.stop_s
+        )
 
 
 COROSYNC = ToolKind(
     program=_program,
     is_service=True,
-    records={**COMMON, **TRANSPORT_RECORDS, RingFormed: _formed, RingLost: _lost, RingLogged: _logged},
-    installed=InstalledProgram(
-        command_lines=_command_lines,
-        reader=CorosyncLines,
-        package="corosync",
-        needs=("corosync",),
-        version=("corosync", "-v"),
-        lacks=_lacks,
-        keeps_answers=False,
-    ),
+    servers=_servers,
+    records={**COMMON, **TRANSPORT_RECORDS, RingFormed: _formed, RingLost: _lost, **LOGGED_RECORDS},
+    installed=INSTALLED_COROSYNC,
 )

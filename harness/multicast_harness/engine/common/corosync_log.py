@@ -1,26 +1,39 @@
-"""Configuration generator and log parser for an installed corosync running on a lab host."""
+"""Parse the output of an installed corosync that runs on a lab host.
+
+Rings, link states and packet sizes come from corosync's log. The script that runs corosync adds the state
+that votequorum reports, and the messages of its test application.
+"""
 
 from __future__ import annotations
 
 import re
 from collections.abc import Iterable, Mapping
 from dataclasses import dataclass
+from ipaddress import ip_address
 
+from multicast_harness.engine.common._corosync_config import configuration as configuration  # noqa: PLC0414  re-exported
 from multicast_harness.ingest.outputs.probes.probe_lines import OmpingParser, ProbeEvent
-from multicast_harness.net.protocols.probes.program import Event
+from multicast_harness.net.protocols.probes.program import Event, Join, RequestSentToAll
+from multicast_harness.net.protocols.totem.effects import GatherReason
+from multicast_harness.net.protocols.totem.program import RingLost
 from multicast_harness.net.wire.membership import Address
 from multicast_harness.plan.workloads.corosync import PlanCorosync
-from multicast_harness.scenario.cluster_config.model import Times, Transport
 
-_FORMED = re.compile(r"\bA new membership \((?P<ring>[0-9]+\.[0-9a-f]+)\) was formed")
-_MEMBERS = re.compile(r"\[QUORUM\] Members\[[0-9]+\]:(?P<nodes>[0-9 ]*)")
-
-_KNET = {"secauth": "on", "key": "harness-" * 16}
-"""The corosync.conf options that enable encryption for the knet transport.
-
-Newer corosync versions reject knet without encryption, and the key must be at least 128 bytes long. No MTU is
-set, because knet fragments packets itself.
-"""
+_FORMED = re.compile(
+    r"\bA new membership \((?P<ring>[0-9a-f]+\.[0-9a-f]+)\) was formed\. Members"
+    r"(?: joined:(?P<joined>(?: [0-9]+)*))?(?: left:(?P<left>(?: [0-9]+)*))?"
+)
+_QUORUM = re.compile(r"^votequorum: quorate=(?P<quorate>yes|no) votes=(?P<votes>\d+) expected=(?P<all>\d+)$")
+_LINK = re.compile(r"\[KNET *\] \w+: host: (?P<node>\d+) link: (?P<link>\d) is (?P<state>up|down)$")
+_MTU = re.compile(r"\[KNET *\] pmtud: Global data MTU changed to: (?P<size>\d+)")
+_PEERS = re.compile(r"^application: peers (?P<addresses>[0-9a-f.: ]+)$")
+_SENDING = re.compile(r"^application: sending seq=(?P<number>\d+)$")
+_BOUND = re.compile(r"\[TOTEM *\] The network interface \[.*\] is now up")
+_LOST = {
+    "A processor failed, forming new configuration": GatherReason.TOKEN_LOST,
+    "FAILED TO RECEIVE": GatherReason.FAILED_TO_RECEIVE,
+}
+"""The reasons for abandoning a ring that corosync logs without debugging output."""
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -34,23 +47,45 @@ class RingLogged(Event):
     members: tuple[str, ...]
 
 
+@dataclass(frozen=True, slots=True, kw_only=True)
+class QuorumLogged(Event):
+    """An event for a change of the state that votequorum reports."""
+
+    quorate: bool
+    votes: int
+    expected_votes: int
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class LinkLogged(Event):
+    """An event for a log message that says that the kronosnet link to the host ``peer`` is up or down."""
+
+    peer: str
+    link: int
+    up: bool
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class MtuLogged(Event):
+    """An event for a log message that gives kronosnet's new maximum payload size."""
+
+    size: int
+
+
 class CorosyncLines:
-    """Parses corosync's log, in which the test application's omping-style output is interleaved."""
+    """Parses the output of one node."""
 
     def __init__(self, tool: PlanCorosync) -> None:
-        self._hosts = tool.hosts
+        self._hosts: Mapping[int, str] = dict(zip(tool.node_ids, tool.hosts, strict=True))
+        self._peers: tuple[Address, ...] = ()
+        self._group = tool.group if tool.transport.needs_multicast and not tool.broadcast else None
         self._application = OmpingParser()
-        self._ring = ""
+        self._members: set[int] = set()
 
     def feed(self, line: str) -> Iterable[ProbeEvent | Event]:
         """Parse a line and return its events."""
-        if formed := _FORMED.search(line):
-            self._ring = formed["ring"]
-        elif members := _MEMBERS.search(line):
-            nodes = [int(node) for node in members["nodes"].split()]
-            known = tuple(self._hosts[node - 1] for node in nodes if node <= len(self._hosts))
-            return (RingLogged(ring=self._ring, members=known),)
-        return self._application.feed(line)
+        event = self._parse_status(line) or self._parse_log(line)
+        return self._application.feed(line) if event is None else (event,)
 
     def close(self) -> Iterable[ProbeEvent]:
         """Signal the end of the corosync log and return the remaining events.
@@ -59,63 +94,26 @@ class CorosyncLines:
         """
         return ()
 
+    def _parse_status(self, line: str) -> Event | None:
+        if found := _SENDING.match(line):
+            return RequestSentToAll(peers=self._peers, sequence=int(found["number"]))
+        if found := _PEERS.match(line):
+            self._peers = tuple(map(ip_address, found["addresses"].split()))
+        if found := _QUORUM.match(line):
+            votes, expected = int(found["votes"]), int(found["all"])
+            return QuorumLogged(quorate=found["quorate"] == "yes", votes=votes, expected_votes=expected)
+        return None
 
-def configuration(tool: PlanCorosync, addresses: tuple[Address, ...]) -> str:
-    """Return the contents of corosync.conf for a cluster in the plan."""
-    totem = {
-        "version": 2,
-        "cluster_name": tool.cluster_name,
-        "transport": tool.transport.value,
-        **(_KNET if tool.transport is Transport.KNET else {"netmtu": tool.net_mtu}),
-        **_times(tool.times),
-    }
-    interface: dict[str, object] = {"linknumber": 0, "mcastport": tool.port}
-    if tool.transport.needs_multicast:
-        interface |= {"bindnetaddr": addresses[0], "mcastaddr": tool.group, "ttl": tool.hops}
-    nodes = [
-        _section("node", {"ring0_addr": address, "nodeid": number, "quorum_votes": votes})
-        for number, (address, votes) in enumerate(zip(addresses, tool.votes, strict=True), 1)
-    ]
-    quorum = {"provider": "corosync_votequorum", "expected_votes": tool.expected_votes}
-    quorum |= {"two_node": 1} if tool.two_node else {}
-    logging = {"to_stderr": "yes", "to_syslog": "no", "to_logfile": "no", "blackbox": "off"}
-    system = {"sched_rr": "no", "move_to_root_cgroup": "no"}
-    return "\n".join(
-        (
-            _section("totem", totem, _section("interface", interface)),
-            _section("nodelist", {}, *nodes),
-            _section("quorum", quorum),
-            _section("logging", logging),
-            _section("system", system),
-            "",
-        )
-    )
-
-
-def _times(times: Times) -> dict[str, int]:
-    """Return the Totem timers and counts that the scenario sets, keyed by their corosync.conf
-    option names.
-    """
-    seconds = {
-        "token": times.token_s,
-        "token_coefficient": times.token_coefficient_s,
-        "token_retransmit": times.retransmit_s,
-        "hold": times.hold_s,
-        "consensus": times.consensus_s,
-        "join": times.join_s,
-        "merge": times.merge_s,
-    }
-    counts = {
-        "token_retransmits_before_loss_const": times.retransmits_before_loss,
-        "fail_recv_const": times.fail_recv_const,
-        "seqno_unchanged_const": times.seqno_unchanged_const,
-        "miss_count_const": times.miss_count_const,
-        "window_size": times.window_size,
-        "max_messages": times.max_messages,
-    }
-    milliseconds = {key: round(value * 1000) for key, value in seconds.items() if value is not None}
-    return milliseconds | {key: value for key, value in counts.items() if value is not None}
-
-
-def _section(name: str, values: Mapping[str, object], *inner: str) -> str:
-    return "\n".join((f"{name} {{", *(f"{key}: {value}" for key, value in values.items()), *inner, "}"))
+    def _parse_log(self, line: str) -> Event | None:
+        if found := _FORMED.search(line):
+            self._members -= set(map(int, (found["left"] or "").split()))
+            self._members |= set(map(int, (found["joined"] or "").split()))
+            members = tuple(host for node, host in self._hosts.items() if node in self._members)
+            return RingLogged(ring=found["ring"], members=members)
+        if (found := _LINK.search(line)) and (peer := self._hosts.get(int(found["node"]))):
+            return LinkLogged(peer=peer, link=int(found["link"]), up=found["state"] == "up")
+        if found := _MTU.search(line):
+            return MtuLogged(size=int(found["size"]))
+        if self._group is not None and _BOUND.search(line):
+            return Join(group=self._group)
+        return next((RingLost(why=why) for text, why in _LOST.items() if text in line), None)

@@ -98,6 +98,12 @@ class InstalledProgram:
 
     command_lines: Callable[[Plan, Any, str], Mapping[ProgramRole, tuple[str, ...]]]
     reader: Callable[[Any], Reader]
+    arguments: Callable[[Plan, Any, ScheduledProgram], tuple[str, ...]] = lambda *_: ()
+    """A function that returns further arguments, which differ between the hosts."""
+    extra_programs: Callable[[Any], tuple[str, ...]] = lambda _: ()
+    """A function that lists the programs that a tool needs from other packages, which have the same names."""
+    tcp_port: Callable[[Any], int | None] = lambda _: None
+    """A function that returns the port of the tool's server, if the server uses TCP."""
     package: str = ""
     """The software package that provides the program.
 

@@ -1,16 +1,39 @@
 """The installed corosync: what its log says of rings, and the configuration that it gets."""
 
+import json
 from dataclasses import replace
 from ipaddress import IPv4Address
 from pathlib import Path
 
 import pytest
-from multicast_harness.engine.common.corosync_log import CorosyncLines, RingLogged, configuration
+from multicast_harness.engine.common.corosync_log import (
+    CorosyncLines,
+    LinkLogged,
+    MtuLogged,
+    QuorumLogged,
+    RingLogged,
+    configuration,
+)
+from multicast_harness.engine.common.probe_programs import programs_of
+from multicast_harness.engine.netns.workloads.installed_programs import scheduled_command_line
 from multicast_harness.ingest.outputs.probes.probe_lines import ParsedReply
+from multicast_harness.net.protocols.probes.program import Join, RequestSentToAll
+from multicast_harness.net.protocols.totem.effects import GatherReason
+from multicast_harness.net.protocols.totem.program import RingLost
+from multicast_harness.plan.build import build
 from multicast_harness.plan.types.tools import Made
 from multicast_harness.plan.workloads.corosync import PlanCorosync
-from multicast_harness.scenario.cluster_config.model import Times, Transport
+from multicast_harness.scenario.cluster_config.model import (
+    KnetLink,
+    KnetSettings,
+    LinkMode,
+    QuorumDevice,
+    QuorumOptions,
+    Times,
+    Transport,
+)
 from multicast_harness.scenario.cluster_config.read import read
+from multicast_harness.scenario.loader import load
 
 ADDRESSES = tuple(IPv4Address(f"10.77.0.{number}") for number in (1, 2, 3))
 RING = PlanCorosync(
@@ -33,24 +56,47 @@ RING = PlanCorosync(
     two_node=False,
     votes=(1, 1, 2),
     expected_votes=4,
+    quorum=QuorumOptions(expected_votes=4),
     differing=(),
     starts=(),
 )
 LOG = """\
-Dec 18 17:23:37.273 notice  [QUORUM] Sync members[3]: 1 2 3
-Dec 18 17:23:37.273 notice  [TOTEM ] A new membership (1.1d) was formed. Members joined: 2 3
-Dec 18 17:23:37.273 notice  [QUORUM] This node is within the primary component and will provide service.
-Dec 18 17:23:37.273 notice  [QUORUM] Members[3]: 1 2 3
-10.77.0.2 : multicast, seq=7, size=200 bytes
+application: peers 10.77.0.2 10.77.0.3
+Dec 18 17:23:37.100 notice  [TOTEM ] The network interface [10.77.0.1] is now up.
+Dec 18 17:23:37.101 notice  [TOTEM ] A new membership (1.5) was formed. Members joined: 7
+Dec 18 17:23:37.200 info    [KNET  ] rx: host: 12 link: 1 is up
+Dec 18 17:23:37.201 info    [KNET  ] pmtud: Global data MTU changed to: 1397
+Dec 18 17:23:37.273 notice  [TOTEM ] A new membership (3.1d) was formed. Members joined: 3 12
+Dec 18 17:23:37.273 notice  [QUORUM] Members[3]: 3 7 12
+votequorum: quorate=yes votes=4 expected=5
+application: sending seq=7
+10.77.0.2 : unicast, seq=7, size=200 bytes
+Dec 18 17:23:39.000 info    [KNET  ] link: host: 3 link: 0 is down
+Dec 18 17:23:40.000 notice  [TOTEM ] A processor failed, forming new configuration: token timed out (400ms)
+Dec 18 17:23:41.000 notice  [TOTEM ] A new membership (7.21) was formed. Members joined: 12 left: 3 12
+Dec 18 17:23:42.000 notice  [TOTEM ] A new membership (7.25) was formed. Members
 """
 
 
-def test_its_log_says_which_ring_it_is_in():
-    lines = CorosyncLines(RING)
-    ring, answer = [event for line in LOG.splitlines() for event in lines.feed(line)]
-    assert ring == RingLogged(ring="1.1d", members=("a", "b", "c"))
+def test_its_output_gives_rings_quorum_links_and_messages():
+    lines = CorosyncLines(replace(RING, configured_ids=(7, 3, 12)))
+    events = [event for line in LOG.splitlines() for event in lines.feed(line)]
+    answer = events.pop(7)
     assert isinstance(answer, ParsedReply)
-    assert (answer.peer, answer.sequence, answer.size) == ("10.77.0.2", 7, 200)
+    assert (answer.peer, answer.cast.value, answer.sequence, answer.size) == ("10.77.0.2", "unicast", 7, 200)
+    assert events == [
+        Join(group=RING.group),
+        RingLogged(ring="1.5", members=("a",)),
+        LinkLogged(peer="c", link=1, up=True),
+        MtuLogged(size=1397),
+        RingLogged(ring="3.1d", members=("a", "b", "c")),
+        QuorumLogged(quorate=True, votes=4, expected_votes=5),
+        RequestSentToAll(peers=ADDRESSES[1:], sequence=7),
+        LinkLogged(peer="b", link=0, up=False),
+        RingLost(why=GatherReason.TOKEN_LOST),
+        RingLogged(ring="7.21", members=("a", "c")),
+        RingLogged(ring="7.25", members=("a", "c")),
+    ]
 
 
 @pytest.mark.parametrize("transport", [Transport.UDP, Transport.UDPU])
@@ -69,9 +115,88 @@ def test_its_configuration_says_what_the_plan_says(transport):
     assert config.group == (RING.group if transport is Transport.UDP else None)
 
 
-def test_with_kronosnet_it_has_a_key_and_cuts_packets_by_itself():
-    text = configuration(replace(RING, transport=Transport.KNET), ADDRESSES)
+def test_kronosnet_and_quorum_settings_survive_the_round_trip():
+    second = KnetLink(number=2, port=5500, priority=9, ping_interval_s=0.2, ping_timeout_s=0.9, pong_count=3)
+    knet = KnetSettings(
+        link_mode=LinkMode.ACTIVE, links=(KnetLink(number=0, port=5407), second), mtu=1300, cipher="aes128"
+    )
+    device = QuorumDevice(host="10.77.1.9", algorithm="lms", tie_breaker=2, votes=2, timeout_s=4.0)
+    quorum = QuorumOptions(wait_for_all=True, device=device)
+    others = tuple(address + 256 for address in ADDRESSES)
+    ring = replace(RING, transport=Transport.KNET, knet=knet, quorum=quorum)
+    text = configuration(ring, ADDRESSES, others, server=IPv4Address(device.host))
     config = read(text, Path("corosync.conf"))
-    assert (config.transport, config.port, config.net_mtu, config.group) == (Transport.KNET, 5407, None, None)
-    (key,) = (line.partition(": ")[2] for line in text.splitlines() if line.startswith("key:"))
-    assert len(key) == 128
+    assert (config.knet, config.quorum) == (knet, quorum)
+    assert config.nodes[2].links == ((0, "10.77.0.3"), (2, "10.77.1.3"))
+
+
+SCENARIO = """\
+scenario: An embedded configuration
+source: test
+network:
+  switches: {sw: {profile: class-d}}
+  nodes: {n: {count: 2, on: sw}, arbiter: {on: sw}}
+traffic:
+  ring:
+    corosync: [n1, n2]
+    tool: system
+    consensus: 9s
+    config: |
+      totem {
+        version: 2
+        cluster_name: pve
+        secauth: on
+        key: SECRET
+        consensus: 5000
+        send_join: 80
+        knet_compression_model: zlib
+      }
+      nodelist {
+        node {
+          name: n1
+          nodeid: 5
+          ring0_addr: n1.example.com
+        }
+        node {
+          name: n2
+          nodeid: 4
+          ring0_addr: n2.example.com
+        }
+      }
+      quorum {
+        provider: corosync_votequorum
+        device {
+          model: net
+          votes: 1
+          net {
+            host: arbiter.example.com
+            tls: on
+          }
+          heuristics {
+            mode: on
+            exec_check: /usr/local/bin/check
+          }
+        }
+      }
+      logging {
+        to_logfile: yes
+        logfile: /var/log/cluster.log
+      }
+      resources {
+        watchdog_device: /dev/example
+      }
+expect: [{cluster: ring, at: 10s, ring: whole}]
+""".replace("SECRET", "s3cret" * 22)
+
+
+def test_an_embedded_configuration_is_passed_on_without_secrets_paths_or_commands(tmp_path):
+    path = tmp_path / "ring.scenario.yaml"
+    path.write_text(SCENARIO, encoding="utf-8")
+    plan = build(load(path).variants[0])
+    (ring,) = plan.tools
+    server, first, _ = programs_of(plan, ring, 0, installed=True)
+    assert (server.host, *scheduled_command_line(plan, ring, server)[-2:]) == ("arbiter", "qnetd", "5403")
+    text = json.loads(scheduled_command_line(plan, ring, first)[-1])["config"]
+    kept = {"secauth: on", "send_join: 80", "knet_compression_model: zlib", "nodeid: 5", "consensus: 9000"}
+    assert kept | {"tls: off", f"host: {plan.host('arbiter').address}"} <= set(text.splitlines())
+    assert not [word for word in ("s3cret", "example", "/", "watchdog", "heuristics") if word in text]

@@ -1,16 +1,22 @@
 """A standalone script that runs the installed corosync and a test application on one lab host.
 
-Run it as ``unshare --mount python3 FILE PERIOD SIZE [ADDRESS CONFIG]...`` in the host's network namespace,
-passing the address and corosync.conf of every node. corosync writes only to private temporary file systems,
-so the real host is not modified. Its log goes to standard output, together with the messages that the
-application receives, in omping's output format. The script uses only the standard library.
+Run it as ``unshare --mount python3 FILE node SETTINGS`` in the host's network namespace. SETTINGS is a JSON
+object with the fields of ``Settings``. With ``qnetd PORT`` as its arguments, the script runs corosync-qnetd
+instead. The daemons write only to private temporary file systems, so the real host is not modified, and they
+are killed if the script is killed.
+
+The daemons' logs go to standard output. The script adds the quorum state that votequorum reports, and the
+messages that the application receives, in omping's output format. It uses only the standard library.
 """
 
 from __future__ import annotations
 
 import ctypes
 import fcntl
+import json
+import math
 import os
+import resource
 import select
 import signal
 import socket
@@ -18,182 +24,320 @@ import struct
 import subprocess
 import sys
 import time
-from collections.abc import Callable
+from collections import Counter
+from ctypes import byref, c_size_t, c_uint32, c_uint64, c_void_p
 from pathlib import Path
-from types import FrameType
+from typing import NamedTuple
 
 _GROUP = b"harness"
-_OK, _ALL, _AGREED = 1, 2, 2
-_START_TIMEOUT_S = 20.0
-_EXIT_TIMEOUT_S = 2.0
-_RETRY_INTERVAL_S = 0.1
+_OK, _DISPATCH_ALL, _AGREED = 1, 2, 2
+_TRACK_CURRENT_AND_CHANGES = 3
+_EXIT_TIMEOUT_S = 1.2
+_RETRY_INTERVAL_S = 0.05
+_VOTES_INTERVAL_S = 0.5
+"""The interval for reading the votes. Votequorum sends no notification if only the votes change."""
+_SETTLED_S = 4.0
+"""How long an incomplete ring must remain unchanged before corosync-qdevice is started."""
 _PRIVATE = ("/run", "/dev/shm", "/var/lib/corosync", "/etc/corosync")  # noqa: S108  replaced by private mounts
 _NUMBER_BYTES = 4
 _SIOCSIFFLAGS, _IFF_UP = 0x8914, 1
+_CLONE_NEWUTS = 0x04000000
+_START_TIME_FIELD = 19
+"""The index of ``starttime`` among the fields that follow the command name in /proc/PID/stat."""
+
+
+class Settings(NamedTuple):
+    """The settings of one node.
+
+    ``peers`` maps the node ID of every other node to its address. ``ring_number`` is the ring sequence number
+    that corosync finds in its state directory.
+    """
+
+    config: str
+    name: str
+    node_id: int
+    peers: dict[str, str]
+    cast: str
+    period_s: float
+    size: int
+    ring_number: int
+    has_device: bool
 
 
 class _Name(ctypes.Structure):
-    _fields_ = (("length", ctypes.c_uint32), ("value", ctypes.c_char * 128))
+    _fields_ = (("length", c_uint32), ("value", ctypes.c_char * 128))
 
 
 class _Part(ctypes.Structure):
-    _fields_ = (("base", ctypes.c_char_p), ("length", ctypes.c_size_t))
+    _fields_ = (("base", ctypes.c_char_p), ("length", c_size_t))
 
 
-_Deliver = ctypes.CFUNCTYPE(
-    None,
-    ctypes.c_uint64,
-    ctypes.POINTER(_Name),
-    ctypes.c_uint32,
-    ctypes.c_uint32,
-    ctypes.c_void_p,
-    ctypes.c_size_t,
-)
-_Change = ctypes.CFUNCTYPE(
-    None,
-    ctypes.c_uint64,
-    ctypes.POINTER(_Name),
-    *(ctypes.c_void_p, ctypes.c_size_t) * 3,
-)
+class _RingId(ctypes.Structure):
+    _fields_ = (("node", c_uint32), ("number", c_uint64))
 
 
-class _Callbacks(ctypes.Structure):
-    _fields_ = (("deliver", _Deliver), ("change", _Change))
+class _Votes(ctypes.Structure):
+    _fields_ = (("node", c_uint32 * 4), ("expected", c_uint32), ("total", c_uint32), ("rest", c_uint32 * 68))
 
 
-class Application:
-    """Sends messages to a closed process group (libcpg) and reports the messages received from each node."""
+_Deliver = ctypes.CFUNCTYPE(None, c_uint64, c_void_p, c_uint32, c_uint32, c_void_p, c_size_t)
+_QuorumChange = ctypes.CFUNCTYPE(None, c_uint64, c_uint64, c_uint32, c_uint32, c_void_p)
+_RingChange = ctypes.CFUNCTYPE(None, c_uint64, c_uint64, _RingId, c_uint32, c_void_p)
 
-    def __init__(self, heard: Callable[[int, int, int], None]) -> None:
-        self._library = ctypes.CDLL("libcpg.so.4")
-        self._handle = ctypes.c_uint64()
-        self._heard = heard
-        self._callbacks = _Callbacks(deliver=_Deliver(self._deliver), change=_Change(lambda *_: None))
-        self.sent = 0
+
+class _GroupCallbacks(ctypes.Structure):
+    _fields_ = (("deliver", _Deliver), ("members", c_void_p))
+
+
+class _QuorumCallbacks(ctypes.Structure):
+    _fields_ = (("quorum", _QuorumChange), ("expected", c_void_p), ("ring", _RingChange))
+
+
+class _Client:
+    """A connection to a corosync service through the service's client library."""
+
+    def __init__(self, service: str, version: int, callbacks: ctypes.Structure) -> None:
+        self._service = service
+        self._library = ctypes.CDLL(f"lib{service}.so.{version}")
+        self._callbacks = callbacks
+        self._handle = c_uint64()
+        self._descriptor: int | None = None
 
     def connect(self) -> bool:
-        """Connect to corosync and join the group. Return whether both succeeded."""
-        handle = ctypes.byref(self._handle)
-        if self._library.cpg_initialize(handle, ctypes.byref(self._callbacks)) != _OK:
-            return False
-        name = _Name(length=len(_GROUP), value=_GROUP)
-        return bool(self._library.cpg_join(self._handle, ctypes.byref(name)) == _OK)
+        """Connect unless already connected. Return whether the connection exists."""
+        initialize = getattr(self._library, f"{self._service}_initialize")
+        if self._descriptor is None and initialize(byref(self._handle), byref(self._callbacks)) == _OK:
+            found = ctypes.c_int()
+            self._call("fd_get", byref(found))
+            self._descriptor = found.value
+        return self._descriptor is not None
 
-    def descriptor(self) -> int:
-        """Return a file descriptor that becomes readable when messages are pending."""
-        found = ctypes.c_int()
-        self._library.cpg_fd_get(self._handle, ctypes.byref(found))
-        return found.value
+    def descriptor(self) -> int | None:
+        """Return a file descriptor that is readable while callbacks are pending, or None if not connected."""
+        return self._descriptor
 
     def dispatch(self) -> None:
-        """Dispatch all pending messages."""
-        self._library.cpg_dispatch(self._handle, _ALL)
+        """Run all pending callbacks."""
+        self._call("dispatch", _DISPATCH_ALL)
 
-    def send(self, size: int) -> None:
-        """Send a message to the closed process group.
+    def _call(self, function: str, *arguments: object) -> bool:
+        """Call a function of the library, and return whether it succeeded."""
+        return bool(getattr(self._library, f"{self._service}_{function}")(self._handle, *arguments) == _OK)
 
-        If corosync rejects the message, the message is lost, whereas a real application would wait.
-        """
-        self.sent += 1
-        data = self.sent.to_bytes(_NUMBER_BYTES, "little").ljust(size, b"\0")
-        part = _Part(base=data, length=len(data))
-        self._library.cpg_mcast_joined(self._handle, _AGREED, ctypes.byref(part), 1)
 
-    def _deliver(
-        self, handle: int, group: object, node: int, process: int, message: int, length: int
-    ) -> None:
+class Application(_Client):
+    """Sends messages to a closed process group (libcpg) and reports the messages received from each node.
+
+    Message n is due n periods after the start of the script. While corosync does not accept messages, they
+    are queued, as in a real application.
+    """
+
+    def __init__(self, settings: Settings) -> None:
+        super().__init__("cpg", 4, _GroupCallbacks(deliver=_Deliver(self._deliver)))
+        self._settings = settings
+        self._period_ns = round(settings.period_s * 1e9)  # float rounding would depend on the kernel's uptime
+        self._due_ns = time.monotonic_ns() - _age_ns() + self._period_ns
+        self._has_joined = False
+        self._queued = self._sent = 0
+        self._received: Counter[str] = Counter()
+        _print(f"application: peers {' '.join(settings.peers.values())}")
+
+    def work(self) -> float:
+        """Send the messages that are due, and return the number of seconds until the next call."""
+        while time.monotonic_ns() >= self._due_ns:
+            self._due_ns += self._period_ns
+            self._queued += 1
+            _print(f"application: sending seq={self._queued}")
+        if not self._has_joined and self.connect():
+            self._has_joined = self._call("join", byref(_Name(length=len(_GROUP), value=_GROUP)))
+        while self._has_joined and self._sent < self._queued:
+            if not self.send(self._settings.size):
+                break
+        wait_s = max(0, self._due_ns - time.monotonic_ns()) / 1e9
+        return wait_s if self._has_joined and self._sent == self._queued else min(wait_s, _RETRY_INTERVAL_S)
+
+    def report(self) -> None:
+        """Print the number of messages received from each node."""
+        for peer in self._settings.peers.values():
+            sent, count = self._queued, self._received[peer]
+            loss = round(100 * (1 - count / sent)) if sent else 0
+            _print(f"{peer} : {self._settings.cast}, xmt/rcv/%loss = {sent}/{count}/{loss}%")
+
+    def send(self, size: int) -> bool:
+        """Send the next message, and return whether corosync accepted it."""
+        data = (self._sent + 1).to_bytes(_NUMBER_BYTES, "little").ljust(size, b"\0")
+        is_accepted = self._call("mcast_joined", _AGREED, byref(_Part(base=data, length=len(data))), 1)
+        self._sent += is_accepted
+        return is_accepted
+
+    def _deliver(self, handle: int, group: int, node: int, process: int, message: int, length: int) -> None:
         del handle, group, process
-        number = int.from_bytes(ctypes.string_at(message, min(length, _NUMBER_BYTES)), "little")
-        self._heard(node, number, length)
+        if (peer := self._settings.peers.get(str(node))) is not None:
+            self._received[peer] += 1
+            number = int.from_bytes(ctypes.string_at(message, min(length, _NUMBER_BYTES)), "little")
+            _print(f"{peer} : {self._settings.cast}, seq={number}, size={length} bytes")
+
+
+class _QuorumMonitor(_Client):
+    """Reports every change of the quorum state that votequorum announces to its clients."""
+
+    def __init__(self, settings: Settings) -> None:
+        callbacks = _QuorumCallbacks(quorum=_QuorumChange(self._quorum), ring=_RingChange(self._ring))
+        super().__init__("votequorum", 8, callbacks)
+        self._settings = settings
+        self._is_tracking = False
+        self._is_quorate = False
+        self._members = 0
+        self._stable_since_s = math.inf
+        """The time at which the current ring finished synchronising, or infinity until it has."""
+        self._reported = ""
+        self._reads_at_s = 0.0
+
+    @property
+    def is_settled(self) -> bool:
+        """Whether the ring has all nodes or has stopped changing."""
+        wait_s = 0.0 if self._members > len(self._settings.peers) else _SETTLED_S
+        return time.monotonic() >= self._stable_since_s + wait_s
+
+    def work(self) -> float:
+        """Report the state if it has changed, and return the number of seconds until the next call."""
+        if not self._is_tracking:
+            self._is_tracking = self.connect() and self._call(
+                "trackstart", c_uint64(), _TRACK_CURRENT_AND_CHANGES
+            )
+            return _RETRY_INTERVAL_S
+        if self._stable_since_s <= time.monotonic() >= self._reads_at_s:
+            self._report()
+        return _VOTES_INTERVAL_S
+
+    def _ring(self, handle: int, context: int, ring: _RingId, count: int, nodes: int) -> None:
+        del handle, context, ring, nodes
+        self._members = count
+        self._stable_since_s = math.inf
+
+    def _quorum(self, handle: int, context: int, quorate: int, count: int, nodes: int) -> None:
+        del handle, context, count, nodes
+        self._is_quorate = bool(quorate)
+        self._stable_since_s = min(self._stable_since_s, time.monotonic())
+        self._report()
+
+    def _report(self) -> None:
+        self._reads_at_s = time.monotonic() + _VOTES_INTERVAL_S
+        votes = _Votes()
+        if not self._call("getinfo", c_uint32(self._settings.node_id), byref(votes)):
+            return
+        quorate = "yes" if self._is_quorate else "no"
+        line = f"votequorum: quorate={quorate} votes={votes.total} expected={votes.expected}"
+        if line != self._reported:
+            self._reported = line
+            _print(line)
+
+
+class _Node:
+    """Runs corosync, the application and, if it is configured, corosync-qdevice."""
+
+    def __init__(self, settings: Settings) -> None:
+        self._settings = settings
+        self._daemons: list[subprocess.Popen[bytes]] = []
+        self._is_interrupted = False
+
+    def run(self) -> int:
+        """Run until interrupted. Return the exit status of a daemon that exits by itself, otherwise 0."""
+        settings = self._settings
+        signals, wakeup = os.pipe2(os.O_NONBLOCK | os.O_CLOEXEC)
+        signal.set_wakeup_fd(wakeup)
+        signal.signal(signal.SIGINT, self._interrupt)
+        signal.signal(signal.SIGCHLD, lambda *_: None)
+        _set_host_name(settings.name)
+        Path("/etc/corosync/corosync.conf").write_text(settings.config, encoding="utf-8")
+        state = Path(f"/var/lib/corosync/ringid_{settings.node_id}")
+        state.write_bytes(struct.pack("=Q", settings.ring_number))
+        self._start("corosync")
+        application, monitor = Application(settings), _QuorumMonitor(settings)
+        while not self._is_interrupted and all(daemon.poll() is None for daemon in self._daemons):
+            wait_s = min(application.work(), monitor.work())
+            # Corosync can fail an assertion if the device registers while the first rings merge.
+            if settings.has_device and len(self._daemons) == 1 and monitor.is_settled:
+                self._start("corosync-qdevice")
+            clients = {client.descriptor(): client for client in (application, monitor)}
+            descriptors = [descriptor for descriptor in clients if descriptor is not None]
+            for descriptor in select.select([signals, *descriptors], [], [], wait_s)[0]:
+                if descriptor == signals:
+                    os.read(signals, 64)
+                else:
+                    clients[descriptor].dispatch()
+        status = next((daemon.returncode for daemon in self._daemons if daemon.returncode), 0)
+        application.report()
+        self._stop()
+        return status
+
+    def _interrupt(self, *_: object) -> None:
+        self._is_interrupted = True
+
+    def _start(self, program: str) -> None:
+        # Without the capability, corosync cannot lift its limit and lock all of its buffers in memory.
+        limits = ("setpriv", "--pdeathsig", "KILL", "--bounding-set", "-sys_resource")
+        self._daemons.append(subprocess.Popen((*limits, program, "-f"), stderr=subprocess.STDOUT))  # noqa: S603
+
+    def _stop(self) -> None:
+        for daemon in reversed(self._daemons):
+            daemon.terminate()
+            try:
+                daemon.wait(_EXIT_TIMEOUT_S)
+            except subprocess.TimeoutExpired:
+                daemon.kill()
 
 
 def main(arguments: list[str]) -> int:
-    """Run until interrupted. Return corosync's exit status if it exits by itself, otherwise 0."""
-    period, size, *nodes = arguments
-    addresses = nodes[::2]
-    own = next(address for address in addresses if _is_own(address))
-    _make_private(nodes[nodes.index(own) + 1])
-    _loop_back()
-    signal.signal(signal.SIGINT, _interrupt)
-    counts = dict.fromkeys(range(1, len(addresses) + 1), 0)
-
-    def heard(node: int, number: int, length: int) -> None:
-        if node in counts and addresses[node - 1] != own:
-            counts[node] += 1
-            print(f"{addresses[node - 1]} : multicast, seq={number}, size={length} bytes", flush=True)  # noqa: T201
-
-    with_this = ("setpriv", "--pdeathsig", "KILL")
-    program = subprocess.Popen((*with_this, "corosync", "-f"), stderr=subprocess.STDOUT)  # noqa: S603
-    application = Application(heard)
-    status: int | None = None
-    try:
-        status = _work(program, application, float(period), int(size))
-    except KeyboardInterrupt:
-        program.terminate()
-    for node, count in counts.items():
-        if addresses[node - 1] != own:
-            sent = application.sent
-            loss = round(100 * (1 - count / sent)) if sent else 0
-            print(f"{addresses[node - 1]} : multicast, xmt/rcv/%loss = {sent}/{count}/{loss}%", flush=True)  # noqa: T201
-    try:
-        program.wait(_EXIT_TIMEOUT_S)
-    except subprocess.TimeoutExpired:
-        program.kill()
-    return status or 0
+    """Run a node or the quorum server, and return the exit status."""
+    role, settings = arguments
+    resource.setrlimit(resource.RLIMIT_MEMLOCK, (0, 0))
+    _bring_up_loopback()
+    if role == "qnetd":
+        _make_private("/run")
+        Path("/run/corosync-qnetd").mkdir()
+        os.dup2(sys.stdout.fileno(), sys.stderr.fileno())
+        os.execvp("corosync-qnetd", ("corosync-qnetd", "-f", "-s", "off", "-p", settings))  # noqa: S606, S607
+    _make_private(*_PRIVATE)
+    Path("/run/corosync-qdevice").mkdir()
+    return _Node(Settings(**json.loads(settings))).run()
 
 
-def _is_own(address: str) -> bool:
-    family = socket.AF_INET6 if ":" in address else socket.AF_INET
-    with socket.socket(family, socket.SOCK_DGRAM) as probe:
-        try:
-            probe.bind((address, 0))
-        except OSError:
-            return False
-    return True
+def _print(line: str) -> None:
+    """Write a line in one system call, so that it cannot be interleaved with a daemon's log."""
+    os.write(sys.stdout.fileno(), f"{line}\n".encode())
 
 
-def _make_private(config: str) -> None:
-    mount = ("mount", "-t", "tmpfs", "-o", "size=32m", "tmpfs")
-    for folder in _PRIVATE:
-        subprocess.run((*mount, folder), check=True)  # noqa: S603
-    Path("/etc/corosync/corosync.conf").write_text(config, encoding="utf-8")
+def _age_ns() -> int:
+    """Return the time since this process was created (proc_pid_stat(5))."""
+    fields = Path("/proc/self/stat").read_text(encoding="ascii").rpartition(")")[2].split()
+    tick_ns = 1_000_000_000 // os.sysconf("SC_CLK_TCK")
+    return (time.clock_gettime_ns(time.CLOCK_BOOTTIME) // tick_ns - int(fields[_START_TIME_FIELD])) * tick_ns
 
 
-def _loop_back() -> None:
+def _make_private(*folders: str) -> None:
+    for folder in folders:
+        _call_libc("mount", b"tmpfs", folder.encode(), b"tmpfs", ctypes.c_ulong(), b"size=128m")
+
+
+def _set_host_name(name: str) -> None:
+    """Set the host name in a new UTS namespace, so that corosync finds its node without DNS lookups."""
+    _call_libc("unshare", _CLONE_NEWUTS)
+    socket.sethostname(name)
+
+
+def _call_libc(function: str, *arguments: object) -> None:
+    if getattr(ctypes.CDLL(None, use_errno=True), function)(*arguments):
+        raise OSError(ctypes.get_errno(), f"{function}: {os.strerror(ctypes.get_errno())}")
+
+
+def _bring_up_loopback() -> None:
     """Bring up the loopback interface (netdevice(7)).
 
     A corosync node that is alone in its ring needs the interface to send the token to its own address.
     """
     with socket.socket(socket.AF_INET, socket.SOCK_DGRAM) as sock:
         fcntl.ioctl(sock, _SIOCSIFFLAGS, struct.pack("16sH14x", b"lo", _IFF_UP))
-
-
-def _interrupt(number: int, frame: FrameType | None) -> None:
-    del number, frame
-    raise KeyboardInterrupt
-
-
-def _work(program: subprocess.Popen[bytes], application: Application, period_s: float, size: int) -> int:
-    """Connect to corosync, then send and receive messages until corosync exits.
-
-    Return corosync's exit status.
-    """
-    until_s = time.monotonic() + _START_TIMEOUT_S
-    while not application.connect():
-        if program.poll() is not None or time.monotonic() > until_s:
-            return program.poll() or 1
-        time.sleep(_RETRY_INTERVAL_S)
-    descriptor = application.descriptor()
-    period_ns = round(period_s * 1e9)  # float rounding would depend on the kernel's uptime
-    due_ns = time.monotonic_ns() + period_ns
-    while program.poll() is None:
-        ready, _, _ = select.select([descriptor], [], [], max(0, due_ns - time.monotonic_ns()) / 1e9)
-        if ready:
-            application.dispatch()
-        if time.monotonic_ns() >= due_ns:
-            due_ns += period_ns
-            application.send(size)
-    return program.returncode
 
 
 if __name__ == "__main__":

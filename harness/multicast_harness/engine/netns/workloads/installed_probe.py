@@ -42,12 +42,15 @@ class InstalledProbe:
         emit: Emit,
     ) -> None:
         self._argv = argv
+        self._name = account.tool.program if argv[0] == "unshare" else argv[0]
         self._hosted = hosted
         self._account = account
         self._output = ToolOutput(account.tool)
         self._reads = hosted.role is not ProgramRole.SERVER
         self._has_terminal = installed_program(account.tool).needs_terminal
-        self._port = dict(account.tool.ports).get(hosted.host)
+        tcp_port = installed_program(account.tool).tcp_port(account.tool)
+        self._port = tcp_port or dict(account.tool.ports).get(hosted.host)
+        self._protocol = "tcp" if tcp_port else "udp"
         self._loop = loop
         self._clock = clock
         self._devices = devices
@@ -58,7 +61,7 @@ class InstalledProbe:
     @property
     def has_ended(self) -> bool:
         """Whether the program has exited and all its output has been processed."""
-        return self._account.has_ended
+        return self._process is not None and self._process.status is not None
 
     # --- lifecycle ----------------------------------------------------------------------------------------
 
@@ -81,6 +84,11 @@ class InstalledProbe:
         self._process.interrupt()
         self._loop.call_at(self._loop.now() + EXIT_TIMEOUT_S, self._kill_if_running)
 
+    def kill(self) -> None:
+        """End the program without letting it send or print anything."""
+        if self._process is not None:
+            self._process.kill()
+
     def end(self) -> None:
         """Interrupt the program if it has not been interrupted yet."""
         self.interrupt()
@@ -88,7 +96,7 @@ class InstalledProbe:
     def _kill_if_running(self) -> None:
         if self._process is not None and self._process.status is None:
             text = (
-                f"killed {self._argv[0]} on {self._hosted.host} because it did not exit within "
+                f"killed {self._name} on {self._hosted.host} because it did not exit within "
                 f"{EXIT_TIMEOUT_S:g} s of SIGINT"
             )
             self._emit(Remark(at_s=self._clock.now(), text=text))
@@ -106,13 +114,13 @@ class InstalledProbe:
         with self._devices.enter_host(self._hosted.host):
             return self.has_ended or any(
                 int(line.split()[1].rpartition(":")[2], 16) == self._port
-                for name in ("udp", "udp6")
+                for name in (self._protocol, f"{self._protocol}6")
                 for line in _sockets(name)
             )
 
     def unbound(self) -> str:
         """Describe which server and port the lab is waiting for, for use in a timeout message."""
-        return f"{self._argv[0]} on {self._hosted.host} to bind port {self._port}"
+        return f"{self._name} on {self._hosted.host} to bind port {self._port}"
 
     # --- output handling ----------------------------------------------------------------------------------
 
@@ -140,7 +148,7 @@ class InstalledProbe:
 
 
 def _sockets(name: str) -> list[str]:
-    """Return the lines of the current namespace's UDP socket table in /proc, without the header.
+    """Return the lines of the current namespace's socket table in /proc, without the header.
 
     Return an empty list if the file is missing.
     """

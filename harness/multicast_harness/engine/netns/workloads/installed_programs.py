@@ -7,7 +7,7 @@ from __future__ import annotations
 
 import subprocess
 
-from multicast_harness.engine.common.host_programs import ProgramRole
+from multicast_harness.engine.common.host_programs import ProgramRole, ScheduledProgram
 from multicast_harness.engine.common.probe_programs import installed_program
 from multicast_harness.engine.netns.linux.sockets import INTERFACE
 from multicast_harness.engine.netns.workloads.probe_process import SETPRIV, find
@@ -27,6 +27,7 @@ def check_tools(plan: Plan) -> None:
         command_lines = installed.command_lines(plan, tool, INTERFACE).values()
         programs = (*(argv[0] for argv in command_lines), *installed.needs)
         packages = {SETPRIV: "util-linux"} | dict.fromkeys(programs, installed.package)
+        packages |= {program: program for program in installed.extra_programs(tool)}
         for program, package in packages.items():
             if find(program) is None:
                 missing = f"{tool.name} (tool: system) requires {program}, which is not installed"
@@ -71,3 +72,9 @@ def command_line(
 ) -> tuple[str, ...]:
     """Return the command line that a host runs for a tool in the given role."""
     return installed_program(tool).command_lines(plan, tool, interface)[role]
+
+
+def scheduled_command_line(plan: Plan, tool: PlanTool, hosted: ScheduledProgram) -> tuple[str, ...]:
+    """Return the complete command line of one scheduled program."""
+    common = command_line(plan, tool, hosted.role, plan.host(hosted.host).interface)
+    return (*common, *installed_program(tool).arguments(plan, tool, hosted))

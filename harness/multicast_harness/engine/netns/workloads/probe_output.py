@@ -31,10 +31,12 @@ from multicast_harness.net.protocols.probes.program import (
     Join,
     OutputLine,
     PeerStatistics,
+    RequestSentToAll,
 )
 from multicast_harness.net.wire.membership import Address
 from multicast_harness.plan.types.tools import PlanTool
 
+_PER_MESSAGE = (ParsedReply, RequestSentToAll)
 _NOT_PRINTED = 0
 """The placeholder that is recorded as a reply's size if the probe tool does not print the size."""
 
@@ -67,7 +69,7 @@ class ToolOutput:
     def feed(self, line: str) -> Iterator[Event]:
         """Yield the events for one line of standard output."""
         events = self._reader.feed(line)
-        if self._keeps_answers or not any(isinstance(event, ParsedReply) for event in events):
+        if self._keeps_answers or not any(isinstance(event, _PER_MESSAGE) for event in events):
             yield OutputLine(text=line)
         yield from self._all(events)
 

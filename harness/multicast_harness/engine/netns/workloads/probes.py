@@ -20,13 +20,13 @@ from multicast_harness.engine.netns.network.devices import Devices
 from multicast_harness.engine.netns.recording.clock import Clock
 from multicast_harness.engine.netns.workloads.builtin_probe import BuiltinProbe
 from multicast_harness.engine.netns.workloads.installed_probe import EXIT_TIMEOUT_S, InstalledProbe
-from multicast_harness.engine.netns.workloads.installed_programs import command_line
+from multicast_harness.engine.netns.workloads.installed_programs import scheduled_command_line
 from multicast_harness.net.sockets.loop import Loop
 from multicast_harness.plan.types._outages import find_outages, is_running
 from multicast_harness.plan.types.model import Plan
 from multicast_harness.plan.types.tools import Made, PlanTool
 
-_BIND_TIMEOUT_S = 5.0
+_BIND_TIMEOUT_S = 20.0
 """How long an installed server may take to open its port on a busy host."""
 _KILL_TIMEOUT_S = 1.0
 _LISTENER_GRACE_S = 1.5
@@ -77,8 +77,10 @@ class Probes:
                         allow_sources(len(tool.hosts))
             for hosted in programs_of(self._plan, tool, self._plan.seed, installed=tool.made is Made.SYSTEM):
                 self._parts.append((hosted, self._part(tool, hosted, records)))
+        outages = find_outages(self._plan.actions)
         for hosted, part in self._parts:
-            if isinstance(part, InstalledProbe) and hosted.role is ProgramRole.SERVER:
+            has_stopped = any(outage.from_s < hosted.start_s for outage in outages.get(hosted.host, ()))
+            if isinstance(part, InstalledProbe) and hosted.role is ProgramRole.SERVER and not has_stopped:
                 part.start()
                 self._loop.wait_for(part.is_bound, _BIND_TIMEOUT_S, part.unbound)
 
@@ -87,7 +89,7 @@ class Probes:
         if tool.made is Made.NATIVE:
             address = address_of(self._plan.host(hosted.host), tool)
             return BuiltinProbe(hosted, address, account, self._loop, self._clock, devices)
-        argv = command_line(self._plan, tool, hosted.role, self._plan.host(hosted.host).interface)
+        argv = scheduled_command_line(self._plan, tool, hosted)
         return InstalledProbe(hosted, argv, account, self._loop, self._clock, devices, self._emit)
 
     def start(self) -> None:
@@ -101,7 +103,7 @@ class Probes:
         for hosted, part in self._in_stop_order():
             is_stopped = not is_running(outages, hosted.host, hosted.stop_s)
             if hosted.killed:
-                self._loop.call_at(self._clock.real(hosted.stop_s), getattr(part, "kill", part.close))
+                self._loop.call_at(self._clock.real(hosted.stop_s), part.kill)
             elif is_stopped or (
                 hosted.role is not ProgramRole.LISTENER and hosted.stop_s < self._plan.duration_s
             ):
