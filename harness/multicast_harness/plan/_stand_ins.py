@@ -73,8 +73,10 @@ def _traffic(variant: LoadedVariant, plan: Plan) -> Iterator[Assumption | Condit
             )
         if isinstance(written, CorosyncUse):
             from multicast_harness.plan._cluster_assumptions import cluster_assumptions  # noqa: PLC0415  rarely needed
+            from multicast_harness.plan._fencing_assumptions import fencing_assumptions  # noqa: PLC0415  rarely needed
 
             yield from cluster_assumptions(variant, plan, name)
+            yield from fencing_assumptions(variant, plan, name)
 
 
 def _evaluated_traffic(plan: Plan) -> set[str]:

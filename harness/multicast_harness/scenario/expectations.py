@@ -11,6 +11,7 @@ from pydantic.json_schema import JsonSchemaValue
 from pydantic_core import CoreSchema
 
 from multicast_harness.net.protocols.dialect import Dialect
+from multicast_harness.scenario._fencing import PauseSetting
 from multicast_harness.scenario.fields import (
     Audience,
     Between,
@@ -459,11 +460,12 @@ class Reports(Strict):
 
 
 class ClusterState(Strict):
-    """The expected ring membership and quorum of a cluster at a given time."""
+    """The expected membership and quorum of a cluster at a given time, and its outages until then."""
 
     elsewhere: ClassVar[Mapping[str, str]] = {
         "members": 'use "ring" instead, with whole, split, or the members that each node sees',
         "deliver": 'to check message loss, add a separate "reports" expectation for the cluster',
+        "fencing": 'use "fenced" here, and set "fencing" on the cluster under traffic',
     }
 
     cluster: Name = Field(description="The name of the cluster, as defined under traffic.")
@@ -475,22 +477,31 @@ class ClusterState(Strict):
             "ring members that each node sees."
         ),
     )
-    quorate: HostSelection | None = Field(
-        None, description="The nodes whose ring has more than half of the votes."
-    )
-    since: TimeExpression | None = Field(None, description="The time from which new_rings is counted.")
+    quorate: HostSelection | None = Field(None, description="The nodes that have quorum.")
+    since: TimeExpression | None = Field(None, description="The time from which new_rings, longest_pause and fenced apply.")
     new_rings: IntegerBounds | None = Field(
         None,
         description='The number of times that any node changed its ring after the time given in "since".',
+    )
+    longest_pause: PauseSetting | None = Field(
+        None, description="The longest time for which a node may deliver no messages, or bounds on that time."
+    )
+    fenced: HostSelection | None = Field(
+        None, description='The nodes that the cluster\'s fencing policy resets, or "none".'
     )
     why: str | None = Field(None, description="An explanation to show in the report.")
 
     @model_validator(mode="after")
     def _require_a_check(self) -> Self:
-        if self.ring is None and self.quorate is None and self.new_rings is None:
-            raise ValueError("this expectation checks nothing; add ring, quorate or new_rings")
-        if (self.since is None) is not (self.new_rings is None):
+        has_window = any(value is not None for value in (self.new_rings, self.longest_pause, self.fenced))
+        if self.ring is None and self.quorate is None and not has_window:
+            raise ValueError(
+                "this expectation checks nothing; add ring, quorate, new_rings, longest_pause or fenced"
+            )
+        if self.since is None and self.new_rings is not None:
             raise ValueError('"since" and "new_rings" must be used together')
+        if self.since is not None and not has_window:
+            raise ValueError('"since" has no effect here; add new_rings, longest_pause or fenced')
         return self
 
 

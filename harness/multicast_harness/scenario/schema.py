@@ -45,6 +45,7 @@ _NEVER_RELAXED = frozenset(
         "ClusterState",
         "Found",
         "Bounds",
+        "PauseBounds",
         "Loss",
     }
 )

@@ -9,6 +9,7 @@ from typing import Annotated, Any, ClassVar, Literal, get_args
 from pydantic import Field, Tag
 
 from multicast_harness.scenario._cluster_options import KnetKeys, QuorumKeys
+from multicast_harness.scenario._fencing import FencingSetting
 from multicast_harness.scenario.fields import (
     DeviceName,
     Duration,
@@ -242,6 +243,9 @@ class CorosyncUse(ToolUse, QuorumKeys, CorosyncSettings):
         None, ge=1, description="The expected number of votes. Defaults to the sum of all nodes' votes."
     )
     starts: dict[DeviceName, Length] = Field({}, description=_STARTS)
+    fencing: FencingSetting | None = Field(
+        None, description="The software that fences nodes: proxmox, pacemaker or sbd, with optional timers."
+    )
     except_: dict[DeviceName, CorosyncSettings] = Field(
         {}, alias="except", description="Settings that are overridden on individual nodes."
     )

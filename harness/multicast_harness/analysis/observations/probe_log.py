@@ -87,6 +87,7 @@ class ToolLog:
         self._heard: dict[tuple[int, str, str], dict[str, PeerAnswers]] = {}
         self._requests: dict[Key, list[tuple[int, int]]] = {}
         self._ended: dict[tuple[int, str], ToolEnded] = {}
+        self._periods: dict[tuple[int, str], list[tuple[float, float]]] = {}
         for record in records:
             self._take(record)
         for peers in self._heard.values():
@@ -97,6 +98,7 @@ class ToolLog:
         match record:
             case ToolReplies():
                 self._of(record.tool, record.host, record.cast, record.peer).add(record)
+                self._periods.setdefault((record.tool, record.host), []).append((record.at_s, record.last_s))
             case ToolStatistics():
                 self._of(record.tool, record.host, record.cast, record.peer).figures = record
             case ToolRequests():
@@ -116,6 +118,10 @@ class ToolLog:
         ``cast`` selects unicast, multicast or broadcast replies.
         """
         return self._heard.get((tool, host, cast), {})
+
+    def reply_periods(self, tool: int, host: str) -> tuple[tuple[float, float], ...]:
+        """Return the first and last arrival time of each regular series of replies that a host received."""
+        return tuple(self._periods.get((tool, host), ()))
 
     def requests(self, tool: int, host: str, peer: str) -> Spans:
         """Return the requests that a host sent to a peer, as spans of sequence numbers starting at 1."""

@@ -11,7 +11,7 @@ from dataclasses import dataclass
 
 from multicast_harness.analysis.verdicts import phrases
 from multicast_harness.analysis.verdicts._conclusions import delivery_conclusion
-from multicast_harness.analysis.verdicts.model import Matrix, Reception, Status
+from multicast_harness.analysis.verdicts.model import Matrix, NodeFencing, Reception, Status
 from multicast_harness.analysis.verdicts.pairs import Pair, Selection
 from multicast_harness.plan.types.model import Audience, Subject
 
@@ -63,6 +63,9 @@ class Finding:
     receivers: frozenset[str] = frozenset()
     conclusion: str = ""
     cause: str = ""
+    notes: tuple[str, ...] = ()
+    fencing: tuple[NodeFencing, ...] = ()
+    longest_pause_s: float | None = None
 
 
 def rejected_by_kernel(senders: tuple[str, ...], error: str, expected: str) -> Finding:

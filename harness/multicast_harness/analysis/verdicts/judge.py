@@ -122,6 +122,9 @@ def _verdict(history: History, expectation: Expectation) -> Verdict:
         cause=cause,
         conclusion=finding.conclusion if status is Status.FAILED else "",
         machine=machine,
+        notes=finding.notes if status is Status.PASSED else (),
+        fencing=finding.fencing,
+        longest_pause_s=finding.longest_pause_s,
     )
 
 

@@ -63,6 +63,35 @@ class OffendingDatagram:
     what: str
 
 
+class FencingState(Enum):
+    """Whether a cluster node is fenced. The members are in order of increasing severity."""
+
+    SAFE = "safe"
+    UNDECIDED = "undecided"
+    """The run ends before the outcome is decided."""
+    POSSIBLE = "possible"
+    """The outcome depends on the phase of timers that the run does not include."""
+    RACE = "race"
+    """Two quorate parts of the cluster try to fence each other, and either can win."""
+    FENCED = "fenced"
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class NodeFencing:
+    """The fencing outcome for one node, with a phrase that states the margin.
+
+    ``from_s`` and ``outage_s`` are the start and length of the node's worst outage. ``margin_s`` is the time
+    by which that outage could grow and still be safe. It is None if no watchdog decides the outcome.
+    """
+
+    node: str
+    state: FencingState
+    text: str
+    from_s: float | None = None
+    outage_s: float = 0.0
+    margin_s: float | None = None
+
+
 @dataclass(frozen=True, slots=True, kw_only=True)
 class Verdict:
     """The result of evaluating one expectation.
@@ -91,6 +120,10 @@ class Verdict:
     A conditional assumption is relevant only if certain conditions hold during the run.
     """
     conclusion: str = ""
+    notes: tuple[str, ...] = ()
+    """Phrases that reports show although the expectation passed, such as the margin before fencing."""
+    fencing: tuple[NodeFencing, ...] = ()
+    longest_pause_s: float | None = None
 
 
 def _assumptions_of(plan: Plan, verdicts: Iterable[Verdict]) -> tuple[Assumption, ...]:

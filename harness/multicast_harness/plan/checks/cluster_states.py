@@ -1,4 +1,4 @@
-"""Cluster expectations: ring membership and quorum."""
+"""Cluster expectations: ring membership, quorum, delivery pauses and fencing."""
 
 from __future__ import annotations
 
@@ -6,8 +6,9 @@ from multicast_harness.plan.checks.reader import Reader
 from multicast_harness.plan.checks.reports import bounds
 from multicast_harness.plan.resolve.names import Loc
 from multicast_harness.plan.types._outages import is_running
-from multicast_harness.plan.types.model import ExpectCluster, Origin
+from multicast_harness.plan.types.model import UNBOUNDED, ExpectCluster, Origin
 from multicast_harness.plan.workloads.corosync import PlanCorosync
+from multicast_harness.scenario._fencing import PauseBounds
 from multicast_harness.scenario.expectations import ClusterState
 from multicast_harness.scenario.source.duration import text as seconds
 
@@ -45,6 +46,10 @@ class ClusterReader(Reader):
         quorate = written.quorate
         if quorate is not None:
             quorate = self._nodes(tool, quorate, (*loc, "quorate"), at_s)
+        pause_s = self._pause(tool, written.longest_pause, (*loc, "longest_pause"))
+        fenced = self._fenced(tool, written.fenced, (*loc, "fenced"), at_s)
+        if (pause_s is not None or fenced is not None) and not (tool.start_s < at_s and since_s < tool.stop_s):
+            self.mistakes.add((*loc, "at"), f"{tool.name} does not run in this time window; move the window")
         if len(self.mistakes) > before:
             return None
         return ExpectCluster(
@@ -56,7 +61,33 @@ class ClusterReader(Reader):
             quorate=quorate,
             since_s=since_s,
             new_rings=bounds(written.new_rings),
+            longest_pause_s=pause_s,
+            fenced=fenced,
         )
+
+    def _pause(self, tool: PlanCorosync, written: PauseBounds | None, loc: Loc) -> tuple[float, float] | None:
+        if written is None:
+            return None
+        # Deliveries that are within this tolerance of their schedule share one record.
+        resolution_s = 2 * (tool.period_s + tool.uneven_s)
+        if any(bound is not None and bound < resolution_s for bound in (written.at_least, written.at_most)):
+            self.mistakes.add(
+                loc,
+                f"pauses shorter than {seconds(resolution_s)} cannot be measured at this message rate; "
+                f"use {seconds(resolution_s)} or more",
+            )
+        return written.at_least or 0.0, written.at_most or float(UNBOUNDED)
+
+    def _fenced(self, tool: PlanCorosync, written: tuple[str, ...] | None, loc: Loc, at_s: float) -> tuple[str, ...] | None:
+        if written is None:
+            return None
+        if tool.fencing is None:
+            self.mistakes.add(
+                loc,
+                f'the cluster {tool.name} has no fencing policy; add "fencing: proxmox", "fencing: pacemaker" '
+                'or "fencing: sbd" to its entry under traffic',
+            )
+        return self._nodes(tool, written, loc, at_s)
 
     def _members(
         self, tool: PlanCorosync, written: dict[str, tuple[str, ...]], loc: Loc, at_s: float

@@ -8,6 +8,7 @@ from pathlib import Path
 
 from multicast_harness.net.protocols.dialect import Dialect
 from multicast_harness.net.wire.membership import Address
+from multicast_harness.plan.types._optional import optional
 from multicast_harness.plan.types.by_protocol import NEITHER, ByProtocol
 
 UNBOUNDED = 1_000_000_000
@@ -203,7 +204,8 @@ class ExpectCluster:
 
     ``whole`` specifies whether all nodes must be in one ring. ``members`` maps a node to the members of its
     ring. ``quorate`` lists the nodes that have quorum. ``new_rings`` bounds the total number of ring changes
-    on all nodes since ``since_s``. Fields that are None are not checked.
+    on all nodes since ``since_s``. ``longest_pause_s`` bounds the longest delivery pause since then, and
+    ``fenced`` lists the nodes that are fenced. Fields that are None are not checked.
     """
 
     where: Origin
@@ -214,6 +216,8 @@ class ExpectCluster:
     quorate: tuple[str, ...] | None = None
     since_s: float = 0.0
     new_rings: tuple[int, int] | None = None
+    longest_pause_s: tuple[float, float] | None = optional(None)
+    fenced: tuple[str, ...] | None = optional(None)
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)

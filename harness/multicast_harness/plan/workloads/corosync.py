@@ -14,8 +14,10 @@ from multicast_harness.net.protocols.totem.config import TOKEN_COEFFICIENT_S, TO
 from multicast_harness.net.protocols.totem.group import PORT
 from multicast_harness.net.wire.membership import Address
 from multicast_harness.net.wire.totem import MULTICAST_HEADER
+from multicast_harness.plan.types._fencing import FencingPolicy
 from multicast_harness.plan.types._optional import optional
 from multicast_harness.plan.types.model import PlanStream
+from multicast_harness.plan.workloads._fencing import planned_fencing
 from multicast_harness.plan.workloads.cluster_nodes import PlanClusterNodes
 from multicast_harness.plan.workloads.probe_replies import build_reply_streams
 from multicast_harness.scenario.cluster_config.model import (
@@ -86,6 +88,7 @@ class PlanCorosync(PlanClusterNodes):
 
     The installed corosync receives these settings unchanged, including those that the model ignores.
     """
+    fencing: FencingPolicy | None = optional(None)  # noqa: RUF009  it returns a field
 
     @classmethod
     def planned(cls, use: Use[CorosyncUse]) -> Self:
@@ -93,6 +96,7 @@ class PlanCorosync(PlanClusterNodes):
         from multicast_harness.plan.workloads.corosync_settings import _cluster_settings, _node_settings  # noqa: PLC0415  it reads files: a lab does not
 
         common = cls(**use.common, **_cluster_settings(use), differing=())
+        common = replace(common, fencing=planned_fencing(use, common.hosts))
         differing = tuple((name, replace(common, **own)) for name, own in _node_settings(use, common))
         return replace(common, differing=differing)
 

@@ -9,7 +9,7 @@ from typing import Any
 
 from multicast_harness.analysis.explanation import Explanation, Hop, lines
 from multicast_harness.analysis.verdicts.judge import overall
-from multicast_harness.analysis.verdicts.model import Matrix, Verdict, _assumptions_of
+from multicast_harness.analysis.verdicts.model import NodeFencing, Matrix, Verdict, _assumptions_of
 from multicast_harness.plan.types.model import Plan
 
 
@@ -50,6 +50,28 @@ def _verdict(verdict: Verdict) -> dict[str, Any]:
         "explanation": None if verdict.explanation is None else explanation_data(verdict.explanation),
         "machine": verdict.machine,
         "matrix": None if verdict.matrix is None else _matrix(verdict.matrix),
+        **_outages(verdict),
+    }
+
+
+def _outages(verdict: Verdict) -> dict[str, Any]:
+    """Return the keys that only verdicts about a cluster's pauses and fencing have."""
+    data: dict[str, Any] = {"notes": list(verdict.notes)} if verdict.notes else {}
+    if verdict.longest_pause_s is not None:
+        data["longest_pause_s"] = round(verdict.longest_pause_s, 3)
+    if verdict.fencing:
+        data["fencing"] = [fencing_data(found) for found in verdict.fencing]
+    return data
+
+
+def fencing_data(found: NodeFencing) -> dict[str, Any]:
+    """Return the fencing outcome for one node as JSON-compatible data."""
+    times = {"from_s": found.from_s, "outage_s": found.outage_s, "margin_s": found.margin_s}
+    return {
+        "node": found.node,
+        "state": found.state.value,
+        **{key: None if value is None else round(value, 3) for key, value in times.items()},
+        "text": found.text,
     }
 
 

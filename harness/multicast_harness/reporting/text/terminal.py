@@ -69,7 +69,8 @@ def render(  # noqa: PLR0913  one parameter for each part of the report
         if verdict.status is not Status.PASSED:
             lines += _block(verdict, painter)
     lines += [f"{_INDENT}{line}" for line in assumptions]
-    lines += [f"{_INDENT}note: {_one_line(note)}" for note in (impairments, *remarks) if note]
+    notes = dict.fromkeys(note for verdict in verdicts for note in verdict.notes)
+    lines += [f"{_INDENT}note: {_one_line(note)}" for note in (*notes, impairments, *remarks) if note]
     lines += [f"{_INDENT}{line}" for line in compared.lines]
     if overall(verdicts) is not Status.PASSED or not compared.passes or unverified:
         folders = tuple(folder for folder in (run_folder, compared.folder) if folder is not None)

@@ -1,0 +1,165 @@
+"""The periods in which each node of a cluster is running, is without quorum, or delivers no messages.
+
+The cost depends on the number of records. One record covers any number of regular deliveries, so the length
+of a run does not matter.
+"""
+
+from __future__ import annotations
+
+import math
+from collections.abc import Iterable
+from dataclasses import dataclass
+
+from multicast_harness.analysis.observations.history import History
+from multicast_harness.analysis.observations.model import ClusterFormed, ClusterLost
+from multicast_harness.plan.types.model import ActionKind
+from multicast_harness.plan.workloads.corosync import PlanCorosync
+
+Period = tuple[float, float]
+"""A start time and an end time, in seconds."""
+
+SETTLING_S = 1.0
+"""The time within which a node without a quorum device recomputes its quorum after joining a ring."""
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class Pause:
+    """A period in which a running node delivers no messages. An open pause lasts until the run ends."""
+
+    node: str
+    from_s: float
+    until_s: float
+    is_open: bool = False
+
+    @property
+    def length_s(self) -> float:
+        """The duration of the pause."""
+        return self.until_s - self.from_s
+
+
+def merged(periods: Iterable[Period], within_s: float = 0.0) -> list[Period]:
+    """Sort periods, and join those that are at most ``within_s`` apart."""
+    found: list[Period] = []
+    for from_s, until_s in sorted(periods):
+        if found and from_s - found[-1][1] <= within_s:
+            found[-1] = found[-1][0], max(found[-1][1], until_s)
+        else:
+            found.append((from_s, until_s))
+    return found
+
+
+def clipped(periods: Iterable[Period], from_s: float, until_s: float) -> list[Period]:
+    """Return the parts of the periods that lie between two times."""
+    parts = ((max(start_s, from_s), min(end_s, until_s)) for start_s, end_s in periods)
+    return [part for part in parts if part[0] < part[1]]
+
+
+def gaps(periods: Iterable[Period], from_s: float, until_s: float) -> list[Period]:
+    """Return the parts of the time between ``from_s`` and ``until_s`` that no period covers."""
+    edges = [-math.inf, *(edge for period in merged(periods) for edge in period), math.inf]
+    return clipped(zip(edges[::2], edges[1::2], strict=True), from_s, until_s)
+
+
+def uptime(history: History, cluster: PlanCorosync, node: str) -> list[Period]:
+    """Return the periods in which the timeline has a node switched on. The last end may be infinite.
+
+    A node whose corosync exits unexpectedly still counts as running.
+    """
+    found: list[Period] = []
+    since_s: float | None = cluster.start_of(node)
+    for action in history.plan.actions:
+        if action.target != node:
+            continue
+        if action.kind in {ActionKind.SHUTDOWN, ActionKind.CRASH} and since_s is not None:
+            found.append((since_s, action.at_s))
+            since_s = None
+        elif action.kind is ActionKind.BOOT and since_s is None:
+            since_s = max(action.at_s, cluster.start_of(node))
+    return clipped(found if since_s is None else [*found, (since_s, math.inf)], 0.0, math.inf)
+
+
+class Availability:
+    """The delivery pauses and quorum losses of one cluster in one run."""
+
+    def __init__(self, history: History, cluster: PlanCorosync) -> None:
+        self.history = history
+        self.cluster = cluster
+        self.end_s = min(history.known_until_s, history.plan.duration_s, cluster.stop_s)
+        """The time up to which the cluster was observed."""
+        self.regular_s = cluster.period_s + cluster.uneven_s
+        """The longest time between two deliveries in a healthy ring."""
+        self._events: dict[str, list[ClusterFormed | ClusterLost]] = {node: [] for node in cluster.hosts}
+        for record in history.clusters.records:
+            if record.tool == cluster.number and record.host in self._events:
+                self._events[record.host].append(record)
+        self.running = {
+            node: clipped(uptime(history, cluster, node), 0.0, self.end_s) for node in cluster.hosts
+        }
+        self.pauses = {node: self._pauses(node) for node in cluster.hosts}
+
+    def overlaps(self, period: Period, since_s: float, until_s: float) -> bool:
+        """Return whether more than a regular gap between deliveries of a period lies in a time window."""
+        inside_s = min(period[1], until_s) - max(period[0], since_s)
+        return inside_s > self.regular_s or since_s <= period[0] <= period[1] <= until_s
+
+    def pauses_between(self, since_s: float, until_s: float) -> list[Pause]:
+        """Return the pauses of all nodes that overlap a time window, each in its full length."""
+        return [
+            Pause(node=node, from_s=period[0], until_s=period[1], is_open=period[1] >= self.end_s)
+            for node, periods in self.pauses.items()
+            for period in periods
+            if self.overlaps(period, since_s, until_s)
+        ]
+
+    def rings(self, node: str) -> list[tuple[Period, tuple[str, ...]]]:
+        """Return the members of each ring of a node, with the period until its next ring or its shutdown."""
+        formed = [record for record in self._events[node] if isinstance(record, ClusterFormed)]
+        ends = [*(record.at_s for record in formed[1:]), self.end_s]
+        return [
+            ((record.at_s, min(end_s, off_s)), record.members)
+            for record, end_s in zip(formed, ends, strict=False)
+            for on_s, off_s in self.running[node]
+            if on_s <= record.at_s < off_s
+        ]
+
+    def quorate(self, node: str) -> list[Period]:
+        """Return the periods in which a node has quorum.
+
+        A node reports its old quorum until it has counted the votes of a new ring. A loss of quorum in that
+        time is dated back to the formation of the ring.
+        """
+        rings = self.rings(node)
+        reports = self.history.clusters.quorum_reports(self.cluster.number, node)
+        if not self.history.clusters.reports_quorum(self.cluster.number):
+            return merged(period for period, members in rings if self.cluster.is_quorate(members))
+        device = self.cluster.on(node).quorum.device
+        settling_s = SETTLING_S + (0.0 if device is None else device.sync_timeout_s)
+        found = []
+        for report, after in zip(reports, [*reports[1:], None], strict=False):
+            if not report.quorate:
+                continue
+            end_s = self.end_s if after is None else after.at_s
+            if after is not None and not after.quorate:
+                formed_s = max((period[0] for period, _ in rings if period[0] <= end_s), default=-math.inf)
+                end_s = formed_s if end_s - formed_s <= settling_s else end_s
+            for on_s, off_s in self.running[node]:
+                if on_s <= report.at_s < off_s:
+                    found += clipped([(report.at_s, end_s)], on_s, off_s)
+        return merged(found)
+
+    def _pauses(self, node: str) -> list[Period]:
+        events = self._events[node]
+        delivering = self.history.tools.reply_periods(self.cluster.number, node)
+        ended = self.history.tools.ended(self.cluster.number, node)
+        found = []
+        for on_s, off_s in self.running[node]:
+            own = [record for record in events if on_s <= record.at_s < off_s]
+            alive_s = ended.at_s if ended is not None and own and own[-1].at_s <= ended.at_s else off_s
+            # A node's own messages are not recorded, and a ring of one node always delivers them.
+            alone = [
+                (record.at_s, alive_s if after is None else after.at_s)
+                for record, after in zip(own, [*own[1:], None], strict=False)
+                if isinstance(record, ClusterFormed) and len(record.members) == 1
+            ]
+            found += gaps([*delivering, *alone], own[0].at_s if own else on_s, off_s)
+        return [period for period in found if period[1] - period[0] > self.regular_s]

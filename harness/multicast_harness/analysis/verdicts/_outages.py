@@ -1,0 +1,167 @@
+"""Evaluation of the parts of a cluster expectation that concern delivery pauses and fencing."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from dataclasses import dataclass, replace
+
+from multicast_harness.analysis.observations.history import History
+from multicast_harness.analysis.verdicts import phrases
+from multicast_harness.analysis.verdicts._availability import Availability
+from multicast_harness.analysis.verdicts._fencing import (
+    ClusterAssessment,
+    assess_cluster,
+    describe_pause,
+    format_length,
+    severity,
+)
+from multicast_harness.analysis.verdicts.model import FencingState, NodeFencing, Status
+from multicast_harness.plan.types.model import UNBOUNDED, ExpectCluster
+from multicast_harness.plan.workloads.corosync import PlanCorosync
+
+STALL_S = 30.0
+"""The delivery pause from which a ring no longer counts as whole, although its membership is unchanged."""
+DERIVED = "derived from documented timers"
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class Check:
+    """The result of one part of a cluster expectation.
+
+    ``problem`` completes a sentence about the cluster. ``is_excess`` means that the outage is worse than
+    expected, and ``from_s`` is then its start.
+    """
+
+    status: Status
+    expected: str = ""
+    got: str = ""
+    problem: str = ""
+    note: str = ""
+    is_excess: bool = False
+    from_s: float = 0.0
+    rests_on_absence: bool = False
+    fencing: tuple[NodeFencing, ...] = ()
+    longest_pause_s: float | None = None
+
+
+def check_outages(
+    history: History, expectation: ExpectCluster, cluster: PlanCorosync, slack_s: float
+) -> Iterator[Check]:
+    """Yield a result for the expected pause, for the expected fencing, and for a stall of a whole ring."""
+    has_all_records = history.ended is not None  # deliveries are buffered until the run ends
+    if expectation.whole and expectation.longest_pause_s is None and has_all_records:
+        yield from _stall(history, expectation, cluster, slack_s)
+    if expectation.longest_pause_s is None and expectation.fenced is None:
+        return
+    found = assess_cluster(
+        history, cluster, since_s=expectation.since_s, until_s=expectation.at_s, slack_s=slack_s
+    )
+    checks = []
+    if expectation.longest_pause_s is not None:
+        checks.append(_pause(found, *expectation.longest_pause_s, slack_s))
+    if expectation.fenced is not None:
+        checks.append(_fencing(found, expectation.fenced))
+    for check in checks:
+        if has_all_records:
+            yield check
+        else:
+            yield Check(status=Status.INCONCLUSIVE, expected=check.expected, got="the records are incomplete")
+
+
+def _stall(
+    history: History, expectation: ExpectCluster, cluster: PlanCorosync, slack_s: float
+) -> Iterator[Check]:
+    """Fail a whole ring that has stalled, and note a pause that is too short or too early to fail it."""
+    at_s = expectation.at_s
+    observed = Availability(history, cluster)
+    pauses = [
+        replace(pause, until_s=at_s, is_open=False) if pause.until_s > at_s else pause
+        for pause in observed.pauses_between(0.0, at_s)
+    ]
+    is_window = expectation.new_rings is not None or expectation.since_s > 0
+    since_s = expectation.since_s + observed.regular_s if is_window else at_s
+    current = [pause for pause in pauses if pause.until_s >= min(since_s, observed.end_s)]
+    worst = max(current, key=lambda pause: pause.length_s, default=None)
+    if worst is not None and worst.length_s >= STALL_S + slack_s:
+        yield Check(
+            status=Status.FAILED,
+            got=describe_pause(worst),
+            problem=f"stalls for {format_length(worst.length_s)}",
+            is_excess=True,
+            from_s=worst.from_s,
+            longest_pause_s=worst.length_s,
+        )
+        return
+    notable = [pause for pause in current if pause.length_s > max(cluster.token_s, 2 * observed.regular_s)]
+    notable += [pause for pause in pauses if pause.length_s >= STALL_S]
+    if notable and expectation.fenced is None:
+        worst = max(notable, key=lambda pause: pause.length_s)
+        note = f'the ring is whole, but {describe_pause(worst)}; use "longest_pause" to set a limit'
+        yield Check(status=Status.PASSED, note=note, longest_pause_s=worst.length_s)
+
+
+def _pause(found: ClusterAssessment, least_s: float, most_s: float, slack_s: float) -> Check:
+    limits = [f"at least {least_s:g} s"] if least_s else []
+    limits += [f"at most {most_s:g} s"] if most_s < UNBOUNDED else []
+    longest = found.longest_pause
+    length_s = 0.0 if longest is None else longest.length_s
+    check = Check(
+        status=Status.PASSED,
+        expected=f"the longest delivery pause is {' and '.join(limits)}",
+        got=describe_pause(longest),
+        rests_on_absence=least_s > 0,
+        longest_pause_s=length_s,
+    )
+    if longest is not None and length_s > most_s + slack_s:
+        problem = f"stalls for {format_length(length_s)}"
+        return replace(check, status=Status.FAILED, problem=problem, is_excess=True, from_s=longest.from_s)
+    is_short = length_s < least_s - slack_s
+    unfinished = next((pause for pause in found.pauses if pause.is_open), None)
+    if unfinished is not None and (is_short or most_s < UNBOUNDED):
+        got = f"{describe_pause(unfinished)}, so the length of the pause is unknown; use a longer duration"
+        return replace(check, status=Status.INCONCLUSIVE, got=got)
+    if is_short:
+        return replace(check, status=Status.FAILED, problem=f"never stalls for {least_s:g} s")
+    return replace(check, note=check.got if longest is not None else "")
+
+
+def _fencing(found: ClusterAssessment, expected: tuple[str, ...]) -> Check:
+    def in_state(*states: FencingState) -> list[NodeFencing]:
+        return [item for item in found.nodes if item.state in states]
+
+    excess = [item for item in in_state(FencingState.FENCED) if item.node not in expected]
+    racing = in_state(FencingState.RACE)
+    spared = [item for item in in_state(FencingState.SAFE) if item.node in expected]
+    uncertain = in_state(FencingState.UNDECIDED, FencingState.POSSIBLE, FencingState.RACE)
+    status, problem, shown = Status.PASSED, "", list(found.nodes)
+    if excess:
+        status, problem, shown = Status.FAILED, f"fences {phrases.listed(found.fenced)}", excess
+    elif racing and not any(item.node in expected for item in racing):
+        excess = racing
+        names = phrases.listed(item.node for item in racing)
+        status, problem, shown = Status.FAILED, f"has a fencing race between {names}", racing
+    elif spared:
+        names = phrases.listed(item.node for item in spared)
+        status, problem, shown = Status.FAILED, f"does not fence {names}", spared
+    elif uncertain:
+        status, shown = Status.INCONCLUSIVE, uncertain
+    worst = max(shown, key=severity)
+    outcome = _fenced(found.fenced)
+    if status is Status.INCONCLUSIVE or excess is racing:
+        outcome = f"{phrases.listed(item.node for item in shown)} may be fenced"
+    got = f"{outcome}: {worst.text} ({DERIVED})"
+    return Check(
+        status=status,
+        expected=_fenced(expected),
+        got=got,
+        problem=problem,
+        note=got if status is Status.PASSED else "",
+        is_excess=bool(excess),
+        from_s=worst.from_s or 0.0,
+        rests_on_absence=bool(expected),
+        fencing=found.nodes,
+    )
+
+
+def _fenced(nodes: tuple[str, ...]) -> str:
+    return f"{phrases.listed(nodes, most=9) or 'no node'} {'are' if len(nodes) > 1 else 'is'} fenced"

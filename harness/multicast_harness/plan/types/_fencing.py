@@ -1,0 +1,63 @@
+"""The fencing policy of a planned cluster. docs/reference/fencing.md gives the source of each timer."""
+
+from __future__ import annotations
+
+from dataclasses import dataclass
+from enum import Enum
+
+PROXMOX_WATCHDOG_S = 60.0
+PROXMOX_ROUND_S = 10.0
+"""The interval at which the Proxmox resource manager renews its lock and feeds the watchdog."""
+PROXMOX_RETRY_S = 5.0
+"""The interval at which the Proxmox resource manager tries to regain a lost lock."""
+SBD_WATCHDOG_S = 5.0
+SBD_LOOP_S = 1.0
+SBD_OUTDATED_S = 4.0
+"""The time for which SBD continues to trust the last health report from Pacemaker."""
+STARTUP_GRACE_S = 20.0
+
+
+class FencingKind(Enum):
+    """The software that fences the nodes of a cluster."""
+
+    PROXMOX = "proxmox"
+    PACEMAKER = "pacemaker"
+    SBD = "sbd"
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class FencingPolicy:
+    """A fencing mechanism and its timers.
+
+    A ``watchdog_s`` of None selects the mechanism's default. ``nodes`` lists the nodes with an active
+    watchdog, and None means all nodes. ``delays`` holds the time by which the fencing of a node is delayed.
+    """
+
+    kind: FencingKind
+    watchdog_s: float | None = None
+    nodes: tuple[str, ...] | None = None
+    delays: tuple[tuple[str, float], ...] = ()
+    startup_grace_s: float = STARTUP_GRACE_S
+
+    @property
+    def timeout_s(self) -> float:
+        """The watchdog timeout that is in effect."""
+        default_s = PROXMOX_WATCHDOG_S if self.kind is FencingKind.PROXMOX else SBD_WATCHDOG_S
+        return default_s if self.watchdog_s is None else self.watchdog_s
+
+    @property
+    def expiry_s(self) -> tuple[float, float]:
+        """The earliest and the latest expiry of the watchdog, measured from the start of an outage."""
+        if self.kind is FencingKind.PROXMOX:
+            return max(0.0, self.timeout_s - PROXMOX_ROUND_S), self.timeout_s
+        return max(0.0, self.timeout_s - SBD_LOOP_S), self.timeout_s + SBD_OUTDATED_S
+
+    @property
+    def retry_s(self) -> float:
+        """The longest time between the end of an outage and the next feeding of the watchdog."""
+        return PROXMOX_RETRY_S if self.kind is FencingKind.PROXMOX else SBD_LOOP_S
+
+    @property
+    def safe_s(self) -> float:
+        """The duration below which an outage cannot make the watchdog expire."""
+        return max(0.0, self.expiry_s[0] - self.retry_s)
