@@ -478,7 +478,9 @@ class ClusterState(Strict):
         ),
     )
     quorate: HostSelection | None = Field(None, description="The nodes that have quorum.")
-    since: TimeExpression | None = Field(None, description="The time from which new_rings, longest_pause and fenced apply.")
+    since: TimeExpression | None = Field(
+        None, description="The time from which new_rings, longest_pause and fenced apply."
+    )
     new_rings: IntegerBounds | None = Field(
         None,
         description='The number of times that any node changed its ring after the time given in "since".',

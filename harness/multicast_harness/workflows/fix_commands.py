@@ -120,7 +120,7 @@ class FixCommands:
 
     def _parts(self, fix: Fix) -> tuple[DeviceCommands, ...]:
         after = apply_changes(self.variant, fix.moves, self.expect)
-        return commands_between(self.variant.scenario, after.scenario, self.platform)
+        return commands_between(self.variant.scenario, after.scenario, self.platform, (self.plan, fix.plan))
 
     def _is_verified(self, fix: Fix) -> bool:
         return all(part.steps.is_verified for part in self._parts(fix))

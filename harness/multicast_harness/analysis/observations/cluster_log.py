@@ -13,6 +13,7 @@ from dataclasses import replace
 from multicast_harness.analysis.observations.model import (
     ClusterFormed,
     ClusterLost,
+    ClusterQuorum,
     ToolRecord,
     ToolReplies,
     ToolRequests,
@@ -27,6 +28,11 @@ class ClusterLog:
     def __init__(self, records: Iterable[ToolRecord], plan: Plan | None = None) -> None:
         self._outages = {} if plan is None else find_outages(plan.actions)
         self._rings: dict[tuple[int, str], list[ClusterFormed]] = {}
+        self._quorum: dict[int, dict[str, list[ClusterQuorum]]] = {}
+        records = tuple(records)
+        for report in records:
+            if isinstance(report, ClusterQuorum):
+                self._quorum.setdefault(report.tool, {}).setdefault(report.host, []).append(report)
         self.records = tuple(record for record in records if isinstance(record, ClusterFormed | ClusterLost))
         """The ring formation and ring loss records of all cluster nodes, in their original order."""
         for record in self.records:
@@ -50,6 +56,10 @@ class ClusterLog:
         rings = self._rings.get((cluster, node), ())
         index = bisect_right(rings, at_s, key=lambda ring: ring.at_s)
         return rings[index - 1].members if index and self._survives(rings[index - 1], at_s) else ()
+
+    def quorum_reports(self, cluster: int, node: str) -> tuple[ClusterQuorum, ...] | None:
+        """Return a node's quorum records in order, or None if the run has none for this cluster."""
+        return tuple(self._quorum[cluster].get(node, ())) if cluster in self._quorum else None
 
     def together_s(self, cluster: int, node: str, other: str) -> float:
         """Return the time at which ``other`` first became a member of the corosync ring of ``node``.

@@ -12,7 +12,7 @@ from dataclasses import dataclass
 
 from multicast_harness.analysis.observations.history import History
 from multicast_harness.analysis.observations.model import ClusterFormed, ClusterLost
-from multicast_harness.plan.types.model import ActionKind
+from multicast_harness.plan.types._outages import find_outages
 from multicast_harness.plan.workloads.corosync import PlanCorosync
 
 Period = tuple[float, float]
@@ -65,17 +65,8 @@ def uptime(history: History, cluster: PlanCorosync, node: str) -> list[Period]:
 
     A node whose corosync exits unexpectedly still counts as running.
     """
-    found: list[Period] = []
-    since_s: float | None = cluster.start_of(node)
-    for action in history.plan.actions:
-        if action.target != node:
-            continue
-        if action.kind in {ActionKind.SHUTDOWN, ActionKind.CRASH} and since_s is not None:
-            found.append((since_s, action.at_s))
-            since_s = None
-        elif action.kind is ActionKind.BOOT and since_s is None:
-            since_s = max(action.at_s, cluster.start_of(node))
-    return clipped(found if since_s is None else [*found, (since_s, math.inf)], 0.0, math.inf)
+    outages = find_outages(history.plan.actions).get(node, ())
+    return gaps(((outage.from_s, outage.until_s) for outage in outages), cluster.start_of(node), math.inf)
 
 
 class Availability:
@@ -130,7 +121,7 @@ class Availability:
         """
         rings = self.rings(node)
         reports = self.history.clusters.quorum_reports(self.cluster.number, node)
-        if not self.history.clusters.reports_quorum(self.cluster.number):
+        if reports is None:
             return merged(period for period, members in rings if self.cluster.is_quorate(members))
         device = self.cluster.on(node).quorum.device
         settling_s = SETTLING_S + (0.0 if device is None else device.sync_timeout_s)

@@ -4,8 +4,10 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 from dataclasses import dataclass, replace
+from itertools import combinations
 
 from multicast_harness.analysis.observations.history import History
+from multicast_harness.analysis.observations.schedule import first_due
 from multicast_harness.analysis.verdicts import phrases
 from multicast_harness.analysis.verdicts._availability import Availability
 from multicast_harness.analysis.verdicts._fencing import (
@@ -15,12 +17,17 @@ from multicast_harness.analysis.verdicts._fencing import (
     format_length,
     severity,
 )
+from multicast_harness.analysis.verdicts.clusters import _cluster, _with_failing_path, evaluate_cluster
+from multicast_harness.analysis.verdicts.delivery import LOST
+from multicast_harness.analysis.verdicts.finding import Finding, Violation
 from multicast_harness.analysis.verdicts.model import FencingState, NodeFencing, Status
+from multicast_harness.analysis.verdicts.pairs import Pair
 from multicast_harness.plan.types.model import UNBOUNDED, ExpectCluster
 from multicast_harness.plan.workloads.corosync import PlanCorosync
 
 STALL_S = 30.0
 """The delivery pause from which a ring no longer counts as whole, although its membership is unchanged."""
+_MAX_PAIRS = 48
 DERIVED = "derived from documented timers"
 
 
@@ -29,7 +36,7 @@ class Check:
     """The result of one part of a cluster expectation.
 
     ``problem`` completes a sentence about the cluster. ``is_excess`` means that the outage is worse than
-    expected, and ``from_s`` is then its start.
+    expected, and ``node`` and ``from_s`` then locate it.
     """
 
     status: Status
@@ -38,13 +45,67 @@ class Check:
     problem: str = ""
     note: str = ""
     is_excess: bool = False
+    node: str = ""
     from_s: float = 0.0
     rests_on_absence: bool = False
     fencing: tuple[NodeFencing, ...] = ()
     longest_pause_s: float | None = None
 
 
-def check_outages(
+def evaluate_with_outages(history: History, expectation: ExpectCluster, slack_s: float = 0.0) -> Finding:
+    """Evaluate a whole cluster expectation: its membership and quorum, its pauses and its fencing."""
+    finding = evaluate_cluster(history, expectation, slack_s)
+    cluster = _cluster(history, expectation)
+    checks = list(_checks(history, expectation, cluster, slack_s))
+    if not checks:
+        return finding
+    at = f"{cluster.name} at {phrases.format_time(expectation.at_s)}: "
+    expected = filter(None, (finding.expected.removeprefix(at), *(check.expected for check in checks)))
+    wrong = [check for check in checks if check.status is not Status.PASSED]
+    got = [] if finding.status is Status.PASSED else [finding.got.removeprefix(at)]
+    got += [check.got for check in wrong or checks if check.got]
+    finding = replace(
+        finding,
+        expected=at + "; ".join(expected),
+        got=at + "; ".join(got) if got else finding.got,
+        notes=tuple(at + check.note for check in checks if check.note),
+        fencing=tuple(found for check in checks for found in check.fencing),
+        longest_pause_s=next((c.longest_pause_s for c in checks if c.longest_pause_s is not None), None),
+        rests_on_absence=finding.rests_on_absence or any(check.rests_on_absence for check in checks),
+        receivers=frozenset(cluster.hosts),
+    )
+    failed = [check for check in wrong if check.status is Status.FAILED]
+    if finding.status is Status.FAILED or not wrong:
+        return finding
+    if not failed:
+        return replace(finding, status=Status.INCONCLUSIVE)
+    excess = next((check for check in failed if check.is_excess), None)
+    return replace(
+        finding,
+        status=Status.FAILED,
+        conclusion=f'The cluster "{cluster.name}" {" and ".join(check.problem for check in failed)}.',
+        first=None if excess is None else _cause(history, cluster, excess),
+        only_lost=all(check.is_excess for check in failed),
+    )
+
+
+def _cause(history: History, cluster: PlanCorosync, check: Check) -> Violation | None:
+    """Return a message from the beginning of an outage that the network drops, or None if none is found."""
+    stream = next(iter(cluster.answers()), None)
+    if stream is None:
+        return None
+    number = first_due(stream, check.from_s + cluster.period_s + cluster.uneven_s)
+    hosts = [host for host in cluster.hosts if history.clusters.is_running(host, stream.sent_at(number))]
+    pairs = sorted(combinations(hosts, 2), key=lambda pair: check.node not in pair)
+    for sender, receiver in pairs[:_MAX_PAIRS]:
+        pair = Pair(stream=stream, sender=sender, receiver=receiver, parts=(), judged=1)
+        lost = _with_failing_path(history, Violation(pair=pair, number=number, arrived=False, what=LOST))
+        if lost is not None:
+            return lost
+    return None
+
+
+def _checks(
     history: History, expectation: ExpectCluster, cluster: PlanCorosync, slack_s: float
 ) -> Iterator[Check]:
     """Yield a result for the expected pause, for the expected fencing, and for a stall of a whole ring."""
@@ -88,6 +149,7 @@ def _stall(
             got=describe_pause(worst),
             problem=f"stalls for {format_length(worst.length_s)}",
             is_excess=True,
+            node=worst.node,
             from_s=worst.from_s,
             longest_pause_s=worst.length_s,
         )
@@ -114,7 +176,14 @@ def _pause(found: ClusterAssessment, least_s: float, most_s: float, slack_s: flo
     )
     if longest is not None and length_s > most_s + slack_s:
         problem = f"stalls for {format_length(length_s)}"
-        return replace(check, status=Status.FAILED, problem=problem, is_excess=True, from_s=longest.from_s)
+        return replace(
+            check,
+            status=Status.FAILED,
+            problem=problem,
+            is_excess=True,
+            node=longest.node,
+            from_s=longest.from_s,
+        )
     is_short = length_s < least_s - slack_s
     unfinished = next((pause for pause in found.pauses if pause.is_open), None)
     if unfinished is not None and (is_short or most_s < UNBOUNDED):
@@ -157,6 +226,7 @@ def _fencing(found: ClusterAssessment, expected: tuple[str, ...]) -> Check:
         problem=problem,
         note=got if status is Status.PASSED else "",
         is_excess=bool(excess),
+        node=worst.node,
         from_s=worst.from_s or 0.0,
         rests_on_absence=bool(expected),
         fencing=found.nodes,

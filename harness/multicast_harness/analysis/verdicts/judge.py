@@ -151,9 +151,9 @@ def _find(  # noqa: PLR0911  one return per kind of expectation
         case ExpectReport():
             return evaluate_report(history, expectation, slack_s)
         case ExpectCluster():
-            from multicast_harness.analysis.verdicts.clusters import evaluate_cluster  # noqa: PLC0415  most plans have no cluster
+            from multicast_harness.analysis.verdicts._outages import evaluate_with_outages  # noqa: PLC0415  most plans have no cluster
 
-            return evaluate_cluster(history, expectation, slack_s)
+            return evaluate_with_outages(history, expectation, slack_s)
         case ExpectFound():
             from multicast_harness.analysis.verdicts.discovery import evaluate_discovery  # noqa: PLC0415  most plans have no discovery
 

@@ -90,6 +90,7 @@ class FixResult:
             ],
             "rejected": [
                 {"changes": [move.text for move in fix.moves], "harmed_vlans": list(fix.harmed_vlans)}
+                | ({"objection": fix.objection} if fix.objection else {})
                 for fix in (() if found is None else found.rejected)
             ],
             "instructions": "\n".join(self.instructions).strip(),

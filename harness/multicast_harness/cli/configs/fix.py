@@ -44,9 +44,10 @@ _EXAMPLES = """Search for changes that fix a network that fails its expectations
 
 The input is a scenario, or the configuration files that mcast import reads. The candidates are changes that
 an administrator can make: enabling a querier or a port, correcting a VLAN or a port-channel, permitting IGMP
-in an ACL or firewall, or changing snooping, the MTU or the transport. The model evaluates every set of up to
-three changes against all of the scenario's expectations, starting with the smallest sets. It rejects a set
-that stops multicast in another VLAN.
+in an ACL or firewall, or changing snooping, the MTU, or corosync's transport, links, timers or quorum rules.
+The model evaluates every set of up to three changes against all of the scenario's expectations, starting with
+the smallest sets. It rejects a set that stops multicast in another VLAN, and cluster settings that only hide
+the fault or permit split brain.
 
 For the best set, mcast fix prints the configuration commands, how to undo them and what to do first. It never
 applies them to your devices. It then verifies the fix by running the network in a lab before and after the
@@ -241,12 +242,15 @@ def _result_lines(plan: Plan, found: SearchResult, took_s: float) -> Iterator[st
 
 
 def _rejected_lines(found: SearchResult) -> Iterator[str]:
-    """Yield warnings about the smallest fixes that were rejected because they would disrupt another VLAN."""
+    """Yield warnings about the smallest fixes that were rejected although they meet the expectations."""
     smallest = [fix for fix in found.rejected if len(fix.moves) == len(found.rejected[0].moves)]
     for fix in smallest[:_MAX_SHOWN]:
         vlans = f"VLAN{'s' if len(fix.harmed_vlans) > 1 else ''} {', '.join(map(str, fix.harmed_vlans))}"
         changes = " and ".join(move.text for move in fix.moves)
-        yield f"Do not only {changes}: that fixes the cluster, but stops multicast in {vlans}."
+        if fix.objection:
+            yield f"Do not {changes}: that meets the expectations, but {fix.objection}."
+        else:
+            yield f"Do not only {changes}: that fixes the cluster, but stops multicast in {vlans}."
 
 
 def _rating(fix: Fix) -> str:

@@ -48,7 +48,9 @@ class ClusterReader(Reader):
             quorate = self._nodes(tool, quorate, (*loc, "quorate"), at_s)
         pause_s = self._pause(tool, written.longest_pause, (*loc, "longest_pause"))
         fenced = self._fenced(tool, written.fenced, (*loc, "fenced"), at_s)
-        if (pause_s is not None or fenced is not None) and not (tool.start_s < at_s and since_s < tool.stop_s):
+        if (pause_s is not None or fenced is not None) and not (
+            tool.start_s < at_s and since_s < tool.stop_s
+        ):
             self.mistakes.add((*loc, "at"), f"{tool.name} does not run in this time window; move the window")
         if len(self.mistakes) > before:
             return None
@@ -78,14 +80,16 @@ class ClusterReader(Reader):
             )
         return written.at_least or 0.0, written.at_most or float(UNBOUNDED)
 
-    def _fenced(self, tool: PlanCorosync, written: tuple[str, ...] | None, loc: Loc, at_s: float) -> tuple[str, ...] | None:
+    def _fenced(
+        self, tool: PlanCorosync, written: tuple[str, ...] | None, loc: Loc, at_s: float
+    ) -> tuple[str, ...] | None:
         if written is None:
             return None
         if tool.fencing is None:
             self.mistakes.add(
                 loc,
-                f'the cluster {tool.name} has no fencing policy; add "fencing: proxmox", "fencing: pacemaker" '
-                'or "fencing: sbd" to its entry under traffic',
+                f'the cluster {tool.name} has no fencing policy; add "fencing: proxmox", "fencing: sbd" '
+                'or "fencing: pacemaker" to its entry under traffic',
             )
         return self._nodes(tool, written, loc, at_s)
 

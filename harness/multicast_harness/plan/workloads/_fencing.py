@@ -22,7 +22,11 @@ def planned_fencing(use: Use[CorosyncUse], hosts: tuple[str, ...]) -> FencingPol
     kind = FencingKind(written.policy)
     if use.written.messages < _MIN_MESSAGES_PER_S:
         use.mistake("messages", 'this rate is too low to time a stalled ring; use "messages: 1/s" or more')
-    if kind is FencingKind.PROXMOX and written.watchdog is not None and written.watchdog <= 2 * PROXMOX_ROUND_S:
+    if (
+        kind is FencingKind.PROXMOX
+        and written.watchdog is not None
+        and written.watchdog <= 2 * PROXMOX_ROUND_S
+    ):
         use.mistake(
             "fencing",
             f"the Proxmox watchdog is fed only every {PROXMOX_ROUND_S:g} s; "

@@ -9,7 +9,7 @@ from typing import Any
 
 from multicast_harness.analysis.explanation import Explanation, Hop, lines
 from multicast_harness.analysis.verdicts.judge import overall
-from multicast_harness.analysis.verdicts.model import NodeFencing, Matrix, Verdict, _assumptions_of
+from multicast_harness.analysis.verdicts.model import Matrix, NodeFencing, Verdict, _assumptions_of
 from multicast_harness.plan.types.model import Plan
 
 

@@ -15,6 +15,7 @@ from multicast_harness.workflows.emit.model import Kind, Platform, Procedure
 from multicast_harness.workflows.emit.substitution import GENERAL_FIELDS, template_fields
 
 _TIME_FIELDS = {"seconds", "hundredths"}
+_EDIT_FIELDS = {"edit", "edit_undone"}
 _EXTRA_FIELDS = {
     Kind.QUERIER_INTERVAL: _TIME_FIELDS,
     Kind.QUERIER_MAX_RESPONSE: _TIME_FIELDS,
@@ -30,6 +31,11 @@ _EXTRA_FIELDS = {
     Kind.NETMTU: {"mtu"},
     Kind.TTL: {"ttl"},
     Kind.MULTICAST_ADDRESS: {"group"},
+    Kind.CLUSTER_TIMERS: _EDIT_FIELDS,
+    Kind.CLUSTER_LINKS: _EDIT_FIELDS,
+    Kind.LINK_MODE: _EDIT_FIELDS,
+    Kind.QUORUM_RULES: _EDIT_FIELDS,
+    Kind.QUORUM_DEVICE: _EDIT_FIELDS,
 }
 """The additional command template fields that are available for each kind of change."""
 _TEMPLATE_KEYS = ("lines", "clicks", "undo", "keep", "proof", "shows", "watch")

@@ -4,26 +4,36 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
+from multicast_harness.plan.types.model import Plan
 from multicast_harness.scenario.bonds import Bond
 from multicast_harness.scenario.model import Scenario
 from multicast_harness.scenario.network import Firewall, Network, Nodes
 from multicast_harness.scenario.tools import CorosyncUse
 from multicast_harness.workflows.emit import data
+from multicast_harness.workflows.emit._cluster_steps import cluster_steps
 from multicast_harness.workflows.emit.model import Kind
 from multicast_harness.workflows.emit.network import DeviceCommands, commands_for_changes, device_names
 from multicast_harness.workflows.emit.steps import Step, Steps, build_step
 from multicast_harness.workflows.emit.substitution import TemplateValues
 
 
-def commands_between(before: Scenario, after: Scenario, other: str = "") -> tuple[DeviceCommands, ...]:
+def commands_between(
+    before: Scenario, after: Scenario, other: str = "", plans: tuple[Plan, Plan] | None = None
+) -> tuple[DeviceCommands, ...]:
     """Return the commands for all differences between two scenarios that have the same devices.
 
-    ``other`` names the fallback platform for switches whose profile has no command templates.
+    ``other`` names the fallback platform for switches whose profile has no command templates. ``plans`` holds
+    the plans of both scenarios, from which the changes to kronosnet, token and quorum settings are derived.
     """
-    return (*commands_for_changes(before.network, after.network, other), *_changed_hosts(before, after))
+    return (
+        *commands_for_changes(before.network, after.network, other),
+        *_changed_hosts(before, after, plans),
+    )
 
 
-def _changed_hosts(before: Scenario, after: Scenario) -> Iterator[DeviceCommands]:
+def _changed_hosts(
+    before: Scenario, after: Scenario, plans: tuple[Plan, Plan] | None
+) -> Iterator[DeviceCommands]:
     """Yield the commands for the nodes and clusters that differ, grouping nodes with identical steps."""
     alike: list[tuple[tuple[Step, ...], list[str]]] = []
     for name, nodes in after.network.nodes.items():
@@ -49,7 +59,7 @@ def _changed_hosts(before: Scenario, after: Scenario) -> Iterator[DeviceCommands
             where = f"set the address {nodes.address} in the host's network configuration"
             yield _part((name,), data.HOST, (), (where,))
     for name, use in after.traffic.items():
-        steps = tuple(_of_cluster(before.traffic[name], use))
+        steps = (*_of_cluster(before.traffic[name], use), *(cluster_steps(*plans, name) if plans else ()))
         if steps:
             yield _part((f"the cluster {name}",), data.COROSYNC, steps)
 

@@ -68,6 +68,11 @@ class Kind(StrEnum):
     TRANSPORT = "transport"
     MULTICAST_ADDRESS = "multicast address"
     ONE_CONFIGURATION = "one configuration"
+    CLUSTER_TIMERS = "cluster timers"
+    CLUSTER_LINKS = "cluster links"
+    LINK_MODE = "link mode"
+    QUORUM_RULES = "quorum rules"
+    QUORUM_DEVICE = "quorum device"
 
 
 _PAIRS = (

@@ -10,6 +10,7 @@ from itertools import chain
 from multicast_harness.plan.types.model import Plan
 from multicast_harness.scenario.loader import LoadedVariant
 from multicast_harness.workflows.fix._bridge_candidates import bridge_changes
+from multicast_harness.workflows.fix._cluster_candidates import setting_changes
 from multicast_harness.workflows.fix._port_candidates import port_changes
 from multicast_harness.workflows.fix.host_candidates import host_changes
 from multicast_harness.workflows.fix.model import CandidateChange, Change, Place, Risk
@@ -34,6 +35,7 @@ def candidate_changes(variant: LoadedVariant, plan: Plan) -> tuple[CandidateChan
         host_changes(network),
         vlan_changes(network),
         cluster_changes(variant, plan),
+        setting_changes(plan),
         packet_size_changes(variant),
         group_changes(variant, plan),
     )

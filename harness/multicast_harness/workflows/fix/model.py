@@ -37,3 +37,5 @@ class CandidateChange:
     risk: Risk
     changes: tuple[Change, ...]
     about: str = ""
+    tunes_cluster: bool = False
+    """Whether the change alters how a cluster reacts to failures, and could therefore hide a fault."""

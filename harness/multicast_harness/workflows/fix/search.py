@@ -2,7 +2,8 @@
 
 Combinations of equal size are evaluated in order of risk. After a working combination is found, the remaining
 combinations of that size are also evaluated, so that the user has a choice. If all working combinations have
-a high risk, the next size is evaluated too. A combination that harms another VLAN is rejected.
+a high risk, the next size is evaluated too. A combination that harms another VLAN is rejected, and so is
+a change of cluster settings that hides the fault or permits split brain.
 """
 
 from __future__ import annotations
@@ -22,6 +23,7 @@ from multicast_harness.plan.build import build
 from multicast_harness.plan.types.model import Plan
 from multicast_harness.scenario.loader import LoadedVariant, revise_variant
 from multicast_harness.scenario.source import Mapping, parse, put
+from multicast_harness.workflows.fix._cluster_guard import ClusterGuard
 from multicast_harness.workflows.fix._other_vlans import OtherVlans
 from multicast_harness.workflows.fix.candidates import CandidateChange, Change, Risk, candidate_changes
 
@@ -42,6 +44,8 @@ class Fix:
     """The VLANs without scenario hosts in which this fix would stop multicast delivery."""
     unchecked: str = ""
     """The error that prevented checking this fix for side effects on other VLANs, or an empty string."""
+    objection: str = ""
+    """The reason why the fix's cluster settings must not be used, or an empty string."""
 
     @property
     def risk(self) -> int:
@@ -63,7 +67,7 @@ class SearchResult:
     is_complete: bool
     first_s: float | None = None
     rejected: tuple[Fix, ...] = ()
-    """The combinations that meet the expectations but harm another VLAN."""
+    """The combinations that meet the expectations but harm another VLAN or only hide the fault."""
 
 
 def find_fixes(
@@ -86,6 +90,7 @@ def find_fixes(
     campaign = by or Batch()
     possible = candidate_changes(variant, plan)
     others = OtherVlans(variant=variant, plan=plan, batch=campaign, apply=apply_changes)
+    guard = ClusterGuard(plan, campaign)
     began_s = time.monotonic()
     result = SearchResult(fixes=(), judged=0, size=0, is_complete=True)
     while _needs_more_changes(result):
@@ -96,7 +101,7 @@ def find_fixes(
             (
                 chosen
                 for chosen in combinations(usable, result.size)
-                if not any(moves.issubset(chosen) for moves in known)
+                if not any(moves.issubset(chosen) for moves in known) and not _conflicts(chosen)
             ),
             key=lambda chosen: sum(move.risk for move in chosen),
         )
@@ -109,7 +114,9 @@ def find_fixes(
                 if not next(judgments):
                     continue
                 fix = _checked(Fix(moves=chosen, plan=build(apply_changes(variant, chosen, expect))), others)
-                if fix.harmed_vlans:
+                if any(move.tunes_cluster for move in chosen):
+                    fix = replace(fix, objection=guard.objection(fix.plan))
+                if fix.harmed_vlans or fix.objection:
                     result = replace(result, rejected=(*result.rejected, fix))
                 else:
                     first_s = result.first_s or time.monotonic() - began_s
@@ -117,6 +124,12 @@ def find_fixes(
                     result = replace(result, fixes=fixes, first_s=first_s)
                     healed(fix)
     return result
+
+
+def _conflicts(chosen: Sequence[CandidateChange]) -> bool:
+    """Return whether two changes give different values to the same cluster setting."""
+    changes = set(_changes([move for move in chosen if move.tunes_cluster]))
+    return len(changes) > len({place for place, _ in changes})
 
 
 def _needs_more_changes(result: SearchResult) -> bool:

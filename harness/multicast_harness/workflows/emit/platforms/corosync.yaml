@@ -8,6 +8,8 @@ versions: []
 sources:
   tried: >-
     Tested with corosync 3.1.7 and checked against the corosync.conf(5) manual page
+  manuals: >-
+    The corosync.conf(5), votequorum(5), corosync-cfgtool(8) and corosync-qdevice(8) manual pages
   cman: >-
     Proxmox VE wiki, Multicast notes (cluster.conf for cman)
 
@@ -87,4 +89,47 @@ changes:
     proof: md5sum /etc/corosync/corosync.conf on each node
     watch: restart corosync on the node whose configuration was different
     source: tried
+    verified: true
+  cluster timers:
+    lines: "{edit}"
+    undo: "{edit_undone}"
+    proof: corosync-cmapctl runtime.config.totem.token
+    watch: run corosync-cfgtool -R to apply the change without a restart
+    source: manuals
+    verified: true
+  cluster links:
+    lines: "{edit}"
+    undo: "{edit_undone}"
+    proof: corosync-cfgtool -s (every link should be connected to every node)
+    watch: >-
+      run corosync-cfgtool -R to apply the change without a restart; a removed setting can keep its value until
+      corosync restarts, so then restart it on one node at a time
+    source: manuals
+    verified: true
+  link mode:
+    lines: "{edit}"
+    undo: "{edit_undone}"
+    proof: corosync-cmapctl totem.link_mode
+    watch: stop the HA services, then restart corosync on one node at a time
+    source: manuals
+    verified: true
+  quorum rules:
+    lines: "{edit}"
+    undo: "{edit_undone}"
+    proof: corosync-quorumtool -s (compare the votes and flags on all nodes)
+    watch: >-
+      a reload does not apply all quorum options, and nodes with different options can disagree about quorum;
+      stop the HA services, stop corosync on all nodes, and then start it again
+    source: manuals
+    verified: true
+  quorum device:
+    lines: "{edit}"
+    undo: "{edit_undone}"
+    proof: corosync-quorumtool -s
+    shows: Qdevice
+    watch: >-
+      first install corosync-qnetd on the server and corosync-qdevice on every node, and set up their
+      certificates; stop the HA services, restart corosync on all nodes, and then start corosync-qdevice (on
+      Proxmox VE, pvecm qdevice setup ADDRESS adds the device section and the certificates)
+    source: manuals
     verified: true
