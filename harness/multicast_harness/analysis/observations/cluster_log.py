@@ -9,6 +9,7 @@ from __future__ import annotations
 from bisect import bisect_right
 from collections.abc import Iterable, Iterator
 from dataclasses import replace
+from typing import TYPE_CHECKING
 
 from multicast_harness.analysis.observations.model import (
     ClusterFormed,
@@ -20,6 +21,9 @@ from multicast_harness.analysis.observations.model import (
 )
 from multicast_harness.plan.types._outages import find_outages, is_running
 from multicast_harness.plan.types.model import Plan
+
+if TYPE_CHECKING:
+    from multicast_harness.plan.workloads.corosync import PlanCorosync
 
 
 class ClusterLog:
@@ -60,6 +64,17 @@ class ClusterLog:
     def quorum_reports(self, cluster: int, node: str) -> tuple[ClusterQuorum, ...] | None:
         """Return a node's quorum records in order, or None if the run has none for this cluster."""
         return tuple(self._quorum[cluster].get(node, ())) if cluster in self._quorum else None
+
+    def is_quorate(self, cluster: PlanCorosync, node: str, at_s: float) -> bool:
+        """Return whether a node has quorum at ``at_s``. A node that is off has no quorum.
+
+        If the run has no quorum records, the votes of the node's ring are counted instead.
+        """
+        reports = self.quorum_reports(cluster.number, node)
+        if reports is None:
+            return cluster.is_quorate(self.members(cluster.number, node, at_s))
+        index = bisect_right(reports, at_s, key=lambda report: report.at_s)
+        return index > 0 and reports[index - 1].quorate and self._survives(reports[index - 1], at_s)
 
     def together_s(self, cluster: int, node: str, other: str) -> float:
         """Return the time at which ``other`` first became a member of the corosync ring of ``node``.

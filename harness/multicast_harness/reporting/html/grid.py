@@ -116,7 +116,8 @@ def result_of(outcome: Outcome, *, skipped: bool = False) -> Result:
     plan = outcome.plan
     name = plan.name
     state = _state(outcome, skipped=skipped)
-    notes = tuple(note for note in (outcome.impairments, *outcome.remarks) if note)
+    margins = dict.fromkeys(note for verdict in outcome.verdicts for note in verdict.notes)
+    notes = tuple(note for note in (*margins, outcome.impairments, *outcome.remarks) if note)
     if state == _PASSED:
         return Result(
             name=name,

@@ -51,7 +51,8 @@ def line(outcome: Outcome, *, colour: bool, all_assumptions: bool = False, same_
     assumptions = block(outcome.assumptions, show_all=all_assumptions)
     if same_as:
         assumptions = [f"this result depends on the same {counted(outcome.assumptions)} as {same_as}"]
-    below = (*assumptions, *outcome.remarks, *compared.lines)
+    notes = dict.fromkeys(note for verdict in outcome.verdicts for note in verdict.notes)
+    below = (*notes, *assumptions, *outcome.remarks, *compared.lines)
     return "\n".join((summary + compared.phrase, *(f"    {remark}" for remark in below)))
 
 
