@@ -1,0 +1,202 @@
+"""The qdevice daemon of one node, which obtains a vote from qnetd and passes it to votequorum.
+
+The behaviour follows corosync-qdevice 3.0.3 without heuristics.
+"""
+
+from __future__ import annotations
+
+import math
+from collections.abc import Callable
+
+from multicast_harness.net.protocols._quorum.config import DeviceConfig
+from multicast_harness.net.protocols._quorum.connection import Connection
+from multicast_harness.net.wire._quorum import NO_RING, DeviceMessage, Kind, Ring, parse_segment
+from multicast_harness.net.wire.malformed import Malformed
+
+_RECONNECT_SHARE = 0.45
+"""The mean of qdevice's random delay before it reconnects, as a fraction of the poll interval."""
+_VOTES = {Kind.GRANT: True, Kind.DENY: False, Kind.WAIT: None}
+
+
+class QDevice:
+    """The client of qnetd.
+
+    ``cast`` receives each vote for the current ring, or None when the daemon stops voting until qnetd has
+    decided. The real daemon repeats its vote periodically, which only matters after a new ring. If
+    ``keeps_vote`` is true, a quorate node keeps the vote without qnetd, as lms does with wait_for_all.
+    """
+
+    def __init__(
+        self, node: int, config: DeviceConfig, cast: Callable[[bool | None, float], None], *, keeps_vote: bool
+    ) -> None:
+        self._node = node
+        self._config = config
+        self._cast = cast
+        self._keeps_vote = keeps_vote
+        self._connection: Connection | None = None
+        self._is_connected = False
+        self._closing: list[bytes] = []
+        self._ring = NO_RING
+        self._members: tuple[int, ...] = ()
+        self._is_quorate = False
+        self._vote: bool | None = None
+        self._voting_since_s = 0.0
+        self._poll_s = math.inf
+        self._timer_s = math.inf
+        """The time of the next connection attempt, connection timeout or heartbeat."""
+        self._awaits_echo = False
+        self._steady_since_s = math.inf
+        self._is_idle = False
+
+    @property
+    def due_s(self) -> float:
+        """The time at which ``tick`` must next be called."""
+        if self._is_idle and not self._is_connected:
+            return self._poll_s
+        retransmit_s = math.inf if self._connection is None else self._connection.due_s
+        return min(self._poll_s, retransmit_s, math.inf if self._is_idle else self._timer_s)
+
+    def flush(self, now: float) -> list[bytes]:
+        """Return the datagrams to send to qnetd."""
+        datagrams, self._closing = self._closing, []
+        if self._connection is not None and (self._is_connected or not self._is_idle):
+            datagrams += self._connection.flush(now)
+        return datagrams
+
+    def stop(self) -> None:
+        """Close the connection."""
+        if self._connection is not None:
+            self._closing.append(self._connection.close())
+        self._connection, self._is_connected, self._awaits_echo = None, False, False
+        self._timer_s, self._is_idle = math.inf, False
+
+    # --- notifications from votequorum ----------------------------------------------------------------------
+
+    def ring_changed(self, ring: Ring, members: tuple[int, ...], now: float) -> None:
+        """Ask for a vote for a new ring."""
+        self._ring, self._members = ring, members
+        if self._is_idle and not self._is_connected:
+            self.network_changed(now, is_repeatable=True)
+        if self._is_connected:
+            self._send_membership(now)
+        elif self._vote:
+            self._set_vote(vote=False, now=now)
+        elif self._vote is not None:
+            interval_s = self._config.poll_s
+            self._poll_s = now + interval_s - (now - self._voting_since_s) % interval_s
+            if self._connection is None:  # the daemon sleeps until it reconnects
+                self._poll_s = max(self._poll_s, self._timer_s)
+
+    def quorum_changed(self, now: float, *, quorate: bool) -> None:
+        """Note the node's quorum state. The first call starts the daemon."""
+        self._is_quorate = quorate
+        if self._is_connected:
+            self._send(Kind.QUORUM)
+        elif self._vote:
+            self._set_vote(vote=False, now=now)
+        elif self._timer_s == math.inf:
+            self._connect(now)
+
+    # --- inputs ---------------------------------------------------------------------------------------------
+
+    def receive(self, payload: bytes, now: float) -> None:
+        """Process a datagram from qnetd."""
+        try:
+            segment = parse_segment(payload)
+        except Malformed:
+            return
+        if self._connection is None or segment.connection != self._connection.number:
+            return
+        if segment.message.kind is Kind.CLOSE:
+            self._connection = None
+            self._disconnect(now, waits=True)
+        elif (message := self._connection.receive(segment)) is not None:
+            self._handle(message, now)
+
+    def tick(self, now: float) -> None:
+        """Process expired timers."""
+        if self._poll_s <= now:
+            self._set_vote(vote=self._vote, now=now)
+        if self._is_idle or self._timer_s > now:
+            return
+        if self._connection is None:
+            self._connect(now)
+        elif not self._is_connected:
+            is_repeated = now - self._connect_timeout_s > self._steady_since_s
+            self._disconnect(now, waits=False)
+            self._is_idle = is_repeated
+        elif self._awaits_echo and not self._holds_on:
+            self._disconnect(now, waits=True)
+        else:
+            self._timer_s += self._config.heartbeat_s
+            if not self._awaits_echo:
+                self._awaits_echo = True
+                self._send(Kind.ECHO)
+
+    def network_changed(self, now: float, *, is_repeatable: bool) -> None:
+        """Resume the omitted timers in their original phase.
+
+        On a repeatable network, heartbeats and connection attempts are omitted again once a repetition has
+        changed nothing.
+        """
+        self._steady_since_s = now if is_repeatable else math.inf
+        if self._is_idle:
+            self._is_idle = False
+            period_s = self._config.heartbeat_s if self._is_connected else self._connect_timeout_s
+            self._timer_s += max(0, math.ceil((now - self._timer_s) / period_s)) * period_s
+            if self._connection is not None and not self._is_connected:
+                self._connection.restart(self._timer_s - period_s, now)
+
+    # --- helpers --------------------------------------------------------------------------------------------
+
+    @property
+    def _holds_on(self) -> bool:
+        return self._keeps_vote and self._is_quorate
+
+    @property
+    def _connect_timeout_s(self) -> float:
+        return self._config.connect_timeout_s or self._config.heartbeat_s
+
+    def _handle(self, message: DeviceMessage, now: float) -> None:
+        if message.kind is Kind.WELCOME:
+            self._is_connected = True
+            self._timer_s = now + self._config.heartbeat_s
+            self._send_membership(now)
+            self._send(Kind.QUORUM)
+        elif message.kind is Kind.ECHO_REPLY:
+            self._awaits_echo = False
+            if self._timer_s - self._config.heartbeat_s > self._steady_since_s:
+                self._is_idle = True
+                self._send(Kind.IDLE)
+        elif message.kind in _VOTES:
+            if message.ring == self._ring:
+                self._set_vote(vote=_VOTES[message.kind], now=now)
+            self._send(Kind.VOTE_REPLY)
+
+    def _connect(self, now: float) -> None:
+        self._connection = Connection(self._node, round(now * 1000) % 2**32)
+        self._timer_s = now + self._connect_timeout_s
+        self._send(Kind.HELLO)
+
+    def _disconnect(self, now: float, *, waits: bool) -> None:
+        self.stop()
+        if not self._holds_on:
+            self._set_vote(vote=False, now=now)
+        if waits:
+            self._timer_s = now + _RECONNECT_SHARE * self._config.poll_s
+        else:
+            self._connect(now)
+
+    def _send(self, kind: Kind, members: tuple[int, ...] = ()) -> None:
+        if self._connection is not None:
+            self._connection.send(DeviceMessage(kind, self._ring, members))
+
+    def _send_membership(self, now: float) -> None:
+        self._send(Kind.MEMBERSHIP, self._members)
+        self._set_vote(vote=None, now=now)
+
+    def _set_vote(self, *, vote: bool | None, now: float) -> None:
+        if self._vote is None:
+            self._voting_since_s = now
+        self._vote, self._poll_s = vote, math.inf
+        self._cast(vote, now)
