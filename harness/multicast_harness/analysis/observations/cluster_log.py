@@ -70,11 +70,16 @@ class ClusterLog:
 
         If the run has no quorum records, the votes of the node's ring are counted instead.
         """
-        reports = self.quorum_reports(cluster.number, node)
-        if reports is None:
+        if cluster.number not in self._quorum:
             return cluster.is_quorate(self.members(cluster.number, node, at_s))
+        report = self.quorum(cluster.number, node, at_s)
+        return report is not None and report.quorate
+
+    def quorum(self, cluster: int, node: str, at_s: float) -> ClusterQuorum | None:
+        """Return the quorum record that applies on a node at ``at_s``, or None if there is none."""
+        reports = self._quorum.get(cluster, {}).get(node, ())
         index = bisect_right(reports, at_s, key=lambda report: report.at_s)
-        return index > 0 and reports[index - 1].quorate and self._survives(reports[index - 1], at_s)
+        return reports[index - 1] if index and self._survives(reports[index - 1], at_s) else None
 
     def together_s(self, cluster: int, node: str, other: str) -> float:
         """Return the time at which ``other`` first became a member of the corosync ring of ``node``.

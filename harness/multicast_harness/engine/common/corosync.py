@@ -6,20 +6,20 @@ This module creates the built-in Totem node for each host, and converts the node
 from __future__ import annotations
 
 import random
-from collections.abc import Iterator, Mapping
+from collections.abc import Mapping
 from dataclasses import replace
 from typing import Any
 
 from multicast_harness.analysis.observations.model import ClusterFormed, ClusterLost
+from multicast_harness.engine.common._builtin_quorum import create_quorum, qnetd_servers, quorum_record
 from multicast_harness.engine.common._cluster_transport import TRANSPORT_RECORDS, create_transport
 from multicast_harness.engine.common._installed_corosync import INSTALLED_COROSYNC, LOGGED_RECORDS
 from multicast_harness.engine.common.event_records import COMMON, EventContext
 from multicast_harness.engine.common.host_programs import (
-    ProgramRole,
-    ScheduledProgram,
     ToolKind,
     address_of,
 )
+from multicast_harness.net.protocols._quorum.service import QuorumChanged
 from multicast_harness.net.protocols.totem.config import TotemConfig
 from multicast_harness.net.protocols.totem.program import (
     REAL_HOP_S,
@@ -35,7 +35,7 @@ from multicast_harness.scenario.cluster_config.model import Times
 
 
 def _program(plan: Plan, tool: PlanCorosync, host: PlanHost, chance: random.Random) -> ClusterNode:
-    tool = tool.on(host.name)
+    cluster, tool = tool, tool.on(host.name)
     ring = _ring(tool.times, len(tool.hosts))
     return ClusterNode(
         ClusterNodeConfig(
@@ -51,6 +51,7 @@ def _program(plan: Plan, tool: PlanCorosync, host: PlanHost, chance: random.Rand
             ring=replace(ring, every_rotation=needs_every_rotation(plan)),
         ),
         create_transport(plan, tool, host.name, ring.token_s, chance),
+        create_quorum(plan, cluster, host.name),
     )
 
 
@@ -90,19 +91,17 @@ def _lost(event: RingLost, when: EventContext) -> ClusterLost:
     return ClusterLost(at_s=when.at_s, tool=when.tool, host=when.host, why=event.why.value)
 
 
-def _servers(plan: Plan, tool: PlanCorosync, installed: bool) -> Iterator[ScheduledProgram]:
-    """Yield the quorum server if the cluster has a quorum device and runs the installed programs."""
-    if installed and tool.qnetd_host:
-        unused = _program(plan, tool, plan.host(tool.hosts[0]), random.Random(0))  # noqa: S311  never started
-        yield ScheduledProgram(
-            host=tool.qnetd_host, role=ProgramRole.SERVER, program=unused, start_s=0.0, stop_s=tool.stop_s
-        )
-
-
 COROSYNC = ToolKind(
     program=_program,
     is_service=True,
-    servers=_servers,
-    records={**COMMON, **TRANSPORT_RECORDS, RingFormed: _formed, RingLost: _lost, **LOGGED_RECORDS},
+    servers=qnetd_servers,
+    records={
+        **COMMON,
+        **TRANSPORT_RECORDS,
+        RingFormed: _formed,
+        RingLost: _lost,
+        QuorumChanged: quorum_record,
+        **LOGGED_RECORDS,
+    },
     installed=INSTALLED_COROSYNC,
 )

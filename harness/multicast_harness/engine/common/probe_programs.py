@@ -59,7 +59,7 @@ def programs_of(
     kind = KINDS[type(tool)]
     most = None if kind.is_service else 1
     found = [
-        replace(server, start_s=start_s, stop_s=stop_s, killed=killed)
+        replace(server, start_s=start_s, stop_s=stop_s, killed=killed or server.killed)
         for server in kind.servers(plan, tool, installed)
         for start_s, stop_s, killed in islice(lives(plan, server.host, server.start_s, server.stop_s), 1)
     ]

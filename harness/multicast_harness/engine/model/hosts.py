@@ -416,11 +416,15 @@ class Host:
 
     def lets_pass(self, direction: Direction, packet: Packet) -> bool:
         """Return whether a packet passes the host's reverse path filter and firewall."""
-        if direction is Direction.IN and self._answers is not None and not self._answers(packet.source):
+        if direction is Direction.IN and not self.passes_reverse_path(packet.source):
             return False
         if self._firewall is None:
             return True
         return self._firewall.evaluate(direction, replace(packet, interface=self.plan.interface)).passes
+
+    def passes_reverse_path(self, source: Address) -> bool:
+        """Return whether the host's reverse path filter accepts packets from ``source``."""
+        return self._answers is None or self._answers(source)
 
     def hears(self, group: Address, source: Address) -> bool:
         """Return whether the interface is a member of a group for the given source."""

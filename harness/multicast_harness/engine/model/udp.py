@@ -318,6 +318,8 @@ class Udp:
     def _passes(
         self, host: Host, direction: Direction, path: DatagramPath, own: Endpoint, other: Endpoint
     ) -> bool:
+        if path.socket.wanted.replaces_tcp:
+            return direction is Direction.OUT or host.passes_reverse_path(other.address)
         connections = self._connections[host.name]
         state = None if path.to_many else connections.state(direction, own, other)
         key = (host.name, direction, state)

@@ -78,11 +78,15 @@ def device_interface(plan: Plan, cluster: PlanCorosync, node: str) -> PlanHost:
 def device_port(plan: Plan, cluster: PlanCorosync) -> int:
     """Return the UDP port of the built-in qnetd. Clusters that share a qnetd host use consecutive ports."""
     earlier = plan.tools[: [tool.number for tool in plan.tools].index(cluster.number)]
-    shared = [tool for tool in earlier if isinstance(tool, PlanCorosync) and tool.qnetd_host == cluster.qnetd_host]
+    shared = [
+        tool for tool in earlier if isinstance(tool, PlanCorosync) and tool.qnetd_host == cluster.qnetd_host
+    ]
     return _port(cluster) + len(shared)
 
 
-def find_block(plan: Plan, cluster: PlanCorosync, node: str, *, protocol: str = "tcp") -> FirewallBlock | None:
+def find_block(
+    plan: Plan, cluster: PlanCorosync, node: str, *, protocol: str = "tcp"
+) -> FirewallBlock | None:
     """Return the host firewall that drops a node's connection to qnetd, or None if it passes.
 
     With the protocol "udp", the result applies to the datagrams of the built-in programs.
@@ -90,9 +94,15 @@ def find_block(plan: Plan, cluster: PlanCorosync, node: str, *, protocol: str = 
     if not any(host.firewall for host in plan.hosts):
         return None
     client, server = device_interface(plan, cluster, node), plan.host(cluster.qnetd_host)
-    ends = ((client, _CLIENT_PORT), (server, _port(cluster) if protocol == "tcp" else device_port(plan, cluster)))
+    ends = (
+        (client, _CLIENT_PORT),
+        (server, _port(cluster) if protocol == "tcp" else device_port(plan, cluster)),
+    )
     uncertain = None
-    for ((sender, source_port), (receiver, port)), state in ((ends, State.NEW), (ends[::-1], State.ESTABLISHED)):
+    for ((sender, source_port), (receiver, port)), state in (
+        (ends, State.NEW),
+        (ends[::-1], State.ESTABLISHED),
+    ):
         for host, direction in ((sender, Direction.OUT), (receiver, Direction.IN)):
             packet = Packet(
                 protocol=PROTOCOLS[protocol],

@@ -15,6 +15,8 @@ from multicast_harness.net.wire.malformed import Malformed
 
 _RECONNECT_SHARE = 0.45
 """The mean of qdevice's random delay before it reconnects, as a fraction of the poll interval."""
+_START_AFTER_S = 4.0
+"""The time for which an incomplete ring must be stable before the daemon starts, as in a lab."""
 _VOTES = {Kind.GRANT: True, Kind.DENY: False, Kind.WAIT: None}
 
 
@@ -34,7 +36,7 @@ class QDevice:
         self._cast = cast
         self._keeps_vote = keeps_vote
         self._connection: Connection | None = None
-        self._is_connected = False
+        self._is_connected = self._has_started = False
         self._closing: list[bytes] = []
         self._ring = NO_RING
         self._members: tuple[int, ...] = ()
@@ -63,6 +65,11 @@ class QDevice:
             datagrams += self._connection.flush(now)
         return datagrams
 
+    def start(self, now: float, *, is_complete: bool) -> None:
+        """Schedule the first connection after a ring has been synchronised, unless the daemon is running."""
+        if not self._has_started:
+            self._timer_s = now if is_complete else now + _START_AFTER_S
+
     def stop(self) -> None:
         """Close the connection."""
         if self._connection is not None:
@@ -88,14 +95,12 @@ class QDevice:
                 self._poll_s = max(self._poll_s, self._timer_s)
 
     def quorum_changed(self, now: float, *, quorate: bool) -> None:
-        """Note the node's quorum state. The first call starts the daemon."""
+        """Note the node's quorum state."""
         self._is_quorate = quorate
         if self._is_connected:
             self._send(Kind.QUORUM)
         elif self._vote:
             self._set_vote(vote=False, now=now)
-        elif self._timer_s == math.inf:
-            self._connect(now)
 
     # --- inputs ---------------------------------------------------------------------------------------------
 
@@ -174,6 +179,7 @@ class QDevice:
             self._send(Kind.VOTE_REPLY)
 
     def _connect(self, now: float) -> None:
+        self._has_started = True
         self._connection = Connection(self._node, round(now * 1000) % 2**32)
         self._timer_s = now + self._connect_timeout_s
         self._send(Kind.HELLO)

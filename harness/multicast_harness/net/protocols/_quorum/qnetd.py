@@ -42,7 +42,13 @@ class QNetd:
     def sockets(self) -> SocketSpec:
         """The socket on which the server listens."""
         own = self._own
-        return SocketSpec(version=own.address.version, local=own.address, port=own.port, replaces_tcp=True, watches_network=True)
+        return SocketSpec(
+            version=own.address.version,
+            local=own.address,
+            port=own.port,
+            replaces_tcp=True,
+            watches_network=True,
+        )
 
     def start(self, now: float, port: int) -> Iterable[Effect]:
         """Wait for clients."""
@@ -62,7 +68,9 @@ class QNetd:
         if client is None or client.connection.number != segment.connection:
             connection = Connection(segment.node, segment.connection)
             if client is not None or kind is not Kind.HELLO:  # a node can have only one connection
-                return () if kind is Kind.CLOSE else [Transmit(payload=connection.close(), to=datagram.sender)]
+                return (
+                    () if kind is Kind.CLOSE else [Transmit(payload=connection.close(), to=datagram.sender)]
+                )
             client = Client(node=segment.node, endpoint=datagram.sender, connection=connection, heard_s=now)
             self._clients[segment.node] = client
         if kind is Kind.CLOSE:
@@ -106,7 +114,9 @@ class QNetd:
         if self._ended:
             return ()
         self._ended = True
-        closing = [Transmit(payload=one.connection.close(), to=one.endpoint) for one in self._clients.values()]
+        closing = [
+            Transmit(payload=one.connection.close(), to=one.endpoint) for one in self._clients.values()
+        ]
         self._clients.clear()
         return [*closing, ProgramExited(status=0)]
 

@@ -43,7 +43,7 @@ class QuorumService:
         self._unfinished: set[int] = set()
         """The members that have not finished the synchronisation of the current ring."""
         self._reported: QuorumChanged | None = None
-        self._is_device_alive = self._awaits_device = False
+        self._is_complete = self._is_device_alive = self._awaits_device = False
         self._device_timeout_s = math.inf
         if config.device is not None:
             keeps_vote = config.device.algorithm == "lms" and bool(config.wait_for_all)
@@ -65,6 +65,7 @@ class QuorumService:
     def ring_formed(self, ring: Ring, members: tuple[int, ...], now: float) -> None:
         """Begin the synchronisation of a new ring."""
         self._ring, self._unfinished = ring, set(members)
+        self._is_complete = len(members) == len(self._config.node_ids)
         self._votes.begin_ring(members, now)
         self._awaits_device = self._is_device_alive
         if self._awaits_device and self._config.device is not None:
@@ -83,6 +84,8 @@ class QuorumService:
             return
         if was_synchronising:
             self._votes.finish_ring()
+            if self.device is not None:
+                self.device.start(now, is_complete=self._is_complete)
         self._report()
         if self.device is not None and (was_synchronising or was_quorate != self._votes.is_quorate):
             self.device.quorum_changed(now, quorate=self._votes.is_quorate)
@@ -105,7 +108,7 @@ class QuorumService:
             self.outbox.append(self._votes.info(leaving=True))
         return self._config.allow_downscale
 
-    def _cast(self, vote: bool | None, now: float) -> None:  # noqa: FBT001  a callback
+    def _cast(self, vote: bool | None, now: float) -> None:
         if vote is not None:
             self._set_device(alive=True, vote=vote)
         elif self._is_device_alive and self._device_timeout_s == math.inf and self._config.device is not None:
@@ -121,7 +124,9 @@ class QuorumService:
 
     def _report(self) -> None:
         votes = self._votes
-        state = QuorumChanged(quorate=votes.is_quorate, votes=votes.votes, expected_votes=votes.expected_votes)
+        state = QuorumChanged(
+            quorate=votes.is_quorate, votes=votes.votes, expected_votes=votes.expected_votes
+        )
         if state != self._reported:
             self._reported = state
             self.events.append(state)

@@ -84,6 +84,8 @@ class SocketSpec:
     """Whether the kernel and routers may fragment datagrams. If not, the program must keep within the MTU."""
     watches_network: bool = False
     """Whether the program wants to receive ``NetworkChanged`` from a simulated network."""
+    replaces_tcp: bool = False
+    """Whether the socket stands in for a TCP socket, to which firewall rules for UDP do not apply."""
 
 
 @dataclass(slots=True, kw_only=True, unsafe_hash=True)

@@ -82,9 +82,12 @@ class TotemNode:
     """The state machine of one Totem node.
 
     ``rings_before`` is the sequence number of the last ring that the node belonged to before it started.
+    If ``synchronises`` is true, each new ring holds the application's messages back until ``resume``.
     """
 
-    def __init__(self, node: int, config: TotemConfig, rings_before: int = 0) -> None:
+    def __init__(
+        self, node: int, config: TotemConfig, rings_before: int = 0, *, synchronises: bool = False
+    ) -> None:
         self.node = node
         self.state = State.GATHER
         self.members: tuple[int, ...] = ()
@@ -100,6 +103,8 @@ class TotemNode:
         self._commit: CommitToken | None = None
         self._next = node
         self._waiting: deque[bytes] = deque()
+        self._urgent: deque[bytes] = deque()
+        self._synchronises = self.is_paused = synchronises
         self._sent = 0
         self._token: Token | CommitToken | None = None
         self._last_received = self._stuck_visits = 0
@@ -119,7 +124,21 @@ class TotemNode:
     def send(self, data: bytes, now: float) -> list[Effect]:
         """Queue a message for delivery to all nodes of the ring, including the local node."""
         self._waiting.append(data)
+        if not self.is_paused:
+            self._cancel_hold()
+        return self._take_effects(now)
+
+    def send_urgent(self, data: bytes, now: float) -> list[Effect]:
+        """Queue one of corosync's own messages, which precede the application's and are never held back."""
+        self._urgent.append(data)
         self._cancel_hold()
+        return self._take_effects(now)
+
+    def resume(self, now: float) -> list[Effect]:
+        """Send the application's messages again, because the ring has been synchronised."""
+        self.is_paused = False
+        if self._waiting:
+            self._cancel_hold()
         return self._take_effects(now)
 
     def leave(self, now: float) -> list[Effect]:
@@ -144,7 +163,12 @@ class TotemNode:
     @property
     def is_up_to_date(self) -> bool:
         """Whether the node is in a ring, has nothing to send and has delivered all messages that it knows."""
-        if self.state is not State.OPERATIONAL or self._waiting or not isinstance(self._token, Token):
+        if (
+            self.state is not State.OPERATIONAL
+            or self._waiting
+            or self._urgent
+            or not isinstance(self._token, Token)
+        ):
             return False
         return self._token.sequence <= self._delivered_up_to == self._log.highest
 
@@ -408,6 +432,7 @@ class TotemNode:
         self._log.release(self._delivered_up_to)
         self._old_ring = self.ring
         self._recovery = None
+        self.is_paused = self._synchronises
         self._effects.append(RingInstalled(ring=self.ring, members=members, joined=joined, left=left))
 
     # --- in a ring ------------------------------------------------------------------------------------------
@@ -477,7 +502,9 @@ class TotemNode:
         return self._stuck_visits > self._config.idle_visits + self._config.misses
 
     def _backlog(self) -> int:
-        return len(self._waiting) if self._recovery is None else len(self._recovery.waiting)
+        if self._recovery is not None:
+            return len(self._recovery.waiting)
+        return len(self._urgent) + (0 if self.is_paused else len(self._waiting))
 
     def _retransmit(self, token: Token, log: MessageLog, allowed: int) -> int:
         """Retransmit the messages that the token requests, and add this node's own retransmission requests to
@@ -506,9 +533,9 @@ class TotemNode:
 
     def _send_waiting(self, token: Token, log: MessageLog, allowed: int) -> int:
         recovery = self._recovery
-        waiting = self._waiting if recovery is None else recovery.waiting
-        count = min(allowed, len(waiting))
+        count = min(allowed, self._backlog())
         for _ in range(count):
+            waiting = (self._urgent or self._waiting) if recovery is None else recovery.waiting
             token.sequence += 1
             self._sent += 1
             message = Multicast(

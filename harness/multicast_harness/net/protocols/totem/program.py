@@ -12,6 +12,7 @@ from collections.abc import Callable, Iterable
 from dataclasses import dataclass, replace
 from functools import lru_cache
 
+from multicast_harness.net.protocols._quorum.layer import QuorumLayer
 from multicast_harness.net.protocols.probes.program import (
     Effect,
     Event,
@@ -28,6 +29,7 @@ from multicast_harness.net.protocols.totem.config import TotemConfig
 from multicast_harness.net.protocols.totem.node import TotemNode
 from multicast_harness.net.protocols.totem.packing import payload_capacity
 from multicast_harness.net.wire import totem
+from multicast_harness.net.wire._quorum import NODE_INFO_PREFIX
 from multicast_harness.net.wire.malformed import Malformed
 from multicast_harness.net.wire.membership import Address
 
@@ -36,6 +38,8 @@ REAL_HOP_S = 0.0006
 
 The value was measured with corosync 3.1.7 on a single machine under load.
 """
+_LEAVE_S = 0.4
+"""The longest time for which a stopping node waits for the ring to deliver its last message."""
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -111,15 +115,25 @@ class ClusterNode:
     """A cluster node that implements the probes' ``Program`` interface.
 
     Without a ``transport``, the node uses plain UDP with the group, port and hop limit in ``config``.
+    Without ``quorum``, it runs no quorum service.
     """
 
-    def __init__(self, config: ClusterNodeConfig, transport: Transport | None = None) -> None:
+    def __init__(
+        self, config: ClusterNodeConfig, transport: Transport | None = None, quorum: QuorumLayer | None = None
+    ) -> None:
         self.transport: Transport = transport or UdpTransport(
             own=config.own, nodes=config.nodes, group=config.group, port=config.port, hops=config.hops
         )
         self.config = config
         own = config.nodes.index(config.own) + 1
-        self.totem = TotemNode(own, scale_for_hop_time(config.ring, config.hop_s))
+        self.totem = TotemNode(
+            own, scale_for_hop_time(config.ring, config.hop_s), synchronises=quorum is not None
+        )
+        self._quorum = quorum
+        self._quorum_due_s = self._leaves_s = math.inf
+        self._has_quorum_input = False
+        sockets = self.transport.sockets
+        self._sockets = sockets if quorum is None else quorum.with_socket(sockets)
         self.application = Application(
             config.nodes,
             own,
@@ -141,8 +155,8 @@ class ClusterNode:
 
     @property
     def sockets(self) -> SocketSpec:
-        """The sockets that the transport needs."""
-        return self.transport.sockets
+        """The sockets that the transport and the quorum device need."""
+        return self._sockets
 
     # --- driver interface -----------------------------------------------------------------------------------
 
@@ -152,7 +166,8 @@ class ClusterNode:
         self.application.start(now)
         effects: list[Effect] = []
         self.transport.start(now, effects)
-        self._apply_effects(self.totem.start(now), effects)
+        self._serve_quorum(now, effects)
+        self._apply_effects(self.totem.start(now), now, effects)
         return effects
 
     def receive(self, datagram: IncomingDatagram, now: float) -> Iterable[Effect]:
@@ -160,6 +175,10 @@ class ClusterNode:
         if self._ended:
             return ()
         effects: list[Effect] = []
+        if self._quorum is not None and datagram.socket == self._quorum.socket:
+            self._quorum.receive(datagram, now)
+            self._serve_quorum(now, effects)
+            return effects
         payload = self.transport.receive(datagram, now, effects)
         if self.transport.changes != self._transport_changes:
             self._transport_changed()
@@ -174,7 +193,7 @@ class ClusterNode:
         if self.is_suspended or isinstance(message, totem.CommitToken):
             self.on_change()
         if results := self.totem.receive(message, now):
-            self._apply_effects(results, effects)
+            self._apply_effects(results, now, effects)
         return effects
 
     def tick(self, now: float) -> Iterable[Effect]:
@@ -184,22 +203,25 @@ class ClusterNode:
             self.transport.tick(now, effects)
             if self.transport.changes != self._transport_changes:
                 self._transport_changed()
-        if self.is_suspended:
+        if self._quorum is not None and self._quorum_due_s <= now:
+            self._quorum.service.tick(now)
+            self._serve_quorum(now, effects)
+        if self.is_suspended or self._ended:
             return effects
         due_s = self.totem.next_deadline()
         if due_s is not None and due_s <= now:
-            self._apply_effects(self.totem.tick(now), effects)
-        if self.application.due_s <= now:
+            self._apply_effects(self.totem.tick(now), now, effects)
+        if self.application.due_s <= now and not self._ended:
             sent, results = self.application.send(self.totem, now)
             effects.append(sent)
-            self._apply_effects(results, effects)
+            self._apply_effects(results, now, effects)
         return effects
 
     def next_deadline(self) -> float | None:
         """Return the earliest time at which a timer or an application message is due."""
         if self._ended:
             return None
-        due_s = self.transport.due_s
+        due_s = min(self.transport.due_s, self._quorum_due_s)
         if not self.is_suspended:
             due_s = min(due_s, self.ring_deadline())
         return None if due_s == math.inf else due_s
@@ -224,21 +246,54 @@ class ClusterNode:
         if self._ended:
             return []
         self.on_change()
-        goodbye: list[Effect] = []
-        self._apply_effects(self.totem.leave(now), goodbye)
-        self._ended = True
-        return [*goodbye, *self.report(now), ProgramExited(status=0)]
+        effects: list[Effect] = []
+        if self._quorum is None:
+            self._exit(now, effects)
+        else:
+            waits = self._leaves_s == math.inf and self._quorum.service.leave()
+            self._leaves_s = now + _LEAVE_S if waits else now
+            self._serve_quorum(now, effects)
+        return effects
 
     # --- helpers --------------------------------------------------------------------------------------------
+
+    def _exit(self, now: float, done: list[Effect]) -> None:
+        self.on_change()
+        self._ended = True
+        self._apply_effects(self.totem.leave(now), now, done)
+        done += (*self.report(now), ProgramExited(status=0))
+
+    def _serve_quorum(self, now: float, done: list[Effect]) -> None:
+        """Carry out the requests of the quorum service."""
+        quorum, self._has_quorum_input = self._quorum, False
+        if quorum is None or self._ended:
+            return
+        results: list[ring.Effect] = []
+        for message in quorum.flush(now, done):
+            self.on_change()
+            results += self.totem.send_urgent(message, now)
+        if self.totem.is_paused and self._is_in_ring and not quorum.service.is_synchronising:
+            self.on_change()
+            results += self.totem.resume(now)
+        self._quorum_due_s = min(quorum.service.due_s, self._leaves_s)
+        self._apply_effects(results, now, done)
+        if (quorum.has_left or self._leaves_s <= now) and not self._ended:
+            self._exit(now, done)
 
     def _transport_changed(self) -> None:
         self._transport_changes = self.transport.changes
         self.on_change()
 
-    def _apply_effects(self, effects: Iterable[ring.Effect], done: list[Effect]) -> None:
+    def _apply_effects(self, effects: Iterable[ring.Effect], now: float, done: list[Effect]) -> None:
         """Convert the effects of the Totem node to the effects of a program, and append them to ``done``."""
         for effect in effects:
             match effect:
+                case ring.Delivered() if self._quorum is not None and effect.data.startswith(
+                    NODE_INFO_PREFIX
+                ):
+                    self.on_change()
+                    self._quorum.deliver(effect.sender, effect.data, now)
+                    self._has_quorum_input = True
                 case ring.Delivered():
                     if (received := self.application.receive(effect)) is not None:
                         done.append(received)
@@ -248,14 +303,21 @@ class ClusterNode:
                     self.transport.send_to_node(effect.node, _pack(effect.message), done)
                 case _:
                     self.on_change()
-                    self._apply_change(effect, done)
+                    self._apply_change(effect, now, done)
+        if self._has_quorum_input:
+            self._serve_quorum(now, done)
 
-    def _apply_change(self, effect: ring.Effect, done: list[Effect]) -> None:
+    def _apply_change(self, effect: ring.Effect, now: float, done: list[Effect]) -> None:
         match effect:
             case ring.RingInstalled():
                 self._is_in_ring = True
                 members = tuple(self.config.nodes[number - 1] for number in effect.members)
                 done.append(RingFormed(ring=str(effect.ring), members=members))
+                if self._quorum is not None:
+                    self._quorum.ring_formed(
+                        effect.ring.representative, effect.ring.sequence, effect.members, now
+                    )
+                    self._has_quorum_input = True
             case ring.Gathering() if self._is_in_ring:
                 self._is_in_ring = False
                 done.append(RingLost(why=effect.why))
