@@ -33,6 +33,7 @@ from multicast_harness.ingest.draft.network import draft
 from multicast_harness.ingest.draft.text import scenario_text
 from multicast_harness.ingest.draft.updates import (
     _assumptions_in,
+    _has_multihomed_node,
     _node_vlans,
     _ports_in,
     _recorded,
@@ -188,7 +189,9 @@ def _is_earlier_output(name: str, output: Path) -> bool:
     return isinstance(tree, source.Mapping) and tree.get("scenario") is not None
 
 
-def _draft(found: ParsedInputs, vlan: int | None, before: str = "") -> Draft:
+def _draft(
+    found: ParsedInputs, vlan: int | None, before: str = "", *, first_link_only: bool = False
+) -> Draft:
     drafted = draft(
         found.devices,
         found.cluster,
@@ -197,7 +200,11 @@ def _draft(found: ParsedInputs, vlan: int | None, before: str = "") -> Draft:
         found.evidence,
         vlans_in(before),
         ports=_ports_in(before),
+        first_link_only=first_link_only,
     )
+    if before and any(node.nics for node in drafted.nodes) and not _has_multihomed_node(before):
+        # A re-import does not add interfaces. The planner reports the links that the scenario lacks.
+        return _draft(found, vlan, before, first_link_only=True)
     chosen = _node_vlans(before)
     expected = {drafted.vlan, *(node.vlan for node in drafted.nodes), *(link.vlan for link in drafted.links)}
     if vlan is None and drafted.is_vlan_guessed and len(chosen) == 1 and not chosen & expected:

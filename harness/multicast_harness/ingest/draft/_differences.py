@@ -15,7 +15,7 @@ from multicast_harness.ingest.draft._cluster_text import without_secrets
 from multicast_harness.ingest.draft._yaml_edit import normalized
 from multicast_harness.ingest.draft.model import GUESSED_BOND_MEMBERS, NO_CLUSTER, Draft, DraftLink, DraftNode
 from multicast_harness.ingest.draft.rule_listings import UNSUPPORTED_RULE
-from multicast_harness.ingest.draft.text import _OF_HOSTS, _flow, _link_data, _node_data
+from multicast_harness.ingest.draft.text import _OF_HOSTS, _flow, _interface_data, _link_data, _node_data
 
 Data = Mapping[str, Any]
 _FORMER_UNSUPPORTED_RULE = "# not known here:"
@@ -71,7 +71,7 @@ def network_of(draft: Draft) -> Data:
     """Convert a draft's network to the data structure of a scenario file's ``network`` section."""
     return {
         "switches": {switch.name: {**switch.settings, "bond": switch.bond} for switch in draft.switches},
-        "nodes": {node.name: _node_data(node) for node in draft.nodes},
+        "nodes": {node.name: _node_data(node) for node in (*draft.nodes, *draft.servers)},
         "links": [_link_data(link) for link in draft.links],
     }
 
@@ -110,12 +110,12 @@ def differences(scenario: Data, draft: Draft, with_rules: Collection[str] = ()) 
 def _nodes(network: Data, draft: Draft, with_rules: Collection[str]) -> Iterator[tuple[str, str]]:
     nodes, drafted = nodes_of(network), network_of(draft)
     others = [node for name, node in nodes.items() if name not in drafted["nodes"]]
-    for node in draft.nodes:
+    for node in (*draft.nodes, *draft.servers):
         address = "" if node.has_made_up_address else node.address
         places = access_switches(drafted, drafted["nodes"][node.name]) if is_placed(draft, node) else None
         written = nodes.get(node.name)
         if written is None:  # the user may have renamed it
-            same = [other for other in others if address and other.get("address") == address]
+            same = [other for other in others if address and address in addresses_of(other)]
             same = same or [other for other in others if access_switches(network, other) == places]
             if not same:
                 if places or address:
@@ -123,14 +123,46 @@ def _nodes(network: Data, draft: Draft, with_rules: Collection[str]) -> Iterator
                 continue
             others.remove(written := same[0])
         yield f"node {node.name}", ""
-        if places:
+        if node.nics:
+            yield from _interfaces(written, node, draft)
+        elif places:
             yield f"port of {node.name}", _placement(network, written, node, places, draft)
         if address and "address" in written:
-            yield f"address of {node.name}", _compare(written, {"address": address})
+            yield (
+                f"address of {node.name}",
+                _compare({"address": addresses_of(written)[0]}, {"address": address}),
+            )
         if node.name in with_rules:
             is_same = _rules(mapping(written.get("firewall"))) == _rules(node.firewall)
             subject, reason = firewall_difference(node)
             yield subject, "" if is_same else reason
+
+
+def addresses_of(node: Data) -> list[str]:
+    """Return the address of each interface of a scenario's node, without its prefix length.
+
+    An address that is assigned automatically is an empty string.
+    """
+    interfaces = map(mapping, mapping(node.get("nics")).values()) if "nics" in node else (node,)
+    return [str(interface.get("address", "")).partition("/")[0] for interface in interfaces]
+
+
+def _interfaces(written: Data, node: DraftNode, draft: Draft) -> Iterator[tuple[str, str]]:
+    """Compare the interfaces of a multihomed node with the scenario, matching them by address."""
+    entries = mapping(written.get("nics")).values() if "nics" in written else (written,)
+    by_address = dict(zip(addresses_of(written), map(mapping, entries), strict=True))
+    for nic in node.interfaces:
+        subject, own = f"interface {nic.nic} of {node.name}", by_address.get(nic.address)
+        if own is None:
+            yield (
+                subject,
+                f"the input has an interface with the address {nic.address}, but the scenario does not",
+            )
+            continue
+        drafted = _interface_data(nic)
+        keys = ("on", "bond", "vlan", "tagged") if is_placed(draft, nic) else ()
+        keys += ("address", *(() if nic.mtu is None else ("mtu",)))
+        yield subject, _compare(own, {key: drafted.get(key) for key in keys})
 
 
 def firewall_difference(node: DraftNode) -> tuple[str, str]:

@@ -46,7 +46,7 @@ def guesses(site: Site, why_vlan: str, neighbours: Sequence[Neighbour]) -> Itera
         reason = f"{NO_CLUSTER} was given, so a generic multicast stream replaces its traffic"
         yield site.assume(AssumptionKind.STAND_IN, reason, first)
     for node in site.nodes:
-        yield from _node(site, node, cluster)
+        yield from node_guesses(site, node, cluster)
     for link in site.links:
         if not link.why:
             ends = " and ".join(link.between)
@@ -108,6 +108,7 @@ def _unused_files(site: Site) -> Iterator[Assumption]:
     This covers host files that belong to no node, and unrecognised lines next to command output.
     """
     used = {id(uplink.host) for uplink in site.uplinks.values() if uplink is not None}
+    used.update(map(id, site.other_hosts))
     for configuration in site.files:
         ledger = configuration.ledger
         if is_host(configuration) and id(configuration) not in used:
@@ -126,7 +127,8 @@ def _unused_files(site: Site) -> Iterator[Assumption]:
                 )
 
 
-def _node(site: Site, node: DraftNode, cluster: Configuration | None) -> Iterator[Assumption]:
+def node_guesses(site: Site, node: DraftNode, cluster: Configuration | None) -> Iterator[Assumption]:
+    """Yield the assumptions about the switch ports of one node interface."""
     if not node.why:
         reason = f"no port description or neighbour table names {node.name}, so it is placed on {node.on}"
         yield (

@@ -10,7 +10,7 @@ from multicast_harness._secrets import HIDDEN, redact, redact_lines
 from multicast_harness.assumptions import Assumption
 from multicast_harness.ingest.configs.base.line_coverage import LineCoverage
 from multicast_harness.ingest.configs.read import Configuration
-from multicast_harness.ingest.draft.model import Draft, DraftSwitch
+from multicast_harness.ingest.draft.model import Draft, DraftNode, DraftSwitch
 
 _CABLING_WORD = re.compile(
     r"(?:eth|eno|enp|ens|em|bond|vmbr|nic|lan|ilo|port|po|ae|ge|xe|gi|te)-?\d[\d/.fsp]{0,9}|\d{1,2}|[-=<>#*|/]+"
@@ -90,7 +90,7 @@ def device_names(draft: Draft) -> frozenset[str]:
     They appear in the scenario in any case, so they need no redaction.
     """
     names = [switch.name for switch in draft.switches]
-    names += [name for node in draft.nodes for name in (node.name, node.address) if name]
+    names += [name for node in draft.interfaces for name in (node.name, node.address) if name]
     return frozenset(spelling.lower() for name in names for spelling in (name, name.partition(".")[0]))
 
 
@@ -139,6 +139,10 @@ def redact_draft(draft: Draft, configurations: Sequence[Configuration]) -> Draft
             reason=redact_note(without_vlan_description(comment(found.reason)), original, redacted),
         )
 
+    def host(node: DraftNode) -> DraftNode:
+        firewall = _without_log_prefixes(node.firewall)
+        return replace(node, why=comment(node.why), firewall=firewall, nics=tuple(map(host, node.nics)))
+
     return replace(
         draft,
         why_vlan=without_vlan_description(draft.why_vlan),
@@ -146,10 +150,8 @@ def redact_draft(draft: Draft, configurations: Sequence[Configuration]) -> Draft
             replace(_without_forward_log_prefixes(switch), why=comment(switch.why))
             for switch in draft.switches
         ),
-        nodes=tuple(
-            replace(node, why=comment(node.why), firewall=_without_log_prefixes(node.firewall))
-            for node in draft.nodes
-        ),
+        nodes=tuple(map(host, draft.nodes)),
+        servers=tuple(map(host, draft.servers)),
         links=tuple(replace(link, why=comment(link.why)) for link in draft.links),
         assumptions=tuple(map(assumption, draft.assumptions)),
     )

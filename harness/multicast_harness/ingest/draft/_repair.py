@@ -64,7 +64,10 @@ def _with_common_subnet(draft: Draft, configurations: Sequence[Configuration]) -
         "the result does not apply if a router separates the nodes"
     )
     guess = Assumption(kind=AssumptionKind.GUESS, file=file, line=line, reason=reason)
-    return replace(draft, subnet=str(subnet), assumptions=(*draft.assumptions, guess))
+    nodes = tuple(
+        replace(node, prefix_length=node.prefix_length and subnet.prefixlen) for node in draft.nodes
+    )
+    return replace(draft, subnet=str(subnet), nodes=nodes, assumptions=(*draft.assumptions, guess))
 
 
 def _with_bounded_assumptions(draft: Draft) -> Draft:
@@ -149,6 +152,11 @@ def _without_switch_setting(
 
 
 def _without_node_setting(node: DraftNode, key: str, rest: Sequence[str | int]) -> tuple[DraftNode, Any]:
+    if key == "nics" and len(rest) > 1 and rest[1] != "address":
+        for index, nic in enumerate(node.interfaces):
+            if nic.nic == rest[0]:
+                changed, value = _without_node_setting(nic, str(rest[1]), rest[2:])
+                return replace(node, nics=_put(node.nics, index - 1, changed)) if index else changed, value
     if key in _OPTIONAL_NODE_FIELDS:
         changes = {key: _OPTIONAL_NODE_FIELDS[key]}
         if key == "address":

@@ -80,6 +80,8 @@ def rewire(scenario: Data, draft: Draft, previous: Set[str]) -> Rewired:
     drafted, outline = network_of(draft), network_of(draft.outline)
     for node in draft.nodes:
         written = mapping(mapping(result.network.get("nodes")).get(node.name))
+        if node.nics:
+            continue  # differences in a node with several interfaces are reported instead
         is_same_place = access_switches(network, written) == access_switches(
             drafted, drafted["nodes"][node.name]
         )
@@ -273,7 +275,7 @@ def _add_sibling_bridges(result: Rewired, drafted: Data) -> None:
     uplink.
     """
     draft = result.draft
-    known = {*mapping(result.network.get("switches")), *(node.on for node in draft.nodes)}
+    known = {*mapping(result.network.get("switches")), *(node.on for node in draft.nodes if not node.nics)}
     used = {end for end, _ in ends_in(result.network)}
     omitted: set[str] = set()
     for switch in draft.switches:

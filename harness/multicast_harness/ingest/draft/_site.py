@@ -57,6 +57,8 @@ class Site:
     the link.
     """
     transcribers: Mapping[str, SwitchTranscriber]
+    other_hosts: Sequence[Configuration] = ()
+    """The host configurations that are used for the cluster's other links and its quorum device."""
 
     @property
     def devices(self) -> Mapping[str, Device]:

@@ -80,6 +80,18 @@ class DraftNode:
     """Whether the node sends frames that are already tagged with its VLAN ID (``vlan``)."""
     is_read: bool = False
     """Whether the node's network configuration was part of the input."""
+    prefix_length: int | None = None
+    """The prefix length of ``address``, or None if the draft's subnet applies."""
+    nic: str = "eth0"
+    nics: tuple[DraftNode, ...] = ()
+    """The node's other interfaces. Each has the node's name, and ``nic`` tells them apart."""
+    default_nic: str = ""
+    """The interface that has the default route, or an empty string for the first interface."""
+
+    @property
+    def interfaces(self) -> tuple[DraftNode, ...]:
+        """All interfaces of the node, starting with the one that the node's own fields describe."""
+        return (self, *self.nics)
 
     @property
     def ends(self) -> tuple[tuple[str, str], ...]:
@@ -160,6 +172,9 @@ class Draft:
     links: tuple[DraftLink, ...]
     cluster: str
     """The original text of the cluster configuration, or an empty string."""
+    servers: tuple[DraftNode, ...] = ()
+    """The hosts that the cluster depends on but that do not run corosync, such as the qnetd host."""
+    routers: tuple[DraftNode, ...] = ()
     message_size: int | None = None
     """The size of the messages that fill the cluster's packets, or None if MTUs cannot matter."""
     remarks: tuple[str, ...] = ()
@@ -181,6 +196,11 @@ class Draft:
     Earlier releases wrote scenarios in this form. A re-import compares an existing scenario with this version
     to recognise the nodes and links that the user has not edited.
     """
+
+    @property
+    def interfaces(self) -> tuple[DraftNode, ...]:
+        """The interfaces of all nodes, servers and routers."""
+        return tuple(nic for host in (*self.nodes, *self.servers, *self.routers) for nic in host.interfaces)
 
     @property
     def is_vlan_guessed(self) -> bool:

@@ -10,6 +10,7 @@ from __future__ import annotations
 
 from collections.abc import Collection, Iterable, Iterator, Mapping, Sequence
 from dataclasses import replace
+from ipaddress import IPv4Network
 from itertools import chain
 
 from multicast_harness.assumptions import Assumption
@@ -18,7 +19,9 @@ from multicast_harness.ingest.configs.base.vlan_ranges import MAX_VLAN_ID
 from multicast_harness.ingest.configs.read import Configuration
 from multicast_harness.ingest.draft import mtus
 from multicast_harness.ingest.draft._cables import SwitchCables, match_unknown_lags, mlag_peers
+from multicast_harness.ingest.draft._cluster_networks import cluster_networks
 from multicast_harness.ingest.draft._earlier_cabling import carried_over, node_cables
+from multicast_harness.ingest.draft._extra_interfaces import PlacedNetwork, PortAssigner
 from multicast_harness.ingest.draft._guesses import guesses
 from multicast_harness.ingest.draft._host_assumptions import host_assumptions
 from multicast_harness.ingest.draft._host_bridges import (
@@ -28,8 +31,10 @@ from multicast_harness.ingest.draft._host_bridges import (
     sibling_bridges,
 )
 from multicast_harness.ingest.draft._host_path import HostPath
+from multicast_harness.ingest.draft._other_networks import OtherNetworks
 from multicast_harness.ingest.draft._packet_sizes import with_largest_packets
 from multicast_harness.ingest.draft._port_index import PortIndex, untagged_vlan
+from multicast_harness.ingest.draft._quorum_server import place_server
 from multicast_harness.ingest.draft._site import Site, named_switches
 from multicast_harness.ingest.draft._switch_assumptions import switch_assumptions
 from multicast_harness.ingest.draft._switch_entries import SwitchTranscriber
@@ -62,7 +67,7 @@ from multicast_harness.ingest.draft.ports import DEFAULT_VLAN
 from multicast_harness.ingest.draft.static_ports import Neighbours, neighbours
 from multicast_harness.ingest.draft.switch_settings import vlan_settings
 from multicast_harness.ingest.draft.uplinks import is_host, uplink
-from multicast_harness.ingest.draft.vlan import cluster_vlan
+from multicast_harness.ingest.draft.vlan import _by_address, cluster_vlan
 from multicast_harness.scenario.cluster_config.model import ClusterConfig
 
 _ONLY_SWITCH = "sw1"
@@ -82,6 +87,7 @@ def draft(  # noqa: PLR0913  the first six parameters are released
     ports: Iterable[tuple[str, str]] = (),
     complete: bool = False,
     network_only: bool = False,
+    first_link_only: bool = False,
 ) -> Draft:
     """Build a draft of the network around the cluster's VLAN, which is detected unless ``vlan`` is given.
 
@@ -90,18 +96,26 @@ def draft(  # noqa: PLR0913  the first six parameters are released
     ``hosts`` lists additional nodes, on switch ports or on host bridges, and ``ports`` lists additional
     switch ports that are in use. If ``complete`` is true, the draft includes all ports and VLANs of each
     switch, instead of only the ports and VLANs that can affect the nodes. If ``network_only`` is true, the
-    caller supplies the traffic, so the draft does not consider the size of the cluster's packets.
+    caller supplies the traffic, so the draft does not consider the size of the cluster's packets. If
+    ``first_link_only`` is true, the draft omits the cluster's other links and its quorum device.
     """
-    placement = _Placement(found, cluster, vlan, evidence or Evidence(), cabling or _Cabling())
-    site = placement.site(hosts, ports)
-    siblings = [bridge for bridge in site.siblings if complete or _is_needed(bridge, site, hosts)]
+    placement = _Placement(
+        found, cluster, vlan, evidence or Evidence(), cabling or _Cabling(), first_link_only
+    )
+    others = placement.others
+    attached = (*others.interfaces, *hosts)
+    site = placement.site(attached, ports)
+    interfaces, added = others.behind_bridges(site, site.bridges)
+    names = {bridge.switch.name for bridge in added}
+    siblings = [bridge for bridge in site.siblings if bridge.switch.name not in names]
+    siblings = [*added, *(bridge for bridge in siblings if complete or _is_needed(bridge, site, hosts))]
     bridges = [*site.bridges.values(), *siblings]
     vlans = {
         site.vlan,
         *also,
-        *(node.vlan for node in (*site.nodes, *hosts, *(bridge.node for bridge in siblings))),
+        *(node.vlan for node in (*site.nodes, *attached, *(bridge.node for bridge in siblings))),
     }
-    vlans |= {*joined_vlans(site.index, site.links), *_untagged_vlans(site, hosts)}
+    vlans |= {*joined_vlans(site.index, site.links), *_untagged_vlans(site, attached)}
     listed = {number for number in vlans if number is not None}
     groups = bridged_vlans(site.index, site.transcribers, bridges, listed)
     listed |= groups.keys()
@@ -114,7 +128,7 @@ def draft(  # noqa: PLR0913  the first six parameters are released
         why_vlan=placement.why_vlan,
         subnet=placement.subnet,
         switches=(
-            *_switches(site, listed, hosts, complete),
+            *_switches(site, listed, attached, complete, others.interfaces),
             *(bridge.with_vlans(listed) for bridge in bridges),
         ),
         nodes=(*(site.bridges[n.name].node if n.name in site.bridges else n for n in site.nodes), *hosts),
@@ -127,7 +141,8 @@ def draft(  # noqa: PLR0913  the first six parameters are released
     )
     if not network_only:
         drafted = with_largest_packets(drafted, cluster, found)
-    return replace(drafted, outline=placement.outline(drafted))
+    prefix_length = IPv4Network(drafted.subnet).prefixlen if interfaces else 0
+    return replace(others.add_to(drafted, interfaces, prefix_length), outline=placement.outline(drafted))
 
 
 class _Placement:
@@ -140,6 +155,7 @@ class _Placement:
         vlan: int | None,
         evidence: Evidence,
         earlier: _Cabling,
+        first_link_only: bool,
     ) -> None:
         self._found, self._evidence, self._earlier = found, evidence, earlier
         self._switches = named_switches(found)
@@ -148,10 +164,11 @@ class _Placement:
         hosts = [configuration for configuration in found if is_host(configuration)]
         known = known_nodes(hosts, cluster)
         self._cables = discover_links(devices, evidence.neighbours, known)
+        self._networks, server = ((), None) if first_link_only else cluster_networks(found, hosts, cluster)
+        identities = ((node.name, node.address) for node in (cluster.nodes if cluster is not None else ()))
+        self._assigner = PortAssigner(self._networks, identities, hosts, self._index, self._cables, earlier)
         detected, self.why_vlan = (
-            (vlan, "selected by you")
-            if vlan is not None
-            else cluster_vlan(devices, hosts, self._cables, known)
+            (vlan, "selected by you") if vlan is not None else self._detect_vlan(hosts, known)
         )
         number = detected if devices else None
         is_listed = cluster is not None and bool(cluster.nodes)
@@ -167,6 +184,41 @@ class _Placement:
         self._vlan = detected if any(map(_tags_above_bridge, self._paths.values())) else number
         self._spots = {node_name(node): self._attachment_points(node) for node in self._named}
         self._nodes, self._node_remarks = self._attach(self._index)
+        placed = self._assigner.place(self._nodes, self._vlan) if len(self._networks) > 1 else []
+        self.others = OtherNetworks(placed=placed)
+        taken = {end for interface in self.others.interfaces for end in interface.ends}
+        for node in self._nodes:
+            foreign = taken.difference(node.ends)
+            self._spots[node.name] = tuple(
+                p for p in self._spots[node.name] if (p.switch, p.name) not in foreign
+            )
+        if server is not None:
+            first = PlacedNetwork(
+                network=self._networks[0], vlan=self._vlan, interfaces={n.name: n for n in self._nodes}
+            )
+            network = (first, *placed)[server.network]
+            interfaces = (*self._nodes, *self.others.interfaces)
+            self.others = OtherNetworks(
+                placed=placed,
+                server=place_server(
+                    server, network, found, self._assigner, self._index, self._cables, interfaces
+                ),
+                default_nic=network.network.nic if server.is_routed and server.network else "",
+            )
+
+    def _detect_vlan(
+        self, hosts: Sequence[Configuration], nodes: Mapping[str, str]
+    ) -> tuple[int | None, str]:
+        """Return the VLAN of the cluster's first link, and the reason for choosing it."""
+        detected = cluster_vlan(self._devices, hosts, self._cables, nodes)
+        if len(self._networks) < 2 or _by_address(self._devices, hosts, nodes) is not None:
+            return detected
+        first, *others = self._networks
+        if self._assigner.is_identified(first) or all(map(self._assigner.is_identified, others)):
+            vlan = self._assigner.vlan_of_ports(first)
+            if vlan is not None and (detected[0] is not None or vlan != DEFAULT_VLAN):
+                return vlan, f"the switch ports of {first.title} are in this VLAN"
+        return detected
 
     def site(self, hosts: Sequence[DraftNode], ports: Iterable[tuple[str, str]]) -> Site:
         """Return the draft's nodes, host bridges and links, with the switch ports that they use.
@@ -175,9 +227,9 @@ class _Placement:
         ``ports``.
         """
         index, ends = self._index, tuple(switch_link_ends(self._devices, self._cables, index=self._index))
-        taken = [end for node in self._nodes for end in node.ends]
+        taken = [end for node in (*self._nodes, *self.others.interfaces) for end in node.ends]
         cables = SwitchCables(index, self._vlan, self._cables, ends, self._earlier.switch_cables, taken)
-        joined = cables.links()
+        joined = self.others.needed_links(cables.links(), self._nodes)
         peers: dict[str, dict[str, str]] = {name: {} for name in self._switches}
         uses = [(end, node.name) for node in (*self._nodes, *hosts) for end in node.ends]
         uses += [use for link in joined for use in zip(link.ends, link.between[::-1], strict=True)]
@@ -185,7 +237,7 @@ class _Placement:
         for (switch, port), peer in uses:
             if port and switch in peers:
                 peers[switch].setdefault(index.group(switch, port).name, peer)
-        matched = tuple(match_unknown_lags(index, self._nodes, joined))
+        matched = tuple(match_unknown_lags(index, (*self._nodes, *self.others.interfaces), joined))
         forward = _forward_rules(self._nodes, self._evidence.rules)
         addresses, pairs = switch_addresses(self._devices, self._vlan, self.subnet), mlag_peers(index)
         return Site(
@@ -207,6 +259,7 @@ class _Placement:
             links=joined,
             peers=peers,
             matched_lags=matched,
+            other_hosts=tuple(self.others.hosts),
             transcribers={
                 name: SwitchTranscriber(
                     name=name,
@@ -232,7 +285,9 @@ class _Placement:
         """Yield an assumption for each part of the input that the draft scenario ignores, guesses or
         approximates.
         """
-        yield from switch_assumptions(site, other_vlans)
+        yield from switch_assumptions(
+            site, {*other_vlans, *filter(None, (n.vlan for n in self.others.placed))}
+        )
         for node in site.nodes:
             if (way := self._ways[node.name]) is not None:
                 yield from host_assumptions(node, way, site.vlan, subnet=self.subnet)
@@ -240,6 +295,7 @@ class _Placement:
         interfaces = interfaces_of([node for node in site.nodes if not node.has_made_up_address], self._ways)
         yield from firewall_assumptions(site.nodes, self._evidence.rules, interfaces, bridged=bridged)
         yield from guesses(site, self.why_vlan, self._evidence.neighbours)
+        yield from self.others.assumptions(site)
 
     def cabling(self, site: Site) -> _Cabling:
         """Return the draft's physical connections, for reuse when the network is drafted again after a
@@ -247,7 +303,12 @@ class _Placement:
         """
         return _Cabling(
             nodes=tuple(self._named),
-            node_cables={n.name: tuple(node_cables(self._spots[n.name], n.ends)) for n in site.nodes},
+            node_cables={n.name: tuple(node_cables(self._spots[n.name], n.ends)) for n in site.nodes}
+            | {
+                f"{name}.{placed.network.nic}": tuple(node_cables(places, placed.interfaces[name].ends))
+                for placed in self.others.placed
+                for name, places in placed.places.items()
+            },
             tags={node.name: node.tagged for node in site.nodes if node.why},
             guesses={node.name: node.on for node in site.nodes if not node.why},
             switch_cables=tuple(site.cables.cables),
@@ -291,6 +352,8 @@ class _Placement:
 
     def _attachment_points(self, node: NodeIdentity) -> tuple[AttachmentPoint, ...]:
         found = find_attachment_points(self._devices, self._cables, self._vlan, node, index=self._index)
+        if len(self._networks) > 1:
+            found = self._assigner.candidates(self._networks[0], node_name(node), self._vlan)
         earlier = self._earlier.node_cables.get(node_name(node), ())
         name = node[0] or node[1]
         return carried_over(
@@ -334,9 +397,9 @@ class _Placement:
             if trunks and has_querier_in_vlan_1:  # queries with tag 1 must not be taken for untagged ones
                 is_free = trunks[0].native is not None and not (node.tagged and node.vlan == trunks[0].native)
                 untagged = (trunks[0].native if is_free else None) or MAX_VLAN_ID
-            bridge = host_bridge(
-                node, self._paths[node.name], is_on_trunk=bool(trunks), untagged_vlan_id=untagged
-            )
+            path = self._paths[node.name]
+            is_on_trunk = bool(trunks) or self.others.tags_on(node.name, path.way)
+            bridge = host_bridge(node, path, is_on_trunk=is_on_trunk, untagged_vlan_id=untagged)
             if bridge is not None:
                 yield node.name, bridge.with_firewall(forward.get(node.name, {}))
 
@@ -372,10 +435,11 @@ def _access_vlans(site: Site) -> Iterator[set[int]]:
 
 
 def _switches(
-    site: Site, vlans: set[int], hosts: Sequence[DraftNode], complete: bool
+    site: Site, vlans: set[int], hosts: Sequence[DraftNode], complete: bool, interfaces: Sequence[DraftNode]
 ) -> Iterator[DraftSwitch]:
+    """Yield the physical switches. ``interfaces`` lists those of ``hosts`` that belong to the cluster."""
     if not site.switches:
-        yield _placeholder(site.nodes, () if site.vlan is None else vlans)
+        yield _placeholder((*site.nodes, *interfaces), () if site.vlan is None else vlans)
     required = site.unnamed_vlans(hosts)
     used = (site.index.parsed(switch, port) for switch, peers in site.peers.items() for port in peers)
     has_jumbo_ports = complete or any(port.mtu is not None for port in used)
@@ -385,7 +449,7 @@ def _switches(
         ports: Mapping[str, object] = site.peers[name]
         if complete:
             ports = {**ports, **{site.index.group(name, port).name: "" for port in site.index.ports(name)}}
-        mtu = mtus.switch_mtu(device, site.nodes)
+        mtu = mtus.switch_mtu(device, (*site.nodes, *interfaces))
         if has_jumbo_ports and device.max_packet_size() != STANDARD_MTU:
             mtu = device.max_packet_size()
         settings = transcriber.entry(None if site.vlan is None else existing, ports, mtu)

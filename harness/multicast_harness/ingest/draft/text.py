@@ -55,7 +55,8 @@ def _joined(lines: Iterable[str]) -> str:
 
 
 def _lines(draft: Draft, max_speed: int) -> Iterator[str]:
-    physical = [switch for switch in draft.switches if switch.settings["profile"] not in _OF_HOSTS]
+    remote = {nic.on for router in draft.routers for nic in router.nics}
+    physical = [s for s in draft.switches if s.settings["profile"] not in _OF_HOSTS and s.name not in remote]
     names = join_names([switch.name for switch in physical or draft.switches])
     where = f"in VLAN {draft.vlan} on {names}" if draft.vlan is not None else f"on {names}"
     yield f"scenario: {_flow(f'The cluster {where}')}"
@@ -86,7 +87,13 @@ def _network(draft: Draft) -> Iterator[str]:
     yield SWITCHES
     for switch in draft.switches:
         yield from switch_lines(switch)
-    yield from _nodes(draft.nodes)
+    yield from _nodes((*draft.nodes, *draft.servers))
+    if draft.routers:
+        yield "  routers:  # placeholders for routes that the input does not show"
+        for router in draft.routers:
+            yield f"    {_key(router.name)}:"
+            yield "      querier: off"
+            yield from _nic_lines(router)
     yield from _links(draft.links)
 
 
@@ -146,7 +153,7 @@ def _wrapped(line: str) -> Iterator[str]:
 
 
 def _nodes(nodes: tuple[DraftNode, ...]) -> Iterator[str]:
-    if any(not node.why for node in nodes):
+    if any(not nic.why for node in nodes for nic in node.interfaces):
         yield "  # Check where each node is connected. Entries with no port in their comment are guesses."
     if made_up := [node.name for node in nodes if node.has_made_up_address]:
         yield (
@@ -161,18 +168,33 @@ def node_lines(node: DraftNode) -> Iterator[str]:
     """Yield the YAML lines for one node in the ``nodes`` section."""
     settings = _node_data(node)
     why = f"  # {node.why}" if node.why else ""
-    if not node.firewall:
+    if not node.firewall and not node.nics:
         yield f"    {_key(node.name)}: {_flow(settings)}{why}"
         return
-    yield f"    {_key(node.name)}:{why}"
-    yield from (f"      {key}: {_flow(value)}" for key, value in settings.items())
-    yield "      firewall:"
+    yield f"    {_key(node.name)}:{'' if node.nics else why}"
+    for key, value in settings.items():
+        yield from _nic_lines(node) if key == "nics" else (f"      {key}: {_flow(value)}",)
+    if node.firewall:
+        yield "      firewall:"
     for tool, rules in node.firewall.items():
         yield f"        {tool}: |"
         yield from (f"          {line}" for line in rules.splitlines())
 
 
+def _nic_lines(host: DraftNode) -> Iterator[str]:
+    yield "      nics:"
+    for nic in host.interfaces:
+        yield f"        {nic.nic}: {_flow(_interface_data(nic))}" + (f"  # {nic.why}" if nic.why else "")
+
+
 def _node_data(node: DraftNode) -> dict[str, ScenarioValue]:
+    if not node.nics:
+        return _interface_data(node)
+    settings: dict[str, ScenarioValue] = {"nics": {nic.nic: _interface_data(nic) for nic in node.interfaces}}
+    return settings | ({"default_route": node.default_nic} if node.default_nic else {})
+
+
+def _interface_data(node: DraftNode) -> dict[str, ScenarioValue]:
     settings: dict[str, ScenarioValue] = (
         {"bond": node.bond} if node.bond else {"on": _end(node.on, node.port)}
     )
@@ -182,7 +204,7 @@ def _node_data(node: DraftNode) -> dict[str, ScenarioValue]:
     if node.tagged and (is_on_named_port or not node.bond):
         settings["tagged"] = True
     if node.address:
-        settings["address"] = node.address
+        settings["address"] = f"{node.address}/{node.prefix_length}" if node.prefix_length else node.address
     sizes = {"mtu": node.mtu, "port_mtu": None if is_on_named_port else node.port_mtu}
     return settings | {key: size for key, size in sizes.items() if size is not None}
 
@@ -226,7 +248,7 @@ def _traffic(draft: Draft) -> Iterator[str]:
             yield f"  - {{heals: {_TRAFFIC}, after: {_FAILOVER_AT}, within: 5s}}"
         return
     yield "  ring:"
-    yield "    corosync: all"
+    yield f"    corosync: {_flow(tuple(node.name for node in draft.nodes)) if draft.servers else 'all'}"
     if draft.message_size is not None:
         yield f"    size: {draft.message_size}  # messages that fill a packet test the MTUs on the path"
     yield "    config: |"
@@ -245,6 +267,8 @@ def _failover_step(draft: Draft) -> Iterator[str]:
     devices: tuple[DraftSwitch | DraftNode, ...] = (*draft.switches, *draft.nodes)
     for device in devices:
         name, bond, ends = device.name, device.bond, [switch for switch, _ in device.ends]
+        if isinstance(device, DraftNode) and device.default_nic:
+            name = f"{name}.{device.nic}"
         if len(set(ends)) > 1 and bond["mode"] not in _HASHING_MODES:
             carries = ends[int(str(bond.get("primary", "eno1")).removeprefix("eno")) - 1]
             if ends.count(carries) == 1:

@@ -52,6 +52,8 @@ from multicast_harness.scenario import source
 from multicast_harness.scenario.source.decoding import normalise_pasted_text
 
 _UNNAMED = Path("scenario")
+_OF_OTHER_NETWORK = re.compile(r"link \d:|quorum device:|the quorum device's network:")
+"""Matches the assumptions about a cluster's other networks, which moving a node does not correct."""
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -243,6 +245,11 @@ def _is_needed(placeholder: DraftSwitch, draft: Draft, old: Data) -> bool:
     return any(placeholder.name in compare.attached_to({"bond": switch.bond}) for switch in new)
 
 
+def _has_multihomed_node(before: str) -> bool:
+    """Return whether any node of a scenario has several interfaces."""
+    return any("nics" in node for node in compare.nodes_of(_network(before)).values())
+
+
 def _node_vlans(before: str) -> set[int]:
     """Return the VLANs of a scenario's nodes, including VLANs that are set on the uplink of a host bridge."""
     network = _network(before)
@@ -315,7 +322,7 @@ def _is_corrected(assumption: Assumption, draft: Draft, scenario: Data) -> bool:
     network = mapping(scenario.get("network"))
     if assumption.kind is AssumptionKind.STAND_IN and assumption.reason.startswith(NO_CLUSTER):
         return compare.has_cluster(scenario)
-    if assumption.kind is not AssumptionKind.GUESS:
+    if assumption.kind is not AssumptionKind.GUESS or _OF_OTHER_NETWORK.match(assumption.reason):
         return False
     nodes, drafted = compare.nodes_of(network), compare.network_of(draft)
     named = [node for node in draft.nodes if mentions(assumption.reason, node.name)]
@@ -339,7 +346,7 @@ def _is_corrected(assumption: Assumption, draft: Draft, scenario: Data) -> bool:
 def missing_entries(before: str, draft: Draft) -> Iterator[str]:
     """Yield YAML lines for the imported nodes and links that are missing from an existing scenario file."""
     network = _network(before)
-    nodes = [node for node in draft.nodes if node.why and not mentions(before, node.name)]
+    nodes = [node for node in (*draft.nodes, *draft.servers) if node.why and not mentions(before, node.name)]
     if nodes:
         yield "  nodes:"
         yield from (line for node in nodes for line in node_lines(node))
@@ -368,7 +375,7 @@ def vlans_in(before: str) -> frozenset[int]:
 
 def _node_addresses(network: Data) -> frozenset[str] | None:
     """Return the addresses of a scenario's nodes, or None if any node's address is assigned automatically."""
-    addresses = [str(node.get("address", "")) for node in compare.nodes_of(network).values()]
+    addresses = [text for node in compare.nodes_of(network).values() for text in compare.addresses_of(node)]
     return None if "" in addresses else frozenset(addresses)
 
 

@@ -82,6 +82,9 @@ def number_devices(
         routers=_routers(network, room),
     )
     found = _with_subnets(found, mistakes)
+    room = replace(
+        room, nodes=max((node.number for node, _ in found.nodes if not node.prefix_length), default=0)
+    )
     if room.fits:
         if used is not None:
             found = _with_free_addresses(found, room, used)

@@ -79,6 +79,7 @@ class Site:
             cabling=cabling,
             hosts=hosts,
             network_only=True,
+            first_link_only=True,
         )
         return fit_to_scenario(redact_draft(found, devices), devices)
 
