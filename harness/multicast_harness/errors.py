@@ -73,6 +73,16 @@ class ScenarioError(HarnessError):
         super().__init__("\n".join(str(problem) for problem in self.problems))
 
 
+class ArgumentError(HarnessError, ValueError):
+    """Raised when a function of the Python API receives an invalid value for ``parameter``."""
+
+    exit_code = ExitCode.BAD_INPUT
+
+    def __init__(self, parameter: str, message: str) -> None:
+        self.parameter = parameter
+        super().__init__(message)
+
+
 class HostError(HarnessError):
     """Raised when this host lacks a requirement. The message states what is missing and how to fix it."""
 

@@ -7,12 +7,12 @@ from collections.abc import Iterable, Iterator, Sequence
 
 from multicast_harness._output import Kind
 from multicast_harness.assumptions import summarize
-from multicast_harness.cli.configs._change_report import Report, Section, describe_change, location
 from multicast_harness.errors import ExitCode
 from multicast_harness.reporting.html.grid import Result
 from multicast_harness.reporting.html.target import PAGE
 from multicast_harness.reporting.html.templating import render_template
 from multicast_harness.workflows.rollout._line_diff import Unverified
+from multicast_harness.workflows.rollout._report import ChangeReport, Section, describe_change, location
 from multicast_harness.workflows.sharding.junit import KIND, junit
 from multicast_harness.workflows.sharding.record import RunResult
 
@@ -27,7 +27,7 @@ GitHub rejects a comment of more than 65,536 characters.
 """
 
 
-def format_markdown(report: Report) -> str:
+def format_markdown(report: ChangeReport) -> str:
     """Format the ``mcast check-change`` report as Markdown for a pull request comment.
 
     Text from the input files appears only in indented code blocks.
@@ -42,7 +42,7 @@ def format_markdown(report: Report) -> str:
     return "\n".join(lines) + "\n"
 
 
-def _markdown_lines(report: Report) -> Iterator[str]:
+def _markdown_lines(report: ChangeReport) -> Iterator[str]:
     yield MARKDOWN.mark
     yield f"### Network change check: {report.status}"
     yield from _code([report.verdict])
@@ -71,7 +71,7 @@ def _reasons(items: Sequence[Unverified]) -> Iterator[str]:
         yield f"  {item.reason}"
 
 
-def format_junit(report: Report) -> str:
+def format_junit(report: ChangeReport) -> str:
     """Format the ``mcast check-change`` report as JUnit XML.
 
     There is one test case for each simulated network, one for each configuration change that could not be
@@ -105,7 +105,7 @@ def format_junit(report: Report) -> str:
     return junit(cases)
 
 
-def format_html(report: Report) -> str:
+def format_html(report: ChangeReport) -> str:
     """Format the ``mcast check-change`` report as a self-contained HTML page."""
     title = f"Network change check: {report.status}"
     return render_template(

@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import json
-import re
 import sys
 from collections.abc import Callable, Sequence
 from dataclasses import dataclass
@@ -16,14 +15,12 @@ from multicast_harness._output import Kind, check_output, write_output
 from multicast_harness.cli.shared.prediction_options import PredictionOptions, prediction_options
 from multicast_harness.cli.shared.progress import ProgressLine
 from multicast_harness.engine.runner.events import PhaseEntered
-from multicast_harness.errors import ExitCode
+from multicast_harness.errors import ArgumentError, ExitCode
 
 if TYPE_CHECKING:
-    from multicast_harness.cli.configs._change_report import Report
-    from multicast_harness.workflows.rollout._line_diff import Unverified
+    from multicast_harness.workflows.rollout._report import ChangeReport
 
 _FILE = click.Path(dir_okay=False, path_type=Path)
-_ACCEPTED = re.compile(r"(?P<file>.+?)(?::(?P<first>\d{1,9})(?:-(?P<last>\d{1,9}))?)?", re.DOTALL)
 _HELP = """Check whether a configuration change makes any host lose traffic within its VLAN.
 
 OLD and NEW are single files, or folders that contain the files of all devices. Subfolders are also read.
@@ -49,25 +46,13 @@ Exit codes:
 
 
 @dataclass(frozen=True, slots=True)
-class _Acceptance:
-    """A parsed ``--accept`` option, which names either a whole file or a range of lines in a file."""
-
-    option: str
-    files: tuple[Path, ...]
-    lines: range | None
-
-    def covers(self, item: Unverified) -> bool:
-        return Path(item.file).absolute() in self.files and (self.lines is None or item.line in self.lines)
-
-
-@dataclass(frozen=True, slots=True)
 class _Output:
     """A requested report file, with its format and the command-line option that specifies its path."""
 
     option: str
     path: Path
     kind: Kind
-    format: Callable[[Report], str]
+    format: Callable[[ChangeReport], str]
 
 
 @click.command(name="check-change", help=_HELP)
@@ -104,13 +89,10 @@ def command(  # noqa: PLR0913  one parameter for each option
     html: Path | None = None,
 ) -> ExitCode:
     """Compare the old and new configuration files, simulate the differences and print the result."""
-    acceptances = [_acceptance(option, old, new) for option in accept]
     click.echo("check-change: reading the configurations", err=True)
     # These imports take most of a second, so they come after the first progress message.
-    from multicast_harness.cli.configs._change_report import Report  # noqa: PLC0415
+    from multicast_harness._api.changes import check_change  # noqa: PLC0415
     from multicast_harness.ingest.input_files import InputFileError  # noqa: PLC0415
-    from multicast_harness.workflows.rollout._gate import ChangeCheck  # noqa: PLC0415
-    from multicast_harness.workflows.rollout._snapshot_files import read_snapshots  # noqa: PLC0415
 
     outputs = _outputs(markdown, junit, html)
     progress = ProgressLine(sys.stderr, 1)
@@ -118,33 +100,30 @@ def command(  # noqa: PLR0913  one parameter for each option
     def announce(step: str) -> None:
         progress.listen(PhaseEntered(key="check-change", phase=step, real_s=0.0))
 
-    try:
-        before, after = read_snapshots(old, new, lambda name: announce(f"reading {name}"))
-        inputs = [file.path for file in (*before, *after)]
+    def check_outputs(inputs: Sequence[Path]) -> None:
         for output in outputs:
             check_output(output.path, output.kind, inputs=inputs, option=output.option)
-        check = ChangeCheck(before, after, vlan)
-        if vlan is not None and not check.has_vlan(vlan):
-            raise click.BadParameter(f"no switch configuration mentions VLAN {vlan}", param_hint="--vlan")
-        announce("finding the affected VLANs")
-        total = len(check.networks)
+
+    try:
         with predicting.campaign() as campaign:
-            result = check.run(
-                campaign,
-                lambda done, step: announce(f"network {done + 1} of {total}, {step}"),
+            report = check_change(
+                old,
+                new,
+                vlan=vlan,
+                accept=accept,
+                strict=strict,
+                executor=campaign,
+                on_progress=announce,
+                on_inputs=check_outputs,
             )
     except InputFileError as error:
         raise click.BadParameter(str(error), param_hint="OLD NEW") from error
+    except ArgumentError as error:
+        raise click.BadParameter(str(error), param_hint=f"--{error.parameter}") from error
     finally:
         progress.clear()
-    accepted = {
-        item: None for item in result.unverified if any(option.covers(item) for option in acceptances)
-    }
-    for option in acceptances:
-        if not any(map(option.covers, accepted)):
-            click.echo(f"warning: --accept {option.option} matches no unverified change", err=True)
-    unverified = [item for item in result.unverified if item not in accepted]
-    report = Report(result=result, unverified=unverified, accepted=list(accepted), is_strict=strict)
+    for option in report.unmatched:
+        click.echo(f"warning: --accept {option} matches no unverified change", err=True)
     click.echo(
         json.dumps(report.as_data(), indent=2) if wants_json else "\n".join(report.lines(show_all=show_all))
     )
@@ -168,18 +147,3 @@ def _outputs(markdown: Path | None, junit: Path | None, html: Path | None) -> li
     if len({output.path.resolve() for output in outputs}) < len(outputs):
         raise click.UsageError("two reports have the same file name; give each report its own file")
     return outputs
-
-
-def _acceptance(option: str, old: Path, new: Path) -> _Acceptance:
-    """Parse an ``--accept`` option.
-
-    If the given path does not exist, it is looked up in the NEW folder. An option without a line number also
-    covers the file in the OLD folder.
-    """
-    match = _ACCEPTED.fullmatch(option)
-    if match is None:
-        raise click.BadParameter("the value is empty; write FILE or FILE:LINE", param_hint="--accept")
-    file = Path(match["file"])
-    folders = (Path(),) if file.exists() else (new,) if match["first"] else (old, new)
-    lines = range(int(match["first"]), int(match["last"] or match["first"]) + 1) if match["first"] else None
-    return _Acceptance(option, tuple((folder / file).absolute() for folder in folders), lines)

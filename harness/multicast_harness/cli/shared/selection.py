@@ -17,6 +17,7 @@ from multicast_harness.errors import Problem, ScenarioError
 from multicast_harness.plan.build import build, build_all
 from multicast_harness.plan.types.model import Plan
 from multicast_harness.scenario._missing_files import describe_missing
+from multicast_harness.scenario._variant_path import split as split  # noqa: PLC0414  re-exported
 from multicast_harness.scenario.loader import SUFFIX, LoadedVariant, examine, files
 from multicast_harness.scenario.ownership import describe_skipped_files, is_scenario_file
 from multicast_harness.scenario.source import closest
@@ -46,18 +47,6 @@ class Overrides:
             seed=plan.seed if self.seed is None else self.seed,
             speed=plan.speed if self.speed is None else self.speed,
         )
-
-
-def split(argument: str) -> tuple[Path, str | None]:
-    """Split ``FILE[::variant]`` into file and variant.
-
-    A pytest node ID with a suffix such as ``[netns]`` is also accepted. The file name itself may contain
-    ``::``.
-    """
-    path, mark, variant = argument.rpartition("::")
-    if not mark or Path(argument).exists():
-        return Path(argument), None
-    return Path(path), variant.partition("[")[0] or None
 
 
 def variants(arguments: tuple[str, ...], names: tuple[str, ...]) -> tuple[LoadedVariant, ...]:

@@ -96,7 +96,7 @@ def test_a_run_is_explained_from_its_folder(file, capsys, tmp_path):
             ("{}::as-shipped", "--from", "sw1", "--to", "n3"),
             "sw1 is a switch, but the sender and the receiver must be hosts",
         ),
-        (("{}::as-shipped", "--from", "n1", "--to", "n1"), "--from and --to are both n1"),
+        (("{}::as-shipped", "--from", "n1", "--to", "n1"), "the sender and the receiver are both n1"),
         (
             ("{}::as-shipped", "--from", "n1", "--to", "n3"),
             "n1 sends several streams; select one with --stream",

@@ -37,13 +37,15 @@ class Section:
 
 
 @dataclass(frozen=True, kw_only=True)
-class Report:
+class ChangeReport:
     """The result of ``mcast check-change`` after the user's ``--accept`` options have been applied."""
 
     result: Result
     unverified: Sequence[Unverified]
     accepted: Sequence[Unverified]
     is_strict: bool
+    unmatched: tuple[str, ...] = ()
+    """The accepted locations that match no unverified change."""
 
     @property
     def worse(self) -> list[Pair]:

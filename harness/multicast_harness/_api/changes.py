@@ -1,0 +1,87 @@
+"""Check a configuration change before it is rolled out."""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Callable, Sequence
+from dataclasses import dataclass
+from pathlib import Path
+
+from multicast_harness._api.scenarios import FilePath
+from multicast_harness.engine.batch.coordinator import Batch
+from multicast_harness.errors import ArgumentError
+from multicast_harness.workflows.rollout._gate import ChangeCheck
+from multicast_harness.workflows.rollout._line_diff import Unverified
+from multicast_harness.workflows.rollout._report import ChangeReport
+from multicast_harness.workflows.rollout._snapshot_files import read_snapshots
+
+_ACCEPTED = re.compile(r"(?P<file>.+?)(?::(?P<first>\d{1,9})(?:-(?P<last>\d{1,9}))?)?", re.DOTALL)
+
+
+def check_change(
+    old: FilePath,
+    new: FilePath,
+    *,
+    vlan: int | None = None,
+    accept: Sequence[str] = (),
+    strict: bool = False,
+    executor: Batch | None = None,
+    on_progress: Callable[[str], None] = lambda _: None,
+    on_inputs: Callable[[Sequence[Path]], None] = lambda _: None,
+) -> ChangeReport:
+    """Compare the configuration files from before and after a change, and simulate the differences.
+
+    ``old`` and ``new`` are files or folders. ``accept`` lists reviewed changes as ``FILE[:LINE[-LINE]]``.
+    ``on_progress`` receives a description of each step, and ``on_inputs`` receives the files that were read,
+    before the simulation starts. Raises HarnessError if the input cannot be read.
+    """
+    old, new = Path(old), Path(new)
+    for parameter, path in (("old", old), ("new", new)):
+        if not path.exists():
+            raise ArgumentError(parameter, f"{path} does not exist")
+    acceptances = [_acceptance(text, old, new) for text in ((accept,) if isinstance(accept, str) else accept)]
+    before, after = read_snapshots(old, new, lambda name: on_progress(f"reading {name}"))
+    on_inputs([file.path for file in (*before, *after)])
+    check = ChangeCheck(before, after, vlan)
+    if vlan is not None and not check.has_vlan(vlan):
+        raise ArgumentError("vlan", f"no switch configuration mentions VLAN {vlan}")
+    on_progress("finding the affected VLANs")
+    total = len(check.networks)
+    result = check.run(
+        executor or Batch(), lambda done, step: on_progress(f"network {done + 1} of {total}, {step}")
+    )
+    accepted = {item: None for item in result.unverified if any(rule.covers(item) for rule in acceptances)}
+    return ChangeReport(
+        result=result,
+        unverified=[item for item in result.unverified if item not in accepted],
+        accepted=list(accepted),
+        is_strict=strict,
+        unmatched=tuple(rule.option for rule in acceptances if not any(map(rule.covers, accepted))),
+    )
+
+
+@dataclass(frozen=True, slots=True)
+class _Acceptance:
+    """The location of an accepted change, which is either a whole file or a range of lines in a file."""
+
+    option: str
+    files: tuple[Path, ...]
+    lines: range | None
+
+    def covers(self, item: Unverified) -> bool:
+        return Path(item.file).absolute() in self.files and (self.lines is None or item.line in self.lines)
+
+
+def _acceptance(option: str, old: Path, new: Path) -> _Acceptance:
+    """Parse the location of an accepted change.
+
+    If the given path does not exist, it is looked up in the NEW folder. A location without a line number also
+    covers the file in the OLD folder.
+    """
+    match = _ACCEPTED.fullmatch(option)
+    if match is None:
+        raise ArgumentError("accept", "the value is empty; write FILE or FILE:LINE")
+    file = Path(match["file"])
+    folders = (Path(),) if file.exists() else (new,) if match["first"] else (old, new)
+    lines = range(int(match["first"]), int(match["last"] or match["first"]) + 1) if match["first"] else None
+    return _Acceptance(option, tuple((folder / file).absolute() for folder in folders), lines)

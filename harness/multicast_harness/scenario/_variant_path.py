@@ -1,0 +1,17 @@
+"""The notation ``FILE::VARIANT``, which selects one variant of a scenario file."""
+
+from __future__ import annotations
+
+from pathlib import Path
+
+
+def split(argument: str) -> tuple[Path, str | None]:
+    """Split ``FILE[::variant]`` into file and variant.
+
+    A pytest node ID with a suffix such as ``[netns]`` is also accepted. The file name itself may contain
+    ``::``.
+    """
+    path, mark, variant = argument.rpartition("::")
+    if not mark or Path(argument).exists():
+        return Path(argument), None
+    return Path(path), variant.partition("[")[0] or None
