@@ -7,16 +7,23 @@ lab process imports this package.
 __version__ = "0.2.0"
 
 _EXPORTED_FROM = {
+    "_api.changes": ("check_change",),
+    "_api.explaining": ("explain",),
+    "_api.graphs": ("from_networkx", "to_networkx"),
+    "_api.scenarios": ("load_scenario", "predict", "run_scenario", "scenario_from_data"),
+    "analysis.explanation.model": ("Explanation",),
+    "assumptions": ("Assumption",),
     "engine.common.base": ("Backend",),
     "engine.netns": ("NetnsBackend",),
     "engine.netns.links.wiring": ("Wiring",),
     "engine.runner.backends": ("register",),
     "engine.runner.outcome": ("Outcome",),
-    "engine.runner.predict": ("predict",),
-    "errors": ("ExitCode", "HarnessError", "HostError", "LabError", "ScenarioError"),
+    "engine.runner.predict": ("Prediction",),
+    "errors": ("ArgumentError", "ExitCode", "HarnessError", "HostError", "LabError", "ScenarioError"),
     "plan.build": ("build", "build_all"),
     "plan.types.model": ("Plan",),
-    "scenario.loader": ("load",),
+    "scenario.loader": ("LoadedVariant", "load"),
+    "workflows.rollout._report": ("ChangeReport",),
 }
 
 __all__ = [name for names in _EXPORTED_FROM.values() for name in names]

@@ -1,31 +1,51 @@
 # The lazy exports of __init__.py, for type checkers and editors.
 
+from multicast_harness._api.changes import check_change
+from multicast_harness._api.explaining import explain
+from multicast_harness._api.graphs import from_networkx, to_networkx
+from multicast_harness._api.scenarios import load_scenario, predict, run_scenario, scenario_from_data
+from multicast_harness.analysis.explanation.model import Explanation
+from multicast_harness.assumptions import Assumption
 from multicast_harness.engine.common.base import Backend
 from multicast_harness.engine.netns import NetnsBackend
 from multicast_harness.engine.netns.links.wiring import Wiring
 from multicast_harness.engine.runner.backends import register
 from multicast_harness.engine.runner.outcome import Outcome
-from multicast_harness.engine.runner.predict import predict
-from multicast_harness.errors import ExitCode, HarnessError, HostError, LabError, ScenarioError
+from multicast_harness.engine.runner.predict import Prediction
+from multicast_harness.errors import ArgumentError, ExitCode, HarnessError, HostError, LabError, ScenarioError
 from multicast_harness.plan.build import build, build_all
 from multicast_harness.plan.types.model import Plan
-from multicast_harness.scenario.loader import load
+from multicast_harness.scenario.loader import LoadedVariant, load
+from multicast_harness.workflows.rollout._report import ChangeReport
 
 __version__: str
 __all__ = [
+    "ArgumentError",
+    "Assumption",
     "Backend",
+    "ChangeReport",
     "ExitCode",
+    "Explanation",
     "HarnessError",
     "HostError",
     "LabError",
+    "LoadedVariant",
     "NetnsBackend",
     "Outcome",
     "Plan",
+    "Prediction",
     "ScenarioError",
     "Wiring",
     "build",
     "build_all",
+    "check_change",
+    "explain",
+    "from_networkx",
     "load",
+    "load_scenario",
     "predict",
     "register",
+    "run_scenario",
+    "scenario_from_data",
+    "to_networkx",
 ]

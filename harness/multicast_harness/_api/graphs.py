@@ -47,6 +47,10 @@ def to_networkx(scenario: Source) -> networkx.MultiGraph[str]:
     for link in links:
         keys = dict(link) if isinstance(link, Mapping) else {"between": link}
         graph.add_edge(*map(_device, keys["between"]), **keys)
+    for vxlan in plan.vxlans:
+        network["vxlans"][vxlan.name] |= {"endpoints": dict(vxlan.endpoints)}
+        if vxlan.on_port:
+            network["vxlans"][vxlan.name]["on_port"] = list(vxlan.on_port)
     graph.graph.update(network)
     return graph
 
@@ -70,8 +74,20 @@ def _devices(section: Mapping[str, _Keys | None], plan: Plan) -> Iterator[tuple[
             continue
         number = 1
         while (device := f"{name}{number}") in planned and device not in section:
-            yield device, dict(keys)
+            yield device, _renamed(keys, name, device)
             number += 1
+
+
+def _renamed(value: Any, entry: str, device: str) -> Any:
+    """Copy the keys of an entry with a ``count`` for one device, which replaces the entry in impairments."""
+    if isinstance(value, list):
+        return [_renamed(item, entry, device) for item in value]
+    if not isinstance(value, Mapping):
+        return value
+    return {
+        key: device if (key, item) == ("from", entry) else _renamed(item, entry, device)
+        for key, item in value.items()
+    }
 
 
 def _attachments(name: str, keys: _Keys, plan: Plan) -> Iterator[tuple[str, str, _Keys]]:
