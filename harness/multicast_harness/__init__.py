@@ -9,6 +9,7 @@ __version__ = "0.2.0"
 _EXPORTED_FROM = {
     "_api.changes": ("check_change",),
     "_api.explaining": ("explain",),
+    "_api.fixing": ("find_fix", "verify_fix"),
     "_api.graphs": ("from_networkx", "to_networkx"),
     "_api.scenarios": ("load_scenario", "predict", "run_scenario", "scenario_from_data"),
     "analysis.explanation.model": ("Explanation",),
@@ -23,6 +24,7 @@ _EXPORTED_FROM = {
     "plan.build": ("build", "build_all"),
     "plan.types.model": ("Plan",),
     "scenario.loader": ("LoadedVariant", "load"),
+    "workflows.fix._result": ("FixResult",),
     "workflows.rollout._report": ("ChangeReport",),
 }
 

@@ -2,6 +2,7 @@
 
 from multicast_harness._api.changes import check_change
 from multicast_harness._api.explaining import explain
+from multicast_harness._api.fixing import find_fix, verify_fix
 from multicast_harness._api.graphs import from_networkx, to_networkx
 from multicast_harness._api.scenarios import load_scenario, predict, run_scenario, scenario_from_data
 from multicast_harness.analysis.explanation.model import Explanation
@@ -16,6 +17,7 @@ from multicast_harness.errors import ArgumentError, ExitCode, HarnessError, Host
 from multicast_harness.plan.build import build, build_all
 from multicast_harness.plan.types.model import Plan
 from multicast_harness.scenario.loader import LoadedVariant, load
+from multicast_harness.workflows.fix._result import FixResult
 from multicast_harness.workflows.rollout._report import ChangeReport
 
 __version__: str
@@ -26,6 +28,7 @@ __all__ = [
     "ChangeReport",
     "ExitCode",
     "Explanation",
+    "FixResult",
     "HarnessError",
     "HostError",
     "LabError",
@@ -40,6 +43,7 @@ __all__ = [
     "build_all",
     "check_change",
     "explain",
+    "find_fix",
     "from_networkx",
     "load",
     "load_scenario",
@@ -48,4 +52,5 @@ __all__ = [
     "run_scenario",
     "scenario_from_data",
     "to_networkx",
+    "verify_fix",
 ]

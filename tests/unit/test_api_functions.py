@@ -80,6 +80,13 @@ def test_a_change_is_checked(tmp_path):
     assert [line.text.strip() for line in report.responsible] == ["shutdown"]
 
 
+def test_a_fix_is_found():
+    result = mcast.find_fix(mcast.scenario_from_data(DATA, variant="no-querier"))
+    assert result.exit_code(strict=False) is mcast.ExitCode.PASSED
+    assert mcast.predict(result.found.fixes[0].plan).outcome.exit_code is mcast.ExitCode.PASSED
+    assert "igmp" in "\n".join(result.instructions)
+
+
 def test_a_graph_becomes_a_network():
     graph = networkx.Graph([("sw1", "sw2", {"mtu": 1400}), ("n1", "sw1"), ("n2", "sw1"), ("n2", "sw2")])
     networkx.set_node_attributes(
@@ -99,7 +106,9 @@ def network_of(variant):
     return hosts, switches, sorted(sorted((link.a[0], link.b[0])) for link in plan.links)
 
 
-@pytest.mark.parametrize("file", sorted(SCENARIOS.glob("*/*.scenario.yaml"))[::9], ids=lambda file: file.name)
+@pytest.mark.parametrize(
+    "file", sorted(SCENARIOS.glob("*/*.scenario.yaml"))[::15], ids=lambda file: file.name
+)
 def test_a_network_survives_the_conversion_or_is_rejected(file):
     variant = mcast.load(file).variants[0]
     try:

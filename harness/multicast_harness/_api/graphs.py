@@ -6,7 +6,8 @@ the keys that a scenario file has for that device or link.
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Mapping
+from collections.abc import Container, Iterator, Mapping
+from itertools import count, takewhile
 from typing import TYPE_CHECKING, Any, cast
 
 from multicast_harness._api.scenarios import Source, plan_of, variant_of
@@ -47,10 +48,12 @@ def to_networkx(scenario: Source) -> networkx.MultiGraph[str]:
     for link in links:
         keys = dict(link) if isinstance(link, Mapping) else {"between": link}
         graph.add_edge(*map(_device, keys["between"]), **keys)
-    for vxlan in plan.vxlans:
-        network["vxlans"][vxlan.name] |= {"endpoints": dict(vxlan.endpoints)}
-        if vxlan.on_port:
-            network["vxlans"][vxlan.name]["on_port"] = list(vxlan.on_port)
+    for vxlan in network.get("vxlans", {}).values():
+        vxlan["endpoints"] = {
+            host: bridge if bridge in graph else f"{bridge}{host.removeprefix(entry)}"
+            for entry, bridge in vxlan["endpoints"].items()
+            for host in (tuple(_numbered(entry, graph)) if _device(entry) not in graph else (entry,))
+        }
     graph.graph.update(network)
     return graph
 
@@ -62,6 +65,7 @@ def _device(end: str) -> str:
 
 def _devices(section: Mapping[str, _Keys | None], plan: Plan) -> Iterator[tuple[str, _Keys]]:
     planned = {host.name for host in plan.hosts} | {switch.chassis for switch in plan.switches}
+    planned -= section.keys()
     for name, written in section.items():
         keys = dict(written or {})
         if any("bond" in part or "ports" in part for part in (keys, *keys.get("nics", {}).values())):
@@ -72,10 +76,12 @@ def _devices(section: Mapping[str, _Keys | None], plan: Plan) -> Iterator[tuple[
         if keys.pop("count", None) is None:
             yield name, keys
             continue
-        number = 1
-        while (device := f"{name}{number}") in planned and device not in section:
-            yield device, _renamed(keys, name, device)
-            number += 1
+        yield from ((device, _renamed(keys, name, device)) for device in _numbered(name, planned))
+
+
+def _numbered(entry: str, devices: Container[str]) -> Iterator[str]:
+    """Yield the devices that an entry with a ``count`` creates."""
+    return takewhile(devices.__contains__, (f"{entry}{number}" for number in count(1)))
 
 
 def _renamed(value: Any, entry: str, device: str) -> Any:

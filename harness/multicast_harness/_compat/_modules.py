@@ -133,7 +133,6 @@ MOVED_SINCE_E6DBEE6: dict[str, str] = {
     "campaigns.campaign": "engine.batch.coordinator",
     "campaigns.cluster": "engine.batch.dask_cluster",
     "cli._assumption_options": "cli.shared._assumption_options",
-    "cli._fix_result": "cli.configs._fix_result",
     "cli._inputs": "cli.shared._inputs",
     "cli._junit": "cli.scenarios._junit",
     "cli._snapshots": "workflows.rollout._snapshot_files",

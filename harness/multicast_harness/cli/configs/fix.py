@@ -10,29 +10,23 @@ from dataclasses import dataclass, replace
 
 import click
 
-from multicast_harness.assumptions import Assumption, AssumptionKind
+from multicast_harness._api.fixing import find_fix, verify_fix
+from multicast_harness.assumptions import Assumption
 from multicast_harness.cli.configs._fix_inputs import scenario_argument, without_temporary_path
-from multicast_harness.cli.configs._fix_result import FixResult, LabProof
 from multicast_harness.cli.shared._assumption_options import all_assumptions_option, strict_option
 from multicast_harness.cli.shared.prediction_options import PredictionOptions, prediction_options
 from multicast_harness.cli.shared.progress import ProgressLine
 from multicast_harness.cli.shared.results import most_severe
 from multicast_harness.cli.shared.selection import check_backend, variants
 from multicast_harness.engine.batch.coordinator import Batch
-from multicast_harness.engine.runner import backends
-from multicast_harness.engine.runner._cached_assumptions import cacheable_assumptions, restore_paths
-from multicast_harness.engine.runner.outcome import Outcome
-from multicast_harness.engine.runner.pool import Pool
-from multicast_harness.engine.runner.session import RunRequest
-from multicast_harness.errors import ExitCode, HarnessError, HostError
-from multicast_harness.plan.build import build
+from multicast_harness.errors import ExitCode
 from multicast_harness.plan.types.model import Plan
 from multicast_harness.reporting.text._assumptions import block, counted
+from multicast_harness.scenario.loader import LoadedVariant
 from multicast_harness.workflows.emit import data
-from multicast_harness.workflows.fix._side_effects import unproven_effects
+from multicast_harness.workflows.fix._result import FixResult
 from multicast_harness.workflows.fix.candidates import CandidateChange, Risk
-from multicast_harness.workflows.fix.search import Fix, SearchResult, find_fixes, is_healthy
-from multicast_harness.workflows.fix_commands import FixCommands
+from multicast_harness.workflows.fix.search import Fix, SearchResult
 
 _MAX_SHOWN = 5
 _MAX_VALUE_LENGTH = 400
@@ -116,13 +110,12 @@ def command(  # noqa: PLR0913, PLR0917  one parameter for each option
     output = _Output(is_silent=wants_json, all_assumptions=all_assumptions)
     results = []
     for variant in chosen:
+        began_s = time.monotonic()
         with predicting.campaign() as campaign:
-            lines = FixCommands(
-                variant=variant, plan=build(variant), expect=expect, platform=platform or "", by=campaign
-            )
-            result = _fix(lines, within_s, output)
-        if not no_lab and result.found is not None and result.found.fixes:
-            proof = _verify_in_lab(backend, result.plan, result.found.fixes[0])
+            result = _search(variant, expect, within_s, platform or "", campaign)
+        _print_result(result, time.monotonic() - began_s, output)
+        if not no_lab and (proof := verify_fix(result, backend=backend).proof) is not None:
+            proof = replace(proof, assumptions=_displayed(proof.assumptions))
             output.conclusion(f"in a lab: {proof}", proof.assumptions)
             result = replace(result, proof=proof)
         results.append(result)
@@ -150,42 +143,23 @@ class _Output:
         self.lines((text, *(f"    {line}" for line in below)))
 
 
-def _fix(lines: FixCommands, within_s: float, output: _Output) -> FixResult:
-    """Search for fixes by simulating the network with the model backend, and print the result."""
-    plan = lines.plan
-    if lines.expect is None and is_healthy(plan, lines.by):
-        assumptions = _assumptions(lines.by, plan)
-        output.conclusion(f"{plan.name} meets all its expectations; there is nothing to fix", assumptions)
-        return FixResult(plan=plan, assumptions=assumptions)
-    began_s = time.monotonic()
-    found = lines.verified_first(_search(lines, within_s))
-    conclusion, *candidates = _result_lines(plan, found, time.monotonic() - began_s)
-    assumptions = _assumptions(lines.by, plan, *(fix.plan for fix in found.fixes[:1]))
-    if found.fixes:
-        assumptions += tuple(unproven_effects(lines.variant, plan, found.fixes[0].plan))
-        if error := found.fixes[0].unchecked:
-            reason = f"the effect of the fix on the other VLANs could not be evaluated: {error}"
-            assumptions += (Assumption(kind=AssumptionKind.NOT_MODELLED, file=str(plan.file), reason=reason),)
-    assumptions = tuple(map(without_temporary_path, assumptions))
-    output.conclusion(conclusion, assumptions)
-    output.lines((*candidates, *_rejected_lines(found)))
-    instructions = tuple(lines.instructions_for(found.fixes[0])) if found.fixes else ()
-    output.lines(instructions)
-    return FixResult(plan=plan, assumptions=assumptions, found=found, instructions=instructions)
+def _print_result(result: FixResult, took_s: float, output: _Output) -> None:
+    if result.found is None:
+        conclusion = f"{result.plan.name} meets all its expectations; there is nothing to fix"
+        output.conclusion(conclusion, result.assumptions)
+        return
+    conclusion, *candidates = _result_lines(result.plan, result.found, took_s)
+    output.conclusion(conclusion, result.assumptions)
+    output.lines((*candidates, *_rejected_lines(result.found), *result.instructions))
 
 
-def _assumptions(campaign: Batch, *plans: Plan) -> tuple[Assumption, ...]:
-    """Return the assumptions on which the predictions for the given plans depend."""
-    found = [assumption for plan in plans for assumption in plan.assumptions]
-    open_plans = [plan for plan in plans if plan.conditional_assumptions]
-    answers = campaign.answers(cacheable_assumptions, open_plans.__getitem__, len(open_plans))
-    for plan, cached in zip(open_plans, answers, strict=True):
-        if not isinstance(cached, HarnessError):
-            found += restore_paths(cached, plan)
-    return tuple(dict.fromkeys(map(without_temporary_path, found)))
+def _displayed(assumptions: Iterable[Assumption]) -> tuple[Assumption, ...]:
+    return tuple(dict.fromkeys(map(without_temporary_path, assumptions)))
 
 
-def _search(lines: FixCommands, within_s: float) -> SearchResult:
+def _search(
+    variant: LoadedVariant, expect: LoadedVariant | None, within_s: float, platform: str, executor: Batch
+) -> FixResult:
     """Search for fixes while showing progress."""
     line: ProgressLine | None = None
     began_s, is_reported = time.monotonic(), False
@@ -205,18 +179,18 @@ def _search(lines: FixCommands, within_s: float) -> SearchResult:
             click.echo(f"found a fix: {description}; evaluating the remaining candidates", err=True)
         is_reported = True
 
-    found = find_fixes(
-        lines.variant,
-        lines.plan,
-        expect=lines.expect,
-        by=lines.by,
+    result = find_fix(
+        variant,
+        expect=expect,
         within_s=within_s,
-        told=on_progress,
-        healed=on_fix,
+        platform=platform,
+        executor=executor,
+        on_progress=on_progress,
+        on_fix=on_fix,
     )
     if line is not None:
         line.clear()
-    return found
+    return replace(result, assumptions=_displayed(result.assumptions))
 
 
 def _result_lines(plan: Plan, found: SearchResult, took_s: float) -> Iterator[str]:
@@ -271,23 +245,3 @@ def _change_lines(move: CandidateChange) -> Iterator[str]:
             shown = "(same as above)" if value in seen else ends
         seen.add(value)
         yield f"{'.'.join(map(str, place))}: {shown}"
-
-
-def _verify_in_lab(backend: str | None, plan: Plan, fix: Fix) -> LabProof:
-    """Verify a fix by running the scenario in a lab, both without and with the fix."""
-    try:
-        backend = backend or backends.first_available()
-    except HostError as error:
-        return LabProof(error=str(error))
-    with Pool() as pool:
-        pool.submit("before", RunRequest(plan=plan, backend=backend, suffix="-before"))
-        pool.submit("after", RunRequest(plan=fix.plan, backend=backend, suffix="-after"))
-        before, after = pool.wait("before"), pool.wait("after")
-    assumptions = tuple(dict.fromkeys(map(without_temporary_path, (*before.assumptions, *after.assumptions))))
-    return LabProof(before=_status_text(before), after=_status_text(after), assumptions=assumptions)
-
-
-def _status_text(outcome: Outcome) -> str:
-    if outcome.error is not None:
-        return f"not run: {outcome.error}"
-    return "interrupted" if outcome.status is None else outcome.status.value
