@@ -114,6 +114,8 @@ _BANNER_SWITCH = re.compile(r"(?:enable|disable|acknowledge\w*|require-enter-key
 _BLOCKS = (("-----BEGIN", "-----END"), ("---- BEGIN", "---- END"), ("<!--", "-->"), ("/*", "*/"))
 _OPEN_QUOTE = re.compile(r'[\s=]"(?:[^"\\]|\\.)*\\?$')
 _QUOTE = re.compile(r'(?<!\\)"')
+_PLAIN_ARGUMENT = re.compile(r"--[\w-]{1,40}|\.{0,2}/[\w./-]+")
+"""Matches the name of a long option or a file path, neither of which is a secret."""
 _STRUCTURE = re.compile(r"[\s!#{}\[\];]*|\s*(?:exit|end|quit|return|EOF|\[\w+\]|/[\w/-]+|</?\w+/?>)\s*")
 
 
@@ -137,6 +139,30 @@ def redact(line: str) -> str:
             line = _hide_from(line, match.end())
     line = _HASH.sub(HIDDEN, _TOKEN.sub(rf"\1{HIDDEN}", line))
     return _ENCODED.sub(_hide_if_encoded, line)
+
+
+def redact_command(arguments: Iterable[str]) -> list[str]:
+    """Return a program's command line with its secrets hidden.
+
+    Each argument is redacted like a configuration line. The argument that follows a secret keyword, such as
+    ``--password``, is hidden entirely.
+    """
+    redacted = []
+    is_secret = False
+    for argument in arguments:
+        is_option = argument.startswith("-")
+        if is_secret:
+            redacted.append(HIDDEN)
+        elif is_option and (name := argument.partition("="))[1] and _names_secret(name[0]):
+            redacted.append(f"{name[0]}={HIDDEN}")
+        else:
+            redacted.append(argument if _PLAIN_ARGUMENT.fullmatch(argument) else redact(f" {argument}")[1:])
+        is_secret = not is_secret and is_option and "=" not in argument and _names_secret(argument)
+    return redacted
+
+
+def _names_secret(option: str) -> bool:
+    return "token" in option.lower() or any(map(_is_keyword, _WORD.finditer(option)))
 
 
 def redact_lines(lines: Iterable[str]) -> list[str]:

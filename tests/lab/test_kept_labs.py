@@ -302,6 +302,14 @@ def test_a_program_is_what_ssh_would_make_of_it(lab: Place) -> None:
     waiting.terminate()
     waiting.communicate(timeout=LIMIT_S)
     assert waiting.returncode == 9
+    killed = lab.start("exec", "n1", "--", "sh", "-c", "trap '' HUP; echo ready; exec sleep 654")
+    assert killed.stdout is not None
+    assert killed.stdout.readline() == "ready\n"
+    killed.kill()
+    killed.communicate(timeout=LIMIT_S)
+    lab.wait_for(
+        "gone", "exec", "n2", "--", "sh", "-c", "grep -qs 'sleep.65[4]' /proc/[0-9]*/cmdline || echo gone"
+    )
 
 
 def test_names_are_completed_and_mistakes_say_what_there_is(lab: Place) -> None:

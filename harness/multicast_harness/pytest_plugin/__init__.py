@@ -1,34 +1,42 @@
-"""The pytest plugin, which collects ``*.scenario.yaml`` files and runs their scenarios.
+"""The pytest plugin, which collects ``*.scenario.yaml`` files and provides the ``mcast_lab`` fixture.
 
 The labs run concurrently, and start before pytest reaches the corresponding test items.
 
 The plugin is loaded into every pytest run in its environment, so at first it imports only pytest. Everything
-else is imported when a scenario file is collected. Other tests, and ``*.scenario.yaml`` files that belong to
-other tools, are not affected.
+else is imported when a scenario file or a test with the fixture is collected. Other tests, and
+``*.scenario.yaml`` files that belong to other tools, are not affected.
 """
 
 from __future__ import annotations
 
-from collections.abc import Generator
+from collections.abc import Generator, Iterator
 from pathlib import Path
-from typing import Any
+from typing import TYPE_CHECKING, Any
 
 import pytest
 
+from multicast_harness.pytest_plugin._shared import (
+    ASSUMPTIONS,
+    FIXTURE,
+    REMARK,
+    RUNNER_KEY,
+    START_KEY,
+    SUFFIX,
+    TOLD_KEY,
+    tell,
+)
 from multicast_harness.pytest_plugin._shared import PART_KEY as PART_KEY
-from multicast_harness.pytest_plugin._shared import REMARK, RUNNER_KEY, START_KEY, SUFFIX, TOLD_KEY, tell
+
+if TYPE_CHECKING:
+    from multicast_harness.workflows._testing import Lab
 
 MARKERS = (
+    f"{FIXTURE}(scenario, backend, seeds, delays, shared, output_limit): the lab of the fixture",
     "scenario: a variant of a scenario file",
     "fault: a scenario variant that reproduces a fault",
     "fix: a scenario variant that fixes a fault",
     "control: a scenario variant that serves as a baseline for comparison",
 )
-_ASSUMPTIONS = "harness_assumptions"
-"""The name of the test report attribute that holds a scenario's assumptions.
-
-The assumptions are stored as plain data so that xdist can send them between processes.
-"""
 LEFT_OUT_KEY: pytest.StashKey[dict[Path, None]] = pytest.StashKey()
 """Config stash key for files that are named like scenarios but belong to another tool."""
 _WORKER_MESSAGES = "harness_told"
@@ -161,6 +169,22 @@ def pytest_collect_file(file_path: Path, parent: pytest.Collector) -> pytest.Col
     return collector
 
 
+def pytest_generate_tests(metafunc: pytest.Metafunc) -> None:
+    """Repeat a test that uses the ``mcast_lab`` fixture for each of its seeds and backends."""
+    if FIXTURE in metafunc.fixturenames:
+        from multicast_harness.pytest_plugin._lab_fixture import parametrize  # noqa: PLC0415  needed only for such tests
+
+        parametrize(metafunc)
+
+
+@pytest.fixture
+def mcast_lab(request: pytest.FixtureRequest) -> Iterator[Lab]:
+    """Provide the network that the test's ``mcast_lab`` marker names, for running programs on its nodes."""
+    from multicast_harness.pytest_plugin._lab_fixture import provide  # noqa: PLC0415  needed only for such tests
+
+    yield from provide(request)
+
+
 @pytest.hookimpl(tryfirst=True)
 def pytest_runtestloop(session: pytest.Session) -> None:
     """Start the labs of the selected test items before pytest's own test loop runs."""
@@ -194,7 +218,7 @@ def pytest_runtest_makereport(
     report = yield
     outcome = getattr(item, "outcome", None) if START_KEY in item.stash else None
     if outcome is not None and outcome.status is not None and call.when == "call":
-        setattr(report, _ASSUMPTIONS, [assumption.as_data() for assumption in outcome.assumptions])
+        setattr(report, ASSUMPTIONS, [assumption.as_data() for assumption in outcome.assumptions])
     return report
 
 
@@ -252,7 +276,7 @@ def pytest_terminal_summary(
 def _summarize_assumptions(terminalreporter: pytest.TerminalReporter, *, show_all: bool) -> None:
     reports = (report for reports in terminalreporter.stats.values() for report in reports)
     found = {
-        report.nodeid: getattr(report, _ASSUMPTIONS) for report in reports if hasattr(report, _ASSUMPTIONS)
+        report.nodeid: getattr(report, ASSUMPTIONS) for report in reports if hasattr(report, ASSUMPTIONS)
     }
     if not any(found.values()):
         return

@@ -17,6 +17,13 @@ if TYPE_CHECKING:
 SUFFIX = ".scenario.yaml"
 REMARK = "remark"
 """The name of the pytest user property that holds a remark about a run, shown in the terminal summary."""
+FIXTURE = "mcast_lab"
+"""The name of the fixture that provides a lab, and of the marker that describes the lab."""
+ASSUMPTIONS = "harness_assumptions"
+"""The name of the test report attribute that holds a scenario's assumptions.
+
+The assumptions are stored as plain data so that xdist can send them between processes.
+"""
 RUNNER_KEY: pytest.StashKey[Runner] = pytest.StashKey()
 """Config stash key for the session's runner."""
 PART_KEY: pytest.StashKey[LocalShard] = pytest.StashKey()

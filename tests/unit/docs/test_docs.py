@@ -86,7 +86,7 @@ def test_yaml_block_loads_and_plans(block, tmp_path):
         block = wrapped(block, given)
     path.write_text(block, encoding="utf-8")
     for variant in load(path).variants:
-        assert build(variant).expectations
+        assert build(variant).expectations or "expect:" not in block  # a test's network needs none
 
 
 def test_an_invalid_block_is_detected(tmp_path):

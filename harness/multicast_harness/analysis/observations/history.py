@@ -10,6 +10,7 @@ from __future__ import annotations
 from collections.abc import Iterable
 from dataclasses import dataclass, field
 
+from multicast_harness.analysis.observations._program_log import ProgramLog
 from multicast_harness.analysis.observations.cluster_log import ClusterLog, continue_numbers
 from multicast_harness.analysis.observations.membership import MembershipLog
 from multicast_harness.analysis.observations.model import (
@@ -21,6 +22,7 @@ from multicast_harness.analysis.observations.model import (
     Membership,
     Mode,
     Phase,
+    ProgramRecord,
     Queried,
     Record,
     Remark,
@@ -88,6 +90,7 @@ class History:
         """The recorded IGMP and MLD queries, keyed by the name of the receiving host."""
         self.steps: tuple[StepExecuted, ...] = ()
         self.impairments: tuple[HostDisturbance, ...] = ()
+        self.programs = ProgramLog()
         self.strays = 0
         """The number of datagrams that match no stream of the plan."""
         streams = (*plan.streams, *all_reply_streams(plan))
@@ -101,7 +104,7 @@ class History:
         self._read(records)
         self._contested = {number: self._near_steps(stream) for number, stream in self._streams.items()}
 
-    def _read(self, records: Iterable[Record]) -> None:
+    def _read(self, records: Iterable[Record]) -> None:  # noqa: C901, PLR0912  one case per type of record
         sent: dict[tuple[int, str], list[Sent]] = {}
         members: list[Membership] = []
         switch_events: list[TableUpdate | Mode | Igmp] = []
@@ -127,6 +130,8 @@ class History:
                     impairments.append(record)
                 case Started() | Ended():
                     self._take_frame(record)
+                case ProgramRecord():
+                    self.programs.add(record)
                 case Phase() | Remark():
                     continue
                 case _:

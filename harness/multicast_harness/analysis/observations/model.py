@@ -18,6 +18,8 @@ them.
 Buffering is used because each report costs many system calls.
 """
 
+OUTPUT_LIMIT_EXCEEDED = "exceeded the output limit"
+
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class Started:
@@ -327,6 +329,51 @@ class ClusterMtu(ToolRecord):
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
+class ProgramRecord:
+    """Base class for the records of a user program on one host."""
+
+    at_s: float
+    program: str
+    host: str
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class ProgramStarted(ProgramRecord):
+    """A user program was started. Secrets have been removed from ``command``."""
+
+    command: str
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class ProgramOutput(ProgramRecord):
+    """A line of output from a user program.
+
+    A ``partial`` line has no newline yet. The next record of the same stream repeats and continues its text.
+    ``stderr`` is set only if the program's two output streams are separate.
+    """
+
+    text: str
+    partial: bool = False
+    stderr: bool = False
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class ProgramExited(ProgramRecord):
+    """A user program exited. If it was killed by a signal, ``status`` is the negated signal number.
+
+    ``problem`` is empty if the exit was requested or permitted.
+    """
+
+    status: int
+    problem: str = ""
+
+    @property
+    def exceeded_limit(self) -> bool:
+        """Whether the lab killed the program because it printed too much."""
+        return self.problem.startswith(OUTPUT_LIMIT_EXCEEDED)
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
 class Ended:
     """The last record of a run, which states how the run ended.
 
@@ -354,5 +401,6 @@ Record = (
     | HostDisturbance
     | Remark
     | ToolRecord
+    | ProgramRecord
     | Ended
 )

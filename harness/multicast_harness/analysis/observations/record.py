@@ -32,6 +32,9 @@ from multicast_harness.analysis.observations.model import (
     Membership,
     Mode,
     Phase,
+    ProgramExited,
+    ProgramOutput,
+    ProgramStarted,
     Queried,
     Record,
     Remark,
@@ -71,6 +74,9 @@ KINDS: dict[str, type[Record]] = {
     "cluster-quorum": ClusterQuorum,
     "cluster-link": ClusterLink,
     "cluster-mtu": ClusterMtu,
+    "program-started": ProgramStarted,
+    "program-output": ProgramOutput,
+    "program-exited": ProgramExited,
     "ended": Ended,
 }
 """The record classes, keyed by the short name that identifies each class in ``run.jsonl``."""

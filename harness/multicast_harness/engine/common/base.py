@@ -17,6 +17,7 @@ from multicast_harness.plan.types.model import Plan
 if TYPE_CHECKING:
     import socket
 
+    from multicast_harness.engine.common._programs import Controller, ProgramSettings
     from multicast_harness.plan.live_steps import LiveScenario
 
 Emit = Callable[[Record], None]
@@ -59,6 +60,10 @@ class Options:
 
     The delay is measured on the clock of the lab's kernel.
     """
+    programs: ProgramSettings | None = None
+    """The settings for user programs. If they are missing, the user has not allowed such programs."""
+    controller: Controller | None = None
+    """The connection to a test that controls the lab. If it is set, the plan's traffic is not sent."""
 
 
 class UnsupportedSetting(str):
@@ -93,10 +98,11 @@ def is_cpu_bound(backend: Backend) -> bool:
 class Backend(Protocol):
     """The interface of a backend, which executes plans.
 
-    A backend may have three optional attributes. ``computes`` is True if runs are CPU-bound instead of
+    A backend may have four optional attributes. ``computes`` is True if runs are CPU-bound instead of
     waiting for a clock. ``prepare()`` is a hook that the worker pool calls in the parent process before
     forking each run. ``kernel`` is the release of the kernel that labs run on, if they do not use the host's
-    kernel.
+    kernel. ``connect(plan, options, emit)`` starts a lab that a test controls, if that lab cannot run in a
+    child process.
     """
 
     name: str

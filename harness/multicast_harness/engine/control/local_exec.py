@@ -2,7 +2,7 @@
 
 The child is in the lab's PID namespace, so the child and its descendants end with the lab. The child shares
 the standard streams and the terminal of ``mcast``, which waits for the child, forwards signals and exits with
-the child's status.
+the child's status. If ``mcast`` is killed, the kernel kills the child.
 """
 
 from __future__ import annotations
@@ -114,6 +114,7 @@ def _run_child(namespaces: Mapping[str, int], act: Callable[[], int], mask: Iter
         if "mnt" in namespaces:  # entering it resets the working directory to /
             with suppress(OSError):
                 os.chdir(folder)
+        kernel.set_parent_death_signal(signal.SIGKILL)  # SIGKILL cannot be forwarded
         signal.pthread_sigmask(signal.SIG_SETMASK, mask)
         code = act()
         sys.stdout.flush()

@@ -70,7 +70,9 @@ class NetnsBackend:
             with Lab(plan, options, emit, self._wiring or VethWiring) as lab:
                 lab.build()
                 lab.settle()
-                if options.keep is not None and options.keep.scenario.at_rest:
+                if options.controller is not None:
+                    lab.serve_test(options.controller)
+                elif options.keep is not None and options.keep.scenario.at_rest:
                     lab.rest()
                 else:
                     lab.run_timeline()

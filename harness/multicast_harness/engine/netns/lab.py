@@ -13,7 +13,7 @@ from contextlib import ExitStack
 from functools import partial
 from importlib import import_module
 from types import TracebackType
-from typing import Self
+from typing import TYPE_CHECKING, Self
 
 from multicast_harness.analysis.observations.model import HostDisturbance, Phase
 from multicast_harness.engine.common.base import Emit, Options
@@ -33,6 +33,9 @@ from multicast_harness.engine.netns.workloads.traffic import Traffic
 from multicast_harness.errors import HarnessError
 from multicast_harness.net.sockets.loop import Loop
 from multicast_harness.plan.types.model import Action, Plan
+
+if TYPE_CHECKING:
+    from multicast_harness.engine.common._programs import Controller
 
 _QUIET_S = 0.002
 _ARRIVAL_LIMIT_S = 2.0
@@ -107,6 +110,8 @@ class Lab:
         """
         if self._options.keep is not None:  # this import is too slow to do while the lab is running
             import_module("multicast_harness.engine.netns.persistent.daemon")
+        if self._options.controller is not None:
+            import_module("multicast_harness.engine.netns.persistent._lockstep")
         self._phase("build")
         self._stack.callback(self._devices.close)
         self._devices.build()
@@ -178,6 +183,25 @@ class Lab:
         """
         self._devices.impair(self._plan.impaired)
         self._flush_again()
+
+    def serve_test(self, controller: Controller) -> None:
+        """Keep the network at rest, and execute the requests of a test until the test has finished."""
+        from multicast_harness.engine.netns.persistent._lockstep import Lockstep  # noqa: PLC0415  see build
+
+        assert self._options.programs is not None
+        self._phase("run")
+        self.rest()
+        lockstep = Lockstep(
+            self._plan,
+            self._options.programs,
+            self._devices.namespaces(),
+            lambda plan: Timeline(plan, self._devices, self._traffic, self._emit).carry_out,
+            self._loop,
+            self._clock,
+            self._emit,
+        )
+        self._stack.callback(lockstep.close)
+        lockstep.serve(controller)
 
     def hold(self) -> None:
         """Keep the lab running and serve user commands until a user interrupts the lab."""

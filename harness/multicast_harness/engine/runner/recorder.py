@@ -104,7 +104,7 @@ class RunMonitor:
         """Run the backend to completion. Return the error that aborted the run, if any."""
         self._lab = "" if options.keep is None else options.keep.name
         try:
-            self._keeper.write(_started(self._plan, self._backend))
+            self.start()
             self._backend.run(self._plan, options, self.emit)
             self.end("complete")
         except KeyboardInterrupt:
@@ -114,6 +114,10 @@ class RunMonitor:
                 self.end("broken", str(error))
             return error
         return None
+
+    def start(self) -> None:
+        """Write the first record."""
+        self._keeper.write(_started(self._plan, self._backend))
 
     def emit(self, record: Record) -> None:
         """Handle one record from the backend."""
@@ -144,14 +148,17 @@ class RunMonitor:
             LabLeftRunning(key=self._key, doors=record.detail, outcome=self.outcome(), lab=self._lab)
         )
 
-    def end(self, status: str, detail: str = "") -> None:
-        """Write the final record. Subsequent calls have no effect."""
+    def end(self, status: str, detail: str = "", at_s: float = 0.0) -> None:
+        """Write the final record, at the time of the last record or at ``at_s`` if that is later.
+
+        Subsequent calls have no effect.
+        """
         if self._status:
             return
         self._status = status
         self._real_s = round(time.monotonic() - self._began_s, 6)
         real_s = 0.0 if is_cpu_bound(self._backend) else self._real_s
-        self._keeper.write(Ended(at_s=self._at_s, status=status, detail=detail, real_s=real_s))
+        self._keeper.write(Ended(at_s=max(self._at_s, at_s), status=status, detail=detail, real_s=real_s))
         self._keeper.flush()
 
     def outcome_so_far(self) -> Outcome:

@@ -1,4 +1,4 @@
-"""Write the output of probe tools, line by line, to ``<tool>-<host>.txt`` in the run folder.
+"""Write the output of probe tools and user programs to ``<name>-<host>.txt`` in the run folder.
 
 The files show the output as an engineer would have seen it on that node, and ``mcast read`` can parse them.
 """
@@ -10,7 +10,12 @@ from pathlib import Path
 from types import TracebackType
 from typing import Self, TextIO
 
-from multicast_harness.analysis.observations.model import Record, ToolOutputLine
+from multicast_harness.analysis.observations.model import (
+    ProgramOutput,
+    ProgramStarted,
+    Record,
+    ToolOutputLine,
+)
 from multicast_harness.analysis.observations.record import Recorder
 from multicast_harness.errors import write_error
 from multicast_harness.plan.types.model import Plan
@@ -25,7 +30,9 @@ class Transcripts:
         self._recorder = recorder
         self._folder = folder
         self._names = {tool.number: tool.name for tool in plan.tools}
-        self._files: dict[tuple[int, str], TextIO] = {}
+        self._files: dict[tuple[str, str], TextIO] = {}
+        self._unfinished: dict[tuple[str, str, bool], int] = {}
+        """The length of each partial line that has been written already."""
         self._stack = ExitStack()
 
     def __enter__(self) -> Self:
@@ -44,10 +51,17 @@ class Transcripts:
         self._recorder.write(record)
         self.records.append(record)
         if isinstance(record, ToolOutputLine):
-            try:
-                self._file(record).write(f"{record.text}\n")
-            except OSError as error:
-                raise write_error(self._path(record), error) from error
+            self._append(self._names[record.tool], record.host, f"{record.text}\n")
+        elif isinstance(record, ProgramOutput):
+            stream = record.program, record.host, record.stderr
+            text = record.text[self._unfinished.pop(stream, 0) :]
+            if record.partial:
+                self._unfinished[stream] = len(record.text)
+            self._append(record.program, record.host, text if record.partial else f"{text}\n")
+        elif isinstance(record, ProgramStarted) and self._unfinished.pop(
+            (record.program, record.host, False), 0
+        ):
+            self._append(record.program, record.host, "\n")
 
     def flush(self) -> None:
         """Flush the recorder and all transcripts. Raises HostError if a write fails."""
@@ -58,12 +72,12 @@ class Transcripts:
         except OSError as error:
             raise write_error(self._folder, error) from error
 
-    def _file(self, record: ToolOutputLine) -> TextIO:
-        key = (record.tool, record.host)
-        if key not in self._files:
-            file = self._path(record).open("w", encoding="utf-8", buffering=1)
-            self._files[key] = self._stack.enter_context(file)
-        return self._files[key]
-
-    def _path(self, record: ToolOutputLine) -> Path:
-        return self._folder / f"{self._names[record.tool]}-{record.host}.txt"
+    def _append(self, name: str, host: str, text: str) -> None:
+        path = self._folder / f"{name}-{host}.txt"
+        try:
+            if (name, host) not in self._files:
+                file = path.open("w", encoding="utf-8", buffering=1)
+                self._files[name, host] = self._stack.enter_context(file)
+            self._files[name, host].write(text)
+        except OSError as error:
+            raise write_error(path, error) from error

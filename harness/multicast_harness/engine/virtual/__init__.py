@@ -17,6 +17,7 @@ from multicast_harness.net.sockets._platform import cores
 from multicast_harness.plan.types.model import Plan
 
 if TYPE_CHECKING:
+    from multicast_harness.engine.common._programs import LabConnection
     from multicast_harness.engine.virtual.guest_kernel import GuestKernel
 
 _machines: dict[Path, list[GuestKernel]] = {}
@@ -107,6 +108,12 @@ class VirtualBackend:
             from multicast_harness.engine.virtual.persistent_labs import hold, limit_speed  # noqa: PLC0415  rarely needed
 
             hold(self._found(), limit_speed(plan, keep), keep, emit)
+
+    def connect(self, plan: Plan, options: Options, emit: Emit) -> LabConnection:
+        """Start a lab that a test controls, in a kernel that this process reuses for later tests."""
+        from multicast_harness.engine.virtual._connection import GuestConnection  # noqa: PLC0415
+
+        return GuestConnection(self._found(), plan, options, emit)
 
     def _run(self, plan: Plan, options: Options, emit: Emit) -> None:
         from multicast_harness.engine.virtual.guest_kernel import run  # noqa: PLC0415

@@ -46,7 +46,7 @@ The kernel rounds timers of up to six hours to powers of eight ticks, and some t
 (kernel/time/timer.c).
 """
 _DATE_S = 946_684_800
-"""The date at which every lab starts, 1 January 2000, as a Unix timestamp.
+"""The date at which every lab without user programs starts, 1 January 2000, as a Unix timestamp.
 
 The date is fixed because programs use it to seed their random number generators.
 """
@@ -74,6 +74,8 @@ def serve(machine: Path) -> None:
         job = Job.of(machine, number)
         while not job.is_wanted():
             time.sleep(_POLL_INTERVAL_S)
+        if job.has_programs():  # import once per kernel instead of once per lab
+            import_module("multicast_harness.engine.virtual._guest_programs")
         unshare(CLONE_NEWPID)  # gives repeatable PIDs, and all processes exit with the first
         running = os.fork()
         if running == 0:
@@ -108,16 +110,21 @@ def _run(job: Job) -> HarnessError | None:
     """Run the lab that a job requests. Return the error if the lab failed, or None if it succeeded."""
     try:
         plan, options = job.read()
-        _reset_state(plan.seed)
+        programs = options.programs
+        _reset_state(plan.seed, _DATE_S if programs is None else programs.start_timestamp)
         options = replace(options, report_within_s=VIRTUAL_TIME_BUFFER_S)
         with Recorder(job.records, VIRTUAL_TIME_BUFFER_S) as recorder:
+            if programs is not None:
+                from multicast_harness.engine.virtual._guest_programs import prepare  # noqa: PLC0415  see serve
+
+                options = prepare(job, options, recorder.flush)
             NetnsBackend().run(replace(plan, speed=1.0), options, recorder.write)
     except HarnessError as broken:
         return broken
     return None
 
 
-def _reset_state(seed: int) -> None:
+def _reset_state(seed: int, date_s: int) -> None:
     """Reset the state left by earlier labs, so that the results are reproducible."""
     unshare(CLONE_NEWNS)
     mount("proc", "/proc", "proc")
@@ -126,7 +133,7 @@ def _reset_state(seed: int) -> None:
     os.sched_setscheduler(0, os.SCHED_FIFO, os.sched_param(1))
     beginning = _next_start_time()
     sleep_until(beginning - _TICK_NS // 2 - _BEFORE_A_TICK_NS)
-    time.clock_settime(time.CLOCK_REALTIME, _DATE_S)
+    time.clock_settime(time.CLOCK_REALTIME, date_s)
     sleep_until(beginning)
     if _SEED.exists():  # only our patched kernels have a random seed
         _SEED.write_text(str(seed), encoding="ascii")

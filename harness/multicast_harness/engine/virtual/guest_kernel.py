@@ -16,21 +16,25 @@ import subprocess
 import sys
 import tempfile
 import time
-from collections.abc import Iterator, Sequence
+from collections.abc import Callable, Iterator, Sequence
 from contextlib import contextmanager, suppress
 from dataclasses import replace
 from pathlib import Path
+from typing import TypeVar
 
 import multicast_harness
 from multicast_harness.analysis.observations.record import Reader
 from multicast_harness.engine.common.base import Emit, Options
 from multicast_harness.engine.virtual import memory
+from multicast_harness.engine.virtual._watchdog import Watchdog
 from multicast_harness.engine.virtual.cpu_affinity import pinned_to_one_cpu
 from multicast_harness.engine.virtual.job import Job
 from multicast_harness.errors import HostError, LabError
 from multicast_harness.net.sockets.termination_signals import signals_blocked
 from multicast_harness.plan.types.model import Plan
 
+_Result = TypeVar("_Result")
+_FIRST_POLL_INTERVAL_S = 0.0005
 _POLL_INTERVAL_S = 0.01
 _GUARD = 'read group; read _; kill -KILL "-$group"; rm -rf "$1"'
 """The shell script that kills a guest kernel's process group and removes the kernel's folder.
@@ -119,29 +123,29 @@ class GuestKernel:
         finally:
             os.close(lock)
 
+    def suspend(self) -> None:
+        """Suspend the kernel, which stops its clock and all of its programs."""
+        self._signal(signal.SIGSTOP)
+
+    def resume(self) -> None:
+        """Resume a suspended kernel."""
+        self._signal(signal.SIGCONT)
+
     def run(self, plan: Plan, options: Options, emit: Emit) -> None:
         """Run a lab in this kernel. Re-raises the lab's error, and raises LabError if the kernel fails."""
+        self.submit(plan, options, emit).wait(lambda: None)
+
+    def submit(self, plan: Plan, options: Options, emit: Emit) -> RunningJob:
+        """Ask the kernel to run a lab. The caller must have taken the kernel."""
         try:
             job = Job.next_in(self._folder)
             job.write(plan, replace(options, folder=options.folder.absolute()))
         except OSError as full:
             raise HostError(f"cannot write to {self._folder}: {full.strerror}", _DISK_FULL_HINT) from full
-        reader = Reader(job.records)
-        ended, error = job.ended()
-        while not ended:
-            for record in reader.new():
-                emit(record)
-            if not self.is_alive():
-                raise LabError(f"the User Mode Linux kernel exited unexpectedly:\n{self.console_tail()}")
-            time.sleep(_POLL_INTERVAL_S)
-            ended, error = job.ended()
-        for record in reader.new():
-            emit(record)
-        job.remove()
-        if isinstance(error, HostError) and error.missing.startswith(str(self._folder)):
-            raise HostError(error.missing, _DISK_FULL_HINT)
-        if error is not None:
-            raise error
+        watchdog = None
+        if options.programs is not None:
+            watchdog = Watchdog(job.heartbeat, self._process.pid, options.programs.stall_limit_s)
+        return RunningJob(self, job, emit, watchdog)
 
     def console_tail(self) -> str:
         """Return the last lines of the kernel's console output.
@@ -167,6 +171,56 @@ class GuestKernel:
     def _signal(self, number: signal.Signals) -> None:
         with suppress(ProcessLookupError):
             os.kill(self._process.pid, number)
+
+
+class RunningJob:
+    """The host's view of a lab that a guest kernel is running."""
+
+    def __init__(self, machine: GuestKernel, job: Job, emit: Emit, watchdog: Watchdog | None) -> None:
+        self.folder = job.folder
+        self._machine = machine
+        self._job = job
+        self._emit = emit
+        self._watchdog = watchdog
+        self._reader = Reader(job.records)
+
+    def wait(self, poll: Callable[[], _Result | None]) -> _Result | None:
+        """Run the kernel and emit the lab's records until ``poll`` returns a result, or until the lab ends.
+
+        Return None if the lab has ended. Re-raises the lab's error, and raises LabError if the kernel fails.
+        """
+        if self._watchdog is not None:
+            self._watchdog.reset()
+        interval_s = _FIRST_POLL_INTERVAL_S
+        self._machine.resume()
+        try:
+            while (result := poll()) is None and not self._job.ended()[0]:
+                self._forward_records()
+                if not self._machine.is_alive():
+                    tail = self._machine.console_tail()
+                    raise LabError(f"the User Mode Linux kernel exited unexpectedly:\n{tail}")
+                if self._watchdog is not None:
+                    self._watchdog.check()
+                time.sleep(interval_s)
+                interval_s = min(interval_s * 1.2, _POLL_INTERVAL_S)
+        finally:
+            self._machine.suspend()
+        self._forward_records()
+        if result is None:
+            self._finish()
+        return result
+
+    def _forward_records(self) -> None:
+        for record in self._reader.new():
+            self._emit(record)
+
+    def _finish(self) -> None:
+        _, error = self._job.ended()
+        self._job.remove()
+        if isinstance(error, HostError) and error.missing.startswith(str(self.folder.parent)):
+            raise HostError(error.missing, _DISK_FULL_HINT)
+        if error is not None:
+            raise error
 
 
 def _send_line(process: subprocess.Popen[bytes], line: str) -> None:

@@ -50,6 +50,19 @@ class Job:
         """The file that contains the lab's records, in the same format as ``run.jsonl``."""
         return self.folder / "records.jsonl"
 
+    @property
+    def heartbeat(self) -> Path:
+        """The file that a lab with user programs rewrites in every second of virtual time."""
+        return self.folder / "heartbeat"
+
+    @property
+    def _programs_marker(self) -> Path:
+        return self.folder / "programs"
+
+    def has_programs(self) -> bool:
+        """Return whether the job's lab may run user programs."""
+        return self._programs_marker.exists()
+
     def write(self, plan: Plan, options: Options) -> None:
         """Write the plan and the options to the job's folder.
 
@@ -57,6 +70,8 @@ class Job:
         """
         with (self.folder / "ending.new").open("wb") as room:
             os.posix_fallocate(room.fileno(), 0, _RESULT_BYTES)
+        if options.programs is not None:
+            self._programs_marker.touch()
         _write(self.folder / "wanted", (plan, options))
 
     def is_wanted(self) -> bool:

@@ -25,6 +25,7 @@ from multicast_harness.engine.common.base import Options, PersistentLabSettings
 from multicast_harness.engine.control import addresses
 from multicast_harness.engine.netns import NetnsBackend
 from multicast_harness.engine.virtual import sessions
+from multicast_harness.engine.virtual._devices import mount_devices
 from multicast_harness.engine.virtual.job import internal_error
 from multicast_harness.engine.virtual.multiplexer import Multiplexer
 from multicast_harness.errors import HarnessError
@@ -34,12 +35,13 @@ from multicast_harness.plan.types.model import Plan
 
 LINE = "/dev/ttyS0"
 _MAX_NOTE_BYTES = 1 << 20
-_STREAMS = {"fd": "", "stdin": "/0", "stdout": "/1", "stderr": "/2"}
 
 
 def serve(folder: Path) -> None:
     """Run the persistent lab and serve client connections until the lab exits."""
-    _mount_file_systems()
+    mount("proc", "/proc", "proc")
+    mount("sysfs", "/sys", "sysfs")
+    mount_devices()
     plan, scenario, name, home = pickle.loads((folder / "wanted").read_bytes())  # noqa: S301  written by our parent
     import_module("multicast_harness.engine.netns.lab")  # reads /proc
     os.chdir(home)
@@ -73,21 +75,6 @@ def serve(folder: Path) -> None:
         junction.turn({notes_reader.fileno(): listen}, None)
     while True:  # the host stops this kernel after reading the last note
         junction.turn({}, None)
-
-
-def _mount_file_systems() -> None:
-    """Mount the standard file systems in the guest kernel, including a /dev that is separate from
-    the host's.
-    """
-    mount("proc", "/proc", "proc")
-    mount("sysfs", "/sys", "sysfs")
-    mount("devtmpfs", "/dev", "devtmpfs")
-    for kind, name, options in (("devpts", "pts", "ptmxmode=666"), ("tmpfs", "shm", "mode=1777")):
-        folder = Path("/dev") / name
-        folder.mkdir()
-        mount(kind, str(folder), kind, options=options)
-    for name, number in _STREAMS.items():
-        (Path("/dev") / name).symlink_to(f"/proc/self/fd{number}")
 
 
 def _run_lab(plan: Plan, scenario: LiveScenario, name: str, notes: socket.socket) -> NoReturn:

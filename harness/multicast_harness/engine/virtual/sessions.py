@@ -83,7 +83,7 @@ class _Session:
                 self._drain_background_output()
                 return
         if self._child:
-            os.kill(self._child, signal.SIGHUP)
+            os.kill(self._child, signal.SIGKILL)  # the client was killed, so its program must end too
 
     def _poll_once(self) -> None:
         is_behind = self._frames.has_unsent_data

@@ -131,17 +131,18 @@ class Loop:
             msg = f"timed out after {limit_s:g} s waiting for {what()}"
             raise LabError(msg)
 
-    def wait_until(self, condition: Callable[[], bool], end_s: float) -> bool:
+    def wait_until(self, condition: Callable[[], bool], end_s: float, recheck_s: float = _MAX_POLL_S) -> bool:
         """Run the event loop until ``condition`` returns true or the time reaches ``end_s``.
 
-        Return whether the condition was met.
+        The condition is checked after each event, and at least every ``recheck_s``. Return whether the
+        condition was met.
         """
         while not condition():
             now = self.now()
             if now >= end_s:
                 return False
             next_s = self._timers[0][0] if self._timers else end_s
-            self._run_once(now, min(next_s, end_s, now + _MAX_POLL_S), end_s)
+            self._run_once(now, min(next_s, end_s, now + recheck_s), end_s)
         return True
 
     def _run_once(self, now: float, next_s: float, end_s: float) -> None:

@@ -21,17 +21,17 @@ from multicast_harness.engine.control import addresses
 from multicast_harness.engine.control.messages import Message
 from multicast_harness.engine.netns.linux.namespaces import inside
 from multicast_harness.engine.netns.network.devices import Devices
-from multicast_harness.engine.netns.network.limits import refusals
+from multicast_harness.engine.netns.persistent._live_limits import check_live_plan
+from multicast_harness.engine.netns.persistent._live_timeline import LiveTimeline
 from multicast_harness.engine.netns.persistent.control_connections import Answer, ControlServer
 from multicast_harness.engine.netns.persistent.live_traffic import Deliveries, LiveTraffic
 from multicast_harness.engine.netns.persistent.sandboxes import Sandboxes, hosts_file
 from multicast_harness.engine.netns.recording.clock import Clock
 from multicast_harness.engine.netns.workloads.traffic import Traffic
-from multicast_harness.errors import HarnessError
 from multicast_harness.name_matching import format_names, resolve_name
 from multicast_harness.net.sockets.loop import Loop
 from multicast_harness.plan.live_steps import StepError
-from multicast_harness.plan.types.model import Action, Plan
+from multicast_harness.plan.types.model import Plan
 
 
 class LabDaemon:
@@ -51,14 +51,17 @@ class LabDaemon:
         self._keep = keep
         self._built = self._plan = plan
         self._devices = devices
-        self._traffic = traffic
-        self._loop = loop
         self._clock = clock
-        self._emit = emit
         self._began_s = time.monotonic()
         self._scenario = keep.scenario
-        self._carried_out = 0
-        """The number of timeline actions that the lab has executed so far."""
+        self._timeline = LiveTimeline(
+            lambda plan: Timeline(plan, devices, traffic, emit).carry_out,
+            loop,
+            clock,
+            partial(
+                print, flush=True
+            ),  # into the lab's log; no client is waiting, and the lab remains usable
+        )
         self._streams = LiveTraffic(plan, traffic, deliveries, devices.members_of, loop, clock)
         self._rooms = Sandboxes(hosts_file(plan))
         self._entered: set[str] = set()
@@ -80,8 +83,8 @@ class LabDaemon:
         """Start accepting control connections, and schedule the scenario's remaining timeline actions."""
         now_s = self._clock.now()
         if not self._scenario.at_rest:
-            self._carried_out = sum(action.at_s <= now_s for action in self._plan.actions)
-        self._follow(self._plan, now_s)
+            self._timeline.executed = sum(action.at_s <= now_s for action in self._plan.actions)
+        self._timeline.follow(self._plan, now_s)
         self._visitors.listen(self._keep.address)
 
     def close(self) -> None:
@@ -158,62 +161,18 @@ class LabDaemon:
         now_s = math.ceil(self._clock.now() * 1000) / 1000  # the precision used in the timeline
         scenario = self._scenario.with_steps(request["steps"], now_s, self._plan)
         plan = replace(scenario.plan(), speed=self._built.speed, seed=self._built.seed)
-        self._check(plan)
-        self._scenario = scenario
-        done = self._follow(plan, now_s)
+        check_live_plan(self._built, plan, "start the lab with: mcast up --delays FILE")
+        self._scenario, self._plan = scenario, plan
+        done = self._timeline.follow(plan, now_s)
         own = {step.where.file for step in scenario.steps[-len(request["steps"]) :]}
         return {
             "done": [action.text for action in done],
             "later": [
                 {"text": action.text, "in_s": round(action.at_s - now_s, 3)}
-                for action in plan.actions[self._carried_out :]
+                for action in plan.actions[self._timeline.executed :]
             ],
             "warnings": [warning.message for warning in plan.warnings if warning.file in own],
         }, ()
-
-    def _check(self, plan: Plan) -> None:
-        """Raise StepError if the running lab cannot support the plan that results from a requested change."""
-        if problems := refusals(plan):
-            raise StepError("\n".join(dict.fromkeys(problems)))
-        if missing := set(plan.relayed) - set(self._built.relayed):
-            first, second = min(missing, key=str)
-            raise StepError(
-                f"the link {first.device} - {second.device} supports only packet loss in this lab; to add "
-                "delay, jitter, duplication or a rate limit, start the lab with: mcast up --delays FILE"
-            )
-        before, after = (
-            [(host.name, host.address6, host.emulated.keys()) for host in candidate.hosts]
-            for candidate in (self._built, plan)
-        )
-        if before != after:
-            raise StepError(
-                "this step requires IPv6, but the lab was built without it; add the step to the scenario file"
-            )
-
-    def _follow(self, plan: Plan, now_s: float) -> list[Action]:
-        """Switch the lab to a new plan.
-
-        The actions that are already due are executed and returned. The remaining actions are scheduled.
-        """
-        self._plan = plan
-        timeline = Timeline(plan, self._devices, self._traffic, self._emit)
-        due = [action for action in plan.actions[self._carried_out :] if action.at_s <= now_s]
-        self._carried_out += len(due)
-        for number in range(self._carried_out, len(plan.actions)):
-            when_s = self._clock.real(plan.actions[number].at_s)
-            self._loop.call_at(when_s, partial(self._carry_out, timeline, plan, number))
-        for action in due:
-            timeline.carry_out(action)
-        return due
-
-    def _carry_out(self, timeline: Timeline, plan: Plan, number: int) -> None:
-        """Execute a scheduled action, unless its plan has been replaced in the meantime."""
-        if plan is self._plan and number == self._carried_out:
-            self._carried_out += 1
-            try:
-                timeline.carry_out(plan.actions[number])
-            except (HarnessError, OSError) as error:  # no client is waiting, and the lab remains usable
-                print(error, flush=True)  # noqa: T201  into the lab's log
 
     def _control_streams(self, request: Message) -> Answer:
         """Handle a request to start or stop the named streams, or all streams if the request names none.

@@ -1,36 +1,30 @@
-"""Per-device sandboxes for running user programs in a persistent lab.
+"""Per-device sandboxes for running user programs in a lab.
 
 A sandbox combines one of the lab's network namespaces with its own host name and mounts. /etc/hosts contains
 the scenario's names. /run, /dev/shm and corosync's state directory are empty and private, and /proc and /sys
-reflect the sandbox. All other files are shared with the host.
+reflect the sandbox. If the lab starts the programs itself, /tmp and the state directories below /var are
+private too. All other files are shared with the host.
 
-All sandboxes share one PID namespace, whose init process (called the warden in this module) creates the
-sandboxes. The init process exits when the lab's process exits for any reason, and the kernel then kills every
-program in the namespace.
+All sandboxes share one PID namespace, whose init process creates the sandboxes. The init process exits when
+the lab's process exits for any reason, and the kernel then kills every program in the namespace.
 """
 
 from __future__ import annotations
 
-import fcntl
-import gc
 import os
-import signal
+import pickle
+import select
 import socket
-import struct
-from contextlib import suppress
-from pathlib import Path
-from typing import NoReturn
+from collections.abc import Iterator, Sequence
 
-from multicast_harness.errors import HostError
+from multicast_harness.engine.common._programs import ProgramSettings, ProgramStartError, StartProgram
+from multicast_harness.engine.netns.persistent import _sandbox_init as init
+from multicast_harness.errors import HostError, LabError
 from multicast_harness.net.sockets import system_calls as kernel
 from multicast_harness.plan.types.model import Plan
 
-_OWN_FILES = Path("/run/mcast")
-_PRIVATE = ("/run", "/dev/shm", "/var/lib/corosync")  # noqa: S108  replaced by private mounts
 _RESPONSE_TIMEOUT_S = 10.0
 _MESSAGE_SIZE = 1 << 16
-_MAX_HOSTNAME_LENGTH = 64
-_SIOCSIFFLAGS, _IFF_UP = 0x8914, 1
 SANDBOX_HINT = (
     "use a kernel with CONFIG_PID_NS and CONFIG_UTS_NS; in a container, also grant permission to mount "
     "file systems"
@@ -43,11 +37,14 @@ class Sandboxes:
     Each device's sandbox is created when it is first entered.
     """
 
-    def __init__(self, hosts: str) -> None:
-        """Initialise the sandbox manager. ``hosts`` is the content of /etc/hosts in every sandbox."""
+    def __init__(self, hosts: str, settings: ProgramSettings | None = None) -> None:
+        """Initialise the sandbox manager. ``hosts`` is the content of /etc/hosts in every sandbox.
+
+        ``settings`` is required for ``start``.
+        """
         self._hosts = hosts
-        self._warden: socket.socket | None = None
-        self._processes = -1
+        self._settings = settings
+        self._init: _InitProcess | None = None
         self._made: dict[str, dict[str, int]] = {}
 
     def enter(self, device: str, network: int) -> dict[str, int]:
@@ -56,23 +53,66 @@ class Sandboxes:
         The caller must not close the descriptors. Raises HostError if the kernel cannot provide the
         namespaces.
         """
-        if self._warden is None:
-            self._warden, self._processes = _start_warden(self._hosts)
         if device not in self._made:
-            socket.send_fds(self._warden, [device.encode()], [network])
-            self._made[device] = dict(zip(("mnt", "uts"), _receive(self._warden, 2), strict=True))
-        return {"pid": self._processes, "net": network, **self._made[device]}
+            result, made = self._process.ask(init.CreateSandbox(device), [network])
+            if isinstance(result, str):
+                raise _unavailable(result)
+            self._made[device] = dict(zip(("mnt", "uts"), made, strict=True))
+        return {"pid": self._process.namespace, "net": network, **self._made[device]}
+
+    def start(self, request: StartProgram, network: int, streams: Sequence[int]) -> int:
+        """Start a program with the given standard streams, and return the ID of its process group.
+
+        Raises ProgramStartError if the program cannot be started.
+        """
+        self.enter(request.host, network)
+        result, _ = self._process.ask(request, streams)
+        if isinstance(result, str):
+            raise ProgramStartError(f"cannot start {request.program} on {request.host}: {result}")
+        return result
+
+    def signal(self, group: int, number: int) -> None:
+        """Send a signal to a process group that ``start`` created."""
+        result, _ = self._process.ask(init.SignalGroup(group, number))
+        if isinstance(result, str):
+            raise LabError(f"cannot send signal {number}: {result}")
+
+    def kill_all(self, device: str) -> None:
+        """Kill every process on a device."""
+        if device in self._made:
+            self._process.ask(init.KillAll(device))
+
+    def exits_fileno(self) -> int:
+        """Return a descriptor that is readable when ``exits`` has something to report."""
+        return self._process.exits.fileno()
+
+    def exits(self) -> Iterator[tuple[int, int]]:
+        """Yield the ID and the status of each process that has exited. A signal gives a negative status."""
+        while True:
+            try:
+                report = self._process.exits.recv(init.EXIT.size)
+            except BlockingIOError:
+                return
+            if not report:
+                raise LabError("the process that supervises the programs exited unexpectedly")
+            process, status = init.EXIT.unpack(report)
+            yield process, status
 
     def close(self) -> None:
         """Terminate all programs in the sandboxes and release the namespaces."""
-        if self._warden is not None:
-            self._warden.close()
-            os.close(self._processes)
-            self._warden = None
+        if self._init is not None:
+            self._init.close(wait=self._settings is not None)
+            self._init = None
         for made in self._made.values():
             for descriptor in made.values():
                 os.close(descriptor)
         self._made.clear()
+
+    @property
+    def _process(self) -> _InitProcess:
+        if self._init is None:
+            self._init = _InitProcess(self._hosts, self._settings)
+        return self._init
 
 
 def hosts_file(plan: Plan) -> str:
@@ -84,121 +124,63 @@ def hosts_file(plan: Plan) -> str:
     return "".join(f"{line}\n" for line in lines)
 
 
-def _start_warden(hosts: str) -> tuple[socket.socket, int]:
-    """Start the init process that creates the sandboxes.
+class _InitProcess:
+    """The lab's connection to the init process of the sandboxes."""
 
-    Return its control socket and a descriptor of its PID namespace.
-    """
-    here, there = socket.socketpair(socket.AF_UNIX, socket.SOCK_SEQPACKET)
-    # Unsharing a PID namespace affects all future children, so do it in a short-lived child process.
-    between = os.fork()
-    if not between:
+    def __init__(self, hosts: str, settings: ProgramSettings | None) -> None:
+        self._control, control = socket.socketpair(socket.AF_UNIX, socket.SOCK_SEQPACKET)
+        self.exits, exits = socket.socketpair(socket.AF_UNIX, socket.SOCK_SEQPACKET)
+        # Unsharing a PID namespace affects all future children, so do it in a short-lived child process.
+        between = os.fork()
+        if not between:
+            try:
+                kernel.unshare(kernel.CLONE_NEWPID)
+                if not os.fork():
+                    init.run(control, exits, hosts, settings)
+            except OSError as error:
+                control.send(pickle.dumps(init.describe(error)))
+            finally:
+                os._exit(0)
+        control.close()
+        exits.close()
+        os.waitpid(between, 0)
+        self._control.settimeout(_RESPONSE_TIMEOUT_S)
+        self.exits.setblocking(False)
+        result, descriptors = self._receive()
+        if isinstance(result, str):
+            self._control.close()
+            self.exits.close()
+            raise _unavailable(result)
+        self.namespace, self._pidfd = descriptors
+
+    def ask(self, request: init.InitRequest, descriptors: Sequence[int] = ()) -> tuple[int | str, list[int]]:
+        """Send a request. Return the result or an error message, and the descriptors of the response."""
+        with os.fdopen(kernel.memfd_create("request"), "wb") as file:
+            file.write(pickle.dumps(request))
+            file.flush()
+            socket.send_fds(self._control, [b"?"], [file.fileno(), *descriptors])
+        return self._receive()
+
+    def _receive(self) -> tuple[int | str, list[int]]:
         try:
-            kernel.unshare(kernel.CLONE_NEWPID)
-            if not os.fork():
-                _run_warden(there, hosts)
-        except OSError as error:
-            there.send(_failure(error))
-        finally:
-            os._exit(0)
-    there.close()
-    os.waitpid(between, 0)
-    here.settimeout(_RESPONSE_TIMEOUT_S)
-    try:
-        (processes,) = _receive(here, 1)
-    except HostError:
-        here.close()
-        raise
-    return here, processes
+            response, descriptors, _, _ = socket.recv_fds(self._control, _MESSAGE_SIZE, 2)
+        except TimeoutError:
+            return "the sandbox process did not respond", []
+        if not response:
+            return "the sandbox process exited", []
+        return pickle.loads(response), descriptors  # noqa: S301  from our own child
+
+    def close(self, *, wait: bool) -> None:
+        """Make the process exit. If ``wait`` is true, wait until the kernel has killed all programs."""
+        self._control.close()
+        self.exits.close()
+        if wait:
+            poll = select.poll()
+            poll.register(self._pidfd, select.POLLIN)
+            poll.poll(_RESPONSE_TIMEOUT_S * 1000)
+        os.close(self._pidfd)
+        os.close(self.namespace)
 
 
-def _receive(warden: socket.socket, count: int) -> list[int]:
-    """Return the file descriptors that the sandboxes' init process sends in its response.
-
-    Raises HostError if the process reports a failure.
-    """
-    try:
-        response, descriptors, _, _ = socket.recv_fds(warden, _MESSAGE_SIZE, count)
-    except TimeoutError:
-        response, descriptors = b"the sandbox process did not respond", []
-    if len(descriptors) != count:
-        why = response.decode(errors="replace") or "the sandbox process exited"
-        raise HostError(f"cannot run programs on the devices of this lab: {why}", SANDBOX_HINT)
-    return descriptors
-
-
-def _failure(error: OSError) -> bytes:
-    prefix = f"{error.filename}: " if error.filename else ""
-    return f"{prefix}{error.strerror}".encode()
-
-
-# --- the warden ---------------------------------------------------------------------------------------------
-
-
-def _run_warden(control: socket.socket, hosts: str) -> NoReturn:
-    """Run the sandboxes' init process, which creates sandboxes on request until the lab's process exits.
-
-    The process closes the file descriptors that it inherited from the lab.
-    """
-    try:
-        gc.disable()  # finalisers of inherited objects must not close reused descriptors
-        for number in (signal.SIGINT, signal.SIGTERM, signal.SIGHUP):
-            signal.signal(number, signal.SIG_IGN)
-        signal.signal(signal.SIGCHLD, signal.SIG_IGN)  # let the kernel reap orphaned processes
-        with suppress(OSError):
-            os.sched_setscheduler(0, os.SCHED_OTHER, os.sched_param(0))
-            os.setpriority(os.PRIO_PROCESS, 0, 0)
-        _close_all_but(control.fileno())
-        processes = os.open("/proc/self/ns/pid", os.O_RDONLY)
-        socket.send_fds(control, [b"ready"], [processes])
-        os.close(processes)
-        while True:
-            name, descriptors, _, _ = socket.recv_fds(control, _MESSAGE_SIZE, 1)
-            if not name:
-                break
-            if not os.fork():
-                _run_builder(control, name.decode(), hosts, descriptors[0])
-            os.close(descriptors[0])
-    finally:
-        os._exit(0)
-
-
-def _close_all_but(kept: int) -> None:
-    """Close inherited descriptors, which would otherwise keep namespaces and socket names alive."""
-    os.closerange(3, kept)
-    os.closerange(kept + 1, os.sysconf("SC_OPEN_MAX"))
-
-
-def _run_builder(control: socket.socket, name: str, hosts: str, network: int) -> NoReturn:
-    """Create one sandbox and send its namespace descriptors over the control socket.
-
-    The descriptors keep the namespaces alive even when no process is running in the sandbox.
-    """
-    try:
-        kernel.setns(network, kernel.CLONE_NEWNET)
-        kernel.unshare(kernel.CLONE_NEWNS | kernel.CLONE_NEWUTS)
-        _set_up_sandbox(name, hosts)
-        namespaces = [os.open(f"/proc/self/ns/{kind}", os.O_RDONLY) for kind in ("mnt", "uts")]
-        socket.send_fds(control, [b"made"], namespaces)
-    except OSError as error:
-        control.send(_failure(error))
-    finally:
-        os._exit(0)
-
-
-def _set_up_sandbox(name: str, hosts: str) -> None:
-    """Set up the host name, mounts and loopback interface in this process's namespaces."""
-    socket.sethostname(name[:_MAX_HOSTNAME_LENGTH])
-    kernel.mount(None, "/", None, kernel.MS_REC | kernel.MS_SLAVE)  # do not propagate mounts to the host
-    for folder in _PRIVATE:
-        if Path(folder).is_dir():
-            kernel.mount("tmpfs", folder, "tmpfs", options="mode=755")
-    Path("/dev/shm").chmod(0o1777)  # noqa: S108
-    for kind, folder in (("proc", "/proc"), ("sysfs", "/sys")):
-        with suppress(OSError):  # not allowed in a container that masks parts of them
-            kernel.mount(kind, folder, kind)
-    _OWN_FILES.mkdir()
-    (_OWN_FILES / "hosts").write_text(hosts, encoding="utf-8")
-    kernel.mount(str(_OWN_FILES / "hosts"), "/etc/hosts", None, kernel.MS_BIND)
-    with socket.socket(socket.AF_INET, socket.SOCK_DGRAM) as sock:
-        fcntl.ioctl(sock, _SIOCSIFFLAGS, struct.pack("16sH14x", b"lo", _IFF_UP))
+def _unavailable(reason: str) -> HostError:
+    return HostError(f"cannot run programs on the devices of this lab: {reason}", SANDBOX_HINT)

@@ -1,0 +1,15 @@
+scenario: Three nodes on a snooping switch
+source: The guide to testing your own programs
+network:
+  switches:
+    sw1: {profile: juniper-ex, querier: on}
+  nodes:
+    n: {count: 3, on: sw1}
+variants:
+  querier-on:
+    about: The switch is the only querier.
+  backup-querier:
+    about: A router takes over as the querier when the switch stops sending queries.
+    network:
+      routers:
+        r1: {on: sw1, querier: on}

@@ -1,0 +1,111 @@
+"""Serve the requests of a test that controls a lab step by step."""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Callable, Mapping
+from typing import assert_never
+
+from multicast_harness.analysis.observations.model import ProgramExited, ProgramOutput, Record
+from multicast_harness.engine.common._programs import (
+    Advance,
+    Controller,
+    Finish,
+    Flush,
+    FollowPlan,
+    ProgramSettings,
+    ProgramStartError,
+    Reply,
+    SignalProgram,
+    StartProgram,
+)
+from multicast_harness.engine.common.base import Emit
+from multicast_harness.engine.netns.persistent._live_timeline import LiveTimeline, MakeExecutor
+from multicast_harness.engine.netns.persistent._supervisor import Supervisor
+from multicast_harness.engine.netns.recording.clock import Clock
+from multicast_harness.errors import HarnessError
+from multicast_harness.net.sockets.loop import Loop
+from multicast_harness.plan.types.model import Action, Plan
+
+
+class Lockstep:
+    """Executes a test's requests on a settled lab. ``close`` kills the test's programs."""
+
+    def __init__(
+        self,
+        plan: Plan,
+        settings: ProgramSettings,
+        networks: Mapping[str, int],
+        executor: MakeExecutor,
+        loop: Loop,
+        clock: Clock,
+        emit: Emit,
+    ) -> None:
+        self._plan = plan
+        self._executor = executor
+        self._loop = loop
+        self._clock = clock
+        self._emit = emit
+        self._awaited = Advance(duration_s=0)
+        self._has_happened = False
+        """Whether something has happened since the last reply that the test must see before time passes."""
+        self._programs = Supervisor(plan, settings, networks, loop, clock, self._observe)
+        self._timeline = LiveTimeline(self._executor_for, loop, clock, _raise)
+
+    def serve(self, controller: Controller) -> None:
+        """Serve requests until the test has finished."""
+        self._timeline.follow(self._plan, 0.0)
+        error: HarnessError | None = None
+        while True:
+            self._has_happened = False
+            request = controller.exchange(Reply(at_s=self._clock.now(), error=error), self._loop)
+            if isinstance(request, Finish):
+                return
+            try:
+                error = None
+                self._handle(request)
+            except ProgramStartError as rejected:
+                error = rejected
+
+    def close(self) -> None:
+        """Record the remaining output and kill all programs."""
+        self._programs.close()
+
+    def _handle(self, request: StartProgram | SignalProgram | FollowPlan | Advance | Flush) -> None:
+        match request:
+            case StartProgram():
+                self._programs.start(request)
+            case SignalProgram():
+                self._programs.signal(request.program, request.host, request.number)
+            case FollowPlan():
+                self._timeline.follow(request.plan, request.at_s)
+            case Advance():
+                self._awaited = request
+                end_s = self._loop.now() + request.duration_s
+                self._loop.wait_until(lambda: self._has_happened, end_s, recheck_s=request.duration_s)
+            case Flush():
+                self._programs.flush()
+            case _:
+                assert_never(request)
+
+    def _executor_for(self, plan: Plan) -> Callable[[Action], None]:
+        execute = self._executor(plan)
+
+        def execute_with_programs(action: Action) -> None:
+            execute(action)
+            self._programs.follow(action)
+
+        return execute_with_programs
+
+    def _observe(self, record: Record) -> None:
+        self._emit(record)
+        awaited = self._awaited
+        if isinstance(record, ProgramExited):
+            self._has_happened = True
+        elif isinstance(record, ProgramOutput) and awaited.pattern is not None:
+            is_awaited = (record.program, record.host) == (awaited.program, awaited.host)
+            self._has_happened |= is_awaited and re.search(awaited.pattern, record.text) is not None
+
+
+def _raise(error: Exception) -> None:
+    raise error

@@ -1,0 +1,40 @@
+"""Split a program's output stream into lines."""
+
+from __future__ import annotations
+
+import codecs
+from collections.abc import Iterator
+
+MAX_LINE_LENGTH = 1 << 16
+"""The number of characters after which a line without a newline is split."""
+
+
+class LineSplitter:
+    """Decodes one output stream as UTF-8 and splits it at newlines. Invalid bytes are replaced."""
+
+    def __init__(self) -> None:
+        self._decoder = codecs.getincrementaldecoder("utf-8")("replace")
+        self._pending = ""
+        self._reported = ""
+
+    @property
+    def has_unreported_text(self) -> bool:
+        """Whether there is an unfinished line that ``unfinished`` has not returned yet."""
+        return self._pending != self._reported
+
+    def feed(self, data: bytes) -> Iterator[str]:
+        """Yield the lines that the data completes, without their line endings."""
+        *lines, self._pending = (self._pending + self._decoder.decode(data)).split("\n")
+        if len(self._pending) > MAX_LINE_LENGTH:
+            lines.append(self._pending)
+            self._pending = ""
+        if lines:
+            self._reported = ""
+        return (line.removesuffix("\r") for line in lines)
+
+    def unfinished(self) -> str:
+        """Return the whole unfinished line if it has grown since the last call, or else an empty string."""
+        if not self.has_unreported_text:
+            return ""
+        self._reported = self._pending
+        return self._pending

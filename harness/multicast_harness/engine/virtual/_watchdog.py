@@ -1,0 +1,95 @@
+"""Detect that virtual time has stopped advancing, and identify the program that is responsible.
+
+Virtual time advances only while all guest processes sleep, and the guest kernel cannot preempt a process that
+makes no system calls. The host must therefore detect a stall. Every guest process is also a host process,
+so the host finds the busiest one and reads the name of its program from the environment on its stack.
+"""
+
+from __future__ import annotations
+
+import os
+import re
+import time
+from contextlib import suppress
+from pathlib import Path
+
+from multicast_harness.engine.common._programs import PROGRAM_VARIABLE, STALL_VARIABLE, TimeStalledError
+
+_SAMPLE_S = 0.5
+_STACK_BYTES = 1 << 21
+"""The size of the region at the top of a guest process's address space that contains its environment."""
+_IDENTITY = re.compile(rb"%b=([^\0]{1,200})\0" % PROGRAM_VARIABLE.encode())
+
+
+class Watchdog:
+    """Watches the file that a lab rewrites in every second of virtual time.
+
+    ``group`` is the process group of the guest kernel.
+    """
+
+    def __init__(self, heartbeat: Path, group: int, limit_s: float) -> None:
+        self._heartbeat = heartbeat
+        self._group = group
+        self._limit_s = limit_s
+        self._last_beat = b""
+        self._last_check_s = time.monotonic()
+        self._stalled_s = 0.0
+
+    def reset(self) -> None:
+        """Start the time limit again, after the kernel has been suspended."""
+        self._last_check_s, self._stalled_s = time.monotonic(), 0.0
+
+    def check(self) -> None:
+        """Raise TimeStalledError if the lab has had no heartbeat for too long. Call this frequently."""
+        try:
+            beat = self._heartbeat.read_bytes()
+        except FileNotFoundError:
+            beat = b""
+        now_s = time.monotonic()
+        # A long gap between two checks means that this process was suspended.
+        self._stalled_s += min(now_s - self._last_check_s, 1.0)
+        self._last_check_s = now_s
+        if beat != self._last_beat or not beat:  # there is no heartbeat while the lab is being built
+            self._last_beat, self._stalled_s = beat, 0.0
+        if self._stalled_s > self._limit_s:
+            raise TimeStalledError(
+                f"{_busiest_program(self._group) or 'a program'} stalled virtual time: it computed for "
+                f"{self._limit_s:g} s of real time without sleeping; make it sleep, use the "
+                f"netns backend, or raise the limit with {STALL_VARIABLE}=SECONDS"
+            )
+
+
+def _busiest_program(group: int) -> str:
+    """Return the identity of the user program that uses the most CPU time, or an empty string."""
+    before = _cpu_ticks(group)
+    time.sleep(_SAMPLE_S)
+    used = {process: ticks - before.get(process, 0) for process, ticks in _cpu_ticks(group).items()}
+    busy = sorted((process for process in used if used[process] > 0), key=used.__getitem__, reverse=True)
+    return next(filter(None, (_identity(process) for process in busy if process != group)), "")
+
+
+def _cpu_ticks(group: int) -> dict[int, int]:
+    """Return the CPU time of each process in a process group (proc_pid_stat(5))."""
+    found = {}
+    for process in filter(str.isdigit, os.listdir("/proc")):  # noqa: PTH208  only names needed
+        with suppress(OSError):  # the process has exited
+            values = Path(f"/proc/{process}/stat").read_bytes().rpartition(b")")[2].split()
+            if int(values[2]) == group:
+                found[int(process)] = int(values[11]) + int(values[12])
+    return found
+
+
+def _identity(process: int) -> str:
+    with suppress(OSError), Path(f"/proc/{process}/mem").open("rb", buffering=0) as memory:
+        lines = Path(f"/proc/{process}/maps").read_text(encoding="utf-8", errors="replace").splitlines()
+        ranges = [
+            [int(address, 16) for address in line.split()[0].split("-")] for line in lines if " rw" in line
+        ]
+        stack = b""
+        for start, end in ranges:
+            if start >= ranges[-1][1] - _STACK_BYTES:
+                with suppress(OSError):
+                    stack += os.pread(memory.fileno(), end - start, start)
+        if found := _IDENTITY.findall(stack):
+            return str(found[-1].decode(errors="replace"))
+    return ""

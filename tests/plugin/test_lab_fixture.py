@@ -1,0 +1,74 @@
+"""The ``mcast_lab`` fixture in a user's project."""
+
+import re
+import shlex
+
+import pytest
+from multicast_harness.engine.netns import NetnsBackend
+from multicast_harness.errors import HostError
+
+pytest_plugins = ["pytester"]
+
+NETWORK = """\
+scenario: Two nodes
+source: a test
+network:
+  switches: {sw1: {profile: juniper-ex, querier: on}}
+  nodes: {n: {count: 2, on: sw1}}
+"""
+TESTS = """
+import time
+import pytest
+
+@pytest.mark.mcast_lab("two.scenario.yaml", seeds=[3, 4])
+def test_seeds(mcast_lab, request):
+    assert request.node.name == f"test_seeds[seed{mcast_lab.seed}]"
+
+@pytest.mark.mcast_lab("two.scenario.yaml")
+def test_exit(mcast_lab):
+    app = mcast_lab.nodes["n2"].start("sh", "-c", "printf PANIC; exit 3")
+    while app.returncode is None:
+        time.sleep(0.01)
+
+@pytest.mark.mcast_lab("two.scenario.yaml::other")
+def test_unknown_variant(mcast_lab): ...
+
+def test_no_marker(mcast_lab): ...
+"""
+
+
+@pytest.fixture
+def project(pytester):
+    folder = pytester.mkdir("sub")
+    (folder / "two.scenario.yaml").write_text(NETWORK)
+    (folder / "test_own.py").write_text(TESTS)
+    return pytester
+
+
+@pytest.mark.lab
+def test_results_and_the_report_of_a_failure(project):
+    try:
+        NetnsBackend().check_host()
+    except HostError as error:
+        pytest.skip(str(error))
+    result = project.runpytest("--harness-backend=netns")
+    result.assert_outcomes(passed=2, failed=1, errors=2)
+    output = result.stdout.str()
+    for text in (
+        "sh on n2 exited unexpectedly",
+        "s  PANIC",
+        "querier: ",
+        "there is no variant 'other'",
+        "fixture needs a scenario",
+    ):
+        assert text in output
+    assert len(list(project.path.glob(".harness/.tests/*/run.jsonl"))) == 3
+    command, *arguments = shlex.split(re.search("replay: (.*)", output)[1])
+    assert command == "pytest"
+    project.runpytest(*arguments).assert_outcomes(failed=1)
+
+
+def test_the_model_backend_skips_the_tests(project):
+    result = project.runpytest("--harness-backend=model", "-k", "seeds", "-rs")
+    result.assert_outcomes(skipped=2)
+    assert "the model backend cannot run programs; fix: " in result.stdout.str()

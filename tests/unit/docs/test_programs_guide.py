@@ -1,0 +1,16 @@
+"""The guide to testing programs prints the files of the example that CI runs."""
+
+import re
+from pathlib import Path
+
+ROOT = Path(__file__).parents[3]
+
+
+def test_the_first_test_is_the_example():
+    guide = (ROOT / "docs/guides/testing-programs.md").read_text(encoding="utf-8")
+    scenario, program, test, *_ = re.findall(r"^```\w+\n(.*?)^```$", guide, re.DOTALL | re.MULTILINE)
+    files = (ROOT / "examples/python-cluster").iterdir()
+    example = {file.name: file.read_text(encoding="utf-8") for file in files if file.is_file()}
+    assert scenario == example["three.scenario.yaml"]
+    assert program == example["cluster"]
+    assert test in example["test_python_cluster.py"]
