@@ -14,7 +14,7 @@ from multicast_harness.analysis.explanation.subject import TracedDatagram
 from multicast_harness.net.protocols.dialect import Dialect
 from multicast_harness.net.protocols.firewall.frames import EPHEMERAL_PORT, udp_packet
 from multicast_harness.net.protocols.firewall.host import HostFirewall
-from multicast_harness.net.protocols.firewall.packet import ICMPV6, IGMP, Direction, OwnAddress, Packet
+from multicast_harness.net.protocols.firewall.packet import ICMPV6, IGMP, Direction, OwnAddress, Packet, State
 from multicast_harness.net.protocols.firewall.rules import UnsupportedRuleError
 from multicast_harness.plan.types.model import Cast, PlanHost
 
@@ -26,9 +26,10 @@ _TO_HOSTS = {"igmp": "224.0.0.1", "mld": "ff02::1"}
 _TO_ROUTERS = {"igmp": "224.0.0.22", "mld": "ff02::16"}
 
 
-def drops_datagram(case: TracedDatagram, name: str, direction: Direction) -> str | None:
+def drops_datagram(case: TracedDatagram, name: str, direction: Direction, state: State | None = None) -> str | None:
     """Return the firewall rule that drops the datagram at a host.
 
+    ``state`` is the connection tracking state, which is NEW by default.
     Return an empty string if the datagram passes, or None if the rules cannot be evaluated.
     """
     stream, receiver = case.stream, case.scene.hosts[case.receiver]
@@ -41,6 +42,7 @@ def drops_datagram(case: TracedDatagram, name: str, direction: Direction) -> str
         stream.ttl,
         (case.packet,),
         source_port=stream.source_port or EPHEMERAL_PORT,
+        state=state,
     )
     return _dropping_rule(case, name, direction, packet)
 

@@ -96,7 +96,7 @@ def receiver_hop(case: TracedDatagram, *, unwanted: str, reached: bool, delivere
     intervals = case.scene.history.members.intervals(case.stream.number, case.receiver)
     since_s = max((start for start, end in intervals if start <= case.at_s < end), default=0.0)
     member = f"has been a member of {case.group} {case.since(since_s)}"
-    why = "is listening" if case.stream.cast is Cast.UNICAST else member
+    why = "is listening" if case.stream.cast is Cast.UNICAST or case.is_broadcast else member
     return Hop(kind=hop.kind, device=hop.device, port=hop.port, passes=True, why=why)
 
 

@@ -79,6 +79,7 @@ class Frames:
     """
 
     multicast: bool = True
+    broadcast: bool = False
     protocol: str = ""
     """The protocol of a membership message, "igmp" or "mld". The field is empty for all other frames."""
     size: int = 0
@@ -98,7 +99,7 @@ class Frames:
         if impairment.kind in {FrameKind.IGMP, FrameKind.MLD}:
             return self.protocol == str(impairment.kind.value)
         to = FrameKind.MULTICAST if self.multicast else FrameKind.UNICAST
-        return impairment.kind in kinds_of(to, self.hops)
+        return impairment.kind in kinds_of(None if self.broadcast else to, self.hops)
 
 
 def format_end(end: End) -> str:

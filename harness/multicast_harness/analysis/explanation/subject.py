@@ -71,6 +71,11 @@ class TracedDatagram:
         return str(self.stream.group)
 
     @property
+    def is_broadcast(self) -> bool:
+        """Return whether the stream's group is a broadcast address, which needs no membership."""
+        return self.stream.cast is Cast.MULTICAST and not self.stream.group.is_multicast
+
+    @property
     def protocol(self) -> str:
         """Return the group's membership protocol, "igmp" or "mld"."""
         return protocol_of(self.group)
@@ -91,6 +96,7 @@ class TracedDatagram:
         """Return the datagram's frame properties, for matching against link impairments."""
         return Frames(
             multicast=self.stream.cast is Cast.MULTICAST,
+            broadcast=self.is_broadcast,
             size=self.packet,
             hops=self.stream.hops,
             headers=headers_of(self.stream, self.scene.hosts[self.sender], self.scene.hosts[self.receiver]),

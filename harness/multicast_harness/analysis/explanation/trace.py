@@ -12,6 +12,7 @@ from dataclasses import replace
 
 from multicast_harness.analysis.explanation._configured_names import with_configured_names, with_port_names
 from multicast_harness.analysis.explanation._filters import filter_hop
+from multicast_harness.analysis.explanation._knet import KnetTracer
 from multicast_harness.analysis.explanation._port_faults import port_vlans, separating_faults
 from multicast_harness.analysis.explanation._reasons import root_causes, sentences, with_chassis_names
 from multicast_harness.analysis.explanation.bonds import describe_active_interface
@@ -25,11 +26,16 @@ from multicast_harness.analysis.explanation.subject import BridgeAssumption, Tra
 from multicast_harness.analysis.explanation.switches import switch_hop
 from multicast_harness.analysis.explanation.vxlans import vxlan_hop, vxlan_of
 from multicast_harness.analysis.observations.history import History
+from multicast_harness.analysis.observations.model import ClusterLink
+from multicast_harness.analysis.observations.phrases import format_time
 from multicast_harness.analysis.observations.schedule import first_due
 from multicast_harness.net.wire.membership import Address
 from multicast_harness.plan.resolve.device_names import chassis_of
 from multicast_harness.plan.topology.bonds import HOST_PORT
 from multicast_harness.plan.types.model import Cast, End, Plan, PlanStream
+from multicast_harness.plan.workloads.corosync import PlanCorosync
+from multicast_harness.plan.workloads.probe_replies import unicast_stream_number
+from multicast_harness.scenario.cluster_config.model import Transport
 
 _TAG = 4
 """The number of bytes by which a received frame may exceed the interface's MTU.
@@ -50,6 +56,8 @@ def explain(history: History, stream: PlanStream, sender: str, receiver: str, at
         scene=scene, stream=stream, sender=sender, receiver=receiver, at_s=due_s, tracer=hops_between
     )
     delivered = _delivered(case, number)
+    if number >= 0 and (cluster := _knet_cluster(case)) is not None:
+        return _explain_knet(case, cluster, delivered)
     hops = _hops(case, number, delivered)
     member = stream.cast is Cast.UNICAST or not explain_not_wanted(case)
     if delivered is not None and delivered is not _reaches(hops, receiver_too=member):
@@ -67,6 +75,56 @@ def explain(history: History, stream: PlanStream, sender: str, receiver: str, at
         hops=tuple(with_configured_names(scene, hop) for hop in hops),
         delivered=delivered,
         summary=with_chassis_names(scene, with_port_names(scene, _summary(case, hops, delivered))),
+    )
+
+
+def explain_link_failure(history: History, cluster: PlanCorosync, from_s: float, until_s: float) -> str:
+    """State which kronosnet link went down first in a period, and why. Return "" if no link went down."""
+    changes = (record for record in history.clusters.knet.records if isinstance(record, ClusterLink))
+    failures = (change for change in changes if change.tool == cluster.number and not change.up)
+    first = next((change for change in failures if from_s <= change.at_s <= until_s), None)
+    if first is None:
+        return ""
+    scene = NetworkState(history)
+    case = TracedDatagram(
+        scene=scene,
+        stream=replace(cluster.answers()[0], cast=Cast.UNICAST),
+        sender=first.host,
+        receiver=first.peer,
+        at_s=first.at_s,
+        tracer=hops_between,
+    )
+    link = next(link for link in cluster.on(first.host).knet.links if link.number == first.link)
+    cause = KnetTracer(case, cluster).trace_link_failure(link, first.host, first.peer).cause
+    effect = f"{first.host} marked kronosnet link {first.link} to {first.peer} as down at {format_time(first.at_s)}"
+    return with_chassis_names(scene, with_port_names(scene, sentences(scene, cause, effect)))
+
+
+def _knet_cluster(case: TracedDatagram) -> PlanCorosync | None:
+    """Return the cluster whose message is traced, if the sender uses kronosnet."""
+    for tool in case.scene.plan.tools:
+        if isinstance(tool, PlanCorosync) and case.stream.number in (tool.number, unicast_stream_number(tool.number)):
+            is_pair = case.sender != case.receiver and {case.sender, case.receiver} <= set(tool.hosts)
+            return tool if is_pair and tool.on(case.sender).transport is Transport.KNET else None
+    return None
+
+
+def _explain_knet(case: TracedDatagram, cluster: PlanCorosync, delivered: bool | None) -> Explanation:
+    scene = case.scene
+    case = replace(case, stream=replace(case.stream, cast=Cast.UNICAST))
+    trace = KnetTracer(case, cluster).trace_message()
+    summary = trace.cause or _summary(case, trace.hops, delivered)
+    if delivered and trace.cause:
+        summary = f"{trace.cause} Totem delivered the message nevertheless, possibly by retransmitting it."
+    return Explanation(
+        stream=case.stream.name,
+        group=str(_unicast(case)),
+        sender=case.sender,
+        receiver=case.receiver,
+        at_s=case.at_s,
+        hops=tuple(with_configured_names(scene, hop) for hop in trace.hops),
+        delivered=delivered,
+        summary=with_chassis_names(scene, with_port_names(scene, summary)),
     )
 
 
@@ -166,6 +224,9 @@ def _switch(case: TracedDatagram, came_in: End, port: str) -> Hop:
         return vxlan_hop(case, vxlan, came_in.port, port)
     if (filtered := filter_hop(case, came_in, port)) is not None:
         return filtered
+    if case.is_broadcast:
+        why = f"{switch} floods the broadcast, including to port {case.towards(switch, port)}"
+        return Hop(kind=HopKind.SWITCH, device=switch, port=port, passes=True, why=why)
     if case.stream.cast is Cast.MULTICAST:
         hop = switch_hop(case, switch, port)
         storm = explain_storm_control(case, came_in) if hop.passes else ""

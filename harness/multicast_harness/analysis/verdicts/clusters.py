@@ -50,12 +50,17 @@ def evaluate_cluster(history: History, expectation: ExpectCluster, slack_s: floa
         if first is None:
             first = losses[0]
             traced = _explicable_loss(history, cluster, losses, expectation.at_s)
+    cause = ""
+    if expectation.whole is not False and (traced is None or _trace(history, traced).passes):
+        cause = _link_failure(history, cluster, expectation)
+        traced = None if cause else traced
     return Finding(
         status=Status.FAILED,
         expected=expected,
         got=got,
         conclusion=_conclusion(history, expectation, cluster, first),
         first=traced,
+        cause=cause,
         only_lost=not _has_excess_members(history, expectation, cluster),
         receivers=everybody,
     )
@@ -220,6 +225,14 @@ def _trace(history: History, lost: Violation) -> Explanation:
     from multicast_harness.analysis.explanation import explain  # noqa: PLC0415  only needed for failures
 
     return explain(history, lost.pair.stream, lost.pair.sender, lost.pair.receiver, lost.at_s)
+
+
+def _link_failure(history: History, cluster: PlanCorosync, expectation: ExpectCluster) -> str:
+    """Explain the kronosnet link failure that disturbed the ring, even if Totem lost no message."""
+    from multicast_harness.analysis.explanation.trace import explain_link_failure  # noqa: PLC0415  only needed for failures
+
+    from_s = expectation.since_s - cluster.token_s if expectation.new_rings is not None else 0.0
+    return explain_link_failure(history, cluster, from_s, expectation.at_s)
 
 
 def _cluster(history: History, expectation: ExpectCluster) -> PlanCorosync:

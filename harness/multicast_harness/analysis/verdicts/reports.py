@@ -11,6 +11,7 @@ import math
 from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import dataclass, replace
 
+from multicast_harness.analysis.observations._cluster_startup import count_startup_messages
 from multicast_harness.analysis.observations.history import History
 from multicast_harness.analysis.observations.probe_log import PeerAnswers
 from multicast_harness.analysis.observations.spans import Spans, subtract
@@ -110,14 +111,12 @@ def _reports(history: History, expectation: ExpectReport) -> Iterator[_Report]:
             if peer == host:
                 continue
             replies, requests = by_peer.get(peer, PeerAnswers()), log.requests(number, host, peer)
-            yield _Report(
-                host=host,
-                peer=peer,
-                asked=replies.sent(requests),
-                heard=replies,
-                loss=replies.loss(requests),
-                missing=subtract(requests, replies.answers),
-            )
+            asked, loss = replies.sent(requests), replies.loss(requests)
+            missing = subtract(requests, replies.answers)
+            if early := min(count_startup_messages(history, number, peer, host), (replies.first or 1) - 1):
+                asked, missing = asked - early, subtract(missing, ((1, early + 1),))
+                loss = max(0.0, 1 - replies.received / asked) if asked > 0 else loss
+            yield _Report(host=host, peer=peer, asked=asked, heard=replies, loss=loss, missing=missing)
 
 
 def _merge_replies(parts: Iterable[PeerAnswers]) -> PeerAnswers:

@@ -19,6 +19,7 @@ _DATA_FIELDS = struct.Struct("!HxxBBBx")  # sequence number, sent to all, fragme
 _PING_FIELDS = struct.Struct("!Bd8xHB")  # link, timestamp, sequence number, timed
 _PROBE_FIELDS = struct.Struct("!BH")  # link, size of the IP packet
 
+DATA_HEADER = _HEADER.size + _DATA_FIELDS.size
 LARGEST_HEADER = _HEADER.size + _PING_FIELDS.size
 """The length of a ping, which kronosnet reserves for headers in every packet."""
 

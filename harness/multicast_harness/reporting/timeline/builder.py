@@ -14,6 +14,7 @@ from multicast_harness.analysis.verdicts.judge import overall
 from multicast_harness.analysis.verdicts.model import Status, Verdict, _assumptions_of
 from multicast_harness.net.protocols.totem.effects import GatherReason
 from multicast_harness.plan.types.model import Plan
+from multicast_harness.reporting.timeline._knet_events import knet_events
 from multicast_harness.reporting.timeline.condensing import merge_repetitions, most_informative
 from multicast_harness.reporting.timeline.device_events import DeviceLogs
 from multicast_harness.reporting.timeline.lanes import lane_names, lanes_of
@@ -61,6 +62,7 @@ def timeline_from_history(
     happened = [
         *_steps(history, lanes),
         *log.events(),
+        *knet_events(history, lanes),
         *_clusters(history, lanes),
         *_host_impairments(history, lanes),
     ]

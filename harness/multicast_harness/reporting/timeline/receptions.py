@@ -5,9 +5,10 @@ from __future__ import annotations
 import re
 from collections.abc import Iterable, Iterator
 
+from multicast_harness.analysis.observations._cluster_startup import count_startup_messages
 from multicast_harness.analysis.observations.history import History
 from multicast_harness.analysis.observations.schedule import first_due
-from multicast_harness.analysis.observations.spans import Spans, normalise
+from multicast_harness.analysis.observations.spans import Spans, normalise, subtract
 from multicast_harness.analysis.verdicts import pairs as judged
 from multicast_harness.analysis.verdicts.model import Reception
 from multicast_harness.analysis.verdicts.pairs import Part
@@ -79,6 +80,8 @@ def _tool_pairs(history: History) -> Iterator[Pair]:
             flow = history.flow(stream.number, sender)
             for receiver in stream.receivers:
                 requests = _requests(history, tool.number, stream, receiver, sender)
+                if early := count_startup_messages(history, tool.number, sender, receiver):
+                    requests = subtract(requests, ((1, early + 1),))
                 row = flow.heard.get(receiver, bytes(flow.count))
                 parts = [
                     (row, first - 1, min(end - 1, settled)) for first, end in requests if first <= settled
