@@ -30,6 +30,7 @@ nav:
       - docs/reference/command-line.md
       - docs/reference/scenario-reference.md
       - docs/reference/clusters.md
+      - docs/reference/kronosnet.md
       - docs/reference/assumptions.md
       - docs/reference/platforms.md
       - docs/reference/switch-configurations.md

@@ -84,7 +84,7 @@ class KnetTracer:
         for trace in traces:
             if delay := next((hop for hop in trace.hops if hop.kind is HopKind.CABLE and hop.cause), None):
                 timeout = seconds(link_timers(self._cluster.on(node), link)[1])
-                late = f"kronosnet's pongs arrive too late for the ping timeout of {timeout}"
+                late = f"the pongs arrive too late for kronosnet's ping timeout of {timeout}"
                 return replace(trace, cause=self._sentences(delay.cause, late))
         return traces[0]
 
@@ -179,6 +179,8 @@ class KnetTracer:
         )
         stop = next((hop for hop in hops if hop.passes is False), None)
         chance = next((hop for hop in hops if hop.passes is None), None)
+        if self._why_not_running(receiver, at_s):
+            stop = hops[-1]  # the node's link is down too, but that is only a consequence
         return LinkTrace(hops=hops, cause=stop.cause if stop else chance.cause if chance else "")
 
     def _host_hop(self, packet: TracedDatagram, kind: HopKind, normal: str, fault: str) -> Hop:
@@ -203,7 +205,7 @@ class KnetTracer:
 
     def _why_not_running(self, node: str, at_s: float) -> str:
         if not self._case.scene.history.clusters.is_running(node, at_s):
-            return "is not running"
+            return "is powered off"
         start_s = self._cluster.start_of(node)
         return f"does not start corosync until {format_time(start_s)}" if max(at_s, 0) < start_s else ""
 

@@ -8,6 +8,7 @@ servers are started before the scenario begins, so that no request is lost durin
 from __future__ import annotations
 
 from collections.abc import Iterable
+from dataclasses import replace
 from functools import partial
 
 from multicast_harness.analysis.observations.model import HostDisturbance
@@ -88,6 +89,9 @@ class Probes:
         account, devices = records.of(hosted.host), self._devices
         if tool.made is Made.NATIVE:
             address = address_of(self._plan.host(hosted.host), tool)
+            local = hosted.program.sockets.local
+            if local is not None and (bound := self._plan.host_with(local)) and bound.name != hosted.host:
+                hosted, address = replace(hosted, host=bound.name), local  # another interface of the node
             return BuiltinProbe(hosted, address, account, self._loop, self._clock, devices)
         argv = scheduled_command_line(self._plan, tool, hosted)
         return InstalledProbe(hosted, argv, account, self._loop, self._clock, devices, self._emit)

@@ -77,6 +77,8 @@ class PathMtuDiscovery:
         self._unsettled: set[Link] = set()
         """The links that are up and whose next search may have a different result."""
         self._is_round_requested = False
+        self._resumed_s = 0.0
+        """The first tick after the latest round."""
         self._is_forced = False
         self._waiting: list[Link] = []
         """The links that the current round has yet to probe, in reverse order."""
@@ -91,10 +93,11 @@ class PathMtuDiscovery:
 
         A link that comes up also resets the data MTU to the minimum.
         """
+        self._unsettled.add(link)
+        self._catch_up(now)
         if link.is_up:
             self.data_mtu = self._smallest
             self._is_forced = self._is_forced or self._search is None
-            self._unsettled.add(link)
         else:
             self._paths[link].probed_s = -math.inf
             self._unsettled.discard(link)
@@ -138,13 +141,20 @@ class PathMtuDiscovery:
     def network_changed(self, now: float, *, is_repeatable: bool) -> None:
         """Resume the periodic searches that were omitted because their result was known."""
         self.is_repeatable = is_repeatable
-        for link, path in self._paths.items():
-            if link.is_up and link not in self._unsettled:
-                self._unsettled.add(link)
-                if path.probed_s > -math.inf:
-                    path.probed_s += (now - path.probed_s) // self._interval_s * self._interval_s
+        self._catch_up(now)
+        self._unsettled.update(link for link in self._paths if link.is_up)
         if self._search is None and not self._is_round_requested:
             self._schedule_round(now)
+
+    def _catch_up(self, now: float) -> None:
+        """Account for the omitted searches before ``now``. None are omitted while a round is in progress."""
+        if self._search is not None or self._is_round_requested:
+            return
+        for link, path in self._paths.items():
+            if link.is_up and link not in self._unsettled and path.probed_s > -math.inf:
+                first_s = first_tick_from(max(path.probed_s + self._interval_s, self._resumed_s)) * TICK_S
+                if first_s < now - ROUNDING_S:
+                    path.probed_s = first_s + (now - ROUNDING_S - first_s) // self._interval_s * self._interval_s
 
     def settle(self, link: Link) -> None:
         """Omit the periodic searches on a link that is known to carry packets of the interface's MTU."""
@@ -171,6 +181,7 @@ class PathMtuDiscovery:
         self.due_s = max(first_tick_from(due_s), last_tick_until(now) + 1) * TICK_S
 
     def _start_round(self, now: float, effects: list[Effect]) -> None:
+        self._catch_up(now)
         self._waiting = [link for link in reversed(self._paths) if link.is_up]
         if self._is_forced:
             for link in self._waiting:
@@ -184,12 +195,16 @@ class PathMtuDiscovery:
             path, config = self._paths[link], link.config
             if self._config.fixed_mtu:
                 path.data_mtu = self._crypto.data_mtu(self._config.fixed_mtu - config.headers)
-            elif link in self._unsettled and now - path.probed_s >= self._interval_s - ROUNDING_S:
+            elif now - path.probed_s >= self._interval_s - ROUNDING_S:
+                if link not in self._unsettled:
+                    path.probed_s = now
+                    continue
                 size = config.largest_udp_payload + config.headers
                 ping = self._crypto.wire_length(knet.LARGEST_HEADER) + config.headers
                 self._search = _Search(link=link, good=ping, bad=size + 1, size=size)
                 self._send_probe(self._search, now, effects)
                 return
+        self._resumed_s = (last_tick_until(now) + 1) * TICK_S
         results = [path.data_mtu for link, path in self._paths.items() if link.is_up and link.has_valid_mtu]
         if results and min(results) != self.data_mtu:
             self.data_mtu = min(results)

@@ -2,7 +2,7 @@
 
 A simulated network announces its changes with ``NetworkChanged``. While such a network is repeatable, a link
 is idle as soon as the outcome of its further pings is known, and sends none. After the next change, the link
-accounts for the omitted pings and continues in the same phase, so idling does not affect any result. Real
+accounts for the omitted pings and continues in the same phase, so it changes state at the same times. Real
 networks make no announcements, so links in a lab are never idle.
 """
 
@@ -229,6 +229,7 @@ class KnetTransport:
             self._zero_s = now - due_s
         now -= self._zero_s
         if self._discovery.due_s <= now + ROUNDING_S:
+            self._catch_up(now - TICK_S / 2)  # the timeout of a probe depends on the mean round trip
             self._discovery.tick(now, effects)
         if self._heartbeat_s <= now + ROUNDING_S:
             self._heartbeat(now, effects)
@@ -272,15 +273,19 @@ class KnetTransport:
         self._is_repeatable, self._changed_s = is_repeatable, now
         self._discovery.network_changed(now, is_repeatable=is_repeatable)
         tick = last_tick_until(now)
+        self._catch_up(now)
         for link in self._links:
-            if link not in self._active:
-                link.catch_up(now)
             link.is_unanswered = False
             self._heartbeat_s = min(self._heartbeat_s, link.next_tick(tick) * TICK_S)
             if link.is_up and is_repeatable:
                 self._ping(link, now, effects, is_timed=False)
         self._active = dict.fromkeys(self._links)
         self._update_deadline()
+
+    def _catch_up(self, now: float) -> None:
+        for link in self._links:
+            if link not in self._active:
+                link.catch_up(now)
 
     def _report(self, link: Link, now: float, effects: list[Effect]) -> None:
         self._link_changes += 1
