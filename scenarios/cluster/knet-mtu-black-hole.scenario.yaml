@@ -22,11 +22,10 @@ variants:
     role: fault
     about: Kronosnet keeps sending packets of 1500 bytes, and no message crosses the trunk any more.
     expect:
-      - {reports: ring, on: n3, by: unicast, loss: {at_least: 40%}}
+      - {cluster: ring, at: 29s, since: 8s, longest_pause: {at_least: 10s}}
   fixed-mtu:
     role: fix
     about: With knet_mtu, kronosnet splits messages into packets that the trunk forwards.
     traffic: {ring: {knet_mtu: 1280}}
     expect:
-      - {reports: ring, on: n3, by: unicast, loss: {at_most: 20%}}
-      - {cluster: ring, at: 29s, ring: whole, quorate: all}
+      - {cluster: ring, at: 29s, ring: whole, quorate: all, since: 8s, longest_pause: {at_most: 6s}}

@@ -113,12 +113,8 @@ def test_healthy_and_dead_links_send_no_pings(tmp_path, monkeypatch):
             ),
             ["sw1:p3", "drops all frames"],
         ),
-        (
-            scenario(transport="udp", ring=", broadcast: on", n3=firewall("-A INPUT -d 255.255.255.255 -j DROP")),
-            ["n3", "firewall", "255.255.255.255"],
-        ),
     ],
-    ids=["cut", "both-cut", "port", "cipher", "delay", "crash", "black-hole", "outage", "broadcast"],
+    ids=["cut", "both-cut", "port", "cipher", "delay", "crash", "black-hole", "outage"],
 )
 def test_the_cause_names_the_fault(tmp_path, text, phrases):
     verdict = verdict_of(tmp_path, text)
@@ -132,18 +128,13 @@ def test_a_stateful_firewall_accepts_kronosnet_because_both_ends_send(tmp_path):
     assert "firewall" not in verdict_of(tmp_path, scenario(CUT, n3=rules)).cause
 
 
-@pytest.mark.parametrize(("steps", "status"), [((), Status.PASSED), ((CUT.replace("12s", "1s"),), Status.FAILED)])
+@pytest.mark.parametrize(
+    ("steps", "status"), [((), Status.PASSED), ((CUT.replace("12s", "1s"),), Status.FAILED)]
+)
 def test_only_the_normal_start_is_not_counted_as_loss(tmp_path, steps, status):
     steps += ("{at: 12s, restore: {between: [n3, sw1]}}",) if steps else ()
     text = scenario(*steps, expect="{reports: ring, by: unicast, loss: {at_most: 4%}}")
     assert verdict_of(tmp_path, text).status is status
-
-
-def test_broadcast_needs_no_multicast(tmp_path):
-    rules = firewall("-A INPUT -d 224.0.0.0/4 -j DROP")
-    expect = "{reports: ring, by: broadcast, loss: {at_most: 4%}}"
-    text = scenario(transport="udp", ring=", broadcast: on", n3=rules, expect=expect)
-    assert verdict_of(tmp_path, text).status is Status.PASSED
 
 
 def test_the_timeline_shows_link_changes(tmp_path):

@@ -27,8 +27,8 @@ def find_narrow_paths(plan: Plan, cluster: PlanCorosync) -> Iterator[PlanWarning
             is_narrow = limit + _VLAN_TAG < sender.mtu or host.switch not in wide
             if host is not sender and host.switch in connected and is_narrow:
                 message = (
-                    f"{sender.owner} has an MTU of {sender.mtu} on kronosnet link {link.number}, but the path to "
-                    f"{host.owner} drops packets of that size, so path MTU discovery waits for timeouts and "
+                    f"{sender.owner} has an MTU of {sender.mtu} on kronosnet link {link.number}, but the "
+                    f"path to {host.owner} drops packets of that size, so path MTU discovery is slow and "
                     'packets can stay small for minutes; use the same MTU everywhere, or set "knet_mtu"'
                 )
                 yield ("traffic", cluster.name), message

@@ -64,7 +64,12 @@ def warnings_of(variant: LoadedVariant, names: Names, plan: Plan) -> Iterator[Pl
     )
     yield from _expectations(variant)
     yield from _clusters(scenario)
-    yield from (warning for tool in plan.tools if isinstance(tool, PlanCorosync) for warning in find_narrow_paths(plan, tool))
+    yield from (
+        warning
+        for tool in plan.tools
+        if isinstance(tool, PlanCorosync)
+        for warning in find_narrow_paths(plan, tool)
+    )
     yield from _real_time(variant, plan)
 
 

@@ -42,7 +42,7 @@ class KnetTracer:
     def __init__(self, case: TracedDatagram, cluster: PlanCorosync) -> None:
         self._case = case
         self._cluster = cluster
-        self._log = case.scene.history.clusters.knet
+        self._log = case.scene.history.tools.knet
         self._own = cluster.on(case.sender)
         self._links = sorted(self._own.knet.links, key=lambda link: (-link.priority, link.number))
 
@@ -95,7 +95,9 @@ class KnetTracer:
 
     def _trace_data(self, link: KnetLink) -> LinkTrace:
         case, crypto = self._case, self._crypto(self._case.sender)
-        data_mtu = self._log.data_mtu(self._cluster.number, case.sender, case.at_s) or smallest_data_mtu(crypto)
+        data_mtu = self._log.data_mtu(self._cluster.number, case.sender, case.at_s) or smallest_data_mtu(
+            crypto
+        )
         length = crypto.wire_length(DATA_HEADER + min(case.stream.size, data_mtu))
         what = "the message" if case.stream.size <= data_mtu else "the message in fragments"
         trace = self._trace(link, case.sender, case.receiver, case.at_s, length=length, what=what)
@@ -110,7 +112,9 @@ class KnetTracer:
             if fixed
             else f"{case.sender} keeps sending large packets until path MTU discovery finds the smaller size"
         )
-        black_hole = f"this is an MTU black hole: the small pings keep kronosnet link {link.number} up, and {until}"
+        black_hole = (
+            f"this is an MTU black hole: the small pings keep kronosnet link {link.number} up, and {until}"
+        )
         return replace(trace, cause=self._sentences(trace.cause, black_hole))
 
     def _other_links(self, failed: KnetLink) -> Iterator[str]:
@@ -134,7 +138,15 @@ class KnetTracer:
         hops = failed[0][1].hops
         if not failed[0][1].is_dropped:
             why = f"exchanges no data with {peer} because kronosnet {states}"
-            hops += (Hop(kind=HopKind.RECEIVER, device=node, passes=False, why=why, cause=self._sentences(unreachable)),)
+            hops += (
+                Hop(
+                    kind=HopKind.RECEIVER,
+                    device=node,
+                    passes=False,
+                    why=why,
+                    cause=self._sentences(unreachable),
+                ),
+            )
         return LinkTrace(hops=hops, cause=self._sentences(*causes, unreachable))
 
     def _describe_down(self, link: KnetLink, node: str, peer: str) -> str:
@@ -154,18 +166,22 @@ class KnetTracer:
         pong = self._trace(link, peer, node, at_s, length=length, what="a pong")
         return max((ping, pong), key=lambda trace: (trace.is_dropped, bool(trace.cause), _is_impaired(trace)))
 
-    def _trace(self, link: KnetLink, sender: str, receiver: str, at_s: float, *, length: int, what: str) -> LinkTrace:
+    def _trace(
+        self, link: KnetLink, sender: str, receiver: str, at_s: float, *, length: int, what: str
+    ) -> LinkTrace:
         cluster, scene = self._cluster, self._case.scene
         own = cluster.on(sender)
         link = next((known for known in own.knet.links if known.number == link.number), link)
         interfaces = dict(zip(cluster.hosts, cluster.endpoints(link), strict=True))
         port = own.port_of(link)
         stream = replace(self._case.stream, port=port, source_port=port, size=length)
-        packet = replace(self._case, stream=stream, sender=interfaces[sender], receiver=interfaces[receiver], at_s=at_s)
+        packet = replace(
+            self._case, stream=stream, sender=interfaces[sender], receiver=interfaces[receiver], at_s=at_s
+        )
         target = scene.hosts[packet.receiver].unicast_for(stream.group)
         egress = scene.routes.interface(scene.hosts[packet.sender], target)
         size = length + IP_AND_UDP[target.version]
-        sends = f"sends {what} ({size} bytes) to {receiver} on kronosnet link {link.number}, at {target} port {port}"
+        sends = f"sends {what} ({size} bytes) to {target} port {port} on kronosnet link {link.number}"
         between = () if packet.tracer is None else packet.tracer(replace(packet, enters_at=egress))
         hops = (
             self._host_hop(packet, HopKind.SENDER, sends, self._why_not_sent(packet, sender, size)),
@@ -174,7 +190,8 @@ class KnetTracer:
                 packet,
                 HopKind.RECEIVER,
                 "is listening",
-                self._why_not_received(packet, receiver) or describe_mismatch(cluster, sender, receiver, link),
+                self._why_not_received(packet, receiver)
+                or describe_mismatch(cluster, sender, receiver, link),
             ),
         )
         stop = next((hop for hop in hops if hop.passes is False), None)
@@ -186,7 +203,14 @@ class KnetTracer:
     def _host_hop(self, packet: TracedDatagram, kind: HopKind, normal: str, fault: str) -> Hop:
         host = packet.scene.hosts[packet.sender if kind is HopKind.SENDER else packet.receiver]
         cause = self._sentences(f"{host.owner} {fault}") if fault else ""
-        return Hop(kind=kind, device=host.owner, port=host.interface, passes=not fault, why=fault or normal, cause=cause)
+        return Hop(
+            kind=kind,
+            device=host.owner,
+            port=host.interface,
+            passes=not fault,
+            why=fault or normal,
+            cause=cause,
+        )
 
     def _why_not_sent(self, packet: TracedDatagram, node: str, size: int) -> str:
         if stopped := self._why_not_running(node, packet.at_s):
@@ -195,13 +219,18 @@ class KnetTracer:
         if size > mtu:
             return f"cannot send a packet of {size} bytes, because its interface has an MTU of {mtu}"
         rule = _firewall_rule(packet, packet.sender, Direction.OUT)
-        return rule and f"drops outgoing packets to UDP port {packet.stream.port} in its firewall (rule: {rule})"
+        return (
+            rule and f"drops outgoing packets to UDP port {packet.stream.port} in its firewall (rule: {rule})"
+        )
 
     def _why_not_received(self, packet: TracedDatagram, node: str) -> str:
         if stopped := self._why_not_running(node, packet.at_s):
             return stopped
         rule = _firewall_rule(packet, packet.receiver, Direction.IN)
-        return rule and f"drops incoming packets for UDP port {packet.stream.port} in its firewall (rule: {rule})"
+        return (
+            rule
+            and f"drops incoming packets for UDP port {packet.stream.port} in its firewall (rule: {rule})"
+        )
 
     def _why_not_running(self, node: str, at_s: float) -> str:
         if not self._case.scene.history.clusters.is_running(node, at_s):

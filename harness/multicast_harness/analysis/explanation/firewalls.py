@@ -26,7 +26,9 @@ _TO_HOSTS = {"igmp": "224.0.0.1", "mld": "ff02::1"}
 _TO_ROUTERS = {"igmp": "224.0.0.22", "mld": "ff02::16"}
 
 
-def drops_datagram(case: TracedDatagram, name: str, direction: Direction, state: State | None = None) -> str | None:
+def drops_datagram(
+    case: TracedDatagram, name: str, direction: Direction, state: State | None = None
+) -> str | None:
     """Return the firewall rule that drops the datagram at a host.
 
     ``state`` is the connection tracking state, which is NEW by default.

@@ -24,10 +24,8 @@ def explain_not_wanted(case: TracedDatagram) -> str:
 
     Return an empty string if the receiver does want the stream.
     """
-    if case.is_broadcast:
-        return _program_mismatch(case)
     intervals = case.scene.history.members.intervals(case.stream.number, case.receiver)
-    if any(start <= case.at_s < end for start, end in intervals):
+    if case.is_broadcast or any(start <= case.at_s < end for start, end in intervals):
         return _join_error(case) or _program_mismatch(case)
     other = f"has not joined stream {case.stream.name}"
     if _is_joined_by_stack(case):

@@ -80,7 +80,7 @@ def explain(history: History, stream: PlanStream, sender: str, receiver: str, at
 
 def explain_link_failure(history: History, cluster: PlanCorosync, from_s: float, until_s: float) -> str:
     """State which kronosnet link went down first in a period, and why. Return "" if no link went down."""
-    changes = (record for record in history.clusters.knet.records if isinstance(record, ClusterLink))
+    changes = (record for record in history.tools.knet.records if isinstance(record, ClusterLink))
     failures = (change for change in changes if change.tool == cluster.number and not change.up)
     first = next((change for change in failures if from_s <= change.at_s <= until_s), None)
     if first is None:
@@ -96,14 +96,18 @@ def explain_link_failure(history: History, cluster: PlanCorosync, from_s: float,
     )
     link = next(link for link in cluster.on(first.host).knet.links if link.number == first.link)
     cause = KnetTracer(case, cluster).trace_link_failure(link, first.host, first.peer).cause
-    effect = f"{first.host} marked kronosnet link {first.link} to {first.peer} as down at {format_time(first.at_s)}"
+    when = format_time(first.at_s)
+    effect = f"{first.host} marked kronosnet link {first.link} to {first.peer} as down at {when}"
     return with_chassis_names(scene, with_port_names(scene, sentences(scene, cause, effect)))
 
 
 def _knet_cluster(case: TracedDatagram) -> PlanCorosync | None:
     """Return the cluster whose message is traced, if the sender uses kronosnet."""
     for tool in case.scene.plan.tools:
-        if isinstance(tool, PlanCorosync) and case.stream.number in (tool.number, unicast_stream_number(tool.number)):
+        if isinstance(tool, PlanCorosync) and case.stream.number in (
+            tool.number,
+            unicast_stream_number(tool.number),
+        ):
             is_pair = case.sender != case.receiver and {case.sender, case.receiver} <= set(tool.hosts)
             return tool if is_pair and tool.on(case.sender).transport is Transport.KNET else None
     return None
@@ -224,10 +228,7 @@ def _switch(case: TracedDatagram, came_in: End, port: str) -> Hop:
         return vxlan_hop(case, vxlan, came_in.port, port)
     if (filtered := filter_hop(case, came_in, port)) is not None:
         return filtered
-    if case.is_broadcast:
-        why = f"{switch} floods the broadcast, including to port {case.towards(switch, port)}"
-        return Hop(kind=HopKind.SWITCH, device=switch, port=port, passes=True, why=why)
-    if case.stream.cast is Cast.MULTICAST:
+    if case.stream.cast is Cast.MULTICAST and not case.is_broadcast:
         hop = switch_hop(case, switch, port)
         storm = explain_storm_control(case, came_in) if hop.passes else ""
         if storm:
@@ -236,6 +237,8 @@ def _switch(case: TracedDatagram, came_in: End, port: str) -> Hop:
             )
         return hop
     why = f"{switch} forwards the datagram to port {case.towards(switch, port)} by destination MAC address"
+    if case.is_broadcast:
+        why = f"{switch} floods the broadcast, including to port {case.towards(switch, port)}"
     return Hop(
         kind=HopKind.SWITCH, device=switch, port=port, passes=True, why=why, cause=sentences(case.scene, why)
     )

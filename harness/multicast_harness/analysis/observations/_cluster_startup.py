@@ -16,5 +16,7 @@ def count_startup_messages(history: History, tool: int, sender: str, receiver: s
     cluster = next((found for found in history.plan.tools if found.number == tool), None)
     if not isinstance(cluster, PlanCorosync) or sender not in cluster.hosts:
         return 0
-    together_s = min(history.clusters.together_s(tool, receiver, sender), cluster.start_s + startup_s(cluster))
+    together_s = min(
+        history.clusters.together_s(tool, receiver, sender), cluster.start_s + startup_s(cluster)
+    )
     return max(0, int((together_s - cluster.start_of(sender)) / cluster.period_s))

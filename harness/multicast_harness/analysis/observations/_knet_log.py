@@ -18,11 +18,15 @@ class KnetLog:
         self._sizes: dict[tuple[int, str], list[ClusterLink | ClusterMtu]] = {}
         for record in self.records:
             if isinstance(record, ClusterLink):
-                self._links.setdefault((record.tool, record.host, record.peer, record.link), []).append(record)
+                self._links.setdefault((record.tool, record.host, record.peer, record.link), []).append(
+                    record
+                )
             if isinstance(record, ClusterMtu) or record.up:
                 self._sizes.setdefault((record.tool, record.host), []).append(record)
 
-    def link_changes(self, cluster: int, node: str, peer: str, link: int, until_s: float) -> list[ClusterLink]:
+    def link_changes(
+        self, cluster: int, node: str, peer: str, link: int, until_s: float
+    ) -> list[ClusterLink]:
         """Return the changes to a node's view of one link, up to and including ``until_s``."""
         changes = self._links.get((cluster, node, peer, link), [])
         return changes[: bisect_right(changes, until_s, key=lambda change: change.at_s)]

@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterable
 from dataclasses import dataclass, field
 
+from multicast_harness.analysis.observations._knet_log import KnetLog
 from multicast_harness.analysis.observations.model import (
     ToolEnded,
     ToolRecord,
@@ -84,6 +85,8 @@ class ToolLog:
     """An index of the records of all tools in a run."""
 
     def __init__(self, records: Iterable[ToolRecord]) -> None:
+        records = tuple(records)
+        self.knet = KnetLog(records)
         self._heard: dict[tuple[int, str, str], dict[str, PeerAnswers]] = {}
         self._requests: dict[Key, list[tuple[int, int]]] = {}
         self._ended: dict[tuple[int, str], ToolEnded] = {}

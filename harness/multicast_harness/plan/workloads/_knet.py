@@ -42,14 +42,15 @@ def describe_mismatch(cluster: PlanCorosync, sender: str, receiver: str, link: K
     """
     here, there = cluster.on(receiver), cluster.on(sender)
     if here.transport is not there.transport:
-        return f"runs corosync with the {here.transport.value} transport, but {sender} uses {there.transport.value}"
+        transport = here.transport.value
+        return f"runs corosync with the {transport} transport, but {sender} uses {there.transport.value}"
     own = next((known for known in here.knet.links if known.number == link.number), None)
     if own is None:
         return f"has no link {link.number} in its configuration"
-    if here.port_of(own) != there.port_of(link):
-        return f"runs link {link.number} on port {here.port_of(own)}, but {sender} sends to port {there.port_of(link)}"
-    if _crypto(here.knet) != _crypto(there.knet):
-        return f"discards the packets from {sender} because it uses {_crypto(here.knet)}, but {sender} uses {_crypto(there.knet)}"
+    if (port := here.port_of(own)) != there.port_of(link):
+        return f"runs link {link.number} on port {port}, but {sender} sends to port {there.port_of(link)}"
+    if (crypto := _crypto(here.knet)) != _crypto(there.knet):
+        return f"uses {crypto} and discards the packets from {sender}, which uses {_crypto(there.knet)}"
     if here.knet.hash != "none" and here.knet.key_number != there.knet.key_number:
         return f"discards the packets from {sender} because the two nodes have different keys"
     return ""

@@ -18,7 +18,7 @@ def knet_events(history: History, lanes: dict[str, str]) -> Iterator[Event]:
     groups: list[list[ClusterLink]] = []
     latest: dict[tuple[int, str, int, bool], list[ClusterLink]] = {}
     sizes: dict[tuple[int, str], int] = {}
-    for record in history.clusters.knet.records:
+    for record in history.tools.knet.records:
         if isinstance(record, ClusterLink):
             key = (record.tool, record.host, record.link, record.up)
             if key not in latest or record.at_s - latest[key][0].at_s > _SIMULTANEOUS_S:
@@ -28,8 +28,12 @@ def knet_events(history: History, lanes: dict[str, str]) -> Iterator[Event]:
         elif sizes.get((record.tool, record.host)) != record.size:
             sizes[record.tool, record.host] = record.size
             text = f"set the kronosnet data MTU to {record.size} bytes"
-            yield Event(at_s=record.at_s, lane=lanes.get(record.host, record.host), kind=EventKind.CLUSTER, text=text)
+            yield Event(
+                at_s=record.at_s, lane=lanes.get(record.host, record.host), kind=EventKind.CLUSTER, text=text
+            )
     for group in groups:
         first, peers = group[0], names(tuple(record.peer for record in group))
         text = f"marked kronosnet link {first.link} to {peers} as {'up' if first.up else 'down'}"
-        yield Event(at_s=first.at_s, lane=lanes.get(first.host, first.host), kind=EventKind.CLUSTER, text=text)
+        yield Event(
+            at_s=first.at_s, lane=lanes.get(first.host, first.host), kind=EventKind.CLUSTER, text=text
+        )

@@ -16,7 +16,9 @@ PACKETS = [
 ]
 
 
-@pytest.mark.parametrize(("crypto", "mtu", "expected"), [(PLAIN, 1500, 1446), (AES, 1500, 1397), (AES, 9000, 8885)])
+@pytest.mark.parametrize(
+    ("crypto", "mtu", "expected"), [(PLAIN, 1500, 1446), (AES, 1500, 1397), (AES, 9000, 8885)]
+)
 def test_data_mtu_matches_the_log_of_corosync(crypto, mtu, expected):
     assert crypto.data_mtu(mtu - 28) == expected
 

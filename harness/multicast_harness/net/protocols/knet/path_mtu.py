@@ -154,7 +154,9 @@ class PathMtuDiscovery:
             if link.is_up and link not in self._unsettled and path.probed_s > -math.inf:
                 first_s = first_tick_from(max(path.probed_s + self._interval_s, self._resumed_s)) * TICK_S
                 if first_s < now - ROUNDING_S:
-                    path.probed_s = first_s + (now - ROUNDING_S - first_s) // self._interval_s * self._interval_s
+                    path.probed_s = (
+                        first_s + (now - ROUNDING_S - first_s) // self._interval_s * self._interval_s
+                    )
 
     def settle(self, link: Link) -> None:
         """Omit the periodic searches on a link that is known to carry packets of the interface's MTU."""

@@ -47,7 +47,9 @@ class Pair:
             self.sent += [(config.number, size)] if index == 0 else []
             if size <= self.limits.get(config.number, 65535):
                 sender = Endpoint(address=config.addresses[index], port=config.port)
-                datagram = IncomingDatagram(payload=bytes(bytearray(effect.payload)), sender=sender, by_group=False)
+                datagram = IncomingDatagram(
+                    payload=bytes(bytearray(effect.payload)), sender=sender, by_group=False
+                )
                 replies = []
                 message = self.nodes[1 - index].receive(datagram, self.now, replies)
                 self.received += [] if message is None else [message]
