@@ -28,13 +28,9 @@ _DEFAULT_UDP = (
     "no transport is set, so multicast is assumed, as in corosync 2 (corosync 3 would use knet); check "
     '"corosync -v", then set "transport: udp" for version 2 or "transport: knet" for version 3'
 )
-_SLOW_ROTATION = (
-    "the built-in corosync implementation passes the token much more slowly than the real one, which can "
-    "exceed the token timeout at this speed and cluster size"
-)
 _MULTICAST_LOST = (
-    "a built-in implementation replaces corosync; the real corosync reacts to multicast loss with different "
-    "timing (minutes later in an idle ring) and rejoins its group"
+    "corosync detects multicast loss after a number of token rotations, so the time of the split depends on "
+    "the real cluster's message rate and on the speed of its hosts"
 )
 _KNET_KEYS = frozenset(KnetKeys.model_fields) - {"links"}
 _NO_CONFIG = Audit(gaps=(), settings={})
@@ -115,8 +111,6 @@ def cluster_assumptions(variant: LoadedVariant, plan: Plan, name: str) -> Iterat
         yield from _transport(source, tool.on(host))
         if source.written.config is not None:
             yield from _mismatches(common, source, tool)
-    slow = common.at_key("token", _SLOW_ROTATION, AssumptionKind.STAND_IN)
-    yield _when(AssumptionCondition.SLOW_ROTATION, slow, tool)
     if tool.transport.needs_multicast:
         lost = common.at_key("transport", _MULTICAST_LOST, AssumptionKind.STAND_IN)
         yield _when(AssumptionCondition.MULTICAST_LOST, lost, tool)

@@ -205,10 +205,9 @@ def test_a_setting_is_ignored_only_where_the_installed_corosync_does_not_run(pla
     assert "this cluster setting is not modelled" in predicted_reasons(plan)
 
 
-@pytest.mark.parametrize(("speed", "is_reported"), [(1, False), (100, True)])
-def test_a_slow_token_is_reported(plan_of, speed, is_reported):
-    plan = plan_of(f"{HEAD}    transport: udpu\n    token: 1s\nspeed: {speed}\n")
-    assert ("token timeout" in predicted_reasons(plan)) is is_reported
+def test_a_short_token_at_a_high_speed_needs_no_assumption(plan_of):
+    plan = plan_of(f"{HEAD}    transport: udpu\n    token: 1s\nspeed: 100\n")
+    assert "token timeout" not in predicted_reasons(plan)
 
 
 @pytest.mark.parametrize(("at", "is_reported"), [("100s", False), ("300s", True)])

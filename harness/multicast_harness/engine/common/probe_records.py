@@ -33,6 +33,8 @@ from multicast_harness.plan.types.model import PlanHost
 from multicast_harness.plan.types.tools import PlanTool
 
 _ROUNDING_S = 1e-6
+_BURST_S = 0.1
+"""The time within which the messages that a ring delivers after a pause are combined in one record."""
 _ALL = -1
 """Key used instead of a peer address for requests that are sent to all peers at once."""
 
@@ -132,6 +134,7 @@ class HostToolRecorder:
         self._emit = emit
         self._period_s = tool.period_s
         self._slack_s = slack_s
+        self._burst_s = _BURST_S if tool.program == "corosync" else -1.0
         self._wanted = wanted
         self._joined: dict[tuple[Address, Address | None], None] = {}
         """The (group, source) pairs that the program has joined. A source of None means any source."""
@@ -240,10 +243,13 @@ class HostToolRecorder:
     def _continues(self, run: _Requests | _Answers, sequence: int, at_s: float) -> bool:
         """Return whether a probe request or reply continues a buffered series.
 
-        The request or reply must have the next sequence number and must occur at about the expected time.
+        The request or reply must have the next sequence number and must occur at about the expected time,
+        or be part of a cluster's backlog.
         """
         if sequence != run.following:
             return False
+        if at_s - run.first_s <= self._burst_s:
+            return True
         off_s = at_s - run.first_s - (sequence - run.first) * self._period_s
         return -self._slack_s <= off_s <= self._slack_s
 

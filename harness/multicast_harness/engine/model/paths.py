@@ -46,6 +46,8 @@ class Paths:
         self._switches = switches
         self._hosts = hosts
         self._found: dict[str, dict[str, LinkEnd]] = {}
+        self._egress: dict[tuple[str, str, int], Host | None] = {}
+        """The results of ``leaves_by``, which never change because routes are static."""
         self.routes: Routes | None = None
         """The routes that select the egress interface of multihomed nodes, or None if no node is
         multihomed or has its own subnet.
@@ -92,11 +94,13 @@ class Paths:
         """
         if self.routes is None:
             return sender
-        to = self._hosts[target].plan
-        if version == 4 and self.routes.lacks_gateway(sender.plan, to):
-            return None
-        address = to.address if version == 4 or to.address6 is None else to.address6
-        return self._hosts[self.routes.interface(sender.plan, address)]
+        key = (sender.name, target, version)
+        if key not in self._egress:
+            to = self._hosts[target].plan
+            address = to.address if version == 4 or to.address6 is None else to.address6
+            is_stuck = version == 4 and self.routes.lacks_gateway(sender.plan, to)
+            self._egress[key] = None if is_stuck else self._hosts[self.routes.interface(sender.plan, address)]
+        return self._egress[key]
 
     def first_step(self, sender: Host | None, kind: DatagramType) -> Step | None:
         """Return the first switch and ingress port that a sender's datagrams reach.

@@ -8,7 +8,7 @@ from __future__ import annotations
 
 import errno
 from collections.abc import Iterable, Iterator
-from dataclasses import dataclass, field, replace
+from dataclasses import dataclass, field
 from typing import Protocol
 
 from multicast_harness.engine.model.cables import DatagramType
@@ -53,7 +53,16 @@ class NumberedOwner:
 
     def receive(self, datagram: IncomingDatagram) -> None:
         """Pass a datagram to the program."""
-        self.program.receive(replace(datagram, socket=self.number))
+        self.program.receive(
+            IncomingDatagram(
+                payload=datagram.payload,
+                sender=datagram.sender,
+                by_group=datagram.by_group,
+                hops=datagram.hops,
+                to=datagram.to,
+                socket=self.number,
+            )
+        )
 
     def refused(self, error: int) -> None:
         """Pass a socket error to the program."""
@@ -198,11 +207,8 @@ class Sockets:
         self._number = number
         self._largest = MAX_PAYLOAD[wanted.version]
         self._paths: dict[tuple[Endpoint, int], DatagramPath] = {}
-        self._recent: dict[int, DatagramPath] = {}
-        """The most recently used path to each destination endpoint.
-
-        The key is the endpoint's ``id``, because hashing endpoints is slow.
-        """
+        self._recent: dict[tuple[int, int], DatagramPath] = {}
+        """The same paths, keyed by the endpoint's ``id``, because hashing endpoints is slow."""
 
     @property
     def source_port(self) -> int:
@@ -225,8 +231,8 @@ class Sockets:
         return 0
 
     def _path(self, to: Endpoint, size: int) -> DatagramPath:
-        path = self._recent.get(id(to))
-        if path is not None and path.to is to and path.size == size:
+        path = self._recent.get((id(to), size))
+        if path is not None and path.to is to:
             return path
         path = self._paths.get((to, size))
         if path is None:
@@ -236,7 +242,7 @@ class Sockets:
                 self._recent.clear()
             self._paths[to, size] = path
         if path.to is to:
-            self._recent[id(to)] = path
+            self._recent[id(to), size] = path
         return path
 
     def change_membership(self, change: Join | Leave) -> None:

@@ -28,7 +28,7 @@ class AssumptionCondition(Enum):
     SLOW_ROTATION = "slow-rotation"
     """The assumption applies if token rotation in the built-in corosync model is slow.
 
-    The rotation time is compared with the token timeout.
+    Only the stored plans of earlier releases contain this condition.
     """
     MULTICAST_LOST = "multicast-lost"
     """The assumption applies if simulated cluster nodes formed a ring and then lost multicast

@@ -16,7 +16,7 @@ from multicast_harness.net.protocols.probes.program import (
 from multicast_harness.net.protocols.totem.effects import Delivered
 from multicast_harness.net.protocols.totem.effects import Effect as RingEffect
 from multicast_harness.net.protocols.totem.node import TotemNode
-from multicast_harness.net.protocols.totem.packing import Assembler, fragment
+from multicast_harness.net.protocols.totem.packing import Assembler
 from multicast_harness.net.wire.membership import Address
 
 _NUMBER_BYTES = 4
@@ -40,13 +40,10 @@ class MessagesRepeated(Event):
 
 
 class Application:
-    """Sends a message of ``size`` bytes every ``period_s`` from node number ``own``, which starts at 1.
-
-    ``room`` is the number of message bytes that fit in one Totem message.
-    """
+    """Sends a message of ``size`` bytes every ``period_s`` from node number ``own``, which starts at 1."""
 
     def __init__(
-        self, nodes: tuple[Address, ...], own: int, *, cast: Cast, period_s: float, size: int, room: int
+        self, nodes: tuple[Address, ...], own: int, *, cast: Cast, period_s: float, size: int
     ) -> None:
         self.period_s = period_s
         self.due_s = math.inf
@@ -58,7 +55,6 @@ class Application:
         self._peers = nodes[: own - 1] + nodes[own:]
         self._cast = cast
         self._size = size
-        self._room = room
         self._assembler = Assembler()
         self._sent = 0
         self._received = [0] * (len(nodes) + 1)
@@ -75,17 +71,22 @@ class Application:
         self.sent_s = now
         self._sent += 1
         data = self._sent.to_bytes(_NUMBER_BYTES, "little").ljust(self._size, b"\0")
-        effects = [effect for part in fragment(data, self._room) for effect in node.send(part, now)]
-        return RequestSentToAll(peers=self._peers, sequence=self._sent), effects
+        return RequestSentToAll(peers=self._peers, sequence=self._sent), node.send(data, now)
 
-    def receive(self, delivered: Delivered) -> AnswerReceived | None:
-        """Process a fragment that Totem delivered. Return an event if it completes a peer's message."""
+    def receive(self, delivered: Delivered) -> list[AnswerReceived]:
+        """Process a packet that Totem delivered. Return an event for each complete message from a peer."""
         sender = delivered.sender
-        if sender == self._own or (data := self._assembler.add(sender, delivered.data)) is None:
-            return None
-        self._received[sender] += 1
-        number = int.from_bytes(data[:_NUMBER_BYTES], "little")
-        return AnswerReceived(peer=self._nodes[sender - 1], cast=self._cast, sequence=number, size=len(data))
+        if sender == self._own:
+            return []
+        messages = self._assembler.unpack(sender, delivered.data)
+        self._received[sender] += len(messages)
+        peer, cast = self._nodes[sender - 1], self._cast
+        return [
+            AnswerReceived(
+                peer=peer, cast=cast, sequence=int.from_bytes(data[:_NUMBER_BYTES], "little"), size=len(data)
+            )
+            for data in messages
+        ]
 
     def skip(self, periods: int, members: tuple[int, ...]) -> MessagesRepeated:
         """Account for periods in which all members of the ring received each other's messages."""

@@ -119,7 +119,7 @@ def _deliver(
         receivers: Iterable[ClusterNode]
         match effect:
             case Delivered():
-                if (received := node.application.receive(effect)) is not None:
+                for received in node.application.receive(effect):
                     yield node, received, now
                 continue
             case SendToAll():

@@ -62,6 +62,7 @@ class Gather:
         return True
 
     def restart(self, members: tuple[int, ...]) -> None:
-        """Reset the proposal to the members of a newly formed ring."""
+        """Reset the proposal to the members of a newly formed ring, on which no node has agreed yet."""
         self.nodes = set(members)
         self.failed = set()
+        self._agreed = set()

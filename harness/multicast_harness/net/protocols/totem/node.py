@@ -17,10 +17,10 @@ import math
 from collections import deque
 from dataclasses import replace
 from enum import Enum
-from itertools import islice
 from typing import assert_never
 
 from multicast_harness.net.protocols.totem._pace import Pace
+from multicast_harness.net.protocols.totem._repair import Repair
 from multicast_harness.net.protocols.totem.config import TotemConfig
 from multicast_harness.net.protocols.totem.effects import (
     Delivered,
@@ -36,10 +36,9 @@ from multicast_harness.net.protocols.totem.effects import (
 from multicast_harness.net.protocols.totem.flow import FlowControl
 from multicast_harness.net.protocols.totem.gather import Gather
 from multicast_harness.net.protocols.totem.messages import MessageLog
+from multicast_harness.net.protocols.totem.packing import Packer
 from multicast_harness.net.protocols.totem.recovery import Recovery, add_old_state
 from multicast_harness.net.wire.totem import (
-    MAX_RETRANSMITS,
-    NO_NODE,
     CommitToken,
     HoldCancel,
     Join,
@@ -83,10 +82,17 @@ class TotemNode:
 
     ``rings_before`` is the sequence number of the last ring that the node belonged to before it started.
     If ``synchronises`` is true, each new ring holds the application's messages back until ``resume``.
+    ``packer`` turns the application's messages into Totem messages. Without it, they are sent unchanged.
     """
 
     def __init__(
-        self, node: int, config: TotemConfig, rings_before: int = 0, *, synchronises: bool = False
+        self,
+        node: int,
+        config: TotemConfig,
+        rings_before: int = 0,
+        *,
+        synchronises: bool = False,
+        packer: Packer | None = None,
     ) -> None:
         self.node = node
         self.state = State.GATHER
@@ -102,12 +108,12 @@ class TotemNode:
         self._recovery: Recovery | None = None
         self._commit: CommitToken | None = None
         self._next = node
-        self._waiting: deque[bytes] = deque()
+        self._waiting: deque[bytes] | Packer = deque() if packer is None else packer
         self._urgent: deque[bytes] = deque()
         self._synchronises = self.is_paused = synchronises
         self._sent = 0
         self._token: Token | CommitToken | None = None
-        self._last_received = self._stuck_visits = 0
+        self._repair = Repair(node, config)
         self._pace = Pace(config, 1, is_representative=True)
         self._timers: dict[_Timer, float] = {}
         self._suspended_join_s: float | None = None
@@ -393,7 +399,7 @@ class TotemNode:
         self.state = State.RECOVERY
         self._commit = token
         self._recovery = Recovery(token, self._old_ring, self.members, self._log)
-        self._last_received = self._stuck_visits = 0
+        self._repair = Repair(self.node, self._config)
         is_representative = self.ring.representative == self.node
         self._pace = Pace(self._config, len(token.nodes), is_representative=is_representative)
         self._pass_commit_token(token, now)
@@ -453,21 +459,22 @@ class TotemNode:
         self._timers.pop(_Timer.HOLD, None)
         self._timers.pop(_Timer.PAUSE, None)
         if self._recovery is None:
-            log.release(min(token.all_received_up_to, self._last_received, self._delivered_up_to))
+            log.release(min(token.all_received_up_to, self._repair.last_received, self._delivered_up_to))
         if token.retransmit:
             self._effects.append(
                 RetransmitRequested(sequences=tuple(number for _, number in token.retransmit))
             )
         allowed = self._flow.allowed(token, self._backlog())
-        again = self._retransmit(token, log, allowed)
-        allowed -= again
+        again = self._repair.retransmit(token, log, allowed, self._pace.visits)
+        self._effects += [SendToAll(message=message) for message in again]
+        allowed -= len(again)
         if token.sequence > log.limit - allowed - self._config.window:
             allowed = 0
         if new := self._send_waiting(token, log, allowed):
             self._timers.pop(_Timer.MERGE, None)
             self._pace.sent(token, now)
-        self._flow.count(token, again + new)
-        if self._is_stuck(token, log):
+        self._flow.count(token, len(again) + new)
+        if self._repair.has_failed(token, log, self._pace.visits):
             self._gather.misses_messages = True
             self._gather.failed.add(self.node)
             self._enter_gather(GatherReason.FAILED_TO_RECEIVE, now)
@@ -490,46 +497,16 @@ class TotemNode:
         else:
             is_forming = self._recovery is not None
             if pause_s := self._pace.begin_pause(
-                token, now, is_forming=is_forming, is_stalled=self._is_stalled
+                token, now, is_forming=is_forming, is_stalled=self._repair.is_stalled
             ):
                 self._timers[_Timer.PAUSE] = now + pause_s
             else:
                 self._forward_token(token)
 
-    @property
-    def _is_stalled(self) -> bool:
-        """Whether retransmissions have failed to repair the oldest missing message for many rotations."""
-        return self._stuck_visits > self._config.idle_visits + self._config.misses
-
     def _backlog(self) -> int:
         if self._recovery is not None:
             return len(self._recovery.waiting)
         return len(self._urgent) + (0 if self.is_paused else len(self._waiting))
-
-    def _retransmit(self, token: Token, log: MessageLog, allowed: int) -> int:
-        """Retransmit the messages that the token requests, and add this node's own retransmission requests to
-        the token.
-
-        Only messages that this node has received can be retransmitted. In a stalled ring, the node requests
-        only its oldest missing message, which is enough to notice that the network has been repaired.
-        """
-        sent = 0
-        for request in tuple(token.retransmit):
-            message = log.get(request[1]) if request[0] == self.ring else None
-            if message is not None and sent < allowed:
-                self._effects.append(SendToAll(message=message))
-                token.retransmit.remove(request)
-                sent += 1
-        if log.complete_up_to >= token.sequence:
-            return sent
-        missing = log.missing(token.sequence, self._config.misses, self._pace.visits)
-        if self._is_stalled and not self._config.every_rotation:
-            missing = islice(missing, 1)
-        while len(token.retransmit) < MAX_RETRANSMITS and (sequence := next(missing, None)) is not None:
-            wish = (self.ring, sequence)
-            if wish not in token.retransmit:
-                token.retransmit.append(wish)
-        return sent
 
     def _send_waiting(self, token: Token, log: MessageLog, allowed: int) -> int:
         recovery = self._recovery
@@ -549,22 +526,6 @@ class TotemNode:
             log.add(message)
             self._effects.append(SendToAll(message=message))
         return count
-
-    def _is_stuck(self, token: Token, log: MessageLog) -> bool:
-        """Update the Totem token's "all received up to" value, and return whether the local node has stalled
-        the ring.
-
-        The node has stalled the ring if it has been missing messages for too long.
-        """
-        before, self._last_received = self._last_received, token.all_received_up_to
-        behind = log.complete_up_to < token.all_received_up_to
-        if behind or token.held_back_by in (self.node, NO_NODE):
-            token.all_received_up_to = log.complete_up_to
-            token.held_back_by = NO_NODE if log.complete_up_to == token.sequence else self.node
-        stands = token.all_received_up_to == before and token.held_back_by != NO_NODE
-        self._stuck_visits = self._stuck_visits + self._pace.visits if stands else 0
-        limit = self._config.most_visits_without_progress
-        return self._stuck_visits > limit and token.held_back_by == self.node
 
     def _on_multicast(self, message: Multicast, now: float) -> None:
         if message.ring != self.ring:

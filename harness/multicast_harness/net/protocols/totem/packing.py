@@ -7,7 +7,10 @@ therefore loses the packets of long messages, while short messages and the token
 from __future__ import annotations
 
 import struct
-from collections.abc import Iterator
+from collections import deque
+from collections.abc import Iterator, Sequence
+from functools import lru_cache
+from itertools import accumulate, pairwise
 
 from multicast_harness.net.wire.totem import MULTICAST_HEADER
 
@@ -33,33 +36,88 @@ def payload_capacity(net_mtu: int, version: int) -> int:
     return max(1, net_mtu - headers)
 
 
+class Packer:
+    """A queue that takes application messages and returns packets with room for ``size`` bytes each.
+
+    Messages that wait together share packets, so the backlog after an outage is sent in full-sized packets.
+    The length of the queue is its number of packets.
+    """
+
+    def __init__(self, size: int) -> None:
+        self._size = self._free = size
+        self._full: deque[bytes] = deque()
+        self._parts: list[bytes] = []
+        self._continues = False
+
+    def __len__(self) -> int:
+        return len(self._full) + bool(self._parts)
+
+    def append(self, data: bytes) -> None:
+        """Add an application message."""
+        while len(data) > self._free:
+            self._parts.append(data[: self._free])
+            data = data[self._free :]
+            self._close(goes_on=True)
+        self._parts.append(data)
+        self._free -= len(data) + _LENGTH.size
+        if self._free <= 0:
+            self._close(goes_on=False)
+
+    def popleft(self) -> bytes:
+        """Remove and return the first packet. The queue must not be empty."""
+        if not self._full:
+            self._close(goes_on=False)
+        return self._full.popleft()
+
+    def _close(self, *, goes_on: bool) -> None:
+        head = _HEAD.pack(0, 0, goes_on, self._continues, len(self._parts))
+        lengths = (_LENGTH.pack(len(part)) for part in self._parts)
+        self._full.append(b"".join((head, *lengths, *self._parts)))
+        self._parts, self._free, self._continues = [], self._size, goes_on
+
+
 def fragment(data: bytes, size: int) -> Iterator[bytes]:
     """Split an application message into packets that each carry at most ``size`` bytes of message data."""
-    parts = [data[start : start + size] for start in range(0, len(data), size)] or [b""]
-    for number, part in enumerate(parts):
-        goes_on, continues = number < len(parts) - 1, number > 0
-        yield _HEAD.pack(0, 0, goes_on, continues, 1) + _LENGTH.pack(len(part)) + part
+    packer = Packer(size)
+    packer.append(data)
+    while packer:
+        yield packer.popleft()
+
+
+@lru_cache(maxsize=64)
+def _split(packet: bytes) -> tuple[bool, bool, tuple[bytes, ...]]:
+    """Return a packet's two fragmentation flags and its parts. A malformed packet has no parts.
+
+    The result is cached, because all nodes in this process receive the same packets.
+    """
+    if len(packet) < _HEADS:
+        return False, False, ()
+    _, _, goes_on, continues, count = _HEAD.unpack_from(packet)
+    start = _HEAD.size + count * _LENGTH.size
+    if start > len(packet):
+        return False, False, ()
+    ends = tuple(accumulate(struct.unpack_from(f"<{count}H", packet, _HEAD.size), initial=start))
+    return bool(goes_on), bool(continues), tuple(packet[first:end] for first, end in pairwise(ends))
 
 
 class Assembler:
-    """Reassembles each sender's messages from fragments, which arrive in order."""
+    """Reassembles each sender's messages from packets, which arrive in order."""
 
     def __init__(self) -> None:
         self._parts: dict[int, bytes] = {}
 
-    def add(self, sender: int, packet: bytes) -> bytes | None:
-        """Add a received fragment, and return the reassembled message if it is now complete.
-
-        Return None if the message is incomplete or the packet is malformed.
-        """
-        if len(packet) < _HEADS:
-            return None
-        _, _, goes_on, continues, _ = _HEAD.unpack_from(packet)
+    def unpack(self, sender: int, packet: bytes) -> Sequence[bytes]:
+        """Add a received packet, and return the messages that it contains or completes."""
+        goes_on, continues, parts = _split(packet)
         begun = self._parts.pop(sender, None)
-        if continues and begun is None:
-            return None  # the first fragment was sent before this node joined the ring
-        data = (begun or b"") + packet[_HEADS:] if continues else packet[_HEADS:]
-        if goes_on:
-            self._parts[sender] = data
-            return None
-        return data
+        if continues and parts:
+            # Without a beginning, the first fragment was sent before this node joined the ring.
+            parts = parts[1:] if begun is None else (begun + parts[0], *parts[1:])
+        if goes_on and parts:
+            self._parts[sender] = parts[-1]
+            return parts[:-1]
+        return parts
+
+    def add(self, sender: int, packet: bytes) -> bytes | None:
+        """Like ``unpack``, but return only the first complete message, or None if there is none."""
+        return next(iter(self.unpack(sender, packet)), None)

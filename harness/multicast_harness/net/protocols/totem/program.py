@@ -27,7 +27,7 @@ from multicast_harness.net.protocols.totem._application import Application
 from multicast_harness.net.protocols.totem._transport import Transport, UdpTransport
 from multicast_harness.net.protocols.totem.config import TotemConfig
 from multicast_harness.net.protocols.totem.node import TotemNode
-from multicast_harness.net.protocols.totem.packing import payload_capacity
+from multicast_harness.net.protocols.totem.packing import Packer, payload_capacity
 from multicast_harness.net.wire import totem
 from multicast_harness.net.wire._quorum import NODE_INFO_PREFIX
 from multicast_harness.net.wire.malformed import Malformed
@@ -127,7 +127,10 @@ class ClusterNode:
         self.config = config
         own = config.nodes.index(config.own) + 1
         self.totem = TotemNode(
-            own, scale_for_hop_time(config.ring, config.hop_s), synchronises=quorum is not None
+            own,
+            scale_for_hop_time(config.ring, config.hop_s),
+            synchronises=quorum is not None,
+            packer=Packer(payload_capacity(config.net_mtu, config.own.version)),
         )
         self._quorum = quorum
         self._quorum_due_s = self._leaves_s = math.inf
@@ -140,7 +143,6 @@ class ClusterNode:
             cast=self.transport.cast,
             period_s=config.period_s,
             size=config.size,
-            room=payload_capacity(config.net_mtu, config.own.version),
         )
         self.is_suspended = False
         """Whether a simulation is skipping the node's ring, so that Totem's timers are not running."""
@@ -295,8 +297,7 @@ class ClusterNode:
                     self._quorum.deliver(effect.sender, effect.data, now)
                     self._has_quorum_input = True
                 case ring.Delivered():
-                    if (received := self.application.receive(effect)) is not None:
-                        done.append(received)
+                    done += self.application.receive(effect)
                 case ring.SendToAll():
                     self.transport.send_to_all(_pack(effect.message), done)
                 case ring.SendToNode():
