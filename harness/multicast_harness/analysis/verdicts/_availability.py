@@ -138,6 +138,13 @@ class Availability:
                     found += clipped([(report.at_s, end_s)], on_s, off_s)
         return merged(found)
 
+    def has_split_brain(self) -> bool:
+        """Return whether two rings without a common node both have quorum just before the run ends."""
+        log, cluster, at_s = self.history.clusters, self.cluster, self.end_s - SETTLING_S
+        quorate = (node for node in cluster.hosts if log.is_quorate(cluster, node, at_s))
+        rings = {frozenset(log.members(cluster.number, node, at_s)) for node in quorate}
+        return any(ring.isdisjoint(other) for ring in rings for other in rings if ring and other)
+
     def _pauses(self, node: str) -> list[Period]:
         events = self._events[node]
         delivering = self.history.tools.reply_periods(self.cluster.number, node)

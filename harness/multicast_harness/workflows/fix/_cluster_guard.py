@@ -42,19 +42,8 @@ def measure_health(found: Prediction) -> Health:
     return Health(
         is_passed=found.outcome.status is Status.PASSED,
         longest_pause_s=max((pause.length_s for pause in pauses), default=0.0),
-        has_split_brain=any(has_split_brain(history, tool) for tool in _clusters(plan)),
+        has_split_brain=any(Availability(history, tool).has_split_brain() for tool in _clusters(plan)),
     )
-
-
-def has_split_brain(history: History, tool: PlanCorosync) -> bool:
-    """Return whether two rings without a common node both have quorum at the end of a run."""
-    observed = Availability(history, tool)
-    rings = {
-        frozenset(history.clusters.members(tool.number, node, observed.end_s - 1))
-        for node in tool.hosts
-        if any(from_s <= observed.end_s - 1 < until_s for from_s, until_s in observed.quorate(node))
-    }
-    return any(ring.isdisjoint(other) for ring in rings for other in rings if ring and other)
 
 
 @dataclass(frozen=True)

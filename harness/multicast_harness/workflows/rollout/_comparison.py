@@ -3,10 +3,11 @@
 from __future__ import annotations
 
 from collections import Counter
-from collections.abc import Callable, Hashable, Iterator, Sequence
+from collections.abc import Callable, Hashable, Iterator, Mapping, Sequence
 from contextlib import closing
 from dataclasses import dataclass, replace
 
+from multicast_harness.analysis.verdicts.model import FencingState, NodeFencing
 from multicast_harness.engine.batch.coordinator import Batch
 from multicast_harness.errors import HarnessError
 from multicast_harness.plan.build import build
@@ -65,6 +66,16 @@ class Comparison:
         return sorted(pair for difference in self.differences for pair in difference.worse)
 
     @property
+    def fencing(self) -> NodeFencing | None:
+        """The outcome for the node that comes closest to being fenced while the change is applied."""
+        return self.transition[0].fencing if self.transition else None
+
+    @property
+    def fences_node(self) -> bool:
+        """Whether applying the change without a precaution gets a node fenced."""
+        return self.fencing is not None and self.fencing.state in {FencingState.FENCED, FencingState.RACE}
+
+    @property
     def is_blind(self) -> bool:
         """Whether a sender-receiver pair fails both before and after the change, which would mask a
         regression.
@@ -101,11 +112,11 @@ class Comparison:
         return not _regressions(failed.today, result, model)
 
 
-def compare(network: Network, campaign: Batch, on_progress: Callable[[str], None]) -> Comparison:
+def compare(network: Network, campaign: Batch, on_progress: Callable[[str], None], cluster: Mapping[str, object] | None = None) -> Comparison:
     """Simulate a network for one hour before and after a configuration change, and compare the results.
 
     If there is no regression, repeat the simulation with a switch restart, once for each class of equivalent
-    switches.
+    switches. ``cluster`` is the scenario entry of a corosync cluster to run while the change is applied.
     """
     on_progress("one hour")
     today, planned = _simulate([(network.today, ""), (network.planned, "")], campaign)
@@ -122,7 +133,7 @@ def compare(network: Network, campaign: Batch, on_progress: Callable[[str], None
         differences.append(_difference(network, before, restart, differences, campaign))
     on_progress("transition")
     return Comparison(
-        network=network, differences=tuple(differences), transition=_transition(network, campaign)
+        network=network, differences=tuple(differences), transition=_transition(network, campaign, cluster)
     )
 
 
@@ -209,7 +220,7 @@ def _regressions(today: DeliveryResult, planned: DeliveryResult, model: Model) -
     return worse
 
 
-def _transition(network: Network, campaign: Batch) -> tuple[TransitionResult, ...]:
+def _transition(network: Network, campaign: Batch, cluster: Mapping[str, object] | None) -> tuple[TransitionResult, ...]:
     """Simulate the packet loss while a configuration change is applied to the running network.
 
     The simulation is possible only if the change does not add, remove or move any host or link.
@@ -227,7 +238,8 @@ def _transition(network: Network, campaign: Batch) -> tuple[TransitionResult, ..
         or not (network.today.workload.is_multicast and network.planned.workload.is_multicast)
     ):
         return ()
-    before, after = one_hour_scenario(network.today.draft), one_hour_scenario(network.planned.draft)
+    before = one_hour_scenario(network.today.draft, traffic=cluster)
+    after = one_hour_scenario(network.planned.draft)
     return tuple(predict_transitions(before, build(after), _available_precautions(before, after), campaign))
 
 

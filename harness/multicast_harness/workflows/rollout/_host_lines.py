@@ -16,6 +16,7 @@ from multicast_harness.ingest.configs.base.model import Bridge, Cluster, Device,
 from multicast_harness.ingest.configs.base.vlan_ranges import vlans
 from multicast_harness.ingest.configs.read import Configuration
 from multicast_harness.ingest.draft.uplinks import is_in_subnet, uplink
+from multicast_harness.workflows.rollout._cluster_check import ClusterComparison
 from multicast_harness.workflows.rollout._inventory import Inventory
 from multicast_harness.workflows.rollout._line_diff import Change, Unverified
 
@@ -53,13 +54,19 @@ def unverified_lines(
     inventory: Inventory,
     *,
     has_workload: bool,
+    cluster: ClusterComparison | None = None,
 ) -> Iterator[Unverified | Assumption]:
     """Yield the changed lines of a host or cluster configuration that the simulation did not evaluate.
 
     The simulation evaluates the snooping and querier settings of bridges. New interfaces are harmless if they
     do not affect the existing interfaces. ``has_workload`` is true if the old and new configurations were
-    both simulated with the cluster's real traffic.
+    both simulated with the cluster's real traffic. ``cluster`` is the result of simulating corosync itself.
     """
+    if cluster is not None and old.device.cluster is not None and any(map(cluster.covers, changes)):
+        if cluster.doubt:
+            yield from (change.unverified(cluster.doubt) for change in changes if cluster.covers(change))
+        changes = [change for change in changes if not cluster.covers(change)]
+        new = replace(new, device=replace(new.device, cluster=old.device.cluster))
     if has_workload and old.device.cluster is not None and any(map(is_workload_change, changes)):
         reason = "all nodes must be restarted together to use the new setting"
         yield from (
@@ -68,18 +75,19 @@ def unverified_lines(
         changes = [change for change in changes if not is_workload_change(change)]
         new = replace(new, device=replace(new.device, cluster=old.device.cluster))
     if (
-        old.device.cluster
+        cluster is None
+        and old.device.cluster
         and new.device.cluster
         and _raises_token(old.device.cluster, new.device.cluster, new)
     ):
         changes = [change for change in changes if not _TOKEN.fullmatch(change.setting.clause.text)]
-        cluster = replace(new.device.cluster, token_ms=old.device.cluster.token_ms)
-        new = replace(new, device=replace(new.device, cluster=cluster))
+        unchanged = replace(new.device.cluster, token_ms=old.device.cluster.token_ms)
+        new = replace(new, device=replace(new.device, cluster=unchanged))
     is_intact = _keeps_interfaces(old.device, new.device, inventory)
     is_simulated = is_intact and _bridges_are_simulated(old, new, inventory)
     added = _interface_names(new.device) - _interface_names(old.device)
     is_cluster = old.device.cluster is not None
-    reason = "cluster settings are not evaluated" if is_cluster else "this host setting is not evaluated"
+    reason = "this cluster setting is not evaluated" if is_cluster else "this host setting is not evaluated"
     reported = False
     for change in changes:
         setting = change.setting

@@ -4,8 +4,16 @@ from __future__ import annotations
 
 from collections.abc import Iterable, Iterator
 
+from multicast_harness.analysis.verdicts._outages import DERIVED
+from multicast_harness.analysis.verdicts.model import FencingState
 from multicast_harness.scenario.source.duration import text as seconds
 from multicast_harness.workflows.rollout.transition import Loss, TransitionResult, least_disruptive
+
+_FENCING = {
+    FencingState.SAFE: "no node is fenced",
+    FencingState.RACE: "a node is fenced",
+    FencingState.FENCED: "a node is fenced",
+}
 
 
 def format_forecast(loss: Loss | None) -> Iterator[str]:
@@ -44,7 +52,11 @@ def describe_loss(way: TransitionResult) -> str:
     verb = "loses" if losing == 1 else "lose"
     first = f"{worst.receiver} stops receiving from {worst.sender}"
     when = f", starting {seconds(worst.after_s)} after the change" if worst.after_s else ""
-    return f"{losing} of {way.nodes} nodes {verb} multicast for up to {seconds(worst.lasts_s)}: {first}{when}"
+    loss = f"{losing} of {way.nodes} nodes {verb} multicast for up to {seconds(worst.lasts_s)}: {first}{when}"
+    if way.fencing is None:
+        return loss
+    outcome = _FENCING.get(way.fencing.state, "a node may be fenced")
+    return f"{loss}; {outcome}: {way.fencing.text} ({DERIVED})"
 
 
 def _cut_off(way: TransitionResult) -> str:

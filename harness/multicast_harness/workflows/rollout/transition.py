@@ -17,6 +17,9 @@ from typing import Literal
 
 from multicast_harness.analysis.observations.history import History
 from multicast_harness.analysis.observations.schedule import first_due
+from multicast_harness.analysis.verdicts._fencing import assess_cluster, severity
+from multicast_harness.analysis.verdicts.model import NodeFencing
+from multicast_harness.plan.workloads.corosync import PlanCorosync
 from multicast_harness.engine.batch.coordinator import Batch
 from multicast_harness.engine.runner.predict import Prediction
 from multicast_harness.errors import HarnessError
@@ -85,7 +88,8 @@ class TransitionResult:
 
     ``gaps`` lists the interruptions of traffic that was being delivered before the change. ``cut_off`` lists
     the receivers that were already losing traffic. ``heard_after_s`` is the time from which those receivers
-    get all traffic, or None if they do not recover within the simulated time.
+    get all traffic, or None if they do not recover within the simulated time. ``fencing`` is the outcome for
+    the cluster node that the interruptions bring closest to being fenced, if the cluster has a policy.
     """
 
     first: Precaution | Literal[""]
@@ -93,6 +97,7 @@ class TransitionResult:
     gaps: tuple[Gap, ...]
     cut_off: tuple[str, ...] = ()
     heard_after_s: float | None = 0.0
+    fencing: NodeFencing | None = None
 
     @property
     def longest_s(self) -> float:
@@ -109,7 +114,7 @@ class TransitionResult:
 
 def forecast(variant: LoadedVariant, by: Batch | None = None) -> Loss | None:
     """Return the first multicast loss if nothing is changed, or None if there is no loss."""
-    return (by or Batch()).answer(first_loss, _observed_plan(variant))
+    return (by or Batch()).answer(first_loss, _observed(variant)[0])
 
 
 def first_loss(found: Prediction) -> Loss | None:
@@ -140,7 +145,7 @@ def predict_transitions(
     result without loss. Yield nothing if no switch settings change. ``by`` is the batch executor for the
     predictions, which run locally by default. Raises HarnessError.
     """
-    today = _observed_plan(variant)
+    today, clusters = _observed(variant)
     old, new = _final_settings(today), _final_settings(after)
     watched = {
         name: old[name] | {dialect: new[name][dialect] for dialect in old[name].keys() & new[name].keys()}
@@ -160,12 +165,30 @@ def predict_transitions(
         return _with_change(today, tried[number][1])
 
     with closing((by or Batch()).answers(measure_transition, plan_of, len(tried))) as found:
-        for (first, _), way in zip(tried, found, strict=True):
+        for (first, settings), way in zip(tried, found, strict=True):
             if isinstance(way, HarnessError):
                 raise way
-            yield replace(way, first=first)
+            fencing = None
+            if way.gaps and clusters:
+                running = replace(_with_change(today, settings), tools=clusters, expectations=())
+                fencing = (by or Batch()).answer(measure_fencing, running)
+            yield replace(way, first=first, fencing=fencing)
             if way.is_smooth:
                 return
+
+
+def measure_fencing(found: Prediction) -> NodeFencing | None:
+    """Return the worst fencing outcome after a change, ignoring outages that began before it."""
+    plan = found.outcome.plan
+    history, at_s = History(found.records, plan), plan.duration_s - _OBSERVED_S
+    outcomes = (
+        node
+        for tool in plan.tools
+        if isinstance(tool, PlanCorosync)
+        for node in assess_cluster(history, tool, since_s=at_s).nodes
+        if node.from_s is None or node.from_s >= at_s - tool.period_s - tool.uneven_s
+    )
+    return max(outcomes, key=severity, default=None)
 
 
 def least_disruptive(found: Collection[TransitionResult]) -> TransitionResult | None:
@@ -218,10 +241,11 @@ _PRECAUTIONS: dict[Precaution, Callable[[Plan, Settings, Settings], Settings]] =
 }
 
 
-def _observed_plan(variant: LoadedVariant) -> Plan:
+def _observed(variant: LoadedVariant) -> tuple[Plan, tuple[PlanCorosync, ...]]:
     """Return a plan of the variant that is extended so that the effect of a change can be observed.
 
-    The plan has one test stream between the nodes that exchange the variant's traffic.
+    The plan has one test stream between the nodes that exchange the variant's traffic. The multicast clusters
+    that have a fencing policy are returned separately, because they take longer to simulate.
     """
     steps = build(variant).actions
     change_s = max((step.at_s for step in steps), default=0.0) + SETTLING_TIME_S
@@ -245,7 +269,12 @@ def _observed_plan(variant: LoadedVariant) -> Plan:
     senders = [host for host in stream.senders if any(host == sender for sender, _ in pairs)]
     hears = {receiver for _, receiver in pairs}
     step = max(1, -(-len(senders) // _MAX_SENDERS))
-    return replace(
+    clusters = tuple(
+        tool
+        for tool in plan.tools
+        if isinstance(tool, PlanCorosync) and tool.fencing is not None and tool.transport.needs_multicast
+    )
+    observed = replace(
         plan,
         streams=(
             replace(
@@ -258,6 +287,7 @@ def _observed_plan(variant: LoadedVariant) -> Plan:
         tools=(),
         actions=tuple(action for action in plan.actions if action.kind not in _STREAM_STEPS),
     )
+    return observed, clusters
 
 
 def _observed_stream(plan: Plan) -> PlanStream:

@@ -1,0 +1,230 @@
+"""Simulations of a corosync cluster for ``check-change``, and the comparison of their results.
+
+The cluster runs on the imported network to show whether its links and its quorum device work. Changed
+settings matter only when something fails, so they are tried on an ideal network with one failure at a time.
+"""
+
+from __future__ import annotations
+
+import json
+import tempfile
+from collections.abc import Iterator, Mapping
+from dataclasses import dataclass
+from pathlib import Path
+
+from multicast_harness.analysis.observations.history import History
+from multicast_harness.analysis.observations.model import ClusterLink
+from multicast_harness.analysis.verdicts import phrases
+from multicast_harness.analysis.verdicts._availability import Availability
+from multicast_harness.analysis.verdicts._fencing import assess_cluster
+from multicast_harness.analysis.verdicts._outages import STALL_S
+from multicast_harness.engine.runner.predict import Prediction
+from multicast_harness.ingest.draft._cluster_text import without_secrets
+from multicast_harness.ingest.draft.model import Draft
+from multicast_harness.ingest.draft.text import network_text
+from multicast_harness.net.protocols.totem.config import TOKEN_COEFFICIENT_S, TOKEN_S
+from multicast_harness.plan.build import build
+from multicast_harness.plan.types.model import Plan
+from multicast_harness.plan.workloads.corosync import PlanCorosync
+from multicast_harness.scenario.cluster_config.model import ClusterConfig, Transport
+from multicast_harness.scenario.loader import load
+
+_OBSERVED_S = 60
+"""The time for which a cluster is observed after it has had time to detect a failure."""
+_SERVER = "quorum-device"
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class ClusterResult:
+    """The state of a cluster at the end of a simulation, and the outages that led to it.
+
+    ``links_up`` holds the node, the peer and the link number of each working link. ``with_device`` lists the
+    nodes that have the votes of the quorum device. ``summary`` states the margin before fencing.
+    """
+
+    is_whole: bool
+    quorate: tuple[str, ...]
+    has_split_brain: bool
+    links_up: tuple[tuple[str, str, int], ...]
+    with_device: tuple[str, ...]
+    fenced: tuple[str, ...]
+    at_risk: tuple[str, ...]
+    longest_pause_s: float
+    summary: str
+
+
+def measure_cluster(found: Prediction) -> ClusterResult:
+    """Return the state of the only cluster in a prediction."""
+    plan = found.outcome.plan
+    history, (tool,) = History(found.records, plan), plan.tools
+    assert isinstance(tool, PlanCorosync)
+    log, at_s = history.clusters, plan.duration_s - 1
+    running = [node for node in tool.hosts if log.is_running(node, at_s)]
+    rings = {node: log.members(tool.number, node, at_s) for node in running}
+    links = {
+        (record.host, record.peer, record.link): record.up
+        for record in found.records
+        if isinstance(record, ClusterLink) and record.at_s <= at_s
+    }
+    votes = dict(zip(tool.hosts, tool.votes, strict=True))
+
+    def has_device(node: str) -> bool:
+        reports = [report for report in log.quorum_reports(tool.number, node) or () if report.at_s <= at_s]
+        return bool(reports) and reports[-1].votes > sum(votes[member] for member in rings[node])
+
+    assessment = assess_cluster(history, tool)
+    return ClusterResult(
+        is_whole=all(set(members) == set(running) for members in rings.values()),
+        quorate=tuple(node for node in running if log.is_quorate(tool, node, at_s)),
+        has_split_brain=Availability(history, tool).has_split_brain(),
+        links_up=tuple(sorted(key for key, is_up in links.items() if is_up)),
+        with_device=tuple(filter(has_device, running)),
+        fenced=assessment.fenced,
+        at_risk=assessment.at_risk,
+        longest_pause_s=max((pause.length_s for pause in assessment.pauses), default=0.0),
+        summary=assessment.summary,
+    )
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class Failure:
+    """A situation on the ideal network. ``title`` completes a sentence that begins with "if"."""
+
+    title: str
+    crash: str = ""
+    cut_links: tuple[int, ...] | None = ()
+    """The links that fail between the two halves of the cluster. None stands for all links."""
+    from_start: bool = False
+
+
+def regression(before: ClusterResult, after: ClusterResult, failure: Failure | None = None) -> str:
+    """Describe the most serious way in which a result is worse than before, or return an empty string."""
+    if after.has_split_brain and not before.has_split_brain:
+        return "two parts of the cluster would have quorum at the same time"
+    if before.has_split_brain or (failure is not None and failure.from_start):
+        return ""  # it is safe to withhold quorum here
+    lost = [node for node in before.quorate if node not in after.quorate]
+    problem = ""
+    if len(after.fenced) > len(before.fenced) + len(before.at_risk):
+        problem = f"{phrases.listed(after.fenced)} would be fenced"
+    elif len(after.quorate) < len(before.quorate):
+        problem = f"{phrases.listed(lost)} would have no quorum"
+    elif before.is_whole and not after.is_whole:
+        problem = "the ring would split"
+    elif after.longest_pause_s >= STALL_S > before.longest_pause_s and failure is None:
+        problem = "the ring would stall"
+    return f"{problem}: {after.summary}" if problem else ""
+
+
+def token_s(config: ClusterConfig) -> float:
+    """Return the token timeout that results from a configuration."""
+    times = config.times
+    step_s = TOKEN_COEFFICIENT_S if times.token_coefficient_s is None else times.token_coefficient_s
+    return (times.token_s or TOKEN_S) + max(0, len(config.nodes) - 2) * step_s
+
+
+def consensus_s(config: ClusterConfig) -> float:
+    """Return the consensus timeout that results from a configuration."""
+    return config.times.consensus_s or 1.2 * token_s(config)
+
+
+def link_numbers(config: ClusterConfig) -> tuple[int, ...]:
+    """Return the numbers of the links that a configuration uses."""
+    return tuple(link.number for link in config.knet.links) if config.transport is Transport.KNET else (0,)
+
+
+def failures(old: ClusterConfig, new: ClusterConfig, nodes: tuple[str, ...]) -> Iterator[Failure]:
+    """Yield the single failures for which the behaviour of two configurations is compared."""
+    yield from (Failure(title=f"{node} fails", crash=node) for node in (nodes[0], nodes[-1]))
+    if len(link_numbers(old)) > 1:
+        yield from (Failure(title=f"link {n} fails", cut_links=(n,)) for n in link_numbers(old))
+    if old.quorum.device is not None or new.quorum.device is not None:
+        yield Failure(title="the quorum device fails", crash=_SERVER)
+    yield Failure(title="the cluster splits in two", cut_links=None)
+    yield Failure(title="the cluster starts in two parts", cut_links=None, from_start=True)
+
+
+def imported_plan(draft: Draft, config: ClusterConfig, policy: str) -> Plan:
+    """Return the plan of a cluster on its imported network. Raises ScenarioError."""
+    cluster: dict[str, object] = {"corosync": [node.name for node in draft.nodes]}
+    if draft.message_size is not None:
+        cluster["size"] = draft.message_size
+    return _plan(network_text(draft), cluster, draft.cluster, policy, _settled_s(config) + _OBSERVED_S, [])
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class IdealNetwork:
+    """A network in which each link has two switches, with half of the nodes on each switch.
+
+    Every node reaches the quorum device through a further switch. The methods raise ScenarioError.
+    """
+
+    nodes: tuple[str, ...]
+    policy: str
+
+    def plan(self, config: ClusterConfig, text: str, failure: Failure) -> Plan:
+        """Return the plan of a configuration in which one failure occurs."""
+        at_s = 0 if failure.from_start else _settled_s(config)
+        cut = [n for n in link_numbers(config) if failure.cut_links is None or n in failure.cut_links]
+        steps: list[object] = [{"at": f"{at_s}s", "silence": {"between": [f"a{n}", f"b{n}"]}} for n in cut]
+        if failure.crash and (failure.crash != _SERVER or config.quorum.device is not None):
+            steps.append({"at": f"{at_s}s", "crash": failure.crash})
+        duration_s = at_s + _settled_s(config) + _OBSERVED_S
+        return _plan(self._network(config), self._cluster(config), text, self.policy, duration_s, steps)
+
+    def mixed_plan(self, config: ClusterConfig, text: str, other_text: str) -> Plan:
+        """Return the plan of a cluster in which only the last node has the configuration ``other_text``."""
+        other = {self.nodes[-1]: {"config": without_secrets(other_text)}}
+        cluster = self._cluster(config) | {"except": other}
+        return _plan(self._network(config), cluster, text, self.policy, _settled_s(config), [])
+
+    def _cluster(self, config: ClusterConfig) -> dict[str, object]:
+        links = {str(number): f"eth{number}" for number in link_numbers(config)}
+        device = {} if config.quorum.device is None else {"quorum_device": {"on": _SERVER}}
+        return {"corosync": list(self.nodes), "links": links, **device}
+
+    def _network(self, config: ClusterConfig) -> str:
+        numbers, has_device = link_numbers(config), config.quorum.device is not None
+        half = (len(self.nodes) + 1) // 2
+
+        def interface(switch: str, network: int, index: int) -> dict[str, str]:
+            return {"on": switch, "address": f"198.18.{network}.{index + 1}/24"}
+
+        nodes: dict[str, object] = {}
+        for index, name in enumerate(self.nodes):
+            nics = {f"eth{n}": interface(f"{'a' if index < half else 'b'}{n}", n, index) for n in numbers}
+            nodes[name] = {"nics": nics | ({"eth9": interface("q0", 9, index)} if has_device else {})}
+        switches = [f"{side}{number}" for number in numbers for side in "ab"]
+        if has_device:
+            nodes[_SERVER] = interface("q0", 9, len(self.nodes))
+            switches.append("q0")
+        network = {
+            "switches": {name: {"profile": "class-d"} for name in switches},
+            "links": [{"between": [f"a{number}", f"b{number}"]} for number in numbers],
+            "nodes": nodes,
+        }
+        return f"network: {json.dumps(network)}"
+
+
+def _settled_s(config: ClusterConfig) -> int:
+    """Return a time in which a cluster can start, or can detect a failure and recover."""
+    return round(20 + 2 * token_s(config) + consensus_s(config))
+
+
+def _plan(
+    network: str, cluster: Mapping[str, object], config: str, policy: str, duration_s: int, steps: list[object]
+) -> Plan:
+    entry = {**cluster, "config": without_secrets(config), **({"fencing": policy} if policy else {})}
+    text = f"""\
+scenario: a cluster
+source: the configurations
+duration: {duration_s}s
+{network}
+traffic:
+  ring: {json.dumps(entry)}
+timeline: {json.dumps(steps)}
+"""
+    with tempfile.TemporaryDirectory() as folder:
+        path = Path(folder) / "cluster.scenario.yaml"
+        path.write_text(text, encoding="utf-8")
+        return build(load(path).variants[0])
