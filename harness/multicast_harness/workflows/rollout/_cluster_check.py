@@ -134,7 +134,9 @@ class ClusterCheck:
             evaluated_keys=_SIZE_KEYS if after.is_whole and not faults else frozenset(),
         )
 
-    def _with_failures(self, found: ClusterComparison, old: ClusterConfig, new: ClusterConfig) -> ClusterComparison:
+    def _with_failures(
+        self, found: ClusterComparison, old: ClusterConfig, new: ClusterConfig
+    ) -> ClusterComparison:
         """Compare how the old and the new settings react to each single failure."""
         nodes = tuple(node.name for node in self._cabled.nodes)
         if len(nodes) < 2 or {len(old.nodes), len(new.nodes)} - {0, len(nodes)}:
@@ -185,7 +187,15 @@ def _behaviour(config: ClusterConfig) -> object:
     """Return the settings that decide how a cluster reacts to a failure."""
     links = [replace(link, port=None) for link in config.knet.links]
     votes = [node.votes for node in config.nodes]
-    return config.times, config.knet.link_mode, links, config.quorum, config.two_node, config.expected_votes, votes
+    return (
+        config.times,
+        config.knet.link_mode,
+        links,
+        config.quorum,
+        config.two_node,
+        config.expected_votes,
+        votes,
+    )
 
 
 def _has_other_paths(config: ClusterConfig) -> bool:
@@ -200,7 +210,9 @@ def _has_tighter_timers(old: ClusterConfig, new: ClusterConfig) -> bool:
         return token_s(config), consensus_s(config), min(pings_s)
 
     usual_s = TOKEN_S, 1.2 * token_s(new), _MIN_PING_TIMEOUT_S
-    return any(now < min(was, usual) for was, now, usual in zip(timers(old), timers(new), usual_s, strict=True))
+    return any(
+        now < min(was, usual) for was, now, usual in zip(timers(old), timers(new), usual_s, strict=True)
+    )
 
 
 def _lost_paths(before: ClusterResult, after: ClusterResult, new: ClusterConfig) -> Iterator[str]:

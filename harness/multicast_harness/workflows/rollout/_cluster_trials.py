@@ -212,7 +212,12 @@ def _settled_s(config: ClusterConfig) -> int:
 
 
 def _plan(
-    network: str, cluster: Mapping[str, object], config: str, policy: str, duration_s: int, steps: list[object]
+    network: str,
+    cluster: Mapping[str, object],
+    config: str,
+    policy: str,
+    duration_s: int,
+    steps: list[object],
 ) -> Plan:
     entry = {**cluster, "config": without_secrets(config), **({"fencing": policy} if policy else {})}
     text = f"""\

@@ -112,7 +112,12 @@ class Comparison:
         return not _regressions(failed.today, result, model)
 
 
-def compare(network: Network, campaign: Batch, on_progress: Callable[[str], None], cluster: Mapping[str, object] | None = None) -> Comparison:
+def compare(
+    network: Network,
+    campaign: Batch,
+    on_progress: Callable[[str], None],
+    cluster: Mapping[str, object] | None = None,
+) -> Comparison:
     """Simulate a network for one hour before and after a configuration change, and compare the results.
 
     If there is no regression, repeat the simulation with a switch restart, once for each class of equivalent
@@ -220,7 +225,9 @@ def _regressions(today: DeliveryResult, planned: DeliveryResult, model: Model) -
     return worse
 
 
-def _transition(network: Network, campaign: Batch, cluster: Mapping[str, object] | None) -> tuple[TransitionResult, ...]:
+def _transition(
+    network: Network, campaign: Batch, cluster: Mapping[str, object] | None
+) -> tuple[TransitionResult, ...]:
     """Simulate the packet loss while a configuration change is applied to the running network.
 
     The simulation is possible only if the change does not add, remove or move any host or link.

@@ -19,7 +19,6 @@ from multicast_harness.analysis.observations.history import History
 from multicast_harness.analysis.observations.schedule import first_due
 from multicast_harness.analysis.verdicts._fencing import assess_cluster, severity
 from multicast_harness.analysis.verdicts.model import NodeFencing
-from multicast_harness.plan.workloads.corosync import PlanCorosync
 from multicast_harness.engine.batch.coordinator import Batch
 from multicast_harness.engine.runner.predict import Prediction
 from multicast_harness.errors import HarnessError
@@ -30,6 +29,7 @@ from multicast_harness.plan.build import build
 from multicast_harness.plan.types.by_protocol import ByProtocol
 from multicast_harness.plan.types.model import Action, ActionKind, Plan, PlanStream
 from multicast_harness.plan.types.streams import Cast
+from multicast_harness.plan.workloads.corosync import PlanCorosync
 from multicast_harness.scenario.loader import LoadedVariant, revise_variant
 from multicast_harness.scenario.profiles import DataPlane
 from multicast_harness.scenario.source import Mapping, parse, put
