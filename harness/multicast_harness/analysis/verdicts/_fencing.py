@@ -75,14 +75,18 @@ def format_length(duration_s: float) -> str:
     return f"{round(duration_s, 1 if duration_s < 10 else None):g} s"
 
 
+def _format_time(at_s: float) -> str:
+    return phrases.format_time(round(at_s, 1))
+
+
 def describe_pause(pause: Pause | None) -> str:
     """Describe a delivery pause, or the absence of any pause."""
     if pause is None:
         return "message delivery does not pause"
-    end = "the run ends" if pause.is_open else phrases.format_time(pause.until_s)
+    end = "the run ends" if pause.is_open else _format_time(pause.until_s)
     return (
         f"{pause.node} delivers no messages for {format_length(pause.length_s)}, "
-        f"from {phrases.format_time(pause.from_s)} until {end}"
+        f"from {_format_time(pause.from_s)} until {end}"
     )
 
 
@@ -238,7 +242,7 @@ class _Pacemaker:
                 state = FencingState.RACE
                 text = (
                     f"{request.target} and {request.by} both have quorum after the split at "
-                    f"{phrases.format_time(request.at_s)}, and race to fence each other"
+                    f"{_format_time(request.at_s)}, and race to fence each other"
                 )
             elif state is FencingState.FENCED:
                 fenced_s.setdefault(request.target, request.due_s)
@@ -279,7 +283,7 @@ class _Pacemaker:
 
     def _lost(self, node: str, target: str, period: Period) -> _Request:
         from_s, until_s = period
-        why = f"is missing from the quorate ring of {node} at {phrases.format_time(from_s)}"
+        why = f"is missing from the quorate ring of {node} at {_format_time(from_s)}"
         if until_s - from_s < SETTLING_S:
             state, why = FencingState.POSSIBLE, f"{why} for less than {SETTLING_S:g} s"
         else:

@@ -17,7 +17,12 @@ from multicast_harness.analysis.verdicts._fencing import (
     format_length,
     severity,
 )
-from multicast_harness.analysis.verdicts.clusters import _cluster, _with_failing_path, evaluate_cluster
+from multicast_harness.analysis.verdicts.clusters import (
+    _cluster,
+    _is_dropped,
+    _with_failing_path,
+    evaluate_cluster,
+)
 from multicast_harness.analysis.verdicts.delivery import LOST
 from multicast_harness.analysis.verdicts.finding import Finding, Violation
 from multicast_harness.analysis.verdicts.model import FencingState, NodeFencing, Status
@@ -80,11 +85,18 @@ def evaluate_with_outages(history: History, expectation: ExpectCluster, slack_s:
     if not failed:
         return replace(finding, status=Status.INCONCLUSIVE)
     excess = next((check for check in failed if check.is_excess), None)
+    first = None if excess is None else _cause(history, cluster, excess)
+    cause = ""
+    if excess is not None and (first is None or not _is_dropped(history, first)):
+        from multicast_harness.analysis.explanation.trace import explain_link_failure  # noqa: PLC0415  only needed for failures
+
+        cause = explain_link_failure(history, cluster, excess.from_s - 3 * cluster.token_s, expectation.at_s)
     return replace(
         finding,
         status=Status.FAILED,
         conclusion=f'The cluster "{cluster.name}" {" and ".join(check.problem for check in failed)}.',
-        first=None if excess is None else _cause(history, cluster, excess),
+        first=None if cause else first,
+        cause=cause,
         only_lost=all(check.is_excess for check in failed),
     )
 
@@ -121,6 +133,7 @@ def _checks(
     if expectation.longest_pause_s is not None:
         checks.append(_pause(found, *expectation.longest_pause_s, slack_s))
     if expectation.fenced is not None:
+        checks = [replace(check, note="") for check in checks]  # the fencing margin says more
         checks.append(_fencing(found, expectation.fenced))
     for check in checks:
         if has_all_records:

@@ -28,7 +28,7 @@ def evaluate_cluster(history: History, expectation: ExpectCluster, slack_s: floa
     """
     cluster = _cluster(history, expectation)
     at = f"{cluster.name} at {phrases.format_time(expectation.at_s)}"
-    expected = f"{at}: {'; '.join(_wanted(expectation, cluster))}"
+    expected = f"{at}: {'; '.join(_wanted(history, expectation, cluster))}"
     wrong = tuple(_differences(history, expectation, cluster, expectation.at_s))
     got = f"{at}: {'; '.join(wrong) or 'as expected'}"
     everybody = frozenset(cluster.hosts)
@@ -80,15 +80,17 @@ def _conclusion(
 def _state(history: History, expectation: ExpectCluster, cluster: PlanCorosync) -> str:
     """Describe the first of ring membership, quorum and ring changes that contradicts the expectation."""
     at_s, at = expectation.at_s, phrases.format_time(expectation.at_s)
-    rings = {node: history.clusters.members(cluster.number, node, at_s) for node in cluster.hosts}
-    is_whole = all(set(members) == set(cluster.hosts) for members in rings.values())
-    has_wrong_members = any(set(rings[node]) != set(members) for node, members in expectation.members or ())
+    rings = _rings(history, cluster, at_s)
+    is_whole = _is_whole(rings)
+    has_wrong_members = any(
+        set(rings.get(node, ())) != set(members) for node, members in expectation.members or ()
+    )
     if has_wrong_members or expectation.whole is (not is_whole):
         if is_whole:
             return f"has all of its nodes in one ring at {at}"
         differently = has_wrong_members and _expects_split(expectation, cluster)
         return f"is split {'differently than expected ' if differently else ''}at {at}"
-    quorate = [node for node, members in rings.items() if cluster.is_quorate(members)]
+    quorate = _quorate(history, cluster, at_s)
     if expectation.quorate is not None and set(quorate) != set(expectation.quorate):
         only = "only " if set(quorate) < set(expectation.quorate) else ""
         return (
@@ -97,6 +99,23 @@ def _state(history: History, expectation: ExpectCluster, cluster: PlanCorosync) 
     count = len(_changes(history, cluster, expectation.since_s, at_s))
     formed = phrases.count(count, "new ring") if count else "no new ring"
     return f"forms {formed} between {phrases.format_time(expectation.since_s)} and {at}"
+
+
+def _rings(history: History, cluster: PlanCorosync, at_s: float) -> dict[str, tuple[str, ...]]:
+    """Return the ring members that each running node sees."""
+    log = history.clusters
+    return {
+        node: log.members(cluster.number, node, at_s) for node in cluster.hosts if log.is_running(node, at_s)
+    }
+
+
+def _is_whole(rings: dict[str, tuple[str, ...]]) -> bool:
+    """Return whether the running nodes form one ring that contains no other node."""
+    return bool(rings) and all(set(members) == set(rings) for members in rings.values())
+
+
+def _quorate(history: History, cluster: PlanCorosync, at_s: float) -> tuple[str, ...]:
+    return tuple(node for node in cluster.hosts if history.clusters.is_quorate(cluster, node, at_s))
 
 
 def _expects_split(expectation: ExpectCluster, cluster: PlanCorosync) -> bool:
@@ -114,17 +133,14 @@ def _has_excess_members(history: History, expectation: ExpectCluster, cluster: P
 
     Packet loss cannot cause either result.
     """
-    rings = {
-        node: frozenset(history.clusters.members(cluster.number, node, expectation.at_s))
-        for node in cluster.hosts
-    }
-    if expectation.whole is False and set(rings.values()) == {frozenset(cluster.hosts)}:
+    rings = _rings(history, cluster, expectation.at_s)
+    if expectation.whole is False and _is_whole(rings):
         return True
-    if any(rings[node] - frozenset(members) for node, members in expectation.members or ()):
+    if any(set(rings.get(node, ())) - set(members) for node, members in expectation.members or ()):
         return True
     if expectation.quorate is None:
         return False
-    return any(cluster.is_quorate(tuple(rings[node])) for node in set(rings) - set(expectation.quorate))
+    return not set(_quorate(history, cluster, expectation.at_s)) <= set(expectation.quorate)
 
 
 def _first_losses(history: History, cluster: PlanCorosync, at_s: float) -> list[Violation]:
@@ -141,9 +157,10 @@ def _first_losses(history: History, cluster: PlanCorosync, at_s: float) -> list[
         return []
     found: list[tuple[int, Violation]] = []
     last_s = at_s - cluster.period_s - cluster.uneven_s  # later messages may still await the token
-    for sender in cluster.hosts:
+    running = _rings(history, cluster, at_s)
+    for sender in running:
         flow = history.flow(stream.number, sender)
-        for receiver in cluster.peers_of(sender):
+        for receiver in (node for node in running if node != sender):
             together_s = history.clusters.together_s(cluster.number, receiver, sender)
             start = first_due(stream, together_s if together_s < at_s else 0.0)
             row = flow.heard.get(receiver, bytearray(flow.count))
@@ -248,13 +265,16 @@ def _matches_near(
     history: History, expectation: ExpectCluster, cluster: PlanCorosync, slack_s: float
 ) -> bool:
     from_s, until_s = expectation.at_s - slack_s, expectation.at_s + slack_s
-    moments = (from_s, *sorted(_changes(history, cluster, from_s, until_s)))
+    reports = (history.clusters.quorum_reports(cluster.number, node) or () for node in cluster.hosts)
+    voted = (report.at_s for found in reports for report in found if from_s < report.at_s <= until_s)
+    moments = (from_s, *sorted((*_changes(history, cluster, from_s, until_s), *voted)))
     return any(not any(_differences(history, expectation, cluster, at_s)) for at_s in moments)
 
 
-def _wanted(expectation: ExpectCluster, cluster: PlanCorosync) -> Iterator[str]:
+def _wanted(history: History, expectation: ExpectCluster, cluster: PlanCorosync) -> Iterator[str]:
     if expectation.whole is not None:
-        total = len(cluster.hosts)
+        count = len(_rings(history, cluster, expectation.at_s))
+        total = f"{count}" if count == len(cluster.hosts) else f"{count} running"
         yield (
             f"all {total} nodes are in one ring"
             if expectation.whole
@@ -273,16 +293,22 @@ def _differences(
     history: History, expectation: ExpectCluster, cluster: PlanCorosync, at_s: float
 ) -> Iterator[str]:
     """Describe each difference between the cluster's state at ``at_s`` and the expected state."""
-    rings = {node: history.clusters.members(cluster.number, node, at_s) for node in cluster.hosts}
-    is_whole = all(set(members) == set(cluster.hosts) for members in rings.values())
+    rings = _rings(history, cluster, at_s)
+    is_whole = _is_whole(rings)
     if expectation.whole is not None and expectation.whole is not is_whole:
-        yield "all nodes are in one ring" if is_whole else "; ".join(_describe_rings(rings))
+        yield (
+            "all nodes are in one ring"
+            if is_whole
+            else "; ".join(_describe_rings(rings)) or "no node is running"
+        )
     wrong = {
-        node: rings[node] for node, members in expectation.members or () if set(rings[node]) != set(members)
+        node: rings.get(node, ())
+        for node, members in expectation.members or ()
+        if set(rings.get(node, ())) != set(members)
     }
     yield from _describe_rings(wrong)
     if expectation.quorate is not None:
-        found = tuple(node for node, members in rings.items() if cluster.is_quorate(members))
+        found = _quorate(history, cluster, at_s)
         if set(found) != set(expectation.quorate):
             yield f"quorate: {phrases.names(found)}"
     if expectation.new_rings is not None:
