@@ -189,9 +189,7 @@ def _is_earlier_output(name: str, output: Path) -> bool:
     return isinstance(tree, source.Mapping) and tree.get("scenario") is not None
 
 
-def _draft(
-    found: ParsedInputs, vlan: int | None, before: str = "", *, first_link_only: bool = False
-) -> Draft:
+def _draft(found: ParsedInputs, vlan: int | None, before: str = "", *, only_link: int | None = None) -> Draft:
     drafted = draft(
         found.devices,
         found.cluster,
@@ -200,11 +198,11 @@ def _draft(
         found.evidence,
         vlans_in(before),
         ports=_ports_in(before),
-        first_link_only=first_link_only,
+        only_link=only_link,
     )
     if before and any(node.nics for node in drafted.nodes) and not _has_multihomed_node(before):
         # A re-import does not add interfaces. The planner reports the links that the scenario lacks.
-        return _draft(found, vlan, before, first_link_only=True)
+        return _draft(found, vlan, before, only_link=0)
     chosen = _node_vlans(before)
     expected = {drafted.vlan, *(node.vlan for node in drafted.nodes), *(link.vlan for link in drafted.links)}
     if vlan is None and drafted.is_vlan_guessed and len(chosen) == 1 and not chosen & expected:

@@ -105,6 +105,12 @@ class OtherNetworks:
             routers=tuple(filter(None, (server.router,))),
         )
 
+    def as_only_network(self, draft: Draft, interfaces: Mapping[str, Sequence[DraftNode]]) -> Draft:
+        """Return a draft in which each node has only its interface in the one additional network."""
+        (placed,) = self.placed
+        nodes = tuple(replace(own, nic="eth0", prefix_length=None) for (own,) in interfaces.values())
+        return replace(draft, vlan=placed.vlan, subnet=str(placed.network.subnet), nodes=nodes)
+
     def needed_links(self, links: Sequence[DraftLink], nodes: Sequence[DraftNode]) -> list[DraftLink]:
         """Return the links between switches without the guessed links that no network needs.
 

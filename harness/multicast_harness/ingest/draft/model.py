@@ -175,6 +175,8 @@ class Draft:
     servers: tuple[DraftNode, ...] = ()
     """The hosts that the cluster depends on but that do not run corosync, such as the qnetd host."""
     routers: tuple[DraftNode, ...] = ()
+    cluster_links: tuple[int, ...] = ()
+    """The numbers of the corosync links on which every node has an IPv4 address."""
     message_size: int | None = None
     """The size of the messages that fill the cluster's packets, or None if MTUs cannot matter."""
     remarks: tuple[str, ...] = ()

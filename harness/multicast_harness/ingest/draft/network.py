@@ -87,7 +87,7 @@ def draft(  # noqa: PLR0913  the first six parameters are released
     ports: Iterable[tuple[str, str]] = (),
     complete: bool = False,
     network_only: bool = False,
-    first_link_only: bool = False,
+    only_link: int | None = None,
 ) -> Draft:
     """Build a draft of the network around the cluster's VLAN, which is detected unless ``vlan`` is given.
 
@@ -97,11 +97,10 @@ def draft(  # noqa: PLR0913  the first six parameters are released
     switch ports that are in use. If ``complete`` is true, the draft includes all ports and VLANs of each
     switch, instead of only the ports and VLANs that can affect the nodes. If ``network_only`` is true, the
     caller supplies the traffic, so the draft does not consider the size of the cluster's packets. If
-    ``first_link_only`` is true, the draft omits the cluster's other links and its quorum device.
+    ``only_link`` is given, each node has only its interface for the link at that position in the cluster's
+    links, starting at 0. ``vlan`` always refers to the first link.
     """
-    placement = _Placement(
-        found, cluster, vlan, evidence or Evidence(), cabling or _Cabling(), first_link_only
-    )
+    placement = _Placement(found, cluster, vlan, evidence or Evidence(), cabling or _Cabling(), only_link)
     others = placement.others
     attached = (*others.interfaces, *hosts)
     site = placement.site(attached, ports)
@@ -138,9 +137,12 @@ def draft(  # noqa: PLR0913  the first six parameters are released
         assumptions=tuple(dict.fromkeys(placement.assumptions(site, {*groups, *chain(*groups.values())}))),
         vlan_groups={number: others for number, others in groups.items() if others},
         cabling=placement.cabling(site),
+        cluster_links=placement.cluster_links,
     )
     if not network_only:
         drafted = with_largest_packets(drafted, cluster, found)
+    if only_link:
+        return others.as_only_network(drafted, interfaces)
     prefix_length = IPv4Network(drafted.subnet).prefixlen if interfaces else 0
     return replace(others.add_to(drafted, interfaces, prefix_length), outline=placement.outline(drafted))
 
@@ -155,7 +157,7 @@ class _Placement:
         vlan: int | None,
         evidence: Evidence,
         earlier: _Cabling,
-        first_link_only: bool,
+        only_link: int | None,
     ) -> None:
         self._found, self._evidence, self._earlier = found, evidence, earlier
         self._switches = named_switches(found)
@@ -164,7 +166,7 @@ class _Placement:
         hosts = [configuration for configuration in found if is_host(configuration)]
         known = known_nodes(hosts, cluster)
         self._cables = discover_links(devices, evidence.neighbours, known)
-        self._networks, server = ((), None) if first_link_only else cluster_networks(found, hosts, cluster)
+        self._networks, server = cluster_networks(found, hosts, cluster)
         identities = ((node.name, node.address) for node in (cluster.nodes if cluster is not None else ()))
         self._assigner = PortAssigner(self._networks, identities, hosts, self._index, self._cables, earlier)
         detected, self.why_vlan = (
@@ -192,7 +194,10 @@ class _Placement:
             self._spots[node.name] = tuple(
                 p for p in self._spots[node.name] if (p.switch, p.name) not in foreign
             )
-        if server is not None:
+        self._placed, self._is_whole = placed, only_link is None
+        if only_link is not None:
+            self.others = OtherNetworks(placed=placed[only_link - 1 : only_link] if only_link else ())
+        elif server is not None:
             first = PlacedNetwork(
                 network=self._networks[0], vlan=self._vlan, interfaces={n.name: n for n in self._nodes}
             )
@@ -205,6 +210,11 @@ class _Placement:
                 ),
                 default_nic=network.network.nic if server.is_routed and server.network else "",
             )
+
+    @property
+    def cluster_links(self) -> tuple[int, ...]:
+        """The numbers of the cluster's links that can be drafted."""
+        return tuple(network.link for network in self._networks if network.link is not None)
 
     def _detect_vlan(
         self, hosts: Sequence[Configuration], nodes: Mapping[str, str]
@@ -229,7 +239,7 @@ class _Placement:
         index, ends = self._index, tuple(switch_link_ends(self._devices, self._cables, index=self._index))
         taken = [end for node in (*self._nodes, *self.others.interfaces) for end in node.ends]
         cables = SwitchCables(index, self._vlan, self._cables, ends, self._earlier.switch_cables, taken)
-        joined = self.others.needed_links(cables.links(), self._nodes)
+        joined = self.others.needed_links(cables.links(), self._nodes) if self._is_whole else cables.links()
         peers: dict[str, dict[str, str]] = {name: {} for name in self._switches}
         uses = [(end, node.name) for node in (*self._nodes, *hosts) for end in node.ends]
         uses += [use for link in joined for use in zip(link.ends, link.between[::-1], strict=True)]
@@ -306,7 +316,7 @@ class _Placement:
             node_cables={n.name: tuple(node_cables(self._spots[n.name], n.ends)) for n in site.nodes}
             | {
                 f"{name}.{placed.network.nic}": tuple(node_cables(places, placed.interfaces[name].ends))
-                for placed in self.others.placed
+                for placed in self._placed
                 for name, places in placed.places.items()
             },
             tags={node.name: node.tagged for node in site.nodes if node.why},

@@ -48,7 +48,12 @@ def departed_nodes(today: Site, planned: Site, network: Draft) -> dict[str, str]
 
 def _members(site: Site) -> dict[str, str]:
     nodes = site.cluster.nodes if site.cluster else ()
-    return {node_name((node.name, node.address)): node.address for node in nodes}
+    return {
+        node_name((node.name, node.address)): node.address
+        if site.link is None
+        else dict(node.links)[site.link.number]
+        for node in nodes
+    }
 
 
 def _outages(node: DraftNode, old: Uplink, new: Uplink, vlan: int | None) -> Iterator[str]:

@@ -25,7 +25,13 @@ from multicast_harness.workflows.rollout._inventory import Inventory
 from multicast_harness.workflows.rollout._line_diff import CLUSTER_ONLY, Change, Unverified
 from multicast_harness.workflows.rollout._networks import Network, Networks
 from multicast_harness.workflows.rollout._pairing import pair_devices
-from multicast_harness.workflows.rollout._site import Site, current_site, planned_site, switch_pairs
+from multicast_harness.workflows.rollout._site import (
+    OtherLink,
+    Site,
+    current_site,
+    planned_site,
+    switch_pairs,
+)
 from multicast_harness.workflows.rollout._snapshot import InputFile
 from multicast_harness.workflows.rollout._switch_differences import Concern, Coverage, Topic, concerns
 
@@ -89,7 +95,9 @@ class ChangeCheck:
         found = self._networks
         cluster = found.cluster if self._vlan in {None, self._inventory.cluster_vlan} else None
         groups = [group for group in found.changed_vlans if self._vlan in {None, *group[0]}]
-        return (*filter(None, [cluster]), *found.others(groups))
+        links = (other.cluster for other in self._other_links.values())
+        others = (link for link in links if link is not None and self._vlan in {None, *link.vlans})
+        return (*filter(None, [cluster]), *others, *found.others(groups))
 
     def run(self, campaign: Batch, on_progress: Callable[[int, str], None]) -> Result:
         """Simulate the networks that a configuration change affects, and classify every changed line.
@@ -155,7 +163,10 @@ class ChangeCheck:
 
         def is_repaired(files: Sequence[InputFile]) -> bool:
             on_progress("search for the responsible lines")
-            return comparison.is_repaired_by(self._networks.remodel(network, self._planned(files)), campaign)
+            networks, site = self._networks, self._planned(files)
+            if network.link is not None:
+                networks, site = self._other_links[network.link], site.on_link(network.link, self._today)
+            return comparison.is_repaired_by(networks.remodel(network, site), campaign)
 
         found = self._blame.find(
             is_repaired, lambda file: not file.is_switch or str(file.path) in sources, _MAX_SIMULATIONS
@@ -199,13 +210,29 @@ class ChangeCheck:
     @cached_property
     def _networks(self) -> Networks:
         changes_links = any(c.coverage is Coverage.LINK for found in self._concerns.values() for c in found)
-        return Networks(self._inventory, self._today, self._planned(self._new), with_gateways=changes_links)
+        ports = {end for other in self._other_links.values() for end in other.direct_node_ports}
+        planned = self._planned(self._new)
+        return Networks(self._inventory, self._today, planned, with_gateways=changes_links, link_ports=ports)
+
+    @cached_property
+    def _other_links(self) -> dict[OtherLink, Networks]:
+        """The networks of the cluster's further links. Each link is checked as if it were the only one."""
+        first, found = self._inventory.cluster, {}
+        for position, number in enumerate(first.cluster_links[1:], 1):
+            link = OtherLink(number=number, position=position, first_vlan=first.vlan)
+            today, planned = (
+                site.on_link(link, self._today) for site in (self._today, self._planned(self._new))
+            )
+            inventory = replace(self._inventory, cluster=today.draft(None))
+            found[link] = Networks(inventory, today, planned, with_gateways=False)
+        return found
 
     def _skipped_vlans(self) -> tuple[int, ...]:
         if self._vlan is None:
             return ()
         changed = {vlan for vlans, _ in self._networks.changed_vlans for vlan in vlans}
         changed.update(self._networks.cluster.vlans if self._networks.cluster else ())
+        changed.update(other.cluster.vlans[0] for other in self._other_links.values() if other.cluster)
         return tuple(sorted(changed - {self._vlan}))
 
     def _assumptions(self) -> Iterator[Assumption]:

@@ -7,7 +7,7 @@ from __future__ import annotations
 
 import re
 from collections import Counter
-from collections.abc import Hashable, Iterator, Mapping, Sequence
+from collections.abc import Collection, Hashable, Iterator, Mapping, Sequence
 from contextlib import suppress
 from dataclasses import dataclass, field, replace
 from functools import cached_property
@@ -24,7 +24,7 @@ from multicast_harness.ingest.draft.uplinks import uplink
 from multicast_harness.workflows.rollout._departures import departed_nodes
 from multicast_harness.workflows.rollout._grouping import Grouping, Host, Sample
 from multicast_harness.workflows.rollout._inventory import Inventory
-from multicast_harness.workflows.rollout._site import Site
+from multicast_harness.workflows.rollout._site import OtherLink, Site
 from multicast_harness.workflows.rollout._workload import Workload, workload_of
 
 _ADDRESS = re.compile(r"\d+(?:\.\d+){3}")
@@ -72,6 +72,8 @@ class Network:
     today: Model
     planned: Model
     is_cluster: bool = False
+    link: OtherLink | None = None
+    """The corosync link that the network carries, unless it is the cluster's first link."""
 
     @property
     def loses_querier(self) -> bool:
@@ -101,9 +103,19 @@ class Networks:
     """Selects the networks that a configuration change affects, and builds draft scenarios for them.
 
     If ``with_gateways`` is true, a unicast-only host is added to represent each IP address of a switch.
+    ``link_ports`` lists the switch ports of the nodes' interfaces for the cluster's other links.
     """
 
-    def __init__(self, inventory: Inventory, today: Site, planned: Site, *, with_gateways: bool) -> None:
+    def __init__(
+        self,
+        inventory: Inventory,
+        today: Site,
+        planned: Site,
+        *,
+        with_gateways: bool,
+        link_ports: Collection[tuple[str, str]] = (),
+    ) -> None:
+        self._link_ports = link_ports
         self._with_gateways = with_gateways
         self._inventory, self._today, self._planned = inventory, today, planned
         self.planned_cluster = planned.draft(inventory.cluster.vlan, inventory.cluster)
@@ -134,7 +146,14 @@ class Networks:
         planned = self._model(self._planned, self.planned_cluster, sample, is_cluster=True, vlan=vlan)
         if today.settings == planned.settings or len(today.draft.nodes) < 2:
             return None
-        return Network(vlans=(vlan,), sample=sample, today=today, planned=planned, is_cluster=True)
+        return Network(
+            vlans=(vlan,), sample=sample, today=today, planned=planned, is_cluster=True, link=self._today.link
+        )
+
+    @property
+    def direct_node_ports(self) -> list[tuple[str, str]]:
+        """The switch ports and LAGs that lead to a cluster node without passing through a host bridge."""
+        return [end for end, host in self._node_ports.items() if not host.bridge]
 
     @cached_property
     def changed_vlans(self) -> list[tuple[tuple[int, ...], Sample]]:
@@ -387,7 +406,9 @@ class Networks:
                         bridge=node.bridge,
                         traits=(old_traits, new_traits),
                     )
-            elif node is not None and (vlan == self._inventory.cluster_vlan or not old.is_trunk):
+            elif (node is not None and (vlan == self._inventory.cluster_vlan or not old.is_trunk)) or (
+                (switch, port) in self._link_ports and not old.is_trunk
+            ):
                 continue
             elif stays or (old.port.description and not old.is_trunk):
                 name = self._add(vlan, self._stand_in(switch, old, vlan))

@@ -33,6 +33,18 @@ _SILENCES_BPDUS = re.compile(
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
+class OtherLink:
+    """A corosync link other than the first, with its link number and its position among the drafted links.
+
+    ``first_vlan`` is the VLAN of the first link.
+    """
+
+    number: int
+    position: int
+    first_vlan: int | None
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
 class Site:
     """The configurations of all devices at a site, either before or after a configuration change.
 
@@ -46,11 +58,17 @@ class Site:
     cluster_text: str
     evidence: Evidence
     outages: Mapping[tuple[str, int | None], str] = field(default_factory=dict)
+    link: OtherLink | None = None
+    """The corosync link whose network ``draft`` builds, or None for the first link."""
 
     @property
     def devices(self) -> dict[str, Device]:
         """The parsed switches by name."""
         return {name: found.device for name, found in self.switches.items()}
+
+    def on_link(self, link: OtherLink, today: Site) -> Site:
+        """Return a copy of the site that drafts another link, with the link addresses from ``today``."""
+        return replace(self, link=link, cluster=today.cluster, cluster_text=today.cluster_text)
 
     def with_filters_of(self, other: Site) -> Site:
         """Return a copy of the site's configurations that uses the access lists and IGMP filters from
@@ -74,12 +92,12 @@ class Site:
             devices,
             self.cluster,
             self.cluster_text,
-            vlan,
+            vlan if self.link is None else self.link.first_vlan,
             self.evidence,
             cabling=cabling,
             hosts=hosts,
             network_only=True,
-            first_link_only=True,
+            only_link=0 if self.link is None else self.link.position,
         )
         return fit_to_scenario(redact_draft(found, devices), devices)
 

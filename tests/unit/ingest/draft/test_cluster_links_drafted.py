@@ -4,6 +4,7 @@ from pathlib import Path
 
 import pytest
 from multicast_harness.cli import execute
+from multicast_harness.ingest.configs.read import read as read_configuration
 from multicast_harness.plan.build import build_all
 from multicast_harness.plan.resolve.reachability import breadth_first_search
 from multicast_harness.plan.topology.next_hops import Routes
@@ -11,6 +12,7 @@ from multicast_harness.scenario.source import read, to_data
 
 OUTPUT = Path("out.scenario.yaml")
 NODES = (1, 2)
+JUNOS = "set interfaces ae0 aggregated-ether-options lacp"
 
 
 def iface(name, address="", *options):
@@ -95,12 +97,17 @@ def folder(tmp_path, monkeypatch):
     monkeypatch.chdir(tmp_path)
 
 
-def imported(host, switches, qnetd=""):
-    """Import a site, and return its plan and the reasons of its guesses."""
+def site(host, switches, qnetd=""):
     files = {"corosync.conf": corosync(qnetd)}
     files |= {f"pve{n}.interfaces": HOSTS[host].replace("#", str(n)) for n in NODES if HOSTS[host]}
     for name, ports in (SWITCHES[switches] if isinstance(switches, str) else switches).items():
         files[f"{name}.cfg"] = f"version 15.2\nhostname {name}\nvlan 10\nvlan 20\n{ports}end\n"
+    return files
+
+
+def imported(host, switches, qnetd=""):
+    """Import a site, and return its plan and the reasons of its guesses."""
+    files = site(host, switches, qnetd)
     for name, text in files.items():
         Path(name).write_text(text, encoding="utf-8")
     assert execute(["import", *files, "-o", str(OUTPUT)]) == 0
@@ -193,3 +200,40 @@ def test_a_second_import_changes_nothing_and_reports_a_moved_link(capsys):
     moved = {"alder": access(0, "eno1", 10) + access(1, "eno2", 20), "birch": access(0, "spare", 20)}
     imported("cards", {**moved, "birch": moved["birch"].replace("pve", "old")}, "203.0.113.9")
     assert "interface link1 of pve1" in capsys.readouterr().err
+
+
+@pytest.mark.parametrize(
+    ("text", "rate"),
+    [
+        (f"version 15.2\nhostname a\n{channels()}", "slow"),
+        (f"version 15.2\nhostname a\n{channels('lacp rate fast')}", "fast"),
+        (
+            f"version 15.2\nhostname a\n{channels('lacp rate fast')}".replace(" lacp rate fast\n", "", 1),
+            "slow",
+        ),
+        (f"{JUNOS} active\n", "fast"),
+        (f"{JUNOS} active\n{JUNOS} periodic slow\n", "slow"),
+        ("/interface bonding\nadd name=b slaves=ether1,ether2 mode=802.3ad lacp-rate=1sec\n", "fast"),
+    ],
+    ids=["default", "all members", "one member", "junos default", "junos slow", "routeros"],
+)
+def test_the_lacp_rate_of_a_switch_is_read(text, rate):
+    assert next(iter(read_configuration(text).device.lags.values())).lacp_rate == rate
+
+
+@pytest.mark.parametrize(
+    ("file", "old", "new", "code", "shown"),
+    [
+        ("pve2.interfaces", "172.16.1.2/28", "172.16.1.3/28", 1, "has its cluster address 172.16.1.2"),
+        ("birch.cfg", "access vlan 20", "access vlan 10", 1, "birch.cfg:8"),
+        ("birch.cfg", "vlan 10\n", "vlan 10\nvlan 30\n", 0, ""),
+    ],
+)
+def test_check_change_simulates_the_second_link(capsys, file, old, new, code, shown):
+    files = site("cards", "two")
+    for side, texts in (("old", files), ("new", files | {file: files[file].replace(old, new, 1)})):
+        Path(side).mkdir()
+        for name, text in texts.items():
+            Path(side, name).write_text(text, encoding="utf-8")
+    assert execute(["check-change", "old", "new"]) == code
+    assert shown in capsys.readouterr().out

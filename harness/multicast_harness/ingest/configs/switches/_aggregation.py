@@ -28,6 +28,10 @@ _STACK_MEMBER = (
     r"(?:switch (\d{1,2}) provision|(?:stack[ -]unit|irf member|vsf member|virtual-chassis member) (\d{1,2})"
     r"|member (\d{1,2}) (?:type|\d+))(?: .*)?"
 )
+_LACP_RATE = (
+    r"(?:aggregated-ether-options )?lacp[ -](?:rate|timer|timeout|period|periodic)[ =](?P<rate>\w+)(?: .*)?"
+)
+_FAST_RATES = frozenset({"fast", "short", "1sec"})
 _VLAN_KEYS = ("mode", "vlan", "native", "vlans")
 _MEMBERS_MUST_MATCH = frozenset({"cisco-ios", "cisco-nxos", *COMWARE})
 """The platforms that remove a member port from a LAG if the port and the LAG have different VLAN settings."""
@@ -36,6 +40,7 @@ _MEMBERS_MUST_MATCH = frozenset({"cisco-ios", "cisco-nxos", *COMWARE})
 def read_aggregation(index: SettingIndex) -> None:
     """Parse a switch's LACP modes, multi-chassis LAG settings and stack members into the device model."""
     _lacp_modes(index)
+    _lacp_rates(index)
     _multi_chassis(index)
     if index.device.platform in _MEMBERS_MUST_MATCH:
         _check_members(index)
@@ -68,6 +73,23 @@ def _lacp_modes(index: SettingIndex) -> None:
     for lag in device.lags.values():
         _set_mode(index, lag, modes[lag.name])
         lag.is_lacp_fast = lag.name in fast or (bool(lag.members) and fast.issuperset(lag.members))
+
+
+def _lacp_rates(index: SettingIndex) -> None:
+    """Set the rate of each LACP LAG. A rate that is set on member ports is fast only if all of them agree.
+
+    Junos defaults to the fast rate. The slow rate is used for all other platforms, because it is the usual
+    default and does not hide a long failover.
+    """
+    device = index.device
+    is_fast = {
+        port.name: match["rate"] in _FAST_RATES and not setting.is_no
+        for port, setting, match in index.of_ports(_LACP_RATE)
+    }
+    default = device.platform.startswith("junos")
+    for lag in (lag for lag in device.lags.values() if lag.lacp in {"active", "passive"}):
+        members = [is_fast.get(name, default) for name in lag.members] or [default]
+        lag.lacp_rate = "fast" if is_fast.get(lag.name, all(members)) else "slow"
 
 
 def _set_mode(index: SettingIndex, lag: Port, modes: dict[str, str]) -> None:
