@@ -19,7 +19,7 @@ network:
       ports:
         5: {vlan: 90, lines: {vlan: "office-2930.txt:19", port: "office-2930.txt:19"}}
         6: {vlan: 90, lines: {vlan: "office-2930.txt:19", port: "office-2930.txt:19"}}
-        Trk1: {members: ["25", "26"], lacp: active,
+        Trk1: {members: ["25", "26"], lacp: active, lacp_rate: slow,
           lines: {port: "office-2930.txt:9", members: "office-2930.txt:9", lacp: "office-2930.txt:9"}}
     serverraum-5130:  # H3C or HPE Comware
       profile: comware
