@@ -149,7 +149,6 @@ class SwitchTranscriber:
         if port.members:
             found["members"] = tuple(port.members)
             found |= {"lacp": port.lacp} if port.lacp in {"active", "passive"} else {}
-            found |= {"lacp_rate": "fast"} if port.is_lacp_fast and "lacp" in found else {}
             found |= {"lacp_rate": port.lacp_rate} if port.lacp_rate else {}
             found |= {"mlag": port.mlag} if port.mlag is not None and self.mlag_peer else {}
         found |= {key: True for key in ("protected", "promiscuous") if getattr(port, key)}

@@ -100,6 +100,7 @@ CHANGES = {
     (Port, "is_down"): (assign(uplink, is_down=True),),
     (Port, "lag"): (assign(host_port, mtu=None, lag=UPLINK), assign(uplink, mtu=1400)),
     (Port, "lacp"): (assign(uplink, lacp="passive"),),
+    (Port, "lacp_rate"): (assign(uplink, lacp_rate="fast"),),
     (Port, "mlag"): (assign(uplink, mlag=1),),
     (Port, "protected"): (assign(host_port, protected=True),),
     (Port, "promiscuous"): (assign(host_port, promiscuous=True),),

@@ -215,8 +215,6 @@ class Port:
     description: str = ""
     lacp: str = ""
     """The LACP mode of a LAG: active, passive or off. Empty if it is unknown."""
-    is_lacp_fast: bool = False
-    """Whether a LAG, or every one of its member ports, is configured with the fast LACP rate."""
     lacp_rate: str = ""
     """The LACP rate that a switch's LAG requests from its partner: fast or slow. Empty without LACP."""
     mlag: int | None = None

@@ -10,7 +10,6 @@ from multicast_harness.ingest.configs.switches._setting_index import CISCO_LIKE,
 from multicast_harness.ingest.configs.switches.interfaces import add_to_lag
 
 _MEMBER_MODE = r"(?:channel-group|port-channel) \d+(?: force)?(?: mode (?P<mode>\w+).*)?"
-_FAST_RATE = r"lacp (?:(?:rate|timer) fast|(?:period|timeout) short)"
 _PAGP = {"desirable": "active", "auto": "passive"}
 _MLAG_ID = (
     r"(?:vpc|mlag|vlt-port-channel|vlt-peer-lag port-channel|port (?:m-lag|drni) group|dfs-group \d+ m-lag"
@@ -69,10 +68,8 @@ def _lacp_modes(index: SettingIndex) -> None:
             )
             lag.lines["lacp"] = setting.line.number
             index.claim(PortFeature.LACP_MODE, setting)
-    fast = {port.name for port, setting, _ in index.of_ports(_FAST_RATE) if not setting.is_no}
     for lag in device.lags.values():
         _set_mode(index, lag, modes[lag.name])
-        lag.is_lacp_fast = lag.name in fast or (bool(lag.members) and fast.issuperset(lag.members))
 
 
 def _lacp_rates(index: SettingIndex) -> None:
