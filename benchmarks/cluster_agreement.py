@@ -44,7 +44,8 @@ from benchmarks.cluster_agreement_cases.generator import TRANSPORTS, Case, gener
 TARGET = 0.95
 REAL_RUNS, MODEL_RUNS = 3, 7
 """The numbers of runs for a case with random loss."""
-_START_INTERVAL_S = 1.0
+_ATTEMPTS = 2
+_START_INTERVAL_S = 2.0
 """The time between the starts of the first labs. Starting the daemons takes most of a lab's CPU time."""
 _SHOWN = ("ClusterFormed", "ClusterLost", "ClusterQuorum", "ClusterLink", "ClusterMtu", "ToolEnded")
 
@@ -93,6 +94,9 @@ def _record_run(job: tuple[Case, Path, float]) -> str:
             return f"{case.seed}: not recorded: {error}"
         if outcome.status is None or outcome.lost:
             return f"{case.seed}: not recorded: {outcome.impairments or 'interrupted'}"
+        ends = (end for end in read(outcome.folder) if isinstance(end, observed.ToolEnded))
+        if failed := [end.host for end in ends if end.status > 0 and end.at_s < case.end_s]:
+            return f"{case.seed}: not recorded: a daemon failed on {', '.join(failed)}"
         shutil.move(outcome.folder, target)
     return f"{case.seed}: recorded {outcome.impairments}".rstrip()
 
@@ -113,8 +117,10 @@ def record(cases: Sequence[Case], folder: Path, at_once: int) -> None:
     jobs = [(*job, _START_INTERVAL_S * index * (index < at_once)) for index, job in enumerate(missing)]
     # Use a new process for each lab, because a lab moves its process into new namespaces.
     with multiprocessing.get_context("fork").Pool(at_once, maxtasksperchild=1) as pool:
-        for line in pool.imap_unordered(_record_run, jobs, chunksize=1):
-            print(line, flush=True)
+        for _ in range(_ATTEMPTS):
+            for line in pool.imap_unordered(_record_run, jobs, chunksize=1):
+                print(line, flush=True)
+            jobs = [job for job in jobs if not job[1].exists()]
 
 
 # --- comparing --------------------------------------------------------------------------------------------

@@ -15,6 +15,7 @@ from multicast_harness.analysis.observations.model import (
     ClusterFormed,
     ClusterLost,
     ClusterQuorum,
+    ToolEnded,
     ToolRecord,
     ToolReplies,
     ToolRequests,
@@ -34,6 +35,7 @@ class ClusterLog:
         self._rings: dict[tuple[int, str], list[ClusterFormed]] = {}
         self._quorum: dict[int, dict[str, list[ClusterQuorum]]] = {}
         records = tuple(records)
+        self._failures = tuple(end for end in records if isinstance(end, ToolEnded) and end.status > 0)
         for report in records:
             if isinstance(report, ClusterQuorum):
                 self._quorum.setdefault(report.tool, {}).setdefault(report.host, []).append(report)
@@ -48,7 +50,13 @@ class ClusterLog:
         return is_running(self._outages, node, at_s)
 
     def _survives(self, record: ToolRecord, at_s: float) -> bool:
-        """Return whether the state in a record still applies at ``at_s``, with no outage in between."""
+        """Return whether the state in a record still applies at ``at_s``.
+
+        The state ends when the node stops, or when its corosync exits with an error.
+        """
+        for end in self._failures:
+            if (end.tool, end.host) == (record.tool, record.host) and record.at_s <= end.at_s <= at_s:
+                return False
         outages = self._outages.get(record.host, ())
         return not any(outage.from_s <= at_s and record.at_s < outage.until_s for outage in outages)
 

@@ -16,8 +16,11 @@ from pathlib import Path
 from multicast_harness.net.sockets._platform import is_linux
 
 _MIN_NICE = -20
-_PRIORITY = 1
-"""The real-time scheduling priority that a lab requests, which is the lowest SCHED_RR priority (sched(7))."""
+_PRIORITY = 2
+"""The real-time scheduling priority that a lab requests (sched(7)).
+
+The installed corosync uses the lowest priority, 1, so that it cannot delay the lab's timers.
+"""
 
 
 @contextmanager

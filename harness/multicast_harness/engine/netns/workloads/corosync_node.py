@@ -25,6 +25,7 @@ import subprocess
 import sys
 import time
 from collections import Counter
+from contextlib import suppress
 from ctypes import byref, c_size_t, c_uint32, c_uint64, c_void_p
 from pathlib import Path
 from typing import NamedTuple
@@ -39,6 +40,7 @@ _VOTES_INTERVAL_S = 0.5
 _SETTLED_S = 4.0
 """How long an incomplete ring must remain unchanged before corosync-qdevice is started."""
 _PRIVATE = ("/run", "/dev/shm", "/var/lib/corosync", "/etc/corosync")  # noqa: S108  replaced by private mounts
+_NICE = -20
 _NUMBER_BYTES = 4
 _SIOCSIFFLAGS, _IFF_UP = 0x8914, 1
 _CLONE_NEWUTS = 0x04000000
@@ -137,7 +139,8 @@ class Application(_Client):
         self._settings = settings
         self._period_ns = round(settings.period_s * 1e9)  # float rounding would depend on the kernel's uptime
         self._due_ns = time.monotonic_ns() - _age_ns() + self._period_ns
-        self._has_joined = False
+        self._has_joined = self._awaits_echo = False
+        self._echoed_s = -math.inf
         self._queued = self._sent = 0
         self._received: Counter[str] = Counter()
         _print(f"application: peers {' '.join(settings.peers.values())}")
@@ -156,6 +159,14 @@ class Application(_Client):
         wait_s = max(0, self._due_ns - time.monotonic_ns()) / 1e9
         return wait_s if self._has_joined and self._sent == self._queued else min(wait_s, _RETRY_INTERVAL_S)
 
+    def is_delivering(self) -> bool:
+        """Return whether a test message has just returned to this node. Otherwise, send one."""
+        if time.monotonic() - self._echoed_s < _RETRY_INTERVAL_S:
+            return True
+        if self._has_joined and not self._awaits_echo:
+            self._awaits_echo = self._multicast(b"?")
+        return False
+
     def report(self) -> None:
         """Print the number of messages received from each node."""
         for peer in self._settings.peers.values():
@@ -166,15 +177,21 @@ class Application(_Client):
     def send(self, size: int) -> bool:
         """Send the next message, and return whether corosync accepted it."""
         data = (self._sent + 1).to_bytes(_NUMBER_BYTES, "little").ljust(size, b"\0")
-        is_accepted = self._call("mcast_joined", _AGREED, byref(_Part(base=data, length=len(data))), 1)
+        is_accepted = self._multicast(data)
         self._sent += is_accepted
         return is_accepted
 
+    def _multicast(self, data: bytes) -> bool:
+        return self._call("mcast_joined", _AGREED, byref(_Part(base=data, length=len(data))), 1)
+
     def _deliver(self, handle: int, group: int, node: int, process: int, message: int, length: int) -> None:
         del handle, group, process
-        if (peer := self._settings.peers.get(str(node))) is not None:
+        if length < _NUMBER_BYTES:
+            if node == self._settings.node_id:
+                self._awaits_echo, self._echoed_s = False, time.monotonic()
+        elif (peer := self._settings.peers.get(str(node))) is not None:
             self._received[peer] += 1
-            number = int.from_bytes(ctypes.string_at(message, min(length, _NUMBER_BYTES)), "little")
+            number = int.from_bytes(ctypes.string_at(message, _NUMBER_BYTES), "little")
             _print(f"{peer} : {self._settings.cast}, seq={number}, size={length} bytes")
 
 
@@ -194,10 +211,14 @@ class _QuorumMonitor(_Client):
         self._reads_at_s = 0.0
 
     @property
-    def is_settled(self) -> bool:
-        """Whether the ring has all nodes or has stopped changing."""
-        wait_s = 0.0 if self._members > len(self._settings.peers) else _SETTLED_S
-        return time.monotonic() >= self._stable_since_s + wait_s
+    def is_complete(self) -> bool:
+        """Whether the ring contains all nodes."""
+        return self._members > len(self._settings.peers)
+
+    @property
+    def stable_s(self) -> float:
+        """The time since the ring finished synchronising, which is negative until it has."""
+        return time.monotonic() - self._stable_since_s
 
     def work(self) -> float:
         """Report the state if it has changed, and return the number of seconds until the next call."""
@@ -233,6 +254,17 @@ class _QuorumMonitor(_Client):
             _print(line)
 
 
+def _is_ring_stable(application: Application, monitor: _QuorumMonitor) -> bool:
+    """Return whether corosync-qdevice can be started.
+
+    Corosync fails an assertion if a device registers while the node is forming a ring with unknown nodes.
+    Corosync does not announce that state, but it delivers no messages during it.
+    """
+    if monitor.is_complete:
+        return monitor.stable_s >= 0
+    return monitor.stable_s >= _SETTLED_S and application.is_delivering()
+
+
 class _Node:
     """Runs corosync, the application and, if it is configured, corosync-qdevice."""
 
@@ -242,7 +274,7 @@ class _Node:
         self._is_interrupted = False
 
     def run(self) -> int:
-        """Run until interrupted. Return the exit status of a daemon that exits by itself, otherwise 0."""
+        """Run until interrupted. Return 0, or a non-zero status if a daemon exits by itself."""
         settings = self._settings
         signals, wakeup = os.pipe2(os.O_NONBLOCK | os.O_CLOEXEC)
         signal.set_wakeup_fd(wakeup)
@@ -256,8 +288,7 @@ class _Node:
         application, monitor = Application(settings), _QuorumMonitor(settings)
         while not self._is_interrupted and all(daemon.poll() is None for daemon in self._daemons):
             wait_s = min(application.work(), monitor.work())
-            # Corosync can fail an assertion if the device registers while the first rings merge.
-            if settings.has_device and len(self._daemons) == 1 and monitor.is_settled:
+            if settings.has_device and len(self._daemons) == 1 and _is_ring_stable(application, monitor):
                 self._start("corosync-qdevice")
             clients = {client.descriptor(): client for client in (application, monitor)}
             descriptors = [descriptor for descriptor in clients if descriptor is not None]
@@ -266,10 +297,10 @@ class _Node:
                     os.read(signals, 64)
                 else:
                     clients[descriptor].dispatch()
-        status = next((daemon.returncode for daemon in self._daemons if daemon.returncode), 0)
+        ended = [daemon.returncode for daemon in self._daemons if daemon.returncode is not None]
         application.report()
         self._stop()
-        return status
+        return (ended[0] or 1) if ended and not self._is_interrupted else 0
 
     def _interrupt(self, *_: object) -> None:
         self._is_interrupted = True
@@ -291,6 +322,7 @@ class _Node:
 def main(arguments: list[str]) -> int:
     """Run a node or the quorum server, and return the exit status."""
     role, settings = arguments
+    _raise_priority()
     resource.setrlimit(resource.RLIMIT_MEMLOCK, (0, 0))
     _bring_up_loopback()
     if role == "qnetd":
@@ -301,6 +333,13 @@ def main(arguments: list[str]) -> int:
     _make_private(*_PRIVATE)
     Path("/run/corosync-qdevice").mkdir()
     return _Node(Settings(**json.loads(settings))).run()
+
+
+def _raise_priority() -> None:
+    """Protect the daemons' timers from other load where permitted, but remain below the lab's priority."""
+    with suppress(OSError):
+        os.setpriority(os.PRIO_PROCESS, 0, _NICE)
+        os.sched_setscheduler(0, os.SCHED_RR, os.sched_param(1))
 
 
 def _print(line: str) -> None:

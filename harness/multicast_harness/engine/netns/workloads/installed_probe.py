@@ -12,7 +12,7 @@ from pathlib import Path
 from multicast_harness.analysis.observations.model import Remark
 from multicast_harness.engine.common.base import Emit
 from multicast_harness.engine.common.host_programs import ProgramRole, ScheduledProgram
-from multicast_harness.engine.common.probe_programs import installed_program
+from multicast_harness.engine.common.probe_programs import KINDS, installed_program
 from multicast_harness.engine.common.probe_records import HostToolRecorder
 from multicast_harness.engine.netns.network.devices import Devices
 from multicast_harness.engine.netns.recording.clock import Clock
@@ -137,6 +137,13 @@ class InstalledProbe:
         for event in self._output.close():
             self._account(event, at_s)
         self._account(ProgramExited(status=status), at_s)
+        tool, host = self._account.tool, self._hosted.host
+        if status > 0 and not self._is_interrupted and KINDS[type(tool)].is_service:
+            text = (
+                f"{self._name} on {host} exited with status {status} at {at_s:.1f} s; "
+                f"see {tool.name}-{host}.txt in the run folder"
+            )
+            self._emit(Remark(at_s=at_s, text=text))
 
     @staticmethod
     def newly_dropped() -> int:
