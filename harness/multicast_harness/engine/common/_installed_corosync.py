@@ -45,8 +45,7 @@ node in a lab loses its files when it stops, so it boots with a number that no e
 
 def _command_lines(plan: Plan, tool: PlanCorosync, interface: str) -> Mapping[ProgramRole, tuple[str, ...]]:
     del plan, tool, interface
-    # The script must not inherit the lab's real-time priority, or its start would delay the lab's timers.
-    script = ("unshare", "--mount", "chrt", "--other", "0", sys.executable, "-I", "-S", str(_SCRIPT))
+    script = ("unshare", "--mount", sys.executable, "-I", "-S", str(_SCRIPT))
     return {ProgramRole.SERVER: (*script, "qnetd"), ProgramRole.CLIENT: (*script, "node")}
 
 

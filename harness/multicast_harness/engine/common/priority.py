@@ -19,7 +19,8 @@ _MIN_NICE = -20
 _PRIORITY = 2
 """The real-time scheduling priority that a lab requests (sched(7)).
 
-The installed corosync uses the lowest priority, 1, so that it cannot delay the lab's timers.
+The lowest priority, 1, is left for ``run_below_lab``. A lab that already has a real-time priority keeps it,
+because the kernel's threads must run first in virtual time.
 """
 
 
@@ -31,13 +32,20 @@ def raised_priority(programs: Iterable[int] = ()) -> Iterator[None]:
     """
     processes = (os.getpid(), *programs)
     nice = os.getpriority(os.PRIO_PROCESS, 0)
+    priority = os.sched_getparam(0).sched_priority or _PRIORITY
     for process in processes:
-        _raise_priority(process)
+        _raise_priority(process, priority)
     try:
         yield
     finally:
         for process in processes:
             _restore_priority(process, nice)
+
+
+def run_below_lab(process: int) -> None:
+    """Give a new child process the lowest real-time priority, so that it cannot delay the lab's timers."""
+    if os.sched_getscheduler(0) == os.SCHED_RR:
+        _raise_priority(process, 1)
 
 
 def can_raise_priority() -> bool:
@@ -53,10 +61,10 @@ def can_raise_priority() -> bool:
     return True
 
 
-def _raise_priority(process: int) -> None:
+def _raise_priority(process: int, priority: int) -> None:
     for thread in _threads(process):
         try:
-            os.sched_setscheduler(thread, os.SCHED_RR, os.sched_param(_PRIORITY))
+            os.sched_setscheduler(thread, os.SCHED_RR, os.sched_param(priority))
         except ProcessLookupError:
             continue
         except OSError:  # not permitted, or this cgroup has no real-time budget

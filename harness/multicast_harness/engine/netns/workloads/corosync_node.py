@@ -322,7 +322,8 @@ class _Node:
 def main(arguments: list[str]) -> int:
     """Run a node or the quorum server, and return the exit status."""
     role, settings = arguments
-    _raise_priority()
+    with suppress(PermissionError):  # qnetd starts before the lab raises its priority
+        os.setpriority(os.PRIO_PROCESS, 0, _NICE)
     resource.setrlimit(resource.RLIMIT_MEMLOCK, (0, 0))
     _bring_up_loopback()
     if role == "qnetd":
@@ -333,13 +334,6 @@ def main(arguments: list[str]) -> int:
     _make_private(*_PRIVATE)
     Path("/run/corosync-qdevice").mkdir()
     return _Node(Settings(**json.loads(settings))).run()
-
-
-def _raise_priority() -> None:
-    """Protect the daemons' timers from other load where permitted, but remain below the lab's priority."""
-    with suppress(OSError):
-        os.setpriority(os.PRIO_PROCESS, 0, _NICE)
-        os.sched_setscheduler(0, os.SCHED_RR, os.sched_param(1))
 
 
 def _print(line: str) -> None:

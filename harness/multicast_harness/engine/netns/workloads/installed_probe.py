@@ -12,6 +12,7 @@ from pathlib import Path
 from multicast_harness.analysis.observations.model import Remark
 from multicast_harness.engine.common.base import Emit
 from multicast_harness.engine.common.host_programs import ProgramRole, ScheduledProgram
+from multicast_harness.engine.common.priority import run_below_lab
 from multicast_harness.engine.common.probe_programs import KINDS, installed_program
 from multicast_harness.engine.common.probe_records import HostToolRecorder
 from multicast_harness.engine.netns.network.devices import Devices
@@ -47,6 +48,7 @@ class InstalledProbe:
         self._account = account
         self._output = ToolOutput(account.tool)
         self._reads = hosted.role is not ProgramRole.SERVER
+        self._is_service = KINDS[type(account.tool)].is_service
         self._has_terminal = installed_program(account.tool).needs_terminal
         tcp_port = installed_program(account.tool).tcp_port(account.tool)
         self._port = tcp_port or dict(account.tool.ports).get(hosted.host)
@@ -75,6 +77,8 @@ class InstalledProbe:
                 self._process = ToolProcess(
                     self._argv, self._loop, self._on_line, self._on_end, terminal=self._has_terminal
                 )
+            if self._is_service:
+                run_below_lab(self._process.pid)
 
     def interrupt(self) -> None:
         """Send SIGINT, and kill the program if it does not exit. Only the first call has an effect."""
@@ -138,7 +142,7 @@ class InstalledProbe:
             self._account(event, at_s)
         self._account(ProgramExited(status=status), at_s)
         tool, host = self._account.tool, self._hosted.host
-        if status > 0 and not self._is_interrupted and KINDS[type(tool)].is_service:
+        if status > 0 and not self._is_interrupted and self._is_service:
             text = (
                 f"{self._name} on {host} exited with status {status} at {at_s:.1f} s; "
                 f"see {tool.name}-{host}.txt in the run folder"
