@@ -274,7 +274,7 @@ class _Node:
         self._is_interrupted = False
 
     def run(self) -> int:
-        """Run until interrupted. Return 0, or a non-zero status if a daemon exits by itself."""
+        """Run until interrupted. Return 0, or a non-zero status if corosync exits by itself."""
         settings = self._settings
         signals, wakeup = os.pipe2(os.O_NONBLOCK | os.O_CLOEXEC)
         signal.set_wakeup_fd(wakeup)
@@ -284,9 +284,9 @@ class _Node:
         Path("/etc/corosync/corosync.conf").write_text(settings.config, encoding="utf-8")
         state = Path(f"/var/lib/corosync/ringid_{settings.node_id}")
         state.write_bytes(struct.pack("=Q", settings.ring_number))
-        self._start("corosync")
+        corosync = self._start("corosync")
         application, monitor = Application(settings), _QuorumMonitor(settings)
-        while not self._is_interrupted and all(daemon.poll() is None for daemon in self._daemons):
+        while not self._is_interrupted and corosync.poll() is None:
             wait_s = min(application.work(), monitor.work())
             if settings.has_device and len(self._daemons) == 1 and _is_ring_stable(application, monitor):
                 self._start("corosync-qdevice")
@@ -297,18 +297,19 @@ class _Node:
                     os.read(signals, 64)
                 else:
                     clients[descriptor].dispatch()
-        ended = [daemon.returncode for daemon in self._daemons if daemon.returncode is not None]
+        status = 0 if self._is_interrupted else corosync.returncode or 1
         application.report()
         self._stop()
-        return (ended[0] or 1) if ended and not self._is_interrupted else 0
+        return status
 
     def _interrupt(self, *_: object) -> None:
         self._is_interrupted = True
 
-    def _start(self, program: str) -> None:
+    def _start(self, program: str) -> subprocess.Popen[bytes]:
         # Without the capability, corosync cannot lift its limit and lock all of its buffers in memory.
         limits = ("setpriv", "--pdeathsig", "KILL", "--bounding-set", "-sys_resource")
         self._daemons.append(subprocess.Popen((*limits, program, "-f"), stderr=subprocess.STDOUT))  # noqa: S603
+        return self._daemons[-1]
 
     def _stop(self) -> None:
         for daemon in reversed(self._daemons):
