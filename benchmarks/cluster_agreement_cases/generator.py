@@ -227,7 +227,7 @@ def _both_links(draft: _Draft) -> None:
     node, switch = draft.any_cable()
     draft.step(silence={"between": [node, switch]})
     draft.now_s += draft.token_s + 3
-    draft.step(silence={"between": [node, "sw3"]})
+    draft.step(silence={"between": [f"{node}.eth1", "sw3"]})
     draft.settle()
 
 
