@@ -13,7 +13,7 @@ from multicast_harness.plan._vendor_defaults import unverified_defaults
 from multicast_harness.plan.resolve.names import Names
 from multicast_harness.plan.types._conditional import AssumptionCondition, ConditionalAssumption
 from multicast_harness.plan.types.model import ExpectCluster, ExpectFound, ExpectReport, Plan
-from multicast_harness.plan.types.tools import Made
+from multicast_harness.plan.types.tools import Made, PlanTool
 from multicast_harness.scenario.loader import LoadedVariant
 from multicast_harness.scenario.tools import CorosyncUse, DiscoveryUse
 
@@ -76,7 +76,24 @@ def _traffic(variant: LoadedVariant, plan: Plan) -> Iterator[Assumption | Condit
             from multicast_harness.plan._fencing_assumptions import fencing_assumptions  # noqa: PLC0415  rarely needed
 
             yield from cluster_assumptions(variant, plan, name)
+            yield from _quorum_device(variant, plan, tools[name])
             yield from fencing_assumptions(variant, plan, name)
+
+
+def _quorum_device(
+    variant: LoadedVariant, plan: Plan, tool: PlanTool
+) -> Iterator[Assumption | ConditionalAssumption]:
+    from multicast_harness.plan._device_assumptions import device_doubts  # noqa: PLC0415  rarely needed
+
+    where = variant.where(("traffic", tool.name), key=True)
+    for reason in device_doubts(plan, tool):
+        doubt = Assumption(kind=AssumptionKind.STAND_IN, file=str(where.file), line=where.line, reason=reason)
+        if tool.made is Made.SYSTEM:
+            yield ConditionalAssumption(
+                assumption=doubt, condition=AssumptionCondition.PREDICTED, subjects=(tool.name,)
+            )
+        else:
+            yield doubt
 
 
 def _evaluated_traffic(plan: Plan) -> set[str]:

@@ -39,6 +39,7 @@ CAUSES = {
     "probe-tools": "Testing with omping, asmping and mcfirst",
     "customers": "Example customer cases",
     "cluster": "Corosync and Hazelcast clusters",
+    "quorum": "Quorum rules and quorum devices",
 }
 """The headings for the folders of ``scenarios/``, in page order. Other folders follow alphabetically."""
 

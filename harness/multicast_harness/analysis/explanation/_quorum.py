@@ -130,7 +130,9 @@ class _QuorumCase:
         server = plan.host(cluster.qnetd_host).owner
         missing = "the vote of the quorum device is missing"
         block = find_block(plan, cluster, node)
-        if not self._log.is_running(server, self._at_s):
+        if not self._config.runs_device:
+            yield f'{missing} because ffsplit requires "votes: 1" for the device and one vote for each node'
+        elif not self._log.is_running(server, self._at_s):
             yield f"{missing} because {server}, which runs qnetd, is off"
         elif block is not None and block.rule:
             yield missing

@@ -68,6 +68,11 @@ class PlanTool(ABC):
         """All hosts that run one of the tool's programs, whether client or server, without duplicates."""
         return self.hosts
 
+    @property
+    def helpers(self) -> tuple[str, ...]:
+        """Further hosts that exchange unicast with the parties, but whose traffic is not recorded."""
+        return ()
+
     @abstractmethod
     def peers_of(self, host: str) -> tuple[str, ...]:
         """Return the peers for which the tool on a host reports statistics.

@@ -117,6 +117,11 @@ class PlanCorosync(PlanClusterNodes):
         """Return the UDP port of a link."""
         return self.port if link.number == 0 else link.port or PORT + link.number
 
+    @property
+    def helpers(self) -> tuple[str, ...]:
+        """The host that runs qnetd, unless it is a node of the cluster."""
+        return (self.qnetd_host,) if self.qnetd_host and self.qnetd_host not in self.hosts else ()
+
     def on(self, host: str) -> PlanCorosync:
         """Return the cluster configuration that applies on the given node."""
         return dict(self.differing).get(host, self)

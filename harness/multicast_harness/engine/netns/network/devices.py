@@ -651,7 +651,11 @@ class Devices:
 
     def _addresses_of(self, tool: PlanTool) -> list[tuple[Address, PlanHost]]:
         """Return the address of every interface of the nodes that run a tool, paired with the interface."""
-        interfaces = (interface for party in tool.parties for interface in self._plan.interfaces_of(party))
+        interfaces = (
+            interface
+            for party in (*tool.parties, *tool.helpers)
+            for interface in self._plan.interfaces_of(party)
+        )
         return [(address_of(interface, tool), interface) for interface in interfaces]
 
     def _add_neighbours(self, name: str, neighbours: list[tuple[Address, PlanHost]]) -> None:

@@ -15,7 +15,7 @@ from dataclasses import dataclass
 from multicast_harness.engine.common.base import UnsupportedSetting
 from multicast_harness.engine.netns.hosts.router import WIRE_RESPONSE_S
 from multicast_harness.engine.netns.linux.sockets import MAX_SOURCES_PER_SOCKET
-from multicast_harness.engine.netns.network import relay_limits, router_limits
+from multicast_harness.engine.netns.network import _device_limits, relay_limits, router_limits
 from multicast_harness.net.protocols.dialect import Dialect
 from multicast_harness.net.protocols.querier_config import QuerierConfig
 from multicast_harness.net.protocols.snooping_config import FloodUntil, SnoopingConfig
@@ -108,6 +108,7 @@ def refusals(plan: Plan) -> tuple[str, ...]:
         *dict.fromkeys(too_short),
         *relay_limits.refusals(plan),
         *router_limits.refusals(plan),
+        *_device_limits.refusals(plan),
         *_sizes(plan),
         *_load(plan),
         *_hold_times(plan),

@@ -74,6 +74,12 @@ class QuorumConfig:
         return sum(self.votes) - 1 if self.device.votes is None else self.device.votes
 
     @property
+    def runs_device(self) -> bool:
+        """Whether qdevice starts. With ffsplit, it requires one vote for the device and for each node."""
+        device = self.device
+        return device is not None and (device.algorithm != "ffsplit" or {device.votes, *self.votes} == {1})
+
+    @property
     def initial_expected_votes(self) -> int:
         """The expected votes of a node that has just started.
 

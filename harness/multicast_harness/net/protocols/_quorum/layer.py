@@ -40,6 +40,7 @@ class QuorumLayer:
         self._number = number
         self._ids = (0, *config.node_ids)
         self._route = route
+        self._is_alone = False
 
     def with_socket(self, sockets: SocketSpec) -> SocketSpec:
         """Return a node's sockets with the socket for the quorum device added, if the node has a device."""
@@ -52,7 +53,7 @@ class QuorumLayer:
 
     def ring_formed(self, representative: int, sequence: int, members: tuple[int, ...], now: float) -> None:
         """Begin the synchronisation of a new ring."""
-        ids = self._ids
+        ids, self._is_alone = self._ids, len(members) == 1
         self.service.ring_formed((ids[representative], sequence), tuple(ids[node] for node in members), now)
 
     def deliver(self, sender: int, data: bytes, now: float) -> None:
@@ -77,6 +78,8 @@ class QuorumLayer:
     def flush(self, now: float, effects: list[Effect]) -> list[bytes]:
         """Append pending events and datagrams to ``effects``, and return the messages for the ring."""
         service, route = self.service, self._route
+        while self._is_alone and service.outbox:  # a real ring of one node needs only microseconds
+            self.deliver(self._number, pack_node_info(service.outbox.pop(0)), now)
         effects += service.events
         if service.device is not None and route is not None:
             payloads = service.device.flush(now)

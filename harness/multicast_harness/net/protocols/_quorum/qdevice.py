@@ -17,6 +17,8 @@ _RECONNECT_SHARE = 0.45
 """The mean of qdevice's random delay before it reconnects, as a fraction of the poll interval."""
 _START_AFTER_S = 4.0
 """The time for which an incomplete ring must be stable before the daemon starts, as in a lab."""
+_START_UP_S = 0.8
+"""The time that the real daemon was measured to need until it connects."""
 _VOTES = {Kind.GRANT: True, Kind.DENY: False, Kind.WAIT: None}
 
 
@@ -68,7 +70,7 @@ class QDevice:
     def start(self, now: float, *, is_complete: bool) -> None:
         """Schedule the first connection after a ring has been synchronised, unless the daemon is running."""
         if not self._has_started:
-            self._timer_s = now if is_complete else now + _START_AFTER_S
+            self._timer_s = now + _START_UP_S + (0.0 if is_complete else _START_AFTER_S)
 
     def stop(self) -> None:
         """Close the connection."""

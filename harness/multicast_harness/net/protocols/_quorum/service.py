@@ -45,7 +45,7 @@ class QuorumService:
         self._reported: QuorumChanged | None = None
         self._is_complete = self._is_device_alive = self._awaits_device = False
         self._device_timeout_s = math.inf
-        if config.device is not None:
+        if config.device is not None and config.runs_device:
             keeps_vote = config.device.algorithm == "lms" and bool(config.wait_for_all)
             self.device = QDevice(node, config.device, self._cast, keeps_vote=keeps_vote)
         self._report()

@@ -1,0 +1,25 @@
+"""Detect quorum devices that the built-in programs cannot reach through a lab's real firewalls."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+
+from multicast_harness.plan.types.model import Plan
+from multicast_harness.plan.types.tools import Made
+from multicast_harness.plan.workloads._quorum_rules import device_users, find_block
+from multicast_harness.plan.workloads.corosync import PlanCorosync
+
+
+def refusals(plan: Plan) -> Iterator[str]:
+    """Yield a message if a firewall accepts qnetd's TCP, but drops the UDP that replaces it."""
+    for cluster in plan.tools:
+        if not isinstance(cluster, PlanCorosync) or cluster.made is Made.SYSTEM:
+            continue
+        for node in device_users(cluster):
+            real, replaced = (find_block(plan, cluster, node, protocol=name) for name in ("tcp", "udp"))
+            if replaced is not None and replaced.rule and (real is None or not real.rule):
+                yield (
+                    f"{cluster.name}: the built-in quorum device uses UDP, which the firewall on "
+                    f'{replaced.host} drops although it accepts TCP; set "tool: system" or use the model'
+                )
+                break
