@@ -141,11 +141,11 @@ class _QuorumCase:
             yield f"{missing} because {node} cannot reach qnetd on {server}"
             yield cause
         elif winners := [host for host in cluster.hosts if self._has_device_vote(host)]:
-            yield f"qnetd votes for the partition of {' and '.join(winners)}"
+            yield f"the quorum device votes for the partition of {' and '.join(winners)}"
         elif self._is_ffsplit and 2 * len(self._members) < len(cluster.hosts):
             yield "the ffsplit algorithm never votes for fewer than half of the nodes"
         else:
-            yield f"qnetd on {server} has not granted its vote to {node}"
+            yield f"the quorum device on {server} has not granted its vote to {node}"
 
     @property
     def _is_ffsplit(self) -> bool:

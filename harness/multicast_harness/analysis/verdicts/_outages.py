@@ -20,6 +20,7 @@ from multicast_harness.analysis.verdicts._fencing import (
 from multicast_harness.analysis.verdicts.clusters import (
     _cluster,
     _is_dropped,
+    _power_steps,
     _with_failing_path,
     evaluate_cluster,
 )
@@ -91,6 +92,7 @@ def evaluate_with_outages(history: History, expectation: ExpectCluster, slack_s:
         from multicast_harness.analysis.explanation.trace import explain_link_failure  # noqa: PLC0415  only needed for failures
 
         cause = explain_link_failure(history, cluster, excess.from_s - 3 * cluster.token_s, expectation.at_s)
+        cause = cause or _power_steps(history, cluster, expectation)
     return replace(
         finding,
         status=Status.FAILED,

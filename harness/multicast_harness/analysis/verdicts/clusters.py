@@ -13,10 +13,11 @@ from multicast_harness.analysis.verdicts.delivery import LOST
 from multicast_harness.analysis.verdicts.finding import Finding, Violation
 from multicast_harness.analysis.verdicts.model import Status
 from multicast_harness.analysis.verdicts.pairs import Pair
-from multicast_harness.plan.types.model import Cast, ExpectCluster
+from multicast_harness.plan.types.model import ActionKind, Cast, ExpectCluster
 from multicast_harness.plan.workloads.corosync import PlanCorosync
 
 _STOPPED = "lost in an established ring"
+_POWER_VERBS = {ActionKind.SHUTDOWN: "was shut down", ActionKind.CRASH: "crashed", ActionKind.BOOT: "booted"}
 _MOST_PAIRS = 48
 """The maximum number of node pairs to trace in search of the cause of a cluster's failure."""
 
@@ -52,8 +53,14 @@ def evaluate_cluster(history: History, expectation: ExpectCluster, slack_s: floa
             traced = _explicable_loss(history, cluster, losses, expectation.at_s)
     cause = ""
     if expectation.whole is not False and (traced is None or _trace(history, traced).passes):
-        cause = _link_failure(history, cluster, expectation)
+        cause = _link_failure(history, cluster, expectation) or _power_steps(history, cluster, expectation)
         traced = None if cause else traced
+    if votes := _quorum_cause(history, expectation, cluster):
+        if _is_whole(_rings(history, cluster, expectation.at_s)):  # any earlier loss is over
+            first, traced, cause = None, None, ""
+        elif traced is not None and _trace(history, traced).passes:
+            traced = None
+        cause = f"{cause} {votes}".lstrip()
     return Finding(
         status=Status.FAILED,
         expected=expected,
@@ -250,6 +257,37 @@ def _link_failure(history: History, cluster: PlanCorosync, expectation: ExpectCl
 
     from_s = expectation.since_s - cluster.token_s if expectation.new_rings is not None else 0.0
     return explain_link_failure(history, cluster, from_s, expectation.at_s)
+
+
+def _quorum_cause(history: History, expectation: ExpectCluster, cluster: PlanCorosync) -> str:
+    """Explain the quorum of the first node that contradicts the expectation, if the rings are as expected."""
+    at_s = expectation.at_s
+    rings_only = replace(expectation, quorate=None, new_rings=None)
+    if expectation.quorate is None or any(_differences(history, rings_only, cluster, at_s)):
+        return ""
+    found = _quorate(history, cluster, at_s)
+    wrong = [node for node in expectation.quorate if node not in found]
+    wrong += [node for node in found if node not in expectation.quorate]
+    from multicast_harness.analysis.explanation._quorum import explain_quorum  # noqa: PLC0415  only needed for failures
+
+    return explain_quorum(history, cluster, wrong[0], at_s) if wrong else ""
+
+
+def _power_steps(history: History, cluster: PlanCorosync, expectation: ExpectCluster) -> str:
+    """Name the nodes that have stopped or booted if the running nodes have not lost each other.
+
+    Return an empty string if no node has, or if the network has separated running nodes.
+    """
+    rings = _rings(history, cluster, expectation.at_s)
+    steps = [
+        f"{action.target} {_POWER_VERBS[action.kind]} at {phrases.format_time(action.at_s)}"
+        for action in history.plan.actions
+        if action.kind in _POWER_VERBS and action.target in cluster.hosts
+        if expectation.since_s <= action.at_s <= expectation.at_s
+    ]
+    if not steps or not all(set(rings) <= set(members) for members in rings.values()):
+        return ""
+    return f"{', '.join(steps)}."
 
 
 def _cluster(history: History, expectation: ExpectCluster) -> PlanCorosync:

@@ -108,7 +108,7 @@ def _verdict(history: History, expectation: Expectation) -> Verdict:
     explanation: Explanation | None = None
     if first is not None:
         explanation = _explained(history, first)
-        cause = explanation.summary
+        cause = f"{explanation.summary} {cause}".rstrip()
     elif isinstance(expectation, ExpectTables) and finding.status is not Status.PASSED:
         cause = _cause_of_tables(history, expectation)
     return Verdict(
