@@ -27,7 +27,17 @@ class Link:
 
     __slots__ = (
         *("_backoff_tick", "_latency_s", "_period", "_pong_s", "_pongs", "_previous_timeout_s", "_samples"),
-        *("config", "endpoint", "has_valid_mtu", "is_unanswered", "is_up", "peer", "ping_tick", "socket"),
+        *(
+            "config",
+            "endpoint",
+            "has_valid_mtu",
+            "is_clear",
+            "is_unanswered",
+            "is_up",
+            "peer",
+            "ping_tick",
+            "socket",
+        ),
     )
 
     def __init__(self, config: LinkConfig, peer: int, socket: int) -> None:
@@ -40,6 +50,8 @@ class Link:
         """False after path MTU discovery has failed, which makes the link unusable for data."""
         self.ping_tick = 1
         """The tick at which the next ping is due."""
+        self.is_clear = False
+        """Whether every ping and probe is known to be answered at once, so that it need not be sent."""
         self.is_unanswered = False
         """Whether a ping has been lost in a network that will lose the following pings too."""
         self._period = max(1, first_tick_from(config.ping_interval_s))

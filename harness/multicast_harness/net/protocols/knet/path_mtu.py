@@ -71,8 +71,6 @@ class PathMtuDiscovery:
         self.changes = 0
         """The number of times that a round has changed the data MTU or the validity of a link."""
         self.due_s = math.inf
-        self.is_repeatable = False
-        """Whether the network treats equal probes alike, so that a successful search need not be repeated."""
         self._paths = {link: _Path() for link in sorted(links, key=lambda link: -link.peer)}
         self._unsettled: set[Link] = set()
         """The links that are up and whose next search may have a different result."""
@@ -138,9 +136,8 @@ class PathMtuDiscovery:
 
     # --- idling -------------------------------------------------------------------------------------------
 
-    def network_changed(self, now: float, *, is_repeatable: bool) -> None:
+    def network_changed(self, now: float) -> None:
         """Resume the periodic searches that were omitted because their result was known."""
-        self.is_repeatable = is_repeatable
         self._catch_up(now)
         self._unsettled.update(link for link in self._paths if link.is_up)
         if self._search is None and not self._is_round_requested:
@@ -198,8 +195,9 @@ class PathMtuDiscovery:
             if self._config.fixed_mtu:
                 path.data_mtu = self._crypto.data_mtu(self._config.fixed_mtu - config.headers)
             elif now - path.probed_s >= self._interval_s - ROUNDING_S:
-                if link not in self._unsettled:
-                    path.probed_s = now
+                if link.is_clear:
+                    path.patience = max(_MIN_PATIENCE, path.patience // 2)
+                    self._store_result(link, self.full_data_mtu(link), now)
                     continue
                 size = config.largest_udp_payload + config.headers
                 ping = self._crypto.wire_length(knet.LARGEST_HEADER) + config.headers
@@ -233,9 +231,12 @@ class PathMtuDiscovery:
         effects.append(link.transmit(knet.pack(probe, crypto, length=length)))
 
     def _finish_search(self, link: Link, data_mtu: int, now: float, effects: list[Effect]) -> None:
-        path = self._paths[link]
-        is_prompt = self._search is not None and self._search.sent_s == now
         self._search = None
+        self._store_result(link, data_mtu, now)
+        self._continue_round(now, effects)
+
+    def _store_result(self, link: Link, data_mtu: int, now: float) -> None:
+        path = self._paths[link]
         is_valid = data_mtu >= self._smallest
         if is_valid:
             path.data_mtu, path.probed_s = data_mtu, now
@@ -243,6 +244,5 @@ class PathMtuDiscovery:
             link.has_valid_mtu = is_valid
             self.changes += 1
             self._on_validity(link)
-        if self.is_repeatable and is_prompt:
+        if link.is_clear:
             self.settle(link)
-        self._continue_round(now, effects)

@@ -191,7 +191,9 @@ class KnetTransport:
             self._update_deadline()
             return
         reply: knet.Packet
+        length = 0
         if isinstance(packet, knet.Ping):
+            length = 0 if packet.is_timed else self._largest_ping(link)
             if packet.sequence == 0:  # the peer has sent no data since it started
                 self._peers[link.peer].forget_messages()
             reply = knet.Ping(
@@ -204,7 +206,7 @@ class KnetTransport:
             )
         else:
             reply = knet.Probe(sender=own, link=packet.link, size=packet.size, is_reply=True)
-        effects.append(link.transmit(knet.pack(reply, self._crypto)))
+        effects.append(link.transmit(knet.pack(reply, self._crypto, length=length)))
 
     def _receive_pong(self, link: Link, pong: knet.Ping, now: float, effects: list[Effect]) -> None:
         is_typical = self._is_repeatable and pong.sent_s == now >= self._changed_s
@@ -215,6 +217,7 @@ class KnetTransport:
             if link.receive_pong(now - pong.sent_s, now):
                 self._report(link, now, effects)
         elif is_typical:
+            link.is_clear = True
             self._discovery.settle(link)
         if is_typical and link.stays_up:
             self._active.pop(link, None)
@@ -243,13 +246,19 @@ class KnetTransport:
                 link.catch_up(now - TICK_S)
                 del self._active[link]
                 continue
-            if link.ping_tick <= tick:
-                link.record_ping(tick)
-                link.is_unanswered = self._is_repeatable
-                self._ping(link, now, effects, is_timed=True)
             if link.expire(tick):
                 self._report(link, now, effects)
-            following = min(following, link.next_tick(tick))
+            if link.ping_tick <= tick:
+                link.record_ping(tick)
+                if not link.is_clear:
+                    link.is_unanswered = self._is_repeatable
+                    self._ping(link, now, effects, is_timed=True)
+                elif link.receive_pong(0.0, now):
+                    self._report(link, now, effects)
+            if link.is_clear and link.stays_up:
+                del self._active[link]
+            else:
+                following = min(following, link.next_tick(tick))
         self._heartbeat_s = following * TICK_S
 
     def _ping(self, link: Link, now: float, effects: list[Effect], *, is_timed: bool) -> None:
@@ -261,23 +270,26 @@ class KnetTransport:
             sequence=self._sequence,
             is_timed=is_timed,
         )
-        length = 0 if is_timed else self._discovery.full_data_mtu(link) + knet.LARGEST_HEADER
+        length = 0 if is_timed else self._largest_ping(link)
         effects.append(link.transmit(knet.pack(ping, self._crypto, length=length)))
+
+    def _largest_ping(self, link: Link) -> int:
+        return self._discovery.full_data_mtu(link) + knet.LARGEST_HEADER
 
     def _resume(self, now: float, effects: list[Effect], *, is_repeatable: bool) -> None:
         """Wake all links after a network change.
 
-        An untimed ping tests each link that is up. If it is answered, the change does not affect the link's
-        pings or probes, and the link is idle again immediately.
+        An untimed ping and its pong test each link with packets of the largest size. If they pass, so will
+        all pings and probes until the next change.
         """
         self._is_repeatable, self._changed_s = is_repeatable, now
-        self._discovery.network_changed(now, is_repeatable=is_repeatable)
+        self._discovery.network_changed(now)
         tick = last_tick_until(now)
         self._catch_up(now)
         for link in self._links:
-            link.is_unanswered = False
+            link.is_clear = link.is_unanswered = False
             self._heartbeat_s = min(self._heartbeat_s, link.next_tick(tick) * TICK_S)
-            if link.is_up and is_repeatable:
+            if is_repeatable:
                 self._ping(link, now, effects, is_timed=False)
         self._active = dict.fromkeys(self._links)
         self._update_deadline()
