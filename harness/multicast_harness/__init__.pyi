@@ -4,9 +4,11 @@ from multicast_harness._api.changes import check_change
 from multicast_harness._api.explaining import explain
 from multicast_harness._api.fixing import find_fix, verify_fix
 from multicast_harness._api.graphs import from_networkx, to_networkx
+from multicast_harness._api.importing import import_configurations
 from multicast_harness._api.scenarios import load_scenario, predict, run_scenario, scenario_from_data
 from multicast_harness.analysis.explanation.model import Explanation
 from multicast_harness.assumptions import Assumption
+from multicast_harness.engine.common._programs import ProgramStartError
 from multicast_harness.engine.common.base import Backend
 from multicast_harness.engine.netns import NetnsBackend
 from multicast_harness.engine.netns.links.wiring import Wiring
@@ -17,6 +19,7 @@ from multicast_harness.errors import ArgumentError, ExitCode, HarnessError, Host
 from multicast_harness.plan.build import build, build_all
 from multicast_harness.plan.types.model import Plan
 from multicast_harness.scenario.loader import LoadedVariant, load
+from multicast_harness.workflows._testing import Lab, LabFailure, Node, OutputLine, Program, open_lab
 from multicast_harness.workflows.fix._result import FixResult
 from multicast_harness.workflows.rollout._report import ChangeReport
 
@@ -31,12 +34,18 @@ __all__ = [
     "FixResult",
     "HarnessError",
     "HostError",
+    "Lab",
     "LabError",
+    "LabFailure",
     "LoadedVariant",
     "NetnsBackend",
+    "Node",
     "Outcome",
+    "OutputLine",
     "Plan",
     "Prediction",
+    "Program",
+    "ProgramStartError",
     "ScenarioError",
     "Wiring",
     "build",
@@ -45,8 +54,10 @@ __all__ = [
     "explain",
     "find_fix",
     "from_networkx",
+    "import_configurations",
     "load",
     "load_scenario",
+    "open_lab",
     "predict",
     "register",
     "run_scenario",

@@ -87,6 +87,16 @@ def test_a_fix_is_found():
     assert "igmp" in "\n".join(result.instructions)
 
 
+def test_configurations_are_imported_with_their_assumptions(tmp_path):
+    switch = tmp_path / "sw1.cfg"
+    switch.write_text(f"{SWITCH}ip igmp snooping of-the-future\n", encoding="utf-8")
+    outcome = mcast.predict(mcast.import_configurations([switch], vlan=44)).outcome
+    assert [host.name for host in outcome.plan.hosts] == ["n1", "n2"]
+    assert SWITCH.count("\n") + 1 in [item.line for item in outcome.assumptions if "sw1.cfg" in item.file]
+    with pytest.raises(mcast.ArgumentError, match="exists"):
+        mcast.import_configurations([switch], path=switch)
+
+
 def test_a_graph_becomes_a_network():
     graph = networkx.Graph([("sw1", "sw2", {"mtu": 1400}), ("n1", "sw1"), ("n2", "sw1"), ("n2", "sw2")])
     networkx.set_node_attributes(

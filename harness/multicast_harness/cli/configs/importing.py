@@ -6,15 +6,15 @@ import codecs
 import json
 import shlex
 from collections.abc import Iterator
-from dataclasses import replace
 from pathlib import Path
 from typing import Any
 
 import click
 
+from multicast_harness._api.importing import draft_network, imported_text, read_inputs
 from multicast_harness._files import is_stream
 from multicast_harness._output import Kind, check_output, is_same_file, write_output
-from multicast_harness.assumptions import Assumption, AssumptionKind, summarize
+from multicast_harness.assumptions import summarize
 from multicast_harness.errors import ExitCode, Problem, ScenarioError
 from multicast_harness.ingest.configs.base.line_coverage import LineStatus
 from multicast_harness.ingest.configs.data import device_data
@@ -29,20 +29,15 @@ from multicast_harness.ingest.draft._redaction import (
 )
 from multicast_harness.ingest.draft.model import Draft
 from multicast_harness.ingest.draft.names import source_device
-from multicast_harness.ingest.draft.network import draft
 from multicast_harness.ingest.draft.text import scenario_text
 from multicast_harness.ingest.draft.updates import (
     _assumptions_in,
-    _has_multihomed_node,
-    _node_vlans,
-    _ports_in,
     _recorded,
     _update,
     _without_linked,
     missing_entries,
-    vlans_in,
 )
-from multicast_harness.ingest.input_files import STDIN, InputFileError, ParsedInputs, parse_input_file
+from multicast_harness.ingest.input_files import STDIN, InputFileError, ParsedInputs
 from multicast_harness.scenario import source
 from multicast_harness.scenario.loader import SUFFIX
 from multicast_harness.scenario.source.decoding import decode
@@ -153,24 +148,18 @@ def _imported_text(files: tuple[str, ...], vlan: int | None) -> str:
 
     Raises BadParameter or ScenarioError.
     """
-    found = _read_inputs(files, "")
-    if found.unknown or not found.devices:
-        names = ", ".join(found.unknown or files)
-        message = f"{names}: configuration format not recognised; use mcast import --platform to specify it"
-        raise click.BadParameter(message, param_hint="FILE")
-    valid = valid_draft(_draft(found, vlan), found.devices)
-    return scenario_text(valid.draft, (), max_speed=valid.speed)
+    try:
+        return imported_text(files, vlan=vlan)
+    except InputFileError as error:
+        raise click.BadParameter(str(error), param_hint="FILE") from error
 
 
 def _read_inputs(files: tuple[str, ...], platform: str) -> ParsedInputs:
     """Parse the input files. Raises BadParameter or ScenarioError."""
-    found = ParsedInputs()
     try:
-        for name in files:
-            parse_input_file(found, name, platform)
+        return read_inputs(files, platform)
     except InputFileError as error:
         raise click.BadParameter(str(error), param_hint="FILE") from error
-    return found
 
 
 def _is_earlier_output(name: str, output: Path) -> bool:
@@ -189,39 +178,10 @@ def _is_earlier_output(name: str, output: Path) -> bool:
     return isinstance(tree, source.Mapping) and tree.get("scenario") is not None
 
 
-def _draft(found: ParsedInputs, vlan: int | None, before: str = "", *, only_link: int | None = None) -> Draft:
-    drafted = draft(
-        found.devices,
-        found.cluster,
-        found.cluster_text,
-        vlan,
-        found.evidence,
-        vlans_in(before),
-        ports=_ports_in(before),
-        only_link=only_link,
-    )
-    if before and any(node.nics for node in drafted.nodes) and not _has_multihomed_node(before):
-        # A re-import does not add interfaces. The planner reports the links that the scenario lacks.
-        return _draft(found, vlan, before, only_link=0)
-    chosen = _node_vlans(before)
-    expected = {drafted.vlan, *(node.vlan for node in drafted.nodes), *(link.vlan for link in drafted.links)}
-    if vlan is None and drafted.is_vlan_guessed and len(chosen) == 1 and not chosen & expected:
-        return _draft(found, chosen.pop(), before)  # the user has corrected the guess
-    unread = (
-        Assumption(
-            kind=AssumptionKind.NOT_PARSED,
-            file=name,
-            reason="this file is not in a recognised configuration format",
-        )
-        for name in found.unknown
-    )
-    return replace(drafted, assumptions=(*drafted.assumptions, *unread))
-
-
 def _write(found: ParsedInputs, output: Path | None, vlan: int | None) -> None:
     """Print a new scenario, write it, or update an existing one. Raises HostError and ScenarioError."""
     before, mark = _existing(output)
-    valid = valid_draft(_draft(found, vlan, before), found.devices)
+    valid = valid_draft(draft_network(found, vlan, before), found.devices)
     counts = [_line_summary(configuration) for configuration in found.devices]
     text = scenario_text(valid.draft, counts, max_speed=valid.speed)
     if output is None:
@@ -295,7 +255,7 @@ def _line_summary(configuration: Configuration) -> str:
 
 def _write_json(found: ParsedInputs, output: Path | None, vlan: int | None) -> None:
     try:
-        names = device_names(_draft(found, vlan)) if found.devices else frozenset()
+        names = device_names(draft_network(found, vlan)) if found.devices else frozenset()
     except ScenarioError:  # the listing is still useful for finding the error
         names = frozenset()
     text = json.dumps([_data(configuration, names) for configuration in found.devices], indent=2)
