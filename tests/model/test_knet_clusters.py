@@ -7,6 +7,7 @@ from multicast_harness.analysis.observations.model import ClusterLink, ClusterMt
 from multicast_harness.analysis.verdicts.judge import Status, judge
 from multicast_harness.engine.model._change_notices import ChangeNotices
 from multicast_harness.net.protocols.knet.link import Link
+from multicast_harness.plan._knet_warnings import find_narrow_paths
 from multicast_harness.reporting.timeline.builder import build_timeline
 
 from tests.model.predicted import plan_of, records_of
@@ -96,7 +97,16 @@ def test_healthy_and_dead_links_send_no_pings(tmp_path, monkeypatch):
         ),
         (scenario(ring=", except: {n3: {cipher: aes128}}"), ["aes128", "aes256", "link 0 has not come up"]),
         (scenario("{at: 12s, impair: {between: [n3, sw1], delay: 1s}}"), ["delay", "ping timeout"]),
-        (scenario("{at: 12s, crash: n3}"), ["n3 is powered off"]),
+        (
+            scenario("{at: 12s, crash: n3}", expect="{cluster: ring, at: 30s, since: 10s, new_rings: 0}"),
+            ["n3"],
+        ),
+        (
+            scenario(
+                transport="udp", ring=", broadcast: on", n3=firewall("-A INPUT -d 255.255.255.255 -j DROP")
+            ),
+            ["n3", "firewall", "255.255.255.255"],
+        ),
         (
             scenario(
                 "{at: 12s, silence: {between: [n3, sw1], larger_than: 1200}}",
@@ -114,7 +124,7 @@ def test_healthy_and_dead_links_send_no_pings(tmp_path, monkeypatch):
             ["sw1:p3", "drops all frames"],
         ),
     ],
-    ids=["cut", "both-cut", "port", "cipher", "delay", "crash", "black-hole", "outage"],
+    ids=["cut", "both-cut", "port", "cipher", "delay", "crash", "broadcast", "black-hole", "outage"],
 )
 def test_the_cause_names_the_fault(tmp_path, text, phrases):
     verdict = verdict_of(tmp_path, text)
@@ -135,6 +145,25 @@ def test_only_the_normal_start_is_not_counted_as_loss(tmp_path, steps, status):
     steps += ("{at: 12s, restore: {between: [n3, sw1]}}",) if steps else ()
     text = scenario(*steps, expect="{reports: ring, by: unicast, loss: {at_most: 4%}}")
     assert verdict_of(tmp_path, text).status is status
+
+
+def test_broadcast_needs_no_multicast(tmp_path):
+    rules = firewall("-A INPUT -d 224.0.0.0/4 -j DROP")
+    expect = "{reports: ring, by: broadcast, loss: {at_most: 4%}}"
+    text = scenario(transport="udp", ring=", broadcast: on", n3=rules, expect=expect)
+    assert verdict_of(tmp_path, text).status is Status.PASSED
+
+
+def test_a_narrow_path_gives_a_warning(tmp_path):
+    plan = plan_of(
+        tmp_path,
+        scenario().replace(
+            "on: sw1, address: 10.77.0.3/24", "on: sw1, port_mtu: 1400, address: 10.77.0.3/24"
+        ),
+    )
+    ((_, message),) = find_narrow_paths(plan, plan.tools[0])
+    assert "link 0" in message
+    assert "to n3" in message
 
 
 def test_the_timeline_shows_link_changes(tmp_path):

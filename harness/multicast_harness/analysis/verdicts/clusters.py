@@ -80,7 +80,10 @@ def _conclusion(
     state = _state(history, expectation, cluster)
     if first is None or first.what != _STOPPED:
         return f'The cluster "{cluster.name}" {state}.'
-    cast, after = first.pair.stream.cast.value, phrases.elapsed(first.at_s)
+    cast, after = (
+        cluster.casts[0].value if cluster.broadcast else first.pair.stream.cast.value,
+        phrases.elapsed(first.at_s),
+    )
     return f'The cluster "{cluster.name}" starts losing {cast} messages after {after} and {state}.'
 
 

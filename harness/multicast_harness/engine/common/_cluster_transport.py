@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import random
 from collections.abc import Mapping
-from ipaddress import IPv4Address
 
 from multicast_harness.analysis.observations.model import ClusterLink, ClusterMtu
 from multicast_harness.engine.common.event_records import EventContext, RecordConverter
@@ -25,8 +24,6 @@ from multicast_harness.plan.types.model import Plan
 from multicast_harness.plan.workloads.corosync import PlanCorosync
 from multicast_harness.scenario.cluster_config import model as configured
 
-_BROADCAST = IPv4Address("255.255.255.255")
-
 
 def create_transport(
     plan: Plan, tool: PlanCorosync, host: str, token_s: float, rng: random.Random
@@ -35,8 +32,9 @@ def create_transport(
     own = tool.hosts.index(host)
     if tool.transport is not configured.Transport.KNET:
         nodes = _addresses(plan, tool, tool.endpoints(tool.knet.links[0]))
-        group = _BROADCAST if tool.broadcast else tool.group if tool.transport.needs_multicast else None
-        return UdpTransport(own=nodes[own], nodes=nodes, group=group, port=tool.port, hops=tool.hops)
+        return UdpTransport(
+            own=nodes[own], nodes=nodes, group=tool.destination, port=tool.port, hops=tool.hops
+        )
     settings = tool.knet
     return KnetTransport(
         KnetConfig(

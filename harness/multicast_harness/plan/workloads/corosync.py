@@ -7,6 +7,7 @@ from __future__ import annotations
 
 import math
 from dataclasses import dataclass, replace
+from ipaddress import IPv4Address
 from typing import TYPE_CHECKING, ClassVar, Self
 
 from multicast_harness.net.protocols.probes.program import Cast
@@ -45,6 +46,7 @@ _MIN_HOP_S = 0.05
 A faster token rotation would add CPU load without changing the results.
 """
 _DEFAULT_KNET, _DEFAULT_QUORUM = KnetSettings(), QuorumOptions()
+_BROADCAST = IPv4Address("255.255.255.255")
 _PACKING = 10
 """The number of framing bytes that precede an application message inside a Totem packet."""
 
@@ -155,9 +157,11 @@ class PlanCorosync(PlanClusterNodes):
         here, there = self.on(receiver), self.on(sender)
         if here.port != there.port:
             return f"runs corosync on port {here.port}, but {sender} sends to port {there.port}"
-        if there.transport.needs_multicast and here.transport.needs_multicast and here.group != there.group:
-            return f"runs corosync with the group {here.group}, but {sender} sends to {there.group}"
-        if there.transport.needs_multicast is not here.transport.needs_multicast:
+        if here.destination and there.destination and here.destination != there.destination:
+            return (
+                f"runs corosync with the group {here.destination}, but {sender} sends to {there.destination}"
+            )
+        if there.transport is not here.transport:
             return (
                 f"runs corosync with the {here.transport.value} transport, but {sender} uses "
                 f"{there.transport.value}"
@@ -221,18 +225,31 @@ class PlanCorosync(PlanClusterNodes):
     def casts(self) -> tuple[Cast, ...]:
         """The addressing mode of corosync's messages.
 
-        Messages are normally multicast. The udpu transport instead sends a unicast copy to each node.
+        The udp transport uses multicast or broadcast. The other transports send a unicast copy to each node.
         """
+        if self.broadcast:
+            return (Cast.BROADCAST,)
         return (Cast.MULTICAST if self.transport.needs_multicast else Cast.UNICAST,)
 
+    @property
+    def destination(self) -> Address | None:
+        """The multicast or broadcast address of messages for all nodes, or None if they are unicast."""
+        if self.broadcast:
+            return _BROADCAST
+        return self.group if self.transport.needs_multicast else None
+
     def answers(self) -> tuple[PlanStream, ...]:
-        """Return the streams of messages between the nodes."""
+        """Return the streams of messages between the nodes.
+
+        Broadcasts are represented as a multicast stream whose group is the broadcast address.
+        """
         size = self.size + MULTICAST_HEADER + _PACKING
-        return build_reply_streams(self, senders=self.hosts, port=self.port, size=size, hops=self.hops)
+        tool = replace(self, broadcast=False, group=_BROADCAST) if self.broadcast else self
+        return build_reply_streams(tool, senders=self.hosts, port=self.port, size=size, hops=self.hops)
 
     def settings(self) -> tuple[str, ...]:
         """Return a short description of each corosync setting, for the text form of a plan."""
-        to = (f"group {self.group}",) if self.transport.needs_multicast else ()
+        to = (f"group {self.destination}",) if self.destination else ()
         return (
             f"cluster {self.cluster_name}",
             self.transport.value,
@@ -251,6 +268,8 @@ def _differences(common: PlanCorosync, own: PlanCorosync) -> str:
     pairs = {
         own.transport.value: common.transport.value,
         f"group {own.group}": f"group {common.group}",
+        f"cipher {own.knet.cipher}": f"cipher {common.knet.cipher}",
+        f"hash {own.knet.hash}": f"hash {common.knet.hash}",
         f"port {own.port}": f"port {common.port}",
         f"ttl {own.hops}": f"ttl {common.hops}",
         f"netmtu {own.net_mtu}": f"netmtu {common.net_mtu}",
