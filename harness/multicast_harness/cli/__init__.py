@@ -27,6 +27,7 @@ _COMMANDS = {
     "watch": "Watch a run in the terminal, live or as a replay.",
     "predict": "Predict scenario results with the model, without a lab.",
     "what-if": "Predict a scenario with every combination of settings.",
+    "audit": "Find the single failures that stall, split or fence a cluster.",
     "fix": "Search for changes that fix a network, and verify the best fix in a lab.",
     "emit": "Print the configuration commands for a scenario's switch settings.",
     "check": "Validate scenario files and report every error.",
@@ -62,7 +63,7 @@ _COMMANDS = {
 }
 _SUBPACKAGES = {
     "live": ("read", "tools"),
-    "configs": ("import", "fix", "emit", "check-change"),
+    "configs": ("import", "fix", "emit", "check-change", "audit"),
     "scenarios": ("check", "plan", "draw", "run", "predict", "what-if"),
     "review": ("explain", "watch", "report", "judge"),
     "lab": ("up", "ps", "exec", "shell", "set", "traffic", "capture", "down"),
@@ -74,7 +75,7 @@ _OTHER_NAMES = {"situations": "platforms", "diagnose": "read"}
 _GROUPS = {
     "Diagnose a live network": "listen read omping ssmping asmping ssmpingd mcfirst tools",
     "Import and fix configurations": "import fix emit check-change",
-    "Check and run scenarios": "check plan draw run predict what-if",
+    "Check and run scenarios": "check plan draw run predict what-if audit",
     "Inspect results": "explain watch report judge",
     "Work in a persistent lab": "up ps exec shell set traffic capture down",
     "Setup and reference": "doctor kernel mininet schema profiles platforms",

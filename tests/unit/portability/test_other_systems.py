@@ -51,6 +51,14 @@ traffic:
   ring: {corosync: all, cluster_name: pve}
 expect: [{reports: test, by: unicast, loss: {at_most: 0%}}]
 """
+PAIR = """\
+scenario: Two nodes
+source: a test
+network:
+  switches: {sw1: {profile: class-d}}
+  nodes: {n: {count: 2, on: sw1}}
+traffic: {ring: {corosync: all, transport: udpu}}
+"""
 SWITCH = """\
 version 15.2
 hostname sw1
@@ -77,6 +85,7 @@ WITHOUT_LAB = {
     "predict net.scenario.yaml": 1,
     "predict tools.scenario.yaml": 0,
     "what-if net.scenario.yaml::fixed --vary seed=1..4 --jobs 2 --format csv": 0,
+    "audit pair.scenario.yaml --html audit.html": 1,
     "fix net.scenario.yaml::broken --no-lab": 0,
     "emit net.scenario.yaml::fixed": 0,
     "explain net.scenario.yaml::fixed --from n1 --to n2 --at 100s": 0,
@@ -165,6 +174,7 @@ def write_inputs(folder):
     files = {
         "net.scenario.yaml": SCENARIO,
         "tools.scenario.yaml": TOOLS,
+        "pair.scenario.yaml": PAIR,
         "today/sw1.cfg": SWITCH.format("Büro"),
         "planned/sw1.cfg": SWITCH.format("Küche"),
         "omping.txt": (

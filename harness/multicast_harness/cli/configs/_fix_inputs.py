@@ -1,4 +1,4 @@
-"""The input of ``mcast fix``: a scenario, or configuration files that are imported first."""
+"""The input of ``mcast fix`` and ``mcast audit``: a scenario, or configuration files to import."""
 
 from __future__ import annotations
 
@@ -20,7 +20,7 @@ _FOLDER_PREFIX = "mcast-fix-"
 
 @contextmanager
 def scenario_argument(files: tuple[str, ...], vlan: int | None) -> Iterator[str]:
-    """Provide the scenario that ``mcast fix`` works on, as a ``FILE[::VARIANT]`` string.
+    """Provide the scenario that a command works on, as a ``FILE[::VARIANT]`` string.
 
     If the arguments are configuration files, they are first imported into a temporary scenario file.
     """

@@ -212,22 +212,14 @@ class LinkSteps:
         )
 
     def _link_of_bond(self, member: Member, loc: Loc, *, up: bool) -> tuple[Change, ...]:
-        """Bring one member link of an aggregated bond up or down. The bond's logical switch port stays up."""
+        """Bring one member link of an aggregated bond up or down. The bond is down while all members are."""
         self._power.plug(member, up=up)
         if self._power.affects(member.aggregate):
             text = f"link {member.name} {'up' if up else 'down'} (one end has no power)"
             return self._follow_power(loc) or (Change(kind=ActionKind.IMPAIR, text=text),)
-        if not up and self._aggregates.is_last(member):
-            first = member.aggregate.ends[0]
-            host = member.aggregate.host
-            if ":" in host:
-                host = f"{chassis_of(first.device)}:{self._labels.get(first, first.port)}"
-            self._mistakes.add(
-                loc,
-                f"this step would take down the last member link of {host}; to take down the whole bond, "
-                f"specify {host} instead",
-            )
-            return ()
+        near, far = member.aggregate.ends[:2]
+        if (not up and self._aggregates.is_last(member)) or not self._power.has_power((near, far)):
+            return self._follow_power(loc)
         return (self._set_member(member, loc, up=up),)
 
     def _set_member(self, member: Member, loc: Loc, *, up: bool) -> Change:

@@ -84,6 +84,8 @@ class _State:
 
     carrying: list[str]
     down: set[str] = field(default_factory=set)
+    overdue: str = ""
+    """A failed link that stays active only because it is the last one."""
 
 
 class Aggregates:
@@ -183,6 +185,8 @@ class Aggregates:
         """Schedule a member link to become active or inactive, replacing any pending transition."""
         key = member.aggregate.host, member.cable
         before = self._due.pop(key, None)
+        if carries and self._states[member.aggregate.host].overdue == member.cable:
+            self._states[member.aggregate.host].overdue = ""
         if (member.cable in self._states[member.aggregate.host].carrying) is carries:
             return
         if before is not None and before[1] is carries:
@@ -199,12 +203,14 @@ class Aggregates:
         state = self._states[aggregate.host]
         due_s, carries, why, loc = self._due.pop((aggregate.host, cable))
         if not carries and state.carrying == [cable]:
-            return  # the last link stays active even though it has failed
+            state.overdue = cable
+            return  # the last link stays active until another one recovers
         state.carrying = [
             interface
             for interface in aggregate.written.interfaces
-            if (carries if interface == cable else interface in state.carrying)
+            if (carries if interface == cable else interface in state.carrying and interface != state.overdue)
         ]
+        state.overdue = ""
         does = "rejoins the bond" if carries else "is removed from the bond"
         yield MemberTransition(
             at_s=due_s,

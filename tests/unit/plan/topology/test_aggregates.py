@@ -129,14 +129,18 @@ def test_what_a_mode_does_not_have_is_said(planned, old, new, message):
     assert mistakes(planned, (old, new)) == [message]
 
 
-def test_what_cannot_happen_to_a_cable_is_said(planned):
-    steps = ", ".join(f'{{at: 10s, link_down: "n1:eno{number}"}}' for number in (1, 2, 3))
-    assert mistakes(planned, steps=steps) == [
-        (
-            "this step would take down the last member link of n1; to take down the whole bond, specify n1 "
-            "instead"
-        )
+def test_a_bond_is_down_while_all_of_its_members_are(planned):
+    steps = [f'{{at: {number}s, link_down: "n1:eno{number}"}}' for number in (1, 2, 3)]
+    actions = planned(", ".join((*steps, '{at: 9s, link_up: "n1:eno1"}'))).actions
+    assert [(action.at_s, action.kind.value) for action in actions if action.ends] == [
+        (3, "link down"),
+        (9, "link up"),
     ]
+    last = [action for action in actions if action.impaired][-1]
+    assert not any(impaired.impairments for impaired in last.impaired)
+
+
+def test_what_cannot_happen_to_a_cable_is_said(planned):
     assert mistakes(planned, steps='{at: 10s, repair: "n1:eno2"}') == [
         "there is nothing to repair: the link n1:eno2 has no impairment at that time"
     ]

@@ -1,0 +1,223 @@
+"""Run an audit: check the undisturbed cluster, try every failure, and test remedies for the harmful ones."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Iterator, Sequence
+from contextlib import closing
+from dataclasses import dataclass, replace
+
+from multicast_harness.assumptions import Assumption
+from multicast_harness.engine.batch.coordinator import Batch, PlanFactory
+from multicast_harness.engine.runner._cached_assumptions import restore_paths
+from multicast_harness.errors import HarnessError, ScenarioError
+from multicast_harness.plan.types._conditional import without_folder
+from multicast_harness.plan.types.model import Plan
+from multicast_harness.scenario.loader import LoadedVariant
+from multicast_harness.workflows._audit import coverage, reproduction
+from multicast_harness.workflows._audit.failures import Inventory, pairs_of
+from multicast_harness.workflows._audit.impact import Observation, describe, observe
+from multicast_harness.workflows._audit.model import AuditResult, Failure, Finding, Remedy, Severity, Trial
+from multicast_harness.workflows._audit.remedies import Adviser, Candidate
+from multicast_harness.workflows._audit.site import GENERATED, Site, read_site
+
+OnProgress = Callable[[int, int, str], None]
+"""A function that receives the number of finished predictions, their current total, and a description."""
+
+
+def audit(
+    variant: LoadedVariant,
+    *,
+    cluster: str | None = None,
+    fencing: str | None = None,
+    max_pause_s: float | None = None,
+    pairs: bool = False,
+    batch: Batch | None = None,
+    on_progress: OnProgress | None = None,
+) -> AuditResult:
+    """Predict the effect of every single failure on a scenario's cluster, and rank the harmful failures.
+
+    ``cluster`` names the cluster if there are several, and ``fencing`` replaces its fencing policy. A
+    delivery pause is harmful if it exceeds ``max_pause_s``, which by default allows for a crashed node. If
+    ``pairs`` is true, the failures that are harmless alone are also tried in pairs.
+
+    After a KeyboardInterrupt, return the results so far. Raises AuditError or ScenarioError for unusable
+    input, and HostError if a Dask cluster fails.
+    """
+    site = read_site(variant, cluster, fencing)
+    limit_s = site.default_max_pause_s if max_pause_s is None else max_pause_s
+    return _Audit(variant, site, limit_s, batch or Batch(), on_progress).run(pairs=pairs)
+
+
+@dataclass(slots=True)
+class _Group:
+    """Harmful failures that are alike, and the state of the search for their remedy."""
+
+    trials: list[Trial]
+    candidates: tuple[Candidate, ...]
+    remedy: Candidate | None = None
+
+
+class _Audit:
+    """One audit in progress. The attributes always hold a consistent partial result."""
+
+    def __init__(
+        self,
+        original: LoadedVariant,
+        site: Site,
+        max_pause_s: float,
+        batch: Batch,
+        on_progress: OnProgress | None,
+    ) -> None:
+        self._site = site
+        self._max_pause_s = max_pause_s
+        self._batch = batch
+        self._on_progress = on_progress
+        self._inventory = Inventory(site)
+        self._failures = self._inventory.failures()
+        self._baseline = site.plan_for(None)
+        self._common = [
+            *self._baseline.assumptions,
+            *coverage.audit_assumptions(original, site, self._inventory),
+        ]
+        """The assumptions behind every trial."""
+        self._occasional: set[Assumption] = set()
+        self._healthy: Observation | None = None
+        self._trials: list[Trial] = []
+        self._groups: list[_Group] | None = None
+        self._done = self._total = 0
+
+    def run(self, *, pairs: bool) -> AuditResult:
+        """Run the audit to its end or until the user interrupts it."""
+        try:
+            self._check_baseline()
+            if not self._unhealthy():
+                self._try(self._failures)
+                if pairs:
+                    harmless = [
+                        trial.failure for trial in self._trials if trial.impact and not trial.severity
+                    ]
+                    self._failures += (added := pairs_of(harmless))
+                    self._try(added)
+                self._groups = self._group()
+                self._find_remedies(self._groups)
+        except KeyboardInterrupt:
+            return self._result(is_interrupted=True)
+        return self._result(is_interrupted=False)
+
+    def _predict(self, plan_of: PlanFactory, texts: Sequence[str]) -> Iterator[Observation | HarnessError]:
+        self._total += len(texts)
+        with closing(self._batch.answers(observe, plan_of, len(texts))) as answers:
+            for text, answer in zip(texts, answers, strict=True):
+                self._done += 1
+                yield answer
+                if self._on_progress is not None:
+                    self._on_progress(self._done, self._total, text)
+
+    def _check_baseline(self) -> None:
+        self._healthy = self._batch.answer(observe, self._baseline)
+        self._common += restore_paths(self._healthy.assumptions, self._baseline)
+
+    def _unhealthy(self) -> tuple[str, ...]:
+        if self._healthy is None:
+            return ()
+        impact = self._healthy.impact
+        is_harmed = bool(impact.severity(self._max_pause_s))
+        return self._healthy.problems or ((describe(impact),) if is_harmed else ())
+
+    def _try(self, failures: Sequence[Failure]) -> None:
+        texts = [failure.text for failure in failures]
+        answers = self._predict(lambda index: self._site.plan_for(failures[index]), texts)
+        for failure, answer in zip(failures, answers, strict=True):
+            self._trials.append(self._trial(failure, answer))
+
+    def _trial(self, failure: Failure, answer: Observation | HarnessError) -> Trial:
+        if isinstance(answer, HarnessError):
+            reason = answer.problems[0].message if isinstance(answer, ScenarioError) else str(answer)
+            return Trial(failure=failure, impact=None, doubt=f"the failure cannot be simulated: {reason}")
+        common = set(map(without_folder, self._common))
+        own = [assumption for assumption in answer.assumptions if assumption not in common]
+        self._occasional.update(own)
+        doubts = (item.reason for item in own if coverage.can_hide_failure(item, self._site))
+        return Trial(
+            failure=failure,
+            impact=answer.impact,
+            severity=answer.impact.severity(self._max_pause_s),
+            doubt=failure.doubt or next(doubts, ""),
+        )
+
+    def _group(self) -> list[_Group]:
+        """Rank the harmful failures, and group those that have the same kind, severity and remedies."""
+        adviser = Adviser(self._site, self._inventory)
+        groups: dict[object, _Group] = {}
+        for trial in sorted((trial for trial in self._trials if trial.severity), key=_rank):
+            candidates = adviser.candidates(trial)
+            key = trial.failure.kinds, trial.severity, tuple(candidate.text for candidate in candidates)
+            groups.setdefault(key, _Group([], candidates)).trials.append(trial)
+        return list(groups.values())
+
+    def _find_remedies(self, groups: Sequence[_Group]) -> None:
+        """Simulate the candidates of each group in order, until one makes its worst failure harmless."""
+        for turn in range(max((len(group.candidates) for group in groups), default=0)):
+            tests = [
+                (group, candidate)
+                for group in groups
+                for candidate in group.candidates[turn : turn + 1]
+                if group.remedy is None and candidate.edits
+            ]
+
+            def plan_of(index: int, tests: Sequence[tuple[_Group, Candidate]] = tests) -> Plan:
+                group, candidate = tests[index]
+                return self._site.revised(candidate.edits).plan_for(group.trials[0].failure)
+
+            texts = [f"remedy for {group.trials[0].failure.name}" for group, _ in tests]
+            for (group, candidate), answer in zip(tests, self._predict(plan_of, texts), strict=True):
+                is_valid = isinstance(answer, Observation) and not answer.problems
+                if is_valid and answer.impact.severity(self._max_pause_s) is Severity.NONE:  # type: ignore[union-attr]
+                    group.remedy = candidate
+
+    def _finding(self, group: _Group) -> Finding:
+        worst, remedy = group.trials[0], group.remedy
+        assert worst.impact is not None
+        text = (remedy or group.candidates[-1]).text
+        repaired = None if remedy is None else self._site.revised(remedy.edits)
+        return Finding(
+            trials=tuple(group.trials),
+            effect=describe(worst.impact),
+            remedy=Remedy(text=text, is_simulated=remedy is not None),
+            scenario=reproduction.scenario_text(self._site, worst, self._max_pause_s, text, repaired),
+        )
+
+    def _result(self, *, is_interrupted: bool) -> AuditResult:
+        site, unhealthy = self._site, self._unhealthy()
+        common = tuple(
+            replace(item, line=0) if item.file == str(GENERATED) else item
+            for item in dict.fromkeys(self._common)
+        )
+        doubts = tuple(item for item in common if coverage.can_hide_failure(item, site))
+        # An assumption about a generated step has no line in the user's files.
+        located = restore_paths(self._occasional, self._baseline)
+        generated = self._occasional.difference(map(without_folder, located))
+        others = sorted({replace(item, file=str(GENERATED), line=0) for item in generated}, key=str)
+        return AuditResult(
+            cluster=site.cluster.name,
+            nodes=site.cluster.hosts,
+            fencing="" if site.cluster.fencing is None else site.cluster.fencing.kind.value,
+            max_pause_s=self._max_pause_s,
+            observed_s=site.observed_s,
+            planned=0 if unhealthy else len(self._failures),
+            unhealthy=unhealthy,
+            dead_links=() if self._healthy is None else self._healthy.impact.dead_links,
+            trials=tuple(self._trials),
+            findings=tuple(map(self._finding, self._group() if self._groups is None else self._groups)),
+            doubts=doubts,
+            assumptions=(*(item for item in common if item not in doubts), *located, *others),
+            is_interrupted=is_interrupted,
+        )
+
+
+def _rank(trial: Trial) -> tuple[int, int, int, bool]:
+    """Return a sort key that puts single failures before pairs, and more harmful failures first."""
+    impact = trial.impact
+    assert impact is not None
+    harmed = {*impact.fenced, *impact.at_risk, *impact.without_quorum, *impact.separated}
+    return len(trial.failure.kinds), -trial.severity, -len(harmed), impact.recovers

@@ -1,0 +1,180 @@
+"""Reduce a scenario to its network and one cluster, and derive a scenario for each failure."""
+
+from __future__ import annotations
+
+import json
+import math
+from collections.abc import Iterable, Sequence
+from dataclasses import dataclass, replace
+from pathlib import Path
+
+from multicast_harness.errors import ExitCode, HarnessError
+from multicast_harness.net.protocols.link_aggregation import SLOW_TIMEOUT_S
+from multicast_harness.plan.build import build, build_network
+from multicast_harness.plan.topology.network import PlannedNetwork
+from multicast_harness.plan.types._fencing import FencingKind, FencingPolicy
+from multicast_harness.plan.types.model import Plan
+from multicast_harness.plan.workloads.corosync import PlanCorosync
+from multicast_harness.scenario.loader import LoadedVariant, revise_variant
+from multicast_harness.scenario.source import Data, Mapping, closest, parse, put
+from multicast_harness.scenario.tools import CorosyncUse
+from multicast_harness.workflows._audit.model import Failure
+
+Edit = tuple[tuple[str | int, ...], Data]
+"""A location in a scenario and its new value. None removes the key."""
+
+GENERATED = Path("mcast audit")
+"""The file name in the source positions of the values that an audit generates."""
+
+_CONSENSUS_FACTOR = 1.2
+_FORMATION_S = 15.0
+"""The time in which healthy nodes find each other, form a ring and connect to their quorum device."""
+_PAUSE_MARGIN_S = 3.0
+_ROUNDS = 3
+"""The number of ring changes in a row for which the observation period leaves time."""
+
+
+class AuditError(HarnessError):
+    """Raised when a scenario does not identify one cluster to audit."""
+
+    exit_code = ExitCode.BAD_INPUT
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class Site:
+    """A network with one cluster and no other traffic, timeline or expectations."""
+
+    variant: LoadedVariant
+    plan: Plan
+    network: PlannedNetwork
+    cluster: PlanCorosync
+
+    @property
+    def node_loss_s(self) -> float:
+        """The time for which the ring stops when a node crashes: the token and the consensus timeout."""
+        configs = [self.cluster.on(host) for host in self.cluster.hosts]
+        tokens_s = [replace(config, differing=()).token_s for config in configs]
+        return max(
+            token_s + (config.times.consensus_s or _CONSENSUS_FACTOR * token_s)
+            for config, token_s in zip(configs, tokens_s, strict=True)
+        )
+
+    @property
+    def default_max_pause_s(self) -> float:
+        """The longest harmless pause. It allows for the loss of a node, unless that could fence a node."""
+        safe_s = FencingPolicy(kind=FencingKind.PROXMOX).safe_s
+        return min(float(math.ceil(self.node_loss_s + _PAUSE_MARGIN_S)), safe_s)
+
+    @property
+    def fails_at_s(self) -> float:
+        """The time of each failure, by which a healthy cluster has formed."""
+        started_s = max(host.starts_s for host in self.plan.hosts)
+        return float(math.ceil(started_s + _FORMATION_S + self.node_loss_s))
+
+    @property
+    def uses_multicast(self) -> bool:
+        """Whether snooping can affect the cluster's traffic, directly or through an overlay."""
+        configs = map(self.cluster.on, self.cluster.hosts)
+        return bool(self.plan.vxlans) or any(config.transport.needs_multicast for config in configs)
+
+    @property
+    def observed_s(self) -> float:
+        """The time for which each failure is observed.
+
+        The network needs time to react, the ring then needs time to change, and a watchdog needs time to
+        expire. Each of these can start only when the previous one has finished.
+        """
+        tree, device = self.network.tree, self.cluster.quorum.device
+        network_s = SLOW_TIMEOUT_S if self.network.aggregates else 0.0
+        network_s += 0.0 if tree is None else tree.change_over_s
+        network_s += self._snooping_s() if self.uses_multicast else 0.0
+        cluster_s = _ROUNDS * self.node_loss_s + (0.0 if device is None else device.sync_timeout_s)
+        policy = self.cluster.fencing or FencingPolicy(kind=FencingKind.PROXMOX)
+        return float(math.ceil(network_s + cluster_s + policy.expiry_s[1]))
+
+    def _snooping_s(self) -> float:
+        """Return the time by which the switches have forgotten a querier and every membership."""
+        configs = [config for switch in self.plan.switches for _, config in switch.behaviour.items()]
+        querier_s = [
+            max(config.router_port_interval_s, config.other_querier_interval_s) for config in configs
+        ]
+        return max(querier_s, default=0.0) + max((c.membership_interval_s for c in configs), default=0.0)
+
+    def revised(self, edits: Iterable[Edit]) -> Site:
+        """Return the site with changes to its scenario. Raises ScenarioError if they are invalid."""
+        return _site(edited(self.variant, edits), self.cluster.name)
+
+    def timeline(self, failure: Failure) -> list[Data]:
+        """Return the timeline that causes a failure."""
+        return [{"at": duration(self.fails_at_s), **step} for step in failure.steps]
+
+    def plan_for(self, failure: Failure | None) -> Plan:
+        """Return the plan that observes a failure, or the undisturbed cluster if ``failure`` is None.
+
+        The first expectation checks the cluster at the time of the failure. Raises ScenarioError if the
+        failure cannot be simulated.
+        """
+        start, end = duration(self.fails_at_s), duration(self.fails_at_s + self.observed_s)
+        healthy: dict[str, Data] = {"cluster": self.cluster.name, "ring": "whole", "quorate": "all"}
+        last: dict[str, Data] = {"cluster": self.cluster.name, "at": end, "since": start}
+        # A failed expectation is traced to its cause, which takes time that only the baseline is worth.
+        last |= {**healthy, "new_rings": 0} if failure is None else {"new_rings": {"at_least": 0}}
+        last |= {"fenced": "none"} if failure is None and self.cluster.fencing else {}
+        edits: list[Edit] = [
+            (("duration",), duration(self.fails_at_s + self.observed_s + 1)),
+            (("timeline",), [] if failure is None else self.timeline(failure)),
+            (("expect",), [{**healthy, "at": duration(self.fails_at_s - 1)}, last]),
+        ]
+        return build(edited(self.variant, edits))
+
+
+def read_site(variant: LoadedVariant, cluster: str | None = None, fencing: str | None = None) -> Site:
+    """Reduce a scenario to its network and the named cluster, which defaults to the only cluster.
+
+    ``fencing`` replaces the cluster's fencing policy. Raises AuditError or ScenarioError.
+    """
+    traffic = variant.scenario.traffic
+    name = _choose([name for name, use in traffic.items() if isinstance(use, CorosyncUse)], cluster, variant)
+    edits: list[Edit] = [((key,), None) for key in ("timeline", "expect", "duration", "role", "quirk")]
+    edits += [(("traffic", other), None) for other in traffic if other != name]
+    edits += [(("traffic", name, key), None) for key in ("start", "stop", "starts")]
+    edits += [(("traffic", name, "fencing"), fencing)] if fencing else []
+    return _site(edited(variant, edits), name)
+
+
+def duration(time_s: float) -> str:
+    """Format a time in the syntax of a scenario file."""
+    return f"{time_s:.3f}".rstrip("0").rstrip(".") + "s"
+
+
+def edited(variant: LoadedVariant, edits: Iterable[Edit]) -> LoadedVariant:
+    """Return a variant with new values and an expanded topology. Raises ScenarioError if it is invalid."""
+    tree = variant.tree
+    for loc, value in ((("topology",), None), *edits):
+        changed = put(tree, loc, parse(f"value: {json.dumps(value)}", GENERATED).get("value"))  # type: ignore[union-attr, arg-type]
+        assert isinstance(changed, Mapping)
+        tree = changed
+    return revise_variant(variant, early=lambda _: tree, late=lambda same: same)
+
+
+def _site(variant: LoadedVariant, name: str) -> Site:
+    plan = build(variant)
+    cluster = next(tool for tool in plan.tools if tool.name == name)
+    assert isinstance(cluster, PlanCorosync)
+    return Site(variant=variant, plan=plan, network=build_network(variant), cluster=cluster)
+
+
+def _choose(clusters: Sequence[str], wanted: str | None, variant: LoadedVariant) -> str:
+    if not clusters:
+        raise AuditError(
+            "there is no corosync cluster to audit; pass a corosync.conf with the configurations, or add an "
+            'entry such as "ring: {corosync: all}" to the traffic of the scenario'
+        )
+    if wanted is None and len(clusters) > 1:
+        raise AuditError(
+            f"{variant.file} has several clusters; select one with --cluster: {', '.join(clusters)}"
+        )
+    if wanted is not None and wanted not in clusters:
+        hint = closest(wanted, clusters) or f"; available: {', '.join(clusters)}"
+        raise AuditError(f'unknown cluster "{wanted}"{hint}')
+    return wanted or clusters[0]
