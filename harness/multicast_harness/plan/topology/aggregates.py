@@ -121,7 +121,8 @@ class Aggregates:
         There are several if the link carries several VLAN interfaces, because each VLAN interface has its own
         aggregate.
         """
-        return tuple(max((self._members[name] for name in member.names), key=len))
+        found: list[Member] = max((self._members[name] for name in member.names), key=len)
+        return tuple(found)
 
     @cached_property
     def _members(self) -> dict[str, list[Member]]:

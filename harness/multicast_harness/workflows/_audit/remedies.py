@@ -130,8 +130,10 @@ class Adviser:
     def _written_bonds(self) -> Iterator[tuple[_Loc, Bond]]:
         for section in ("nodes", "switches", "bridges"):
             for name, entry in getattr(self._network, section).items():
-                owners = {("nics", nic): own for nic, own in (getattr(entry, "nics", None) or {}).items()}
-                for loc, owner in {(): entry, **owners}.items():
+                owners: dict[_Loc, Nic] = {
+                    ("nics", nic): own for nic, own in (getattr(entry, "nics", None) or {}).items()
+                }
+                for loc, owner in (((), entry), *owners.items()):
                     if owner.bond is not None:
                         yield ("network", section, name, *loc, "bond"), owner.bond
 
@@ -171,7 +173,7 @@ class Adviser:
             plan, name = self._site.plan, _unused("qnetd", self._device_names())
             first = plan.host(cluster.endpoints(cluster.knet.links[0])[0])
             subnet = plan.address_of(first).network
-            taken = {device.address for device in (*plan.hosts, *plan.switches)}
+            taken = {host.address for host in plan.hosts} | {switch.address for switch in plan.switches}
             address = next((free for free in subnet.hosts() if free not in taken), first.address)
             server: Data = {"on": self._physical(first.switch), "address": f"{address}/{subnet.prefixlen}"}
             yield Candidate(
@@ -256,7 +258,9 @@ class Adviser:
         written = self._written(self._cluster).get("links") or {}
         assert isinstance(written, list | dict)
         items = enumerate(written) if isinstance(written, list) else written.items()
-        links = {str(number): own if isinstance(own, dict) else {"on": own} for number, own in items}
+        links: dict[str, dict[str, Data]] = {
+            str(number): own if isinstance(own, dict) else {"on": own} for number, own in items
+        }
         links |= {str(number): links.get(str(number), {}) | own for number, own in changes.items()}
         return (*self._cluster, "links"), dict[str, Data](links)
 
