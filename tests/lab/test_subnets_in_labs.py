@@ -34,6 +34,32 @@ expect:
 """
 
 
+NO_ROUTE = """\
+scenario: a node without a default route
+source: made up
+speed: 20
+duration: 20s
+network:
+  switches: {sw: {count: 2, profile: class-d}}
+  nodes:
+    a: {on: sw1, address: 10.1.0.1/24}
+    bare: {on: sw1, address: 10.1.0.2/24, default_route: none}
+    far: {on: sw2, address: 10.2.0.1/24}
+  routers: {r1: {nics: {eth0: {on: sw1}, eth1: {on: sw2}}}}
+traffic:
+  mesh: {mesh: all, group: 239.1.1.1}
+  sources: {group: 232.1.1.1, source_specific: on, senders: [a, bare], receivers: [a, bare]}
+  dds: {discovery: [a, bare], group: 239.255.0.1, port: 7400}
+  probe: {omping: [a, bare]}
+expect:
+  - {deliver: mesh, by: unicast, result: {matrix: {a: [bare, far], bare: a, far: [a, bare]}}}
+  - {deliver: mesh, by: multicast, result: none}
+  - {deliver: sources, result: none}
+  - {reports: probe, multicast_loss: 0%}
+"""
+
+
 @pytest.mark.lab
-def test_the_kernel_selects_the_same_interfaces_as_the_model(tmp_path):
-    run_both(tmp_path, SUBNETS)
+@pytest.mark.parametrize("text", [SUBNETS, NO_ROUTE], ids=["subnets", "no default route"])
+def test_the_kernel_routes_as_the_model_does(tmp_path, text):
+    run_both(tmp_path, text)

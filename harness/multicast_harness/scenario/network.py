@@ -57,6 +57,7 @@ TreeSetting = Annotated[
 ]
 
 MAX_NICS = 16
+_NO_ROUTE = "none"
 NicName = Annotated[str, Field(pattern=r"^[A-Za-z][A-Za-z0-9_-]{0,14}$")]
 """A valid Linux interface name.
 
@@ -219,7 +220,8 @@ class Nodes(Plugged):
     default_route: str | None = Field(
         None,
         description=(
-            "The interface used by programs that do not specify one. Defaults to the first interface."
+            "The interface used by programs that do not specify one. Defaults to the first interface. With "
+            '"none", the node has no IPv4 default route, so these programs cannot use multicast.'
         ),
     )
     rp_filter: Literal[0, 1, 2] | None = Field(
@@ -267,7 +269,13 @@ class Nodes(Plugged):
 
         It is eth0 if the node has no ``nics``.
         """
-        return self.default_route or next(iter(self.nics or ("eth0",)))
+        named = self.default_route if self.has_default_route else None
+        return named or next(iter(self.nics or ("eth0",)))
+
+    @property
+    def has_default_route(self) -> bool:
+        """Whether the node has an IPv4 default route."""
+        return self.default_route != _NO_ROUTE or _NO_ROUTE in (self.nics or ())
 
     @field_validator("on")
     @classmethod
@@ -279,7 +287,7 @@ class Nodes(Plugged):
     def _check_interfaces(self) -> Self:
         if self.nics is None:
             for key in ("default_route", "rp_filter"):
-                if getattr(self, key) is not None:
+                if getattr(self, key) not in {None, _NO_ROUTE}:
                     message = (
                         f'"{key}" only applies to a node with several interfaces; define the interfaces '
                         'under "nics"'
@@ -287,7 +295,7 @@ class Nodes(Plugged):
                     raise ValueError(message)
             return self
         _check_nics(self)
-        if self.default_route is not None and self.default_route not in self.nics:
+        if self.default_route not in {None, _NO_ROUTE, *self.nics}:
             message = f"default_route must be one of the node's interfaces: {', '.join(self.nics)}"
             raise ValueError(message)
         return self

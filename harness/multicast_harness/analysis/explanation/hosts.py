@@ -18,6 +18,7 @@ from multicast_harness.analysis.explanation.firewalls import (
     drops_reports,
 )
 from multicast_harness.analysis.explanation.model import Hop, HopKind
+from multicast_harness.analysis.explanation.receiver_groups import lacks_route
 from multicast_harness.analysis.explanation.subject import TracedDatagram
 from multicast_harness.analysis.observations.phrases import format_time, names
 from multicast_harness.net.protocols.dialect import Dialect
@@ -42,6 +43,8 @@ def sender_hop(case: TracedDatagram, number: int) -> Hop:
     if number < 0:
         return _stopped_hop(case, hop, f"does not start sending until {format_time(stream.start_s)}")
     flow = case.scene.history.flow(stream.number, sender)
+    if why := _missing_route(case):
+        return _stopped_hop(case, hop, why)
     for first, end, error in flow.refused:
         if first <= number < end:
             rule = drops_datagram(case, sender, Direction.OUT)
@@ -52,11 +55,24 @@ def sender_hop(case: TracedDatagram, number: int) -> Hop:
             return _stopped_hop(case, hop, why, firewall)
     if not any(first <= number < end for first, end in flow.sent):
         return _stopped_hop(case, hop, "did not send this datagram, according to the run's records")
-    if stream.is_host_local:
-        return _stopped_hop(
-            case, hop, "sends with TTL 0, so the IPv4 multicast datagram never leaves the host"
-        )
-    return hop
+    why = "sends with TTL 0, so the IPv4 multicast datagram never leaves the host"
+    return _stopped_hop(case, hop, why) if stream.is_host_local else hop
+
+
+def _missing_route(case: TracedDatagram) -> str:
+    """Explain why the sender has no route for the datagram. Return an empty string if it has one."""
+    if case.stream.cast is Cast.MULTICAST and lacks_route(case, case.sender):
+        return f"cannot send to {case.group}: it has no default route and the program names no interface"
+    sender, receiver = case.scene.hosts[case.sender], case.scene.hosts[case.receiver]
+    is_unicast4 = case.stream.cast is Cast.UNICAST and case.stream.group.version == 4
+    if not is_unicast4 or not case.scene.routes.lacks_gateway(sender, receiver):
+        return ""
+    lacking = (
+        "it has no default route"
+        if case.scene.routes.lacks_route(sender, receiver)
+        else "no router leads there"
+    )
+    return f"has no interface in the subnet of {receiver.name} ({receiver.address}), and {lacking}"
 
 
 def _stopped_hop(case: TracedDatagram, hop: Hop, why: str, because: str = "") -> Hop:

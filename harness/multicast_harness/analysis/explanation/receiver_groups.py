@@ -5,6 +5,7 @@ from __future__ import annotations
 from multicast_harness.analysis.explanation.subject import TracedDatagram
 from multicast_harness.analysis.observations.phrases import count, format_time, names
 from multicast_harness.plan.types.model import Cast, PlanStream
+from multicast_harness.plan.workloads.discovery import PlanDiscovery
 
 
 def explain_not_reported(case: TracedDatagram) -> str:
@@ -40,17 +41,30 @@ def explain_not_wanted(case: TracedDatagram) -> str:
     before = [end for _, end in intervals if end <= case.at_s]
     if before:
         return f"left {case.group} at {format_time(max(before))}"
-    return (
-        f"does not join {case.group} until {format_time(min(later))}"
-        if later
-        else f"never joins {case.group}"
-    )
+    never = _no_route(case) if lacks_route(case, case.receiver) else f"never joins {case.group}"
+    return f"does not join {case.group} until {format_time(min(later))}" if later else never
+
+
+def lacks_route(case: TracedDatagram, host: str) -> bool:
+    """Return whether a host cannot use the traced group because it has no default route.
+
+    Tools other than peer discovery name their interface, so they need no route for the group.
+    """
+    tools = (tool for tool in case.scene.plan.tools if tool.number == case.stream.number)
+    names_interface = any(not isinstance(tool, PlanDiscovery) for tool in tools)
+    return case.scene.hosts[host].lacks_route_to(case.stream.group) and not names_interface
+
+
+def _no_route(case: TracedDatagram) -> str:
+    return f"could not join {case.group} because it has no default route and the program names no interface"
 
 
 def _join_error(case: TracedDatagram) -> str:
     """Explain why the receiver's kernel rejected its join. Return an empty string if the join succeeded."""
     if not case.scene.history.members.is_refused(case.stream.number, case.receiver, case.at_s):
         return ""
+    if case.scene.hosts[case.receiver].lacks_route_to(case.stream.group):
+        return _no_route(case)
     most = case.scene.hosts[case.receiver].most_memberships
     return (
         f"could not join {case.group} because its socket has reached the limit of {count(most, 'group')} "

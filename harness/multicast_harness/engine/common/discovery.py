@@ -23,6 +23,7 @@ def _program(plan: Plan, tool: PlanDiscovery, host: PlanHost, chance: random.Ran
             period_s=tool.interval_s,
             count=tool.count,
             first=tool.first_request(host.name),
+            by_route=host.lacks_route_to(tool.group),
         )
     )
 

@@ -29,6 +29,7 @@ from multicast_harness.plan.types.impairment import FrameKind, kinds_of
 from multicast_harness.plan.types.model import ROUNDING, Cast, Plan, PlanHost, PlanStream
 
 _MAX_BUFFERED_ARRIVALS = 1000
+_NO_ROUTE = "ENETUNREACH"
 _REFUSED = "EPERM"
 """The error that the kernel returns when the sender's own firewall drops a datagram."""
 
@@ -69,6 +70,11 @@ class _Arrival:
     at_s: float
     hosts: list[str]
     flooded: list[str]
+
+
+def _last_error(addressed: tuple[tuple[str, str], ...]) -> str:
+    """Return the error that a lab records for a datagram, which is that of the last failed send."""
+    return next((error for _, error in reversed(addressed) if error), "")
 
 
 class Flows:
@@ -230,9 +236,9 @@ class Flows:
     def _reach(self, flow: _Flow) -> Reach:
         kind, stream = flow.kind, flow.stream
         addressed = self._addressed(flow)
-        error = "" if all(out for _, out in addressed) else _REFUSED
+        error = _last_error(addressed)
         if stream.cast is Cast.UNICAST:
-            ways = [(name, self._gets_to(flow, name)) for name, out in addressed if out]
+            ways = [(name, self._gets_to(flow, name)) for name, failure in addressed if not failure]
             return self._classify_hosts(
                 flow, ((name, kind) for name, kind in ways if kind is not None), error
             )
@@ -255,18 +261,25 @@ class Flows:
             return flow.kind
         return replace(flow.kind, destination=self._hosts[name].plan.unicast_for(flow.stream.group))
 
-    def _addressed(self, flow: _Flow) -> tuple[tuple[str, bool], ...]:
-        """Return each destination of a sender's datagrams, and whether the sender's firewall allows sending
-        to it.
+    def _addressed(self, flow: _Flow) -> tuple[tuple[str, str], ...]:
+        """Return each destination of a sender's datagrams, with the error that sending to it causes, if any.
 
         An empty destination stands for the multicast group.
         """
         stream, sender = flow.stream, flow.sender
         if stream.cast is Cast.MULTICAST:
-            return (("", sender.lets_out(flow.kind, stream.group)),)
-        others = (name for name in stream.receivers if name != sender.name)
-        addresses = ((name, self._hosts[name].plan.unicast_for(stream.group)) for name in others)
-        return tuple((name, sender.lets_out(flow.kind, address)) for name, address in addresses)
+            if sender.plan.lacks_route_to(stream.group):
+                return (("", _NO_ROUTE),)
+            return (("", "" if sender.lets_out(flow.kind, stream.group) else _REFUSED),)
+        return tuple(
+            (name, self._unicast_error(flow, name)) for name in stream.receivers if name != sender.name
+        )
+
+    def _unicast_error(self, flow: _Flow, name: str) -> str:
+        routes, group, target = self.paths.routes, flow.stream.group, self._hosts[name].plan
+        if routes is not None and group.version == 4 and routes.lacks_route(flow.sender.plan, target):
+            return _NO_ROUTE
+        return "" if flow.sender.lets_out(flow.kind, target.unicast_for(group)) else _REFUSED
 
     def _classify_hosts(self, flow: _Flow, reached: Iterable[Reached], error: str) -> Reach:
         """Classify the hosts that a datagram reaches as socket receivers or as recipients of
@@ -299,19 +312,19 @@ class Flows:
         if not flow.alone or sequence != flow.next:
             return
         addressed = self._addressed(flow)
-        if not all(out for _, out in addressed):
+        if error := _last_error(addressed):
             self._report_sent(flow)
-            self._emit_sent(flow, sequence, 1, _REFUSED)
+            self._emit_sent(flow, sequence, 1, error)
         else:
             flow.unreported += 1
         flow.next += 1
         self._send_next(flow)
         if flow.stream.is_host_local:
             return
-        for name, out in addressed:
+        for name, failure in addressed:
             egress = self.paths.leaves_by(flow.sender, name, flow.kind.group.version) if name else flow.sender
             end = None if egress is None else egress.end
-            if out and end is not None:
+            if not failure and end is not None:
                 end.carry_data(
                     StreamDatagram(
                         stream=flow.stream.number,

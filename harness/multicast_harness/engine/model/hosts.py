@@ -8,6 +8,7 @@ the link directly and bypass the firewall.
 
 from __future__ import annotations
 
+import errno
 import math
 from collections.abc import Callable, Iterable
 from dataclasses import replace
@@ -180,21 +181,22 @@ class Host:
         for group in self.plan.own_groups:
             self.want(group, _STACK_SOCKET, ANY_SOURCE)
 
-    def join(self, stream: PlanStream, sources: tuple[Address, ...]) -> bool:
+    def join(self, stream: PlanStream, sources: tuple[Address, ...], *, by_route: bool) -> int:
         """Join a stream's group, restricted to ``sources`` if the stream is source-specific.
 
-        Return False if the stream's socket has reached its membership limit.
+        ``by_route`` is true if the socket names no interface. Return the errno of a failed join, or 0.
         """
         wanted = ANY_SOURCE
         if stream.source_specific:
             wanted = SourceFilter(mode=FilterMode.INCLUDE, sources=tuple(sorted(sources, key=int)))
-        if wanted != NO_SOURCE and not self._has_room(stream):
+        lacks_route = by_route and self.plan.lacks_route_to(stream.group)
+        if wanted != NO_SOURCE and (lacks_route or not self._has_room(stream)):
             self._sockets[stream.number] = NO_SOURCE
-            return False
+            return errno.ENODEV if lacks_route else errno.ENOBUFS
         self._accepted[stream.number] = stream
         self._sockets[stream.number] = wanted
         self.want(stream.group, stream.number, wanted)
-        return True
+        return 0
 
     def _has_room(self, stream: PlanStream) -> bool:
         """Return whether a stream's socket can join another group without exceeding the kernel's membership

@@ -32,8 +32,6 @@ from multicast_harness.plan.types.routing import Routing
 if TYPE_CHECKING:
     from multicast_harness.engine.model.udp import Udp
 
-_ENOBUFS = errno.errorcode[errno.ENOBUFS]
-
 
 class Network:
     """The simulated devices of a plan, which are connected but not yet started.
@@ -252,8 +250,8 @@ class Network:
         if isinstance(vxlan, VxlanSwitch) and not vxlan.join(node):
             self._record_membership(node, stream, joined=True)
             return
-        error = "" if self.hosts[node].join(stream, sources) else _ENOBUFS
-        self._record_membership(node, stream, joined=True, error=error)
+        error = self.hosts[node].join(stream, sources, by_route=not isinstance(vxlan, VxlanSwitch))
+        self._record_membership(node, stream, joined=True, error=errno.errorcode.get(error, ""))
 
     def leave(self, node: str, stream: PlanStream) -> None:
         """Leave a stream's group on a node. Does nothing if the node has not joined."""

@@ -20,7 +20,7 @@ from multicast_harness.engine.model.probe_driver import ProgramClock, ProgramDri
 from multicast_harness.engine.model.udp import Udp
 from multicast_harness.net.protocols.probes.program import OutputLine, ProgramExited
 from multicast_harness.net.protocols.totem.program import ClusterNode
-from multicast_harness.plan.types.model import Plan
+from multicast_harness.plan.types.model import Plan, PlanHost
 from multicast_harness.plan.workloads.corosync import PlanCorosync
 
 _FAILED = 1
@@ -52,7 +52,14 @@ class Probes:
         moments = ProgramClock(self._agenda, zero_s)
         order = list(ProgramRole)
         parts = [
-            _Part(hosted, records.of(hosted.host), self._agenda, self._udp, moments)
+            _Part(
+                hosted,
+                self._plan.host(hosted.host),
+                records.of(hosted.host),
+                self._agenda,
+                self._udp,
+                moments,
+            )
             for tool, records in zip(self._plan.tools, self._records, strict=True)
             for hosted in programs_of(self._plan, tool, self._plan.seed)
         ]
@@ -94,12 +101,14 @@ class _Part:
     def __init__(
         self,
         hosted: ScheduledProgram,
+        host: PlanHost,
         account: HostToolRecorder,
         agenda: EventQueue,
         udp: Udp,
         moments: ProgramClock,
     ) -> None:
         self.hosted = hosted
+        self._host = host
         self.account = account
         self.skipper: ClusterSkipper | None = None
         self._agenda = agenda
@@ -118,14 +127,22 @@ class _Part:
                 hosted.program, hosted.host, self._udp, self._agenda, self._moments, self.account
             )
         except OSError as error:
-            self._moments.now()
-            at_s = self._moments.recorded_s
-            self.account(OutputLine(text=f"Can't open sockets: {error.strerror}", error=True), at_s)
-            self.account(ProgramExited(status=_FAILED), at_s)
+            self._fail(f"Can't open sockets: {error.strerror}")
+
+    def _fail(self, message: str) -> None:
+        self._moments.now()
+        at_s = self._moments.recorded_s
+        self.account(OutputLine(text=message, error=True), at_s)
+        self.account(ProgramExited(status=_FAILED), at_s)
 
     def start(self) -> None:
         """Start the program, unless its sockets could not be opened."""
         if self._at_work is None:
+            return
+        if self.hosted.program.sockets.by_route and self._host.lacks_default_route:
+            self._at_work.close()
+            self._at_work = None
+            self._fail("Can't join multicast group: No such device")
             return
         if self.skipper is not None and isinstance(self.hosted.program, ClusterNode):
             self.skipper.add(self.hosted.program, self._at_work)

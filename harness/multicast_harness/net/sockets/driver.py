@@ -109,7 +109,7 @@ class ProbeSockets:
     """
 
     def __init__(self, wanted: SocketSpec, via: InterfaceSelector) -> None:
-        self._via = via
+        self._via = InterfaceSelector() if wanted.by_route else via
         self._zone = via.index
         self._dropped = 0
         self.is_filtered = bool(wanted.group_beginning)

@@ -259,6 +259,7 @@ def _hosts(
                 host,
                 firewall=firewalls[device.loc[:3]],
                 strict_reverse_path=written.rp_filter == _STRICT,
+                lacks_default_route=not (written.has_default_route or device.node),
                 most_memberships=written.igmp_max_memberships or 0,
             )
             if written.host is not None:

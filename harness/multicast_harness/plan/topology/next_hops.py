@@ -125,12 +125,23 @@ class Routes:
         node = host.owner
         return self.of(node).get(address) or self._connected(self._interfaces[node], address) or node
 
+    def lacks_route(self, host: PlanHost, target: PlanHost) -> bool:
+        """Return whether a node without a default route has no other IPv4 route to ``target``."""
+        own = self._interfaces[host.owner]
+        if not own[0].lacks_default_route or target.owner == host.owner:
+            return False
+        if target.address in self.of(host.owner) or self._connected(own, target.address):
+            return False
+        return bool(own[0].prefix_length or target.prefix_length)
+
     def lacks_gateway(self, host: PlanHost, target: PlanHost) -> bool:
         """Return whether a node's IPv4 packets to ``target`` need a router that does not exist.
 
         This applies even if both hosts are attached to the same switch.
         """
         own = self._interfaces[host.owner]
+        if own[0].lacks_default_route:
+            return self.lacks_route(host, target)
         if not (own[0].prefix_length and target.prefix_length) or target.owner == host.owner:
             return False
         if target.address in self.of(host.owner) or self._connected(own, target.address):

@@ -198,6 +198,12 @@ class PlanHost:
     """Whether this host is an interface of a router that forwards unicast traffic between its interfaces."""
     prefix_length: int = optional(0)
     """The prefix length of the interface's own subnet, or 0 if it is in the plan's common subnet."""
+    lacks_default_route: bool = optional(False)
+    """Whether the host is the first interface of a node that has no IPv4 default route."""
+
+    def lacks_route_to(self, group: Address) -> bool:
+        """Return whether a program that names no interface fails to join a group or to send to it."""
+        return self.lacks_default_route and group.version == 4
 
     @property
     def subnet(self) -> IPv4Network | None:

@@ -21,6 +21,9 @@ def host_changes(network: Network) -> Iterator[CandidateChange]:
             yield CandidateChange(
                 text=f"use loose reverse path filtering on {name}", risk=Risk.NONE, changes=(change,)
             )
+        if not nodes.has_default_route:
+            change = ((*loc, "default_route"), "null")
+            yield CandidateChange(text=f"add a default route on {name}", risk=Risk.SOME, changes=(change,))
         for nic in nodes.nics or ():
             if nic != nodes.default_nic:
                 change = ((*loc, "default_route"), nic)

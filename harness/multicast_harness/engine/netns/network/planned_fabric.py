@@ -5,7 +5,7 @@ Timers are scaled to real time.
 
 from __future__ import annotations
 
-from ipaddress import IPv6Address
+from ipaddress import IPv4Address, IPv6Address
 
 from multicast_harness.engine.netns.links._vlan_fabric import VlanFabric
 from multicast_harness.engine.netns.links.fabric import Fabric
@@ -50,7 +50,6 @@ def _switch_spec(switch: PlanSwitch, plan: Plan) -> SwitchSpec:
 def _host_spec(host: PlanHost, plan: Plan, routes: Routes, members: int) -> HostSpec:
     others = [other.name for other in plan.hosts if host.node and other.node == host.node]
     port = next(port for port in plan.switch(host.switch).ports if port.name == host.port)
-    candidates = plan.hosts if host.prefix_length and not host.node else ()
     return HostSpec(
         name=host.name,
         mac=host.mac,
@@ -72,13 +71,22 @@ def _host_spec(host: PlanHost, plan: Plan, routes: Routes, members: int) -> Host
         index=INTERFACE_INDEX - (others.index(host.name) + 1 if others else 0),
         node=host.node,
         routes=tuple(to for to, by in routes.of(host.owner).items() if by == host.name),
-        default_route=not host.node and host.kind is PeerKind.NODE,
-        unreachable=tuple(other.address for other in candidates if routes.lacks_gateway(host, other)),
+        default_route=not host.node and host.kind is PeerKind.NODE and not host.lacks_default_route,
+        unreachable=_unreachable(host, plan, routes),
         strict_reverse_path=host.strict_reverse_path,
         forwards=host.forwards,
         bridged=any(host.name in vxlan.on_port for vxlan in plan.vxlans),
         members=members,
     )
+
+
+def _unreachable(host: PlanHost, plan: Plan, routes: Routes) -> tuple[IPv4Address, ...]:
+    """Return the addresses that the kernel would treat as neighbours although they need a missing router."""
+    if host.node or not (host.prefix_length or host.lacks_default_route):
+        return ()
+    found = (other.address for other in plan.hosts if routes.lacks_gateway(host, other))
+    subnet = plan.address_of(host).network
+    return tuple(address for address in found if not host.lacks_default_route or address in subnet)
 
 
 def _prefix_length(host: PlanHost, plan: Plan) -> int:

@@ -171,8 +171,9 @@ class Traffic:
     def _open_sender(self, host: PlanHost, stream: PlanStream) -> None:
         version = stream.group.version
         if (host.name, version, stream.ttl) not in self._senders:
+            index = 0 if host.lacks_route_to(stream.group) else self._indexes[host.name]
             self._senders[host.name, version, stream.ttl] = open_sender(
-                version, stream.ttl, self._indexes[host.name], self._source_port
+                version, stream.ttl, index, self._source_port
             )
 
     def _open_receiver(self, host: PlanHost, stream: PlanStream) -> None:
@@ -222,7 +223,7 @@ class Traffic:
             self._change_membership(node, stream, joined=False)
 
     def is_refused(self, node: str, stream: PlanStream) -> bool:
-        """Return whether the kernel rejected a node's join because of the socket's membership limit."""
+        """Return whether the kernel rejected a node's join, as the scenario specifies."""
         return (node, stream.number) in self._refused
 
     def _change_membership(self, node: str, stream: PlanStream, *, joined: bool) -> None:
@@ -254,13 +255,16 @@ class Traffic:
     def _set_socket_membership(self, node: str, stream: PlanStream, *, joined: bool) -> str:
         """Join or leave a stream's group on the node's socket.
 
-        Return the name of the error if the socket has reached its membership limit. Otherwise, return an
-        empty string.
+        Return the name of the error if the socket has reached its membership limit or the node has no route
+        for the group. Otherwise, return an empty string.
         """
         host = self._hosts[node]
         senders = (self._hosts[name].address_for(stream.group) for name in stream.senders)
         sources = senders if stream.source_specific else None
         via = InterfaceSelector(index=self._indexes[node], address=host.address_for(stream.group))
+        if host.lacks_route_to(stream.group):
+            via = InterfaceSelector()
+            sources = None if sources is None else (s for s in sources if s != host.address)
         if (ear := self._receiver_key(host, stream)) not in self._receivers:  # step not in the scenario file
             with self._enter(node):
                 self._open_receiver(host, stream)
@@ -270,6 +274,8 @@ class Traffic:
         except OSError as error:
             if host.most_memberships and joined and error.errno == errno.ENOBUFS:
                 return errno.errorcode[errno.ENOBUFS]
+            if host.lacks_default_route and joined and error.errno == errno.ENODEV:
+                return errno.errorcode[errno.ENODEV]
             verb = "join" if joined else "leave"
             msg = f"{node} could not {verb} {stream.group}: {error.strerror}"
             raise HostRefusedError(msg, hint_for_errno(error.errno)) from error

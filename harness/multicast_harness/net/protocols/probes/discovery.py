@@ -44,6 +44,7 @@ class DiscoveryConfig:
     period_s: float
     count: int | None
     first: int = 1
+    by_route: bool = False
 
 
 class Discovery:
@@ -68,6 +69,7 @@ class Discovery:
             group=config.group,
             group_port=config.port,
             hops=config.hops,
+            by_route=config.by_route,
         )
 
     def start(self, now: float, port: int) -> Iterable[Effect]:

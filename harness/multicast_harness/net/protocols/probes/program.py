@@ -75,6 +75,8 @@ class SocketSpec:
     group_beginning: bytes = b""
     buffer: int | None = None
     """The send and receive buffer size in bytes, or None for the system default."""
+    by_route: bool = False
+    """Whether the routing table selects the interface for multicast, because the program names none."""
     others: tuple[SocketSpec, ...] = ()
     """Additional unicast sockets, which may be bound to any address of the node.
 
