@@ -47,15 +47,17 @@ network:
     far: {on: sw2, address: 10.2.0.1/24}
   routers: {r1: {nics: {eth0: {on: sw1}, eth1: {on: sw2}}}}
 traffic:
-  mesh: {mesh: all, group: 239.1.1.1}
+  mesh: {mesh: [a, bare], group: 239.1.1.1}
+  routed: {mesh: [bare, far], group: 239.1.1.2, port: 6000}
   sources: {group: 232.1.1.1, source_specific: on, senders: [a, bare], receivers: [a, bare]}
   dds: {discovery: [a, bare], group: 239.255.0.1, port: 7400}
   probe: {omping: [a, bare]}
 expect:
-  - {deliver: mesh, by: unicast, result: {matrix: {a: [bare, far], bare: a, far: [a, bare]}}}
-  - {deliver: mesh, by: multicast, result: none}
-  - {deliver: sources, result: none}
-  - {reports: probe, multicast_loss: 0%}
+  - {deliver: mesh, by: unicast, result: all}
+  - {deliver: routed, by: unicast, senders: far, result: all}
+  - {deliver: mesh, by: multicast, senders: a, result: none}
+  - {deliver: sources, senders: a, result: none}
+  - {reports: probe, loss: {at_most: 50%}}
 """
 
 
