@@ -29,7 +29,7 @@ from multicast_harness.net.protocols.totem.program import (
     RingLost,
 )
 from multicast_harness.plan.types.model import Plan, PlanHost
-from multicast_harness.plan.workloads._cluster_pace import needs_every_rotation
+from multicast_harness.plan.workloads._cluster_pace import needs_every_rotation, totem_mtu
 from multicast_harness.plan.workloads.corosync import PlanCorosync
 from multicast_harness.scenario.cluster_config.model import Times
 
@@ -44,11 +44,11 @@ def _program(plan: Plan, tool: PlanCorosync, host: PlanHost, chance: random.Rand
             group=tool.group if tool.transport.needs_multicast else None,
             port=tool.port,
             hops=tool.hops,
-            net_mtu=tool.net_mtu,
+            net_mtu=totem_mtu(tool),
             period_s=tool.message_s,
             size=tool.size,
             hop_s=REAL_HOP_S,
-            ring=replace(ring, every_rotation=needs_every_rotation(plan)),
+            ring=replace(ring, node_ids=cluster.node_ids, every_rotation=needs_every_rotation(plan)),
         ),
         create_transport(plan, tool, host.name, ring.token_s, chance),
         create_quorum(plan, cluster, host.name),

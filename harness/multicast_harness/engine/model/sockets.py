@@ -21,6 +21,7 @@ from multicast_harness.net.wire.membership import Address
 
 MAX_PAYLOAD = {4: 65507, 6: 65527}
 """The maximum UDP payload per IP version (RFC 768, RFC 791 section 3.1, RFC 8200 section 3)."""
+_HEADERS = {4: 28, 6: 48}
 _KNOWN_PATHS = 4096
 
 
@@ -156,6 +157,10 @@ class DatagramNetwork(Protocol):
         """
         ...
 
+    def carries_smaller(self, path: DatagramPath) -> bool:
+        """Return whether the path's datagrams arrive, and smaller ones would arrive in the same way."""
+        ...
+
     def lets_out(self, path: DatagramPath) -> bool:
         """Return whether the sender's firewall allows a datagram to be sent."""
         ...
@@ -177,7 +182,7 @@ class Sockets:
     """
 
     __slots__ = (
-        *("_depart", "_largest", "_let_go", "_number", "_recent", "_network", "_paths"),
+        *("_depart", "_full_size", "_largest", "_let_go", "_number", "_recent", "_network", "_paths"),
         *("filters", "group_port", "host", "is_open", "others", "owner", "port", "wanted"),
     )
 
@@ -206,6 +211,7 @@ class Sockets:
         self._let_go = network.send
         self._number = number
         self._largest = MAX_PAYLOAD[wanted.version]
+        self._full_size = host.plan.mtu - _HEADERS[wanted.version]
         self._paths: dict[tuple[Endpoint, int], DatagramPath] = {}
         self._recent: dict[tuple[int, int], DatagramPath] = {}
         """The same paths, keyed by the endpoint's ``id``, because hashing endpoints is slow."""
@@ -224,9 +230,14 @@ class Sockets:
             return self.others[socket - 1].send(payload, to)
         if len(payload) > self._largest:
             return errno.EMSGSIZE
-        path = self._path(to, len(payload))
-        if self.host.is_guarded and not self._network.lets_out(path):
-            return errno.EPERM
+        if self.host.is_guarded:
+            path = self._path(to, len(payload))
+            if not self._network.lets_out(path):
+                return errno.EPERM
+        else:  # one path usually serves all sizes, which saves tracing a path for each
+            path = self._path(to, max(len(payload), self._full_size))
+            if path.size != len(payload) and not self._network.carries_smaller(path):
+                path = self._path(to, len(payload))
         self._depart((self._let_go, path, payload))
         return 0
 

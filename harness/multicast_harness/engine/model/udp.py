@@ -79,6 +79,7 @@ class Udp:
         self._notices = ChangeNotices(agenda, flows)
         flows.on_change = self._notices.announce
         self._open: dict[str, list[Sockets]] = {}
+        self._has_filters = any(switch.filters for switch in plan.switches)
         self._ports = cycle(_EPHEMERAL_PORTS)
         numbers = [stream.number for stream in plan.streams]
         self._numbers = count(max(numbers, default=0) + 1)
@@ -184,6 +185,17 @@ class Udp:
         )
         sender = Endpoint(address=source, port=socket.source_port)
         return DatagramPath(socket, sender, to, kind, target, to_many, size)
+
+    def carries_smaller(self, path: DatagramPath) -> bool:
+        """Return whether the path's datagrams arrive, and all smaller datagrams would arrive in the same way.
+
+        MTUs and link impairments never favour a larger datagram, but packet filters can.
+        """
+        if path.to_many or self._has_filters or len(path.kind.sizes) > 1:
+            return False
+        if path.version != self._flows.version:
+            self._trace(path)
+        return path.takers is not None and bool(path.hosts)
 
     def send(self, path: DatagramPath, payload: bytes) -> None:
         """Send a datagram immediately."""

@@ -22,6 +22,7 @@ _EVERY_ROTATION_SPEED = 10.0
 """The highest speed at which a lab's token rotates often enough to meet as much random loss as a real one."""
 _MAX_TOKEN_HOPS = 110.0
 """The most hops per second that the token makes if one rotation stands for all idle rotations."""
+_ETHERNET_MTU, _KNET_MTU = 1500, 65536
 _SPEEDS = (1000, 500, 200, 100, 50, 40, 30, 20, 15, 10, 8, 5, 4, 3, 2)
 
 
@@ -35,6 +36,12 @@ def needs_every_rotation(plan: Plan) -> bool:
         for end in plan.impaired_ever
         for impairment in end.impairments
     )
+
+
+def totem_mtu(cluster: PlanCorosync) -> int:
+    """Return the size of Totem's largest packet. By default, Totem leaves fragmentation to kronosnet."""
+    is_default = cluster.transport is Transport.KNET and cluster.net_mtu == _ETHERNET_MTU
+    return _KNET_MTU if is_default else cluster.net_mtu
 
 
 def sustainable_speed(plan: Plan) -> float:

@@ -26,6 +26,8 @@ _SPREAD, _MAX_SPREAD_S, _STEP_S = 0.1, 0.5, 0.1
 Frequent messages are therefore sent together, and rare messages separately. Each separate batch of messages
 keeps the token rotating, which shortens the time until a node notices that it fails to receive.
 """
+_ORDER_S = 1e-6
+"""The time between the messages of one batch, which fixes their order."""
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -63,7 +65,7 @@ class Application:
     def start(self, now: float) -> None:
         """Schedule the first message."""
         offset_s = min(_SPREAD * self.period_s, _MAX_SPREAD_S) * (self._own - 1) / len(self._nodes)
-        self.due_s = now + self.period_s + offset_s // _STEP_S * _STEP_S
+        self.due_s = now + self.period_s + offset_s // _STEP_S * _STEP_S + (self._own - 1) * _ORDER_S
 
     def send(self, node: TotemNode, now: float) -> tuple[RequestSentToAll, list[RingEffect]]:
         """Pass the next message to Totem. Return the event to record and the effects of the Totem node."""

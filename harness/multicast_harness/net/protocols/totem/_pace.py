@@ -14,6 +14,7 @@ import math
 from multicast_harness.net.protocols.totem.config import TotemConfig
 from multicast_harness.net.wire.totem import Token
 
+_BUSY_VISITS = 3
 _MODULUS = 1 << 32
 """The value at which the token's rotation counter wraps around."""
 
@@ -36,6 +37,7 @@ class Pace:
         self._counter = -1
         self._sequence = self._idle = self._new_messages = 0
         self._planned = 1
+        self._busy_visits = 0
         self._paused_s = 0.0
 
     def is_new(self, token: Token) -> bool:
@@ -66,12 +68,16 @@ class Pace:
         self.is_held = False
         self._idle = 0
 
+    def expect_work(self) -> None:
+        """Make the next few rotations individually, because the ring is forming and will then synchronise."""
+        self._busy_visits = _BUSY_VISITS
+
     def cancel_hold(self) -> None:
         """Restart the count of idle visits, because a node has a message to send."""
         self.is_held = False
         self._idle = 0
 
-    def begin_pause(self, token: Token, now: float, *, is_forming: bool, is_stalled: bool) -> float:
+    def begin_pause(self, token: Token, now: float, *, is_stalled: bool) -> float:
         """Return how long the representative keeps the token to account for the following rotations.
 
         A rotation cannot stand for several rotations if it has work to do. That is the case while the ring is
@@ -81,12 +87,15 @@ class Pace:
         if not self._rotation_s:
             return 0.0
         full = min(config.window, config.most_messages)
-        is_busy = self._new_messages >= full or (not is_stalled and (is_forming or token.sent >= full))
+        is_busy = self._new_messages >= full or (
+            not is_stalled and (self._busy_visits > 0 or token.sent >= full)
+        )
         if is_busy or (config.every_rotation and self._size > 1):
             self._planned = 1
         else:
             fitting = int(config.hold_s / self._rotation_s)
             self._planned = max(1, min(self._patience - self._idle, fitting))
+        self._busy_visits = max(0, self._busy_visits - 1)
         self._paused_s = now
         return self._planned * self._rotation_s
 

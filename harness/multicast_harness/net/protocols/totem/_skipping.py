@@ -61,7 +61,7 @@ class SteadyCluster:
         return again_s
 
     def _suspend_ring(self, members: list[ClusterNode], now: float, *, is_alone: bool) -> float:
-        first = min(members, key=lambda node: node.totem.node)
+        first = min(members, key=lambda node: node.config.ring.id_of(node.totem.node))
         config = first.config
         due_s = self.quiet_since_s + config.period_s
         if not is_alone:  # other nodes may yet react to the ring's announcements

@@ -69,11 +69,20 @@ class TotemConfig:
 
     The representative keeps the token for this time multiplied by the number of members in each rotation.
     """
+    node_ids: tuple[int, ...] = ()
+    """The configured ID of each node, if the IDs differ from the nodes' numbers.
+
+    The IDs determine the order of the nodes in a ring, and therefore its representative.
+    """
     every_rotation: bool = False
     """Whether the token makes every rotation, instead of one rotation that stands for several idle rotations.
 
     This is necessary if the network delays the token or drops packets at random.
     """
+
+    def id_of(self, node: int) -> int:
+        """Return the configured ID of the node with the given number, which starts at 1."""
+        return self.node_ids[node - 1] if 0 < node <= len(self.node_ids) else node
 
     @classmethod
     def for_cluster(

@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+from collections.abc import Callable
+
 from multicast_harness.net.wire.totem import Join
 
 
@@ -10,7 +12,8 @@ class Gather:
     with it.
     """
 
-    def __init__(self, node: int) -> None:
+    def __init__(self, node: int, id_of: Callable[[int], int] | None = None) -> None:
+        self._id_of = id_of
         self._node = node
         self.nodes = {node}
         self.failed: set[int] = set()
@@ -21,12 +24,12 @@ class Gather:
     @property
     def proposed(self) -> tuple[int, ...]:
         """The members of the proposed ring, with the representative first."""
-        return tuple(sorted(self.nodes - self.failed))
+        return tuple(sorted(self.nodes - self.failed, key=self._id_of))
 
     @property
     def is_agreed(self) -> bool:
         """Whether all members of the proposed ring have sent the same membership proposal as this node."""
-        return self._agreed.issuperset(self.proposed)
+        return self._agreed.issuperset(self.nodes - self.failed)
 
     def begin(self) -> None:
         """Start a new round of membership consensus, in which no other node has agreed yet."""

@@ -101,7 +101,7 @@ class TotemNode:
         self.ring = self._old_ring = RingId(node, rings_before + 1)
         self._config = config
         self._highest_ring = self.ring.sequence
-        self._gather = Gather(node)
+        self._gather = Gather(node, config.id_of)
         self._flow = FlowControl(config)
         self._log = MessageLog()
         self._delivered_up_to = 0
@@ -452,12 +452,7 @@ class TotemNode:
         if received.sequence > log.limit:
             return
         token = received.copy()
-        if self._pace.arrive(token, now):
-            self._timers.setdefault(_Timer.MERGE, now + self._config.merge_s)
-        else:
-            self._timers.pop(_Timer.MERGE, None)
-        self._timers.pop(_Timer.HOLD, None)
-        self._timers.pop(_Timer.PAUSE, None)
+        self._count_visit(token, now)
         if self._recovery is None:
             log.release(min(token.all_received_up_to, self._repair.last_received, self._delivered_up_to))
         if token.retransmit:
@@ -479,11 +474,21 @@ class TotemNode:
             self._gather.failed.add(self.node)
             self._enter_gather(GatherReason.FAILED_TO_RECEIVE, now)
             return
-        if self._recovery is not None and self._recovery.is_over(token):
-            self._enter_operational(self._recovery)
+        if self._recovery is not None:
+            self._pace.expect_work()
+            if self._recovery.is_over(token):
+                self._enter_operational(self._recovery)
         self._pass_token(token, now)
         if self.state is State.OPERATIONAL:
             self._deliver(self._log.highest)
+
+    def _count_visit(self, token: Token, now: float) -> None:
+        if self._pace.arrive(token, now):
+            self._timers.setdefault(_Timer.MERGE, now + self._config.merge_s)
+        else:
+            self._timers.pop(_Timer.MERGE, None)
+        self._timers.pop(_Timer.HOLD, None)
+        self._timers.pop(_Timer.PAUSE, None)
 
     def _pass_token(self, token: Token, now: float) -> None:
         """Forward the token, unless this node is the representative and keeps the token for a while."""
@@ -494,14 +499,10 @@ class TotemNode:
             self._forward_token(token)
         elif self._pace.is_held:
             self._timers[_Timer.HOLD] = now + self._config.hold_s
+        elif pause_s := self._pace.begin_pause(token, now, is_stalled=self._repair.is_stalled):
+            self._timers[_Timer.PAUSE] = now + pause_s
         else:
-            is_forming = self._recovery is not None
-            if pause_s := self._pace.begin_pause(
-                token, now, is_forming=is_forming, is_stalled=self._repair.is_stalled
-            ):
-                self._timers[_Timer.PAUSE] = now + pause_s
-            else:
-                self._forward_token(token)
+            self._forward_token(token)
 
     def _backlog(self) -> int:
         if self._recovery is not None:

@@ -47,7 +47,7 @@ class ClusterNodeConfig:
     """The configuration of one cluster node.
 
     ``nodes`` lists the addresses of all nodes, including the local node, and their order determines the node
-    IDs. If ``group`` is None, messages are unicast to each node (udpu). The node's application sends a
+    numbers. If ``group`` is None, messages are unicast to each node (udpu). The node's application sends a
     message of ``size`` bytes every ``period_s``. ``hop_s`` is the time that the token takes per node.
     """
 
@@ -192,9 +192,13 @@ class ClusterNode:
             return effects
         if highest > len(self.config.nodes):
             return effects
-        if self.is_suspended or isinstance(message, totem.CommitToken):
+        if self.is_suspended:
             self.on_change()
-        if results := self.totem.receive(message, now):
+        state = self.totem.state
+        results = self.totem.receive(message, now)
+        if self.totem.state is not state:
+            self.on_change()
+        if results:
             self._apply_effects(results, now, effects)
         return effects
 
@@ -223,9 +227,9 @@ class ClusterNode:
         """Return the earliest time at which a timer or an application message is due."""
         if self._ended:
             return None
-        due_s = min(self.transport.due_s, self._quorum_due_s)
-        if not self.is_suspended:
-            due_s = min(due_s, self.ring_deadline())
+        due_s = min(
+            self.transport.due_s, self._quorum_due_s, math.inf if self.is_suspended else self.ring_deadline()
+        )
         return None if due_s == math.inf else due_s
 
     def ring_deadline(self) -> float:
@@ -312,8 +316,9 @@ class ClusterNode:
         match effect:
             case ring.RingInstalled():
                 self._is_in_ring = True
-                members = tuple(self.config.nodes[number - 1] for number in effect.members)
-                done.append(RingFormed(ring=str(effect.ring), members=members))
+                members = tuple(self.config.nodes[number - 1] for number in sorted(effect.members))
+                name = totem.RingId(self.config.ring.id_of(effect.ring.representative), effect.ring.sequence)
+                done.append(RingFormed(ring=str(name), members=members))
                 if self._quorum is not None:
                     self._quorum.ring_formed(
                         effect.ring.representative, effect.ring.sequence, effect.members, now
