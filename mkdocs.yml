@@ -22,6 +22,7 @@ nav:
       - docs/guides/explain.md
       - docs/guides/reports.md
       - docs/guides/persistent-labs.md
+      - docs/guides/testing-programs.md
       - docs/guides/virtual-time.md
       - docs/guides/mininet.md
       - docs/guides/ci.md

@@ -7,6 +7,7 @@ from contextlib import contextmanager
 from pathlib import Path
 
 import pytest
+from multicast_harness import run_scenario
 from multicast_harness.engine.common._programs import ProgramStartError
 from multicast_harness.engine.runner import stored_runs
 from multicast_harness.errors import LabError
@@ -131,6 +132,7 @@ def test_a_failure_shows_the_output_the_tables_and_the_cause(tmp_path):
     ):
         app, _ = (lab.nodes[name].start("./cluster") for name in ("n1", "n2"))
         app.wait_for("members: n1 n2", within=10)
+        assert "would not reach" not in lab.describe()
         lab.do(stop_querier="sw1")
         assert app.wait_for("members: n1$", within=300).at > 250
         lab.sleep(15)
@@ -149,3 +151,42 @@ def test_the_watchdog_names_a_program_that_stalls_virtual_time(opened, monkeypat
         name = "sh on n2" if os.geteuid() == 0 else ""
         with pytest.raises(LabFailure, match=f"{name} stalled virtual time"):
             lab.sleep(5)
+
+
+SCHEDULED = """\
+duration: 60s
+programs:
+  app:
+    run: [sh, -c, "cat /etc/app.conf; echo $MCAST_NODE >>/tmp/starts; wc -l </tmp/starts; exec sleep 99"]
+    files: {/etc/app.conf: "{node}.conf"}
+  once: {on: n1, run: [sh, -c, "printf PANIC; exit 3"], autostart: false}
+timeline:
+  - {at: 10s, kill_program: {program: app, on: n1}}
+  - {at: 10s, start_program: {program: app, on: n1}}
+  - {at: 20s, crash: n2}
+  - {at: 30s, boot: n2}
+  - {at: 40s, start_program: once}
+  - {at: 50s, pause_program: app}
+  - {at: 51s, stop_program: app}
+expect:
+  - {prints: app, on: n2, line: ^second$, within: 1s}
+  - {prints: app, on: n1, line: ^2$, from: 10s, within: 1s}
+  - {prints: app, on: n2, line: ^2$, from: 30s, within: 1s}
+  - {exits: once, status: 3}
+  - {exits: app, status: -15, from: 50s, within: 2s}
+  - {never_prints: once, line: PANIC}
+"""
+
+
+@pytest.mark.usefixtures("kernel")
+def test_a_scenario_file_runs_its_programs(tmp_path):
+    (tmp_path / "own.scenario.yaml").write_text(NETWORK + SCHEDULED)
+    (tmp_path / "n1.conf").write_text("first\n")
+    (tmp_path / "n2.conf").write_text("second\n")
+    outcome = run_scenario(
+        tmp_path / "own.scenario.yaml", backend="virtual", folder=tmp_path, allow_programs=True
+    )
+    failed = [verdict.got for verdict in outcome.verdicts if verdict.status.value != "passed"]
+    assert len(failed) == 1, failed
+    assert failed[0].startswith('once on n1 printed "PANIC" at 40.0')
+    assert "--allow-programs" in outcome.replay

@@ -142,11 +142,13 @@ def run_scenario(
     seed: int | None = None,
     folder: FilePath = DEFAULT_PARENT,
     listen: Listener = ignore,
+    allow_programs: bool = False,
 ) -> Outcome:
     """Run a scenario in a lab and evaluate its expectations.
 
     The default backend is netns, or virtual if this host cannot create namespaces. The run folder is created
     inside ``folder``. A failed expectation is not an error. Raises HarnessError if the lab cannot run.
+    A scenario with a ``programs`` section runs only if ``allow_programs`` is true.
     """
     from multicast_harness.engine.runner.dispatch import Runs  # noqa: PLC0415  predictions need no lab code
     from multicast_harness.engine.runner.session import RunRequest  # noqa: PLC0415
@@ -155,7 +157,10 @@ def run_scenario(
     backend = backend or backends.first_available()
     check_backend(backend)
     with Runs(listen=listen) as runs:
-        runs.submit(plan.name, RunRequest(plan=plan, backend=backend, parent=Path(folder)))
+        runs.submit(
+            plan.name,
+            RunRequest(plan=plan, backend=backend, parent=Path(folder), allow_programs=allow_programs),
+        )
         outcome = runs.wait(plan.name)
     if outcome.error is not None:
         raise outcome.error

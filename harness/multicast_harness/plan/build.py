@@ -34,6 +34,7 @@ from multicast_harness.plan.topology.vxlans import (
 )
 from multicast_harness.plan.types._outages import find_outages
 from multicast_harness.plan.types.model import Action, Plan
+from multicast_harness.plan.workloads._programs import plan_programs
 from multicast_harness.plan.workloads.shared_sockets import check_ports
 from multicast_harness.plan.workloads.tool_runs import ended_by_s, finish_tools, plan_tools
 from multicast_harness.plan.workloads.traffic import NO_END_S, Streams, finish, plan_streams
@@ -82,11 +83,12 @@ def build(variant: LoadedVariant, *, ipv6: bool = False, origin: LoadedVariant |
     starting = tuple(starting_steps(scenario.network, names, network, streams_found))
     network = disconnect_late_devices(network, names)
     drafts = Streams(without_late_members(streams_found, names), tools_found)
-    timeline = Timeline(names, network, drafts, moments, mistakes, starting)
+    programs = tuple(plan_programs(variant, names, network.hosts, mistakes))
+    timeline = Timeline(names, network, drafts, moments, mistakes, starting, programs)
     actions = timeline.read(variant)
     check_steps(actions, vxlans, mistakes)
     check_ports(network.hosts, drafts.all, tools_found, timeline.joiners, mistakes)
-    expectations = Expectations(variant, names, network, moments, mistakes)
+    expectations = Expectations(variant, names, network, moments, mistakes, programs)
     expectations.outages = find_outages(actions)
     duration_s = _duration_s(variant, drafts, actions, expectations, mistakes)
     streams = finish(drafts.all, duration_s, frozenset(timeline.leavers), names)
@@ -113,6 +115,7 @@ def build(variant: LoadedVariant, *, ipv6: bool = False, origin: LoadedVariant |
         relayed=timeline.relayed,
         streams=streams,
         tools=tools,
+        programs=programs,
         actions=actions,
         expectations=expected,
         quirk=scenario.quirk or "",

@@ -45,8 +45,8 @@ class StepError(HarnessError):
 class LiveScenario:
     """A scenario variant whose network is running, with the steps that the user has applied so far.
 
-    If ``at_rest`` is true, the timeline in the scenario file is ignored and no traffic starts or stops
-    automatically.
+    If ``at_rest`` is true, the timeline and the programs in the scenario file are ignored, and no traffic
+    starts or stops automatically.
     """
 
     variant: LoadedVariant
@@ -90,7 +90,7 @@ class LiveScenario:
         The duration and the expectations are removed.
         """
         changed: Node = tree
-        for name in ("expect", "duration", *(("timeline",) if self.at_rest else ())):
+        for name in ("expect", "duration", *(("timeline", "programs") if self.at_rest else ())):
             changed = put(changed, (name,), _null(tree))
         if self.at_rest:
             changed = _without_schedule(changed)

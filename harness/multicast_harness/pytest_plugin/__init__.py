@@ -60,6 +60,9 @@ def pytest_addoption(parser: pytest.Parser) -> None:
         metavar="NAME",
         help="also run each variant on this backend (default: model), and fail if the results differ",
     )
+    allow = "run the programs that scenario files list, with your permissions"
+    group.addoption("--harness-allow-programs", action="store_true", help=allow)
+    parser.addini("harness_allow_programs", allow, type="bool", default=False)
     group.addoption("--harness-jobs", type=int, metavar="N", help="run at most N labs in parallel")
     group.addoption(
         "--harness-folder",

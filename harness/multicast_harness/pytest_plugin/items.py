@@ -111,6 +111,8 @@ class ScenarioFile(pytest.File):
             hold_failed=self.config.getoption("--harness-hold"),
             compare=other,
             compare_leads=leads,
+            allow_programs=self.config.getoption("--harness-allow-programs")
+            or self.config.getini("harness_allow_programs"),
         )
 
     def _plans(self, file: Path) -> tuple[Plan, ...]:

@@ -58,7 +58,7 @@ _VLAN_PATH_LENGTH = 2
 
 A longer path refers to one of the VLAN's settings.
 """
-_ORDER = ("network", "traffic", "timeline", "expect")
+_ORDER = ("network", "traffic", "programs", "timeline", "expect")
 """The sections of a scenario file in dependency order. A section may refer to the sections before it."""
 
 Path = tuple[str | int, ...]
@@ -251,6 +251,8 @@ def gaps_from_removal(tree: Mapping, path: Path) -> ValidationGaps:
         case ("traffic", str(name), *below):
             names = frozenset() if below else frozenset({name})
             doubts = ValidationGaps(names=names, touched=frozenset({"traffic"}))
+        case ("programs", *_):
+            doubts = ValidationGaps(lost=frozenset({"program"}), touched=frozenset({"programs"}))
         case ("timeline", int(index), *below):
             doubts = _step_gaps(_node_at(tree, ("timeline", index)), tuple(below))
         case ("expect", int(index), *_):

@@ -12,6 +12,8 @@ from pydantic_core import CoreSchema
 
 from multicast_harness.net.protocols.dialect import Dialect
 from multicast_harness.scenario._fencing import PauseSetting
+from multicast_harness.scenario._program_expectations import Exits, NeverPrints, Prints
+from multicast_harness.scenario._window import Window as Window  # noqa: PLC0414  re-exported
 from multicast_harness.scenario.fields import (
     Audience,
     Between,
@@ -22,7 +24,6 @@ from multicast_harness.scenario.fields import (
     Group,
     HostSelection,
     Length,
-    Moment,
     Name,
     Share,
     SwitchName,
@@ -106,45 +107,6 @@ Result = Annotated[
 _TO = "The receivers to check: members (when the datagram is sent), non-members, router-ports, or names."
 _GROUPS = "For a stream with several groups, the groups to check, such as 239.1.1.21-239.1.1.33."
 _SENDERS = 'The senders whose datagrams are checked. "all" means every sender of the stream.'
-
-
-class Window(Strict):
-    """The time window of an expectation. ``after`` is an alias of ``from`` for use with step names."""
-
-    elsewhere: ClassVar[Mapping[str, str]] = {
-        "at": 'a delivery expectation covers a time window, so use "from" and "until"',
-        "loss": 'use "result: {loss: {at_most: 1%}}" instead',
-        "matrix": 'use "result: {matrix: {n1: all}}" instead',
-        "from_": 'use "from" instead',
-        "receivers": 'use "to" instead',
-    }
-
-    from_: TimeExpression | None = Field(
-        None, alias="from", description="The start of the time window. Defaults to the start of the stream."
-    )
-    after: TimeExpression | None = Field(
-        None, description='An alias of "from" that reads better with a step name: querier-dies + 10s.'
-    )
-    until: TimeExpression | None = Field(
-        None, description="The end of the time window. Defaults to the end of the scenario."
-    )
-    why: str | None = Field(None, description="An explanation to show in the report.")
-
-    @property
-    def opens(self) -> tuple[str, Moment] | None:
-        """The start of the time window, as a pair of the key used (``from`` or ``after``) and its value.
-
-        The result is None if the expectation specifies no start.
-        """
-        if self.from_ is not None:
-            return "from", self.from_
-        return None if self.after is None else ("after", self.after)
-
-    @model_validator(mode="after")
-    def _check_single_start(self) -> Self:
-        if self.from_ is not None and self.after is not None:
-            raise ValueError('"after" is an alias of "from"; use only one of them')
-        return self
 
 
 class Deliver(Window):
@@ -529,14 +491,14 @@ class Found(Strict):
 
 EXPECTATIONS = (
     *("deliver", "stops", "heals", "silence", "load", "switch", "router", "queries"),
-    *("reports", "cluster", "found"),
+    *("reports", "cluster", "found", "prints", "never_prints", "exits"),
 )
 
 
 def _expectation_kind(value: Any) -> str | None:
     if isinstance(value, dict):
         return next((kind for kind in EXPECTATIONS if kind in value), "unknown")
-    return type(value).__name__.lower().removesuffix("state")
+    return type(value).__name__.lower().removesuffix("state").replace("never", "never_")
 
 
 Expectation = Annotated[
@@ -550,6 +512,9 @@ Expectation = Annotated[
     | Annotated[Queries, Tag("queries")]
     | Annotated[Reports, Tag("reports")]
     | Annotated[ClusterState, Tag("cluster")]
-    | Annotated[Found, Tag("found")],
+    | Annotated[Found, Tag("found")]
+    | Annotated[Prints, Tag("prints")]
+    | Annotated[NeverPrints, Tag("never_prints")]
+    | Annotated[Exits, Tag("exits")],
     Discriminator(_expectation_kind),
 ]

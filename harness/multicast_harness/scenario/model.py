@@ -14,6 +14,7 @@ from typing import Any
 from pydantic import BaseModel, ConfigDict, Field
 
 from multicast_harness.scenario._assumptions import AssumptionEntry
+from multicast_harness.scenario._programs import Program
 from multicast_harness.scenario.expectations import Expectation
 from multicast_harness.scenario.fields import Length, Name, Parameter, Texts
 from multicast_harness.scenario.network import Network
@@ -51,6 +52,7 @@ class Variant(Strict):
     network: dict[str, Any] | None = None
     topology: dict[str, Any] | str | None = None
     traffic: dict[str, Any] | None = None
+    programs: dict[str, Any] | None = None
     timeline: tuple[Any, ...] = ()
     expect: tuple[Any, ...] = ()
 
@@ -93,6 +95,10 @@ class Scenario(Strict):
     )
     traffic: dict[Name, Traffic] = Field(
         default_factory=dict, description="The streams and meshes, keyed by name."
+    )
+    programs: dict[Name, Program] = Field(
+        default_factory=dict,
+        description="Your own programs, keyed by name. They run only with the option --allow-programs.",
     )
     timeline: tuple[Step, ...] = Field(
         (), description="The changes made during the run, with one action per step."

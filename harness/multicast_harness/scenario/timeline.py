@@ -6,6 +6,7 @@ from typing import Self
 
 from pydantic import Field, model_validator
 
+from multicast_harness.scenario._programs import PROGRAM_ACTIONS, ProgramSelection
 from multicast_harness.scenario.fields import DeviceName, LinkName, Name, OnOff, SwitchName, TimeExpression
 from multicast_harness.scenario.hosts import Forge
 from multicast_harness.scenario.links import Flap, Impair, Silence
@@ -56,6 +57,7 @@ ACTIONS = (
     "boot",
     "power_off",
     "power_on",
+    *PROGRAM_ACTIONS,
 )
 
 
@@ -129,6 +131,13 @@ class Step(Strict):
         None, description="Switch a switch off, which takes all of its links down."
     )
     power_on: SwitchName | None = Field(None, description="Switch a switch on again, with empty tables.")
+    start_program: ProgramSelection | None = Field(None, description="Start one of the programs.")
+    stop_program: ProgramSelection | None = Field(
+        None, description="Send SIGTERM to a program, and SIGKILL if it still runs 10 seconds later."
+    )
+    kill_program: ProgramSelection | None = Field(None, description="Send SIGKILL to a program.")
+    pause_program: ProgramSelection | None = Field(None, description="Suspend a program with SIGSTOP.")
+    resume_program: ProgramSelection | None = Field(None, description="Resume a paused program.")
 
     @property
     def action(self) -> str:

@@ -2,15 +2,20 @@
 
 from __future__ import annotations
 
+import re
 import signal
 from dataclasses import dataclass, field
 
+from multicast_harness._secrets import redact
 from multicast_harness.analysis.observations.model import (
     ProgramExited,
     ProgramOutput,
     ProgramRecord,
     ProgramStarted,
 )
+
+_WIDTH = 200
+_ESCAPE = re.compile(r"\x1b\[[0-9;?]*[A-Za-z]")
 
 
 @dataclass(slots=True, kw_only=True)
@@ -57,6 +62,14 @@ class ProgramLog:
     def latest(self, program: str, host: str) -> Execution:
         """Return the most recent execution of a program on a node. Raises KeyError if there is none."""
         return self._latest[program, host]
+
+
+def printable(line: str) -> str:
+    """Return a line of output for a report: shortened, and without control characters or secrets."""
+    text = "".join(
+        character if character.isprintable() else " " for character in _ESCAPE.sub("", line[:_WIDTH])
+    )
+    return redact(text) + ("..." if len(line) > _WIDTH else "")
 
 
 def format_status(status: int) -> str:

@@ -5,8 +5,10 @@ A conditional assumption is relevant only if certain conditions hold during a ru
 
 from __future__ import annotations
 
+from ipaddress import ip_address
 from typing import TYPE_CHECKING
 
+from multicast_harness.analysis.observations._program_groups import groups_of_programs
 from multicast_harness.analysis.observations.history import History
 from multicast_harness.analysis.observations.model import ClusterLost
 from multicast_harness.analysis.verdicts._vendor_defaults import Domain, Evaluated
@@ -22,6 +24,7 @@ from multicast_harness.plan.types.model import (
     Expectation,
     ExpectCluster,
     ExpectFound,
+    ExpectProgram,
     ExpectQueries,
     ExpectReport,
     ExpectTables,
@@ -52,7 +55,7 @@ class Selector:
         """Return the assumptions whose conditions hold for this expectation."""
         candidates = self._plan.conditional_assumptions
         tool = _tool_of(self._plan, expectation)
-        evaluated = _evaluated(self._plan, expectation)
+        evaluated = _evaluated(self._history, expectation)
         domains = {
             protocol: self._domain(evaluated, protocol)
             for protocol in {item.protocol for item in candidates if item.protocol}
@@ -117,7 +120,7 @@ class Selector:
             elif was_whole and record.why == GatherReason.FAILED_TO_RECEIVE.value:
                 return True
         protocol = Dialect.of(tool.group).name.lower()
-        return was_whole and self._domain(_evaluated(self._plan, expectation), protocol).withheld
+        return was_whole and self._domain(_evaluated(self._history, expectation), protocol).withheld
 
 
 def _tool_of(plan: Plan, expectation: Expectation) -> PlanTool | None:
@@ -126,7 +129,8 @@ def _tool_of(plan: Plan, expectation: Expectation) -> PlanTool | None:
     return None
 
 
-def _evaluated(plan: Plan, expectation: Expectation) -> Evaluated:
+def _evaluated(history: History, expectation: Expectation) -> Evaluated:
+    plan = history.plan
     until_s = end_time_s(expectation)
     match expectation:
         case ExpectTables():
@@ -137,6 +141,10 @@ def _evaluated(plan: Plan, expectation: Expectation) -> Evaluated:
                 from_s=until_s,
                 until_s=until_s,
             )
+        case ExpectProgram():
+            parties = frozenset(run.started.host for run in history.programs.executions)
+            groups = frozenset(map(ip_address, groups_of_programs(history)))
+            return Evaluated(groups=groups, senders=parties, receivers=parties, from_s=0.0, until_s=until_s)
         case ExpectQueries():
             switches = frozenset(plan.host(name).switch for name in expectation.hosts)
             return Evaluated(inspected=switches, from_s=expectation.from_s, until_s=until_s)

@@ -25,6 +25,7 @@ from multicast_harness.plan.types.model import (
     ExpectHeal,
     ExpectLoad,
     ExpectMatrix,
+    ExpectProgram,
     ExpectQueries,
     ExpectReport,
     ExpectSilence,
@@ -116,7 +117,7 @@ def end_time_s(expectation: Expectation) -> float:
         return expectation.at_s
     if isinstance(expectation, ExpectReport):
         return expectation.ended_by_s
-    if isinstance(expectation, ExpectQueries):
+    if isinstance(expectation, ExpectQueries | ExpectProgram):
         return expectation.until_s
     if isinstance(expectation, ExpectFound):
         return expectation.by_s
@@ -131,7 +132,14 @@ def relax_timing(expectation: Expectation, slack_s: float) -> Expectation:
     unchanged.
     """
     match expectation:
-        case ExpectTables() | ExpectQueries() | ExpectReport() | ExpectCluster() | ExpectFound():
+        case (
+            ExpectTables()
+            | ExpectQueries()
+            | ExpectReport()
+            | ExpectCluster()
+            | ExpectFound()
+            | ExpectProgram()
+        ):
             return expectation
         case ExpectStop():
             return replace(

@@ -41,6 +41,7 @@ from multicast_harness.plan.types.model import (
     ExpectHeal,
     ExpectLoad,
     ExpectMatrix,
+    ExpectProgram,
     ExpectQueries,
     ExpectReport,
     ExpectSilence,
@@ -128,7 +129,7 @@ def _verdict(history: History, expectation: Expectation) -> Verdict:
     )
 
 
-def _find(  # noqa: PLR0911  one return per kind of expectation
+def _find(  # noqa: C901, PLR0911, PLR0912  one return per kind of expectation
     history: History, expectation: Expectation, slack_s: float = 0.0
 ) -> Finding:
     match expectation:
@@ -154,6 +155,10 @@ def _find(  # noqa: PLR0911  one return per kind of expectation
             from multicast_harness.analysis.verdicts._outages import evaluate_with_outages  # noqa: PLC0415  most plans have no cluster
 
             return evaluate_with_outages(history, expectation, slack_s)
+        case ExpectProgram():
+            from multicast_harness.analysis.verdicts._programs import evaluate_program  # noqa: PLC0415  most plans have no programs
+
+            return evaluate_program(history, expectation, slack_s)
         case ExpectFound():
             from multicast_harness.analysis.verdicts.discovery import evaluate_discovery  # noqa: PLC0415  most plans have no discovery
 

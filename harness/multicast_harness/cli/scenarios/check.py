@@ -11,6 +11,7 @@ import click
 from multicast_harness.cli.shared._assumption_options import all_assumptions_option
 from multicast_harness.cli.shared.selection import find_scenario_files, warn
 from multicast_harness.engine.runner import backends
+from multicast_harness.engine.runner._program_checks import check_program_files
 from multicast_harness.engine.runner.limit_locations import check_supported
 from multicast_harness.errors import ExitCode, Problem, ScenarioError
 from multicast_harness.plan.build import build_all
@@ -110,6 +111,7 @@ def _plans(file: Path, backend: str) -> tuple[Plan, ...]:
     for plan in plans:
         try:
             check_supported(plan, backends.create(backend))
+            check_program_files(plan)
         except ScenarioError as error:
             problems.extend(error.problems)
     if problems:

@@ -108,6 +108,11 @@ def _check_junit_option(_context: click.Context, _option: click.Parameter, file:
 @click.option("--json", "wants_json", is_flag=True, help="Print a JSON object, or a list of objects.")
 @click.option("--jobs", type=click.IntRange(1), help="Maximum number of labs to run in parallel.")
 @click.option("-q", "--quiet", is_flag=True, help="Show only the results that did not pass.")
+@click.option(
+    "--allow-programs",
+    is_flag=True,
+    help="Run the programs that the scenario files list, with your permissions.",
+)
 @strict_option
 @all_assumptions_option
 def command(  # noqa: PLR0913, PLR0917  one parameter for each option
@@ -130,6 +135,7 @@ def command(  # noqa: PLR0913, PLR0917  one parameter for each option
     strict: bool = False,
     all_assumptions: bool = False,
     junit: Path | None = None,
+    allow_programs: bool = False,
 ) -> ExitCode:
     """Run the selected variants."""
     if kernel is not None:
@@ -173,6 +179,7 @@ def command(  # noqa: PLR0913, PLR0917  one parameter for each option
             hold=hold,
             compare=other,
             compare_leads=leads,
+            allow_programs=allow_programs,
         )
         for key, plan in chosen.items()
     }

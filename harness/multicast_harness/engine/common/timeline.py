@@ -112,6 +112,7 @@ class Timeline:
                 | ActionKind.BOOT
                 | ActionKind.POWER_OFF
                 | ActionKind.POWER_ON
+                | ActionKind.CONTROL_PROGRAM
             ):
                 pass  # programs follow the plan's outages, and other actions change the network
             case _:

@@ -9,7 +9,15 @@ from multicast_harness.plan.types.model import FirewallCommand, Plan
 
 def refusals(plan: Plan) -> tuple[str, ...]:
     """Return a message for each part of the plan that the model cannot evaluate."""
-    return (*_firewalls(plan), *_random_vxlan_underlays(plan))
+    return (*_programs(plan), *_firewalls(plan), *_random_vxlan_underlays(plan))
+
+
+def _programs(plan: Plan) -> Iterator[str]:
+    if names := ", ".join(dict.fromkeys(program.name for program in plan.programs)):
+        yield (
+            f"the model cannot run programs ({names}); run the scenario in a lab with "
+            "mcast run --backend virtual --allow-programs"
+        )
 
 
 def _firewalls(plan: Plan) -> Iterator[str]:

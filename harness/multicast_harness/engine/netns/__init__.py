@@ -35,6 +35,10 @@ class NetnsBackend:
         """Return the reasons why this backend cannot run the plan."""
         from multicast_harness.engine.netns.network.limits import refusals  # noqa: PLC0415
 
+        if plan.programs and plan.speed != 1:
+            return (
+                "programs run in real time on this backend; set the speed to 1, or use --backend virtual",
+            )
         return refusals(plan)
 
     def check_host(self) -> None:

@@ -30,12 +30,13 @@ from multicast_harness.engine.netns.workloads.initial_joins import InitialJoins
 from multicast_harness.engine.netns.workloads.probes import Probes
 from multicast_harness.engine.netns.workloads.query_sniffers import QuerySniffers
 from multicast_harness.engine.netns.workloads.traffic import Traffic
-from multicast_harness.errors import HarnessError
+from multicast_harness.errors import HarnessError, LabError
 from multicast_harness.net.sockets.loop import Loop
 from multicast_harness.plan.types.model import Action, Plan
 
 if TYPE_CHECKING:
     from multicast_harness.engine.common._programs import Controller
+    from multicast_harness.engine.netns.persistent._scheduled_programs import ScheduledPrograms
 
 _QUIET_S = 0.002
 _ARRIVAL_LIMIT_S = 2.0
@@ -87,6 +88,7 @@ class Lab:
         self._tools = Probes(plan, self._loop, self._clock, emit, devices)
         self._ears = QuerySniffers(plan, self._loop, self._clock, emit, devices.enter_host)
         self._timeline = Timeline(plan, self._devices, self._traffic, emit)
+        self._programs: ScheduledPrograms | None = None
 
     def __enter__(self) -> Self:
         return self
@@ -119,6 +121,8 @@ class Lab:
         self._traffic.open()
         self._stack.callback(self._tools.close)
         self._tools.open()
+        if self._plan.programs:
+            self._open_programs()
         for switch, port in self._options.captures:
             path = self._options.folder / f"{switch}-{port}.pcap"
             namespace, interface = self._devices.link_interface(switch, port)
@@ -169,10 +173,14 @@ class Lab:
         self._ears.start()
         self._traffic.start()
         self._tools.start()
+        if self._programs is not None:
+            self._programs.start()
         for action in self._plan.actions:
             self._loop.call_at(self._clock.real(action.at_s), partial(self._act, action))
         self._flush_again()
         self._loop.run_until(self._clock.real(self._plan.duration_s))
+        if self._programs is not None:
+            self._programs.flush()
         self._tools.finish()
         self._devices.catch_up()
         self._drain_frames()
@@ -228,6 +236,23 @@ class Lab:
 
     def _act(self, action: Action) -> None:
         self._timeline.carry_out(action, late_s=max(0.0, self._clock.now() - action.at_s))
+        if self._programs is not None:
+            self._programs.follow(action)
+
+    def _open_programs(self) -> None:
+        from multicast_harness.engine.netns.persistent._scheduled_programs import ScheduledPrograms  # noqa: PLC0415  rarely needed
+
+        if self._options.programs is None:
+            raise LabError("this lab has not been allowed to run the programs of the scenario")
+        self._programs = ScheduledPrograms(
+            self._plan,
+            self._options.programs,
+            self._devices.namespaces(),
+            self._loop,
+            self._clock,
+            self._emit,
+        )
+        self._stack.callback(self._programs.close)
 
     def _drain_frames(self) -> None:
         """Process the frames that are still in link queues or kernel queues at the end of the scenario."""

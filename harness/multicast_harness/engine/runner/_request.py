@@ -32,3 +32,5 @@ class RunRequest:
     suffix: str = ""
     compare: str = ""
     compare_leads: bool = False
+    allow_programs: bool = False
+    """Whether the user trusts the scenario file enough to run its programs."""

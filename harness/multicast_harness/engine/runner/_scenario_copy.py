@@ -12,15 +12,15 @@ import json
 import re
 from collections.abc import Iterator
 from pathlib import Path
-from typing import TYPE_CHECKING
+from typing import TYPE_CHECKING, Any
 
-from multicast_harness._secrets import HIDDEN, redact
+from multicast_harness._secrets import HIDDEN, redact, redact_command
 from multicast_harness.scenario.source.decoding import decode, normalise_pasted_text
 
 if TYPE_CHECKING:
     import yaml
 
-_MAY_EMBED = re.compile(r"""config["']?\s*:|<cluster\b|<fence""")
+_MAY_EMBED = re.compile(r"""config["']?\s*:|<cluster\b|<fence|programs["']?\s*:""")
 _CONFIGURATION = re.compile(r"<cluster[\s>]|<fencedevice|^[ \t]*totem[ \t:]*\{[ \t\r]*$", re.MULTILINE)
 _COMMENT = re.compile(r"#([^\n]*)")
 _OMITTED = b"# The scenario was not copied, because its secrets could not be removed.\n"
@@ -29,7 +29,7 @@ _OMITTED = b"# The scenario was not copied, because its secrets could not be rem
 def scenario_copy(file: Path) -> bytes:
     """Return the copy of a scenario file that is stored in the run folder. Raises OSError.
 
-    Secrets are removed from any embedded cluster configuration. A scenario without such a configuration is
+    Secrets are removed from any embedded cluster configuration and from programs. A scenario with neither is
     copied byte for byte.
     """
     original = file.read_bytes()
@@ -40,18 +40,46 @@ def scenario_copy(file: Path) -> bytes:
 
     try:
         tokens = [token for token in yaml.scan(text) if isinstance(token, yaml.ScalarToken)]
+        hidden = dict(_program_secrets(yaml.compose(text, yaml.SafeLoader)))
     except yaml.YAMLError:
         return _OMITTED
-    copy = "".join(_redacted_parts(text, tokens))
+    copy = "".join(_redacted_parts(text, tokens, hidden))
     return original if copy == text else copy.encode()
 
 
-def _redacted_parts(text: str, scalars: list[yaml.ScalarToken]) -> Iterator[str]:
+def _program_secrets(scenario: yaml.Node | None) -> Iterator[tuple[int, str]]:
+    """Yield the end position and the replacement of each program argument and environment value."""
+    for part in (scenario, *_values(*_values(scenario, key="variants"))):
+        for program in _values(*_values(part, key="programs")):
+            for value in _values(*_values(program, key="env")):
+                if value.id == "scalar" and not value.tag.endswith(":null"):
+                    yield value.end_mark.index, HIDDEN
+            for command in _values(program, key="run"):
+                words = (
+                    [word for word in command.value if word.id == "scalar"]
+                    if command.id == "sequence"
+                    else []
+                )
+                redacted = redact_command(word.value for word in words)
+                yield from zip((word.end_mark.index for word in words), redacted, strict=True)
+
+
+def _values(*nodes: Any, key: str | None = None) -> Iterator[Any]:
+    """Yield the values of YAML mappings, or only those with the given key. Merge keys are followed."""
+    for node in nodes:
+        for name, value in node.value if node is not None and node.id == "mapping" else ():
+            if name.value == "<<":
+                yield from _values(*(value.value if value.id == "sequence" else (value,)), key=key)
+            elif key in (None, name.value):
+                yield value
+
+
+def _redacted_parts(text: str, scalars: list[yaml.ScalarToken], hidden: dict[int, str]) -> Iterator[str]:
     position = 0
     for scalar in scalars:
         start, end = scalar.start_mark.index, scalar.end_mark.index
         yield _COMMENT.sub(_redacted_comment, text[position:start])
-        value = _redacted_configuration(scalar.value)
+        value = hidden[end] if end in hidden else _redacted_configuration(scalar.value)
         yield text[start:end] if value == scalar.value else _rewritten(text[start:end], value)
         position = end
     yield _COMMENT.sub(_redacted_comment, text[position:])

@@ -14,6 +14,7 @@ from typing import TYPE_CHECKING
 from multicast_harness.analysis.verdicts.judge import Status, Verdict
 from multicast_harness.analysis.verdicts.model import _assumptions_of
 from multicast_harness.assumptions import Assumption
+from multicast_harness.engine.runner._program_checks import ALLOW_OPTION
 from multicast_harness.errors import ExitCode, HarnessError
 from multicast_harness.plan.types.model import Plan
 
@@ -104,5 +105,8 @@ class Outcome:
             how = (*how, "--compare", self.other.backend)
         same = ("--seed", str(plan.seed), "--speed", f"{plan.speed:.15g}")
         strict = ("--strict",) if self.strict else ()
+        programs = (ALLOW_OPTION,) if plan.programs and self.folder is not None else ()
         command = "predict" if in_memory else "run"
-        return shlex.join(("mcast", command, f"{file}::{plan.variant}", *how, *same, *strict, *self.given))
+        return shlex.join(
+            ("mcast", command, f"{file}::{plan.variant}", *how, *same, *strict, *programs, *self.given)
+        )

@@ -116,10 +116,10 @@ def _in_virtual_time(request: RunRequest) -> RunRequest | None:
     """Return a request to repeat a run in virtual time.
 
     Return None if the virtual backend cannot run the plan or would take too long. A lab that is to be left
-    running on failure must run in real time.
+    running on failure must run in real time, and so must programs, which may never sleep.
     """
     plan = replace(request.plan, speed=1.0)
-    if request.backend != DEFAULT or request.hold_failed or _is_expensive(plan):
+    if request.backend != DEFAULT or request.hold_failed or plan.programs or _is_expensive(plan):
         return None
     backend = create(VIRTUAL)
     try:

@@ -12,12 +12,15 @@ import time
 from collections.abc import Callable, Sequence
 from dataclasses import replace
 from importlib import import_module
+from pathlib import Path
 
 from multicast_harness._files import write_atomically
 from multicast_harness.analysis.observations.model import Record
 from multicast_harness.analysis.observations.record import Recorder
+from multicast_harness.engine.common._programs import default_settings
 from multicast_harness.engine.common.base import Backend, Options
 from multicast_harness.engine.runner import backends, plan_file
+from multicast_harness.engine.runner._program_checks import check_allowed, check_program_files
 from multicast_harness.engine.runner._request import RunRequest as RunRequest  # noqa: PLC0414  re-exported
 from multicast_harness.engine.runner._scenario_copy import scenario_copy
 from multicast_harness.engine.runner.backends import MODEL, create
@@ -95,6 +98,10 @@ def prepare_run(request: RunRequest, backend: Backend, check_host: Callable[[], 
     """
     plan, parent = request.plan, request.parent
     check_supported(plan, backend)
+    if request.compare and plan.programs:
+        check_supported(plan, create(request.compare))
+    check_allowed(plan, allowed=request.allow_programs)
+    check_program_files(plan)
     check_host()
     backend.check_tools(plan)
     return claim(parent, name_of(plan, request.backend) + request.suffix, origin_of(plan, parent))
@@ -133,6 +140,8 @@ def _carry_out(request: RunRequest, backend: Backend, folder: RunFolder, listen:
         with Recorder(folder.records) as recorder, Transcripts(recorder, folder.path, plan) as keeper:
             # The records file exists first, so reports notice this run even if its plan cannot be written.
             _save_plan_and_scenario(plan, folder)
+            if plan.programs and request.allow_programs:
+                options = replace(options, programs=default_settings(plan.file.parent, (Path.cwd(),)))
             watch = RunMonitor(
                 plan,
                 backend,

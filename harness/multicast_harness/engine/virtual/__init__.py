@@ -7,6 +7,7 @@ allows, and no event is ever late. ``GuestKernel`` starts the kernels, whose ini
 
 from __future__ import annotations
 
+from contextlib import closing
 from dataclasses import replace
 from pathlib import Path
 from typing import TYPE_CHECKING
@@ -95,6 +96,10 @@ class VirtualBackend:
         If the lab is to be left running, it is then rebuilt in a kernel that runs in real time.
         """
         keep = options.keep
+        if plan.programs and options.hold:
+            raise HostError(
+                "a lab in virtual time cannot be left running with programs", "use --backend netns"
+            )
         if keep is None or not keep.scenario.at_rest:
             self._run(plan, replace(options, hold=False, keep=None), emit)
         if not options.hold:
@@ -116,9 +121,13 @@ class VirtualBackend:
         return GuestConnection(self._found(), plan, options, emit)
 
     def _run(self, plan: Plan, options: Options, emit: Emit) -> None:
-        from multicast_harness.engine.virtual.guest_kernel import run  # noqa: PLC0415
+        from multicast_harness.engine.virtual.guest_kernel import GuestKernel, run  # noqa: PLC0415
 
         kernel = self._found()
+        if plan.programs:  # a program that stalls virtual time must not take a shared kernel with it
+            with closing(GuestKernel(kernel)) as machine:
+                run((machine,), plan, options, emit)
+            return
         if not _machines.get(kernel):
             self.prepare()
         run(_machines[kernel], plan, options, emit)

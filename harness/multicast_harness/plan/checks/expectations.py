@@ -10,6 +10,7 @@ from __future__ import annotations
 from collections.abc import Iterable
 from typing import TypeVar, assert_never
 
+from multicast_harness.plan.checks._programs import ProgramReader, implicit_expectations, program_window
 from multicast_harness.plan.checks.queriers import QuerierReader
 from multicast_harness.plan.checks.reader import Reader
 from multicast_harness.plan.checks.reports import ReportReader
@@ -18,6 +19,7 @@ from multicast_harness.plan.resolve.names import ErrorCollector, Loc, Names
 from multicast_harness.plan.resolve.times import TimeResolver
 from multicast_harness.plan.topology.network import PlannedNetwork
 from multicast_harness.plan.types._outages import Outages
+from multicast_harness.plan.types._programs import PlanProgram
 from multicast_harness.plan.types.model import (
     ROUNDING,
     UNBOUNDED,
@@ -35,6 +37,7 @@ from multicast_harness.plan.types.model import (
     Subject,
 )
 from multicast_harness.plan.workloads.traffic import Streams
+from multicast_harness.scenario._program_expectations import Exits, NeverPrints, Prints
 from multicast_harness.scenario.expectations import (
     ClusterState,
     Deliver,
@@ -61,6 +64,9 @@ DEFAULT_WINDOW_DATAGRAMS = 10
 
 _AUDIENCES = {audience.value: audience for audience in Audience if audience is not Audience.NAMED}
 _StreamWindow = Deliver | Stops | Heals | Silence
+_AboutDevices = (
+    SwitchState | RouterState | Queries | Reports | ClusterState | Found | Prints | NeverPrints | Exits
+)
 _Reader = TypeVar("_Reader", bound=Reader)
 
 
@@ -74,7 +80,9 @@ class Expectations:
         network: PlannedNetwork,
         moments: TimeResolver,
         mistakes: ErrorCollector,
+        programs: tuple[PlanProgram, ...] = (),
     ) -> None:
+        self._programs = programs
         self._variant = variant
         self._names = names
         self._network = network
@@ -95,6 +103,9 @@ class Expectations:
             loc: Loc = ("expect", index)
             if isinstance(written, SwitchState | RouterState | ClusterState):
                 latest_s = max(latest_s, self._moments.at_s(written.at, (*loc, "at")) or 0.0)
+                continue
+            if isinstance(written, Prints | NeverPrints | Exits):
+                latest_s = max(latest_s, program_window(written, loc, self._moments)[1] or 0.0)
                 continue
             if isinstance(written, Queries):
                 latest_s = max(latest_s, self._end_s(written, loc, 0.0, 0.0))
@@ -167,7 +178,7 @@ class Expectations:
             expectation = self._read(written, ("expect", index), streams, joiners, duration_s)
             if expectation is not None:
                 found.append(expectation)
-        return tuple(found)
+        return (*found, *implicit_expectations(self._variant, self._programs, duration_s))
 
     def _read(
         self,
@@ -178,7 +189,7 @@ class Expectations:
         duration_s: float,
     ) -> Expectation | None:
         where = self._where(loc, written.why)
-        if isinstance(written, SwitchState | RouterState | Queries | Reports | ClusterState | Found):
+        if isinstance(written, _AboutDevices):
             return self._about_devices(written, loc, where, streams, duration_s)
         before = len(self._mistakes)
         judged = self._evaluated_streams(written, streams, loc)
@@ -190,7 +201,7 @@ class Expectations:
 
     def _about_devices(
         self,
-        written: SwitchState | RouterState | Queries | Reports | ClusterState | Found,
+        written: _AboutDevices,
         loc: Loc,
         where: Origin,
         streams: Streams,
@@ -219,6 +230,11 @@ class Expectations:
                 from multicast_harness.plan.checks.cluster_states import ClusterReader  # noqa: PLC0415  only needed for clusters
 
                 return reader(ClusterReader).read(written, loc, where)
+            case Prints() | NeverPrints() | Exits():
+                has_duration = self._variant.scenario.duration is not None
+                return reader(ProgramReader).read(
+                    written, loc, where, self._programs, has_duration=has_duration
+                )
             case Found():
                 from multicast_harness.plan.checks.discovered_nodes import DiscoveryReader  # noqa: PLC0415  only needed for discovery
 

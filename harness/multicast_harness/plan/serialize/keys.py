@@ -10,8 +10,10 @@ from dataclasses import fields
 from functools import cache
 from typing import Any
 
+from multicast_harness._secrets import HIDDEN, redact_command
 from multicast_harness.net.protocols.dialect import Dialect
 from multicast_harness.plan.types._optional import optional_defaults
+from multicast_harness.plan.types._programs import PlanProgram
 from multicast_harness.plan.types.by_protocol import ByProtocol
 from multicast_harness.plan.types.model import Action, ExpectTables, HostQuerier, Plan, PlanHost, PlanSwitch
 
@@ -39,6 +41,9 @@ def to_keys(part: Any) -> dict[str, Any]:
             found |= _two_keys(part.querier, "querier", "mld_querier")
             judged = part.querier.each(lambda _: True)
             found |= _two_keys(judged, "querier_judged", "mld_querier_judged", missing=False)
+        case PlanProgram():
+            found["argv"] = tuple(redact_command(part.argv))
+            found["environment"] = tuple((name, HIDDEN) for name, _ in part.environment)
         case Plan():
             found = {key: value for key, value in found.items() if value or not key.endswith("assumptions")}
         case _:

@@ -14,6 +14,7 @@ from ipaddress import IPv4Address, IPv6Address
 from pathlib import Path
 from typing import Any
 
+from multicast_harness._secrets import redact_command
 from multicast_harness.assumptions import Assumption
 from multicast_harness.net.protocols.dialect import Dialect
 from multicast_harness.net.protocols.host_config import HostConfig, IgnoredQuery
@@ -145,6 +146,7 @@ def _lines(plan: Plan) -> Iterator[str]:
         yield f"  {_stream(stream)}"
     for tool in plan.tools:
         yield f"  {_tool(tool)}"
+    yield from _programs(plan)
     yield "timeline"
     for action in plan.actions:
         name = f" ({action.name})" if action.name else ""
@@ -154,6 +156,13 @@ def _lines(plan: Plan) -> Iterator[str]:
     yield "expectations"
     for expectation in plan.expectations:
         yield f"  {_expectation(expectation)}"
+
+
+def _programs(plan: Plan) -> Iterator[str]:
+    if plan.programs:
+        yield "programs"
+    for program in plan.programs:
+        yield f"  {program.name} on {program.host}: {' '.join(redact_command(program.argv))}"
 
 
 def _impairments(plan: Plan) -> Iterator[str]:

@@ -6,6 +6,7 @@ from dataclasses import dataclass
 
 from multicast_harness.net.protocols.dialect import Dialect
 from multicast_harness.plan.settings.behaviour import SwitchConfiguration
+from multicast_harness.plan.types._programs import ProgramControl
 from multicast_harness.plan.types.by_protocol import NEITHER, ByProtocol
 from multicast_harness.plan.types.model import ActionKind, End, Forgery, ImpairedEnd
 
@@ -26,6 +27,7 @@ class Change:
     dialect: Dialect = Dialect.IGMP
     stream: int | None = None
     forgery: Forgery | None = None
+    program: ProgramControl | None = None
     after_s: tuple[float, ...] = (0.0,)
     """The times at which a timeline step's change to the network is applied, as offsets in seconds from the
     step's time.

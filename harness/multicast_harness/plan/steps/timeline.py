@@ -11,6 +11,7 @@ from multicast_harness.plan.resolve.names import ErrorCollector, Loc, Names
 from multicast_harness.plan.resolve.times import TimeResolver
 from multicast_harness.plan.settings.firewall import PlanWarning
 from multicast_harness.plan.steps._power_steps import POWER_ACTIONS, PowerSteps, halting_steps
+from multicast_harness.plan.steps._program_steps import program_changes
 from multicast_harness.plan.steps.bond_actions import bond_actions
 from multicast_harness.plan.steps.cable_steps import LinkSteps
 from multicast_harness.plan.steps.changes import Change
@@ -22,8 +23,10 @@ from multicast_harness.plan.steps.tree_actions import TreeActions
 from multicast_harness.plan.topology.links import Cable, expand_flap
 from multicast_harness.plan.topology.network import PlannedNetwork
 from multicast_harness.plan.topology.vlans import domains
+from multicast_harness.plan.types._programs import PlanProgram
 from multicast_harness.plan.types.model import Action, ActionKind, Cast
 from multicast_harness.plan.workloads.traffic import Streams
+from multicast_harness.scenario._programs import ProgramTarget
 from multicast_harness.scenario.hosts import Forge
 from multicast_harness.scenario.links import Impair, Silence
 from multicast_harness.scenario.loader import LoadedVariant
@@ -42,6 +45,7 @@ class Timeline:
         moments: TimeResolver,
         mistakes: ErrorCollector,
         starting: tuple[StartupStep, ...] = (),
+        programs: tuple[PlanProgram, ...] = (),
     ) -> None:
         """Initialise the timeline.
 
@@ -49,6 +53,7 @@ class Timeline:
         scenario.
         """
         self._starting = starting
+        self._programs = programs
         self._names = names
         self._network = network
         self._streams = streams
@@ -106,6 +111,7 @@ class Timeline:
                     dialect=done.dialect,
                     stream=done.stream,
                     forgery=done.forgery,
+                    program=done.program,
                 )
                 actions.extend(self._with_tree(action))
         if self._tree is not None:
@@ -143,7 +149,7 @@ class Timeline:
         switched = self._tree.switch(action.ends, up=up, at_s=action.at_s, line=action.line)
         return (replace(action, ends=switched.ends, text=action.text + switched.words), *switched.follows)
 
-    def _changes(self, step: Step, at_s: float, loc: Loc) -> tuple[Change, ...]:
+    def _changes(self, step: Step, at_s: float, loc: Loc) -> tuple[Change, ...]:  # noqa: PLR0911  one per type
         """Return the changes that a timeline step makes to the network.
 
         A step normally makes one change, but makes one change per VLAN if it targets a switch with VLANs.
@@ -153,6 +159,8 @@ class Timeline:
         match getattr(step, step.action):
             case Forge() as forge:
                 change = self._forge(forge, at_s, here)
+            case ProgramTarget():
+                return program_changes(step, self._programs, here, self._names, self._mistakes)
             case SetSwitch() as settings:
                 return self._switches.set(settings, here)
             case Silence() | Impair() as written:

@@ -9,6 +9,8 @@ from multicast_harness.net.protocols.dialect import Dialect
 from multicast_harness.net.protocols.snooping_config import SnoopingConfig
 from multicast_harness.net.wire.membership import Address, Message
 from multicast_harness.net.wire.pim import Hello
+from multicast_harness.plan.types._optional import optional
+from multicast_harness.plan.types._programs import ProgramControl
 from multicast_harness.plan.types.by_protocol import NEITHER, ByProtocol
 from multicast_harness.plan.types.devices import End, ImpairedEnd
 
@@ -38,6 +40,7 @@ class ActionKind(Enum):
     BOOT = "boot"
     POWER_OFF = "power off"
     POWER_ON = "power on"
+    CONTROL_PROGRAM = "control program"
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -75,6 +78,7 @@ class Action:
     - FORGE: the host ``target`` sends ``forgery``.
     - CHANGE_OVER: from now on, the bond ``target`` uses only the member links listed in ``ends``.
     - REPORT_AGAIN: the host ``target`` immediately reports all of its memberships.
+    - CONTROL_PROGRAM: the host ``target`` starts or signals one of the user's programs, as ``program`` says.
     - SHUTDOWN/CRASH/BOOT: the programs on the host ``target`` exit, are killed or start again.
     - POWER_OFF/ON: the switch ``target`` loses or regains power.
 
@@ -93,6 +97,7 @@ class Action:
     dialect: Dialect = Dialect.IGMP
     stream: int | None = None
     forgery: Forgery | None = None
+    program: ProgramControl | None = optional(None)  # noqa: RUF009  declares a field
 
     @property
     def devices(self) -> tuple[str, ...]:

@@ -9,6 +9,7 @@ from pathlib import Path
 from multicast_harness.net.protocols.dialect import Dialect
 from multicast_harness.net.wire.membership import Address
 from multicast_harness.plan.types._optional import optional
+from multicast_harness.plan.types._programs import ProgramCheck
 from multicast_harness.plan.types.by_protocol import NEITHER, ByProtocol
 
 UNBOUNDED = 1_000_000_000
@@ -237,6 +238,23 @@ class ExpectFound:
     """The latest discovery deadline among all pairs of nodes that the expectation covers."""
 
 
+@dataclass(frozen=True, slots=True, kw_only=True)
+class ExpectProgram:
+    """An expectation about one of the user's programs during [from_s, until_s], on each of ``hosts``.
+
+    ``pattern`` is the regular expression of a check on the output, and ``status`` is the exit status.
+    """
+
+    where: Origin
+    check: ProgramCheck
+    program: str
+    hosts: tuple[str, ...]
+    from_s: float
+    until_s: float
+    pattern: str = ""
+    status: int = 0
+
+
 Expectation = (
     ExpectDelivery
     | ExpectMatrix
@@ -249,4 +267,5 @@ Expectation = (
     | ExpectReport
     | ExpectCluster
     | ExpectFound
+    | ExpectProgram
 )

@@ -22,6 +22,7 @@ from multicast_harness.net.wire.membership import Address
 from multicast_harness.plan.types._conditional import ConditionalAssumption
 from multicast_harness.plan.types._disconnections import Disconnection
 from multicast_harness.plan.types._optional import optional
+from multicast_harness.plan.types._programs import PlanProgram
 from multicast_harness.plan.types.actions import Action, ActionKind, Forgery
 from multicast_harness.plan.types.devices import (
     End,
@@ -44,6 +45,7 @@ from multicast_harness.plan.types.expected import (
     ExpectHeal,
     ExpectLoad,
     ExpectMatrix,
+    ExpectProgram,
     ExpectQueries,
     ExpectReport,
     ExpectSilence,
@@ -74,6 +76,7 @@ __all__ = [
     "ExpectHeal",
     "ExpectLoad",
     "ExpectMatrix",
+    "ExpectProgram",
     "ExpectQueries",
     "ExpectReport",
     "ExpectSilence",
@@ -134,6 +137,8 @@ class Plan:
     """
     streams: tuple[PlanStream, ...]
     tools: tuple[PlanTool, ...] = ()
+    programs: tuple[PlanProgram, ...] = optional(())
+    """The user's own programs, with one entry for each program and host."""
     actions: tuple[Action, ...]
     expectations: tuple[Expectation, ...]
     quirk: str = ""

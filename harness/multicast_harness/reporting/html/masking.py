@@ -279,6 +279,7 @@ def _names(plan: Plan) -> Iterator[tuple[str, str]]:
     yield from (("traffic", stream.name) for stream in plan.streams)
     yield from (("traffic", tool.name) for tool in plan.tools)
     yield from (("cluster", tool.cluster_name) for tool in plan.tools if isinstance(tool, PlanCorosync))
+    yield from (("program", program.name) for program in plan.programs)
     yield from (("step", action.name) for action in plan.actions if action.name)
     for text in (plan.quirk, *(expectation.where.why for expectation in plan.expectations)):
         yield "text", text

@@ -13,6 +13,7 @@ _LEAST_INFORMATIVE_FIRST = (
     EventKind.QUERY,
     EventKind.LEAVE,
     EventKind.MACHINE,
+    EventKind.OUTPUT,
     EventKind.JOINED,
     EventKind.ROUTER_PORT,
     EventKind.FORGOTTEN,

@@ -36,6 +36,10 @@ class EventKind(Enum):
     HEARD = "heard"
     """A receiver started to receive a stream again."""
     CLUSTER = "cluster"
+    PROGRAM = "program"
+    """One of the user's programs started or exited."""
+    OUTPUT = "output"
+    """One of the user's programs printed a line."""
     MACHINE = "machine"
     """The machine that ran the lab dropped or delayed traffic, independently of the simulated network."""
 

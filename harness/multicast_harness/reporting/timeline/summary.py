@@ -11,7 +11,7 @@ from multicast_harness.analysis.explanation.model import Explanation
 from multicast_harness.analysis.observations.phrases import format_time, names
 from multicast_harness.analysis.verdicts.model import Reception, Status, Verdict
 from multicast_harness.analysis.verdicts.phrases import elapsed
-from multicast_harness.plan.types.model import ExpectTables
+from multicast_harness.plan.types.model import ExpectProgram, ExpectTables
 from multicast_harness.reporting.timeline.model import Pair, ReceptionInterval, StateInterval
 from multicast_harness.reporting.timeline.transitions import ReceptionChange
 
@@ -60,6 +60,8 @@ def headline(
         return f"{loss.text}." if wrong is None else f"{loss.text}. {reason(wrong, known)}"
     if failed is not None:
         return verdict_summary(failed)
+    if verdicts and all(isinstance(verdict.expectation, ExpectProgram) for verdict in verdicts) and not loss:
+        return "The programs behaved as expected."
     return "All members received every datagram." if loss is None else f"{loss.text}."
 
 

@@ -16,6 +16,7 @@ from typing import TypeVar
 from multicast_harness.analysis.observations._program_log import Execution, format_status
 from multicast_harness.analysis.observations.history import History
 from multicast_harness.analysis.observations.switch_log import Tables
+from multicast_harness.analysis.verdicts._assumptions import Selector
 from multicast_harness.assumptions import Assumption, AssumptionKind
 from multicast_harness.engine.common._programs import OUTPUT_LIMIT, Flush, StartProgram, default_settings
 from multicast_harness.engine.runner import backends
@@ -24,7 +25,8 @@ from multicast_harness.engine.runner.limit_locations import check_supported
 from multicast_harness.errors import HarnessError, HostError, Problem, ScenarioError
 from multicast_harness.name_matching import resolve_name
 from multicast_harness.plan.live_steps import LiveScenario, all_link_ends
-from multicast_harness.plan.types.model import PlanHost
+from multicast_harness.plan.types._programs import ProgramCheck
+from multicast_harness.plan.types.model import ExpectProgram, Origin, PlanHost
 from multicast_harness.scenario.loader import LoadedVariant, load
 from multicast_harness.workflows._testing.program import Program
 from multicast_harness.workflows._testing.session import LabFailure, Session
@@ -173,7 +175,7 @@ class Lab:
 
     @property
     def assumptions(self) -> tuple[Assumption, ...]:
-        """The parts of the scenario file that the lab ignores, guesses or approximates."""
+        """The input that the lab ignores or approximates, and the unverified defaults that it has used."""
         variant = self._variant
         ignored = (
             Assumption(
@@ -185,7 +187,17 @@ class Lab:
             for key in _IGNORED_KEYS
             if getattr(variant.scenario, key, None)
         )
-        return (*self._session.plan.assumptions, *ignored)
+        plan = self._session.current_plan
+        whole_test = ExpectProgram(
+            where=Origin(file=plan.file, line=1, text="", why=""),
+            check=ProgramCheck.KEEPS_RUNNING,
+            program="",
+            hosts=(),
+            from_s=0.0,
+            until_s=plan.duration_s,
+        )
+        defaults = Selector(History(self._session.records, plan)).assumptions(whole_test)
+        return (*plan.assumptions, *ignored, *defaults)
 
     def do(self, *steps: str, **step: object) -> None:
         """Execute a timeline step now, as in ``do(link_down="n3")``. Raises StepError if it is invalid.

@@ -2,15 +2,16 @@
 
 from __future__ import annotations
 
+import re
 from collections.abc import Iterator, Sequence
 from dataclasses import replace
 from ipaddress import ip_address
 from itertools import islice, permutations
 
-from multicast_harness._secrets import redact
 from multicast_harness.analysis.explanation.text import hop_lines
 from multicast_harness.analysis.explanation.trace import explain
-from multicast_harness.analysis.observations._program_log import Execution, format_status
+from multicast_harness.analysis.observations._program_groups import groups_of_programs
+from multicast_harness.analysis.observations._program_log import Execution, format_status, printable
 from multicast_harness.analysis.observations.history import History
 from multicast_harness.analysis.observations.model import HostDisturbance, Record, TableUpdate
 from multicast_harness.analysis.observations.phrases import change, format_time
@@ -18,11 +19,12 @@ from multicast_harness.engine.runner.recorder import impairments
 from multicast_harness.plan.types.model import Cast, Plan, PlanStream
 
 _LAST_LINES = 8
-_LINE_LENGTH = 200
 _MAX_PROGRAMS = 12
 _MAX_SWITCHES = 8
 _MAX_TRACES = 30
 _LAST_CHANGES = 3
+_STEP_LINE = re.compile(r" \(line 1\)")
+"""Matches the line number of a step that a test made, which is in no file."""
 
 
 def describe_state(plan: Plan, records: Sequence[Record]) -> Iterator[str]:
@@ -49,10 +51,7 @@ def _program(execution: Execution) -> Iterator[str]:
     state = "running" if exited is None else f"exited with {format_status(exited.status)}"
     yield f"{started.program} on {started.host} ({state}): {started.command}"
     for line in execution.lines[-_LAST_LINES:]:
-        text = "".join(
-            character if character.isprintable() else " " for character in line.text[:_LINE_LENGTH]
-        )
-        yield f"  {format_time(line.at_s):>10}  {redact(text)}"
+        yield f"  {format_time(line.at_s):>10}  {printable(line.text)}"
     if not execution.lines:
         yield "  no output"
 
@@ -77,7 +76,7 @@ def _dropping_path(history: History, records: Sequence[Record], at_s: float) -> 
 
     The lab does not observe the programs' datagrams, so the explanation rests on the tables and the steps.
     """
-    for group, sender, receiver in islice(_member_pairs(history, records), _MAX_TRACES):
+    for group, sender, receiver in islice(_member_pairs(history), _MAX_TRACES):
         stream = PlanStream(
             name=group,
             number=max((known.number for known in history.plan.streams), default=0) + 1,
@@ -96,23 +95,16 @@ def _dropping_path(history: History, records: Sequence[Record], at_s: float) -> 
         )
         plan = replace(history.plan, streams=(*history.plan.streams, stream), duration_s=at_s + 1)
         found = explain(History(records, plan), stream, sender, receiver, at_s)
+        found = replace(found, hops=found.hops[1:-1])  # the two hosts' hops would describe the made-up stream
         if found.stopped_at is not None:
             yield f"a datagram from {sender} to {group} would not reach {receiver} at {format_time(at_s)}:"
-            yield from (f"  {line}" for line in hop_lines(found))
+            yield from (f"  {_STEP_LINE.sub('', line)}" for line in hop_lines(found))
             return
 
 
-def _member_pairs(history: History, records: Sequence[Record]) -> Iterator[tuple[str, str, str]]:
-    """Yield each group with the pairs of nodes that joined it at some time and still run a program."""
-    plan = history.plan
+def _member_pairs(history: History) -> Iterator[tuple[str, str, str]]:
+    """Yield each group with the pairs of hosts that joined it at some time and still run a program."""
     active = {run.started.host for run in history.programs.executions if run.exited is None}
-    hosts = {plan.place_of(host): host.name for host in plan.hosts if host.owner in active}
-    planned = {str(stream.group) for stream in plan.streams}
-    members: dict[str, dict[str, None]] = {}
-    for update in (record for record in records if isinstance(record, TableUpdate)):
-        host = hosts.get((update.switch, update.port))
-        if update.table == "member" and update.group not in planned and host is not None:
-            members.setdefault(update.group, {})[host] = None
-    for group, names in members.items():
-        if not group.startswith("ff02::1:ff"):  # solicited-node groups belong to the network stack
-            yield from ((group, sender, receiver) for receiver, sender in permutations(sorted(names), 2))
+    for group, members in groups_of_programs(history).items():
+        hosts = sorted(host for host in members if history.plan.host(host).owner in active)
+        yield from ((group, sender, receiver) for receiver, sender in permutations(hosts, 2))

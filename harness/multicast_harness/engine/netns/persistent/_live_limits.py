@@ -14,6 +14,12 @@ def check_live_plan(built: Plan, plan: Plan, delays_hint: str) -> None:
     """
     if problems := refusals(plan):
         raise StepError("\n".join(dict.fromkeys(problems)))
+    if sum(action.program is not None for action in plan.actions) > sum(
+        action.program is not None for action in built.actions
+    ):
+        raise StepError(
+            "a running lab cannot add steps for programs; use mcast exec, or edit the scenario file"
+        )
     if missing := set(plan.relayed) - set(built.relayed):
         first, second = min(missing, key=str)
         raise StepError(
