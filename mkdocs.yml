@@ -32,6 +32,7 @@ nav:
       - docs/reference/scenario-reference.md
       - docs/reference/clusters.md
       - docs/reference/kronosnet.md
+      - docs/reference/quorum.md
       - docs/reference/assumptions.md
       - docs/reference/platforms.md
       - docs/reference/switch-configurations.md

@@ -6,6 +6,7 @@ import pytest
 from multicast_harness.analysis.verdicts.judge import judge_history
 from multicast_harness.engine.netns.network.limits import refusals
 from multicast_harness.net.protocols._quorum.qdevice import QDevice
+from multicast_harness.reporting.timeline._quorum_events import quorum_events
 from predicted import history_of, plan_of
 
 SCENARIO = """
@@ -123,3 +124,9 @@ def test_a_wrong_quorum_is_explained(tmp_path, keys, steps, quorate, cause):
     made = plan(tmp_path, 2, keys, *steps, quorate=quorate)
     (verdict,) = judge_history(history_of(made), made.expectations)
     assert cause in verdict.cause
+
+
+def test_the_timeline_shows_each_gain_and_loss_of_quorum(tmp_path):
+    history = history_of(plan(tmp_path, 2, "", "crash: n1", "boot: n1"))
+    events = [(event.lane, event.text.split()[0]) for event in quorum_events(history, {})]
+    assert events == [("n1", "gained"), ("n1", "gained"), ("n2", "gained"), ("n2", "lost"), ("n2", "gained")]

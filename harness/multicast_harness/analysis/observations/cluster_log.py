@@ -49,7 +49,7 @@ class ClusterLog:
         """Return whether a node is on at ``at_s``."""
         return is_running(self._outages, node, at_s)
 
-    def _survives(self, record: ToolRecord, at_s: float) -> bool:
+    def survives(self, record: ToolRecord, at_s: float) -> bool:
         """Return whether the state in a record still applies at ``at_s``.
 
         The state ends when the node stops, or when its corosync exits with an error.
@@ -67,7 +67,7 @@ class ClusterLog:
         """
         rings = self._rings.get((cluster, node), ())
         index = bisect_right(rings, at_s, key=lambda ring: ring.at_s)
-        return rings[index - 1].members if index and self._survives(rings[index - 1], at_s) else ()
+        return rings[index - 1].members if index and self.survives(rings[index - 1], at_s) else ()
 
     def quorum_reports(self, cluster: int, node: str) -> tuple[ClusterQuorum, ...] | None:
         """Return a node's quorum records in order, or None if the run has none for this cluster."""
@@ -87,7 +87,7 @@ class ClusterLog:
         """Return the quorum record that applies on a node at ``at_s``, or None if there is none."""
         reports = self._quorum.get(cluster, {}).get(node, ())
         index = bisect_right(reports, at_s, key=lambda report: report.at_s)
-        return reports[index - 1] if index and self._survives(reports[index - 1], at_s) else None
+        return reports[index - 1] if index and self.survives(reports[index - 1], at_s) else None
 
     def together_s(self, cluster: int, node: str, other: str) -> float:
         """Return the time at which ``other`` first became a member of the corosync ring of ``node``.

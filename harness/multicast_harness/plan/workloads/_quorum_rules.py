@@ -50,7 +50,9 @@ def quorum_config(cluster: PlanCorosync, node: str) -> QuorumConfig:
 def device_config(cluster: PlanCorosync) -> DeviceConfig | None:
     """Return the settings of the quorum device, or None if there is none."""
     device = cluster.quorum.device
-    return device and DeviceConfig(
+    if device is None:
+        return None
+    return DeviceConfig(
         algorithm=device.algorithm,
         tie_breaker=device.tie_breaker,
         votes=device.votes,

@@ -16,6 +16,7 @@ from multicast_harness.net.protocols.totem.effects import GatherReason
 from multicast_harness.plan.types.model import Plan
 from multicast_harness.reporting.timeline._knet_events import knet_events
 from multicast_harness.reporting.timeline._program_events import program_events
+from multicast_harness.reporting.timeline._quorum_events import quorum_events
 from multicast_harness.reporting.timeline.condensing import merge_repetitions, most_informative
 from multicast_harness.reporting.timeline.device_events import DeviceLogs
 from multicast_harness.reporting.timeline.lanes import lane_names, lanes_of
@@ -65,6 +66,7 @@ def timeline_from_history(
         *log.events(),
         *knet_events(history, lanes),
         *_clusters(history, lanes),
+        *quorum_events(history, lanes),
         *program_events(history, lanes),
         *_host_impairments(history, lanes),
     ]
