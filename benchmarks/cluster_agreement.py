@@ -44,7 +44,9 @@ from benchmarks.cluster_agreement_cases.generator import TRANSPORTS, Case, gener
 TARGET = 0.95
 REAL_RUNS, MODEL_RUNS = 3, 7
 """The numbers of runs for a case with random loss."""
-_ATTEMPTS = 2
+_ATTEMPTS = 3
+_MAX_FIRST_START_S, _MAX_BOOT_S = 3.0, 0.8
+"""The time limits for corosync to form its ring of one. It normally needs 0.2 to 0.5 s."""
 _START_INTERVAL_S = 2.0
 """The time between the starts of the first labs. Starting the daemons takes most of a lab's CPU time."""
 _SHOWN = ("ClusterFormed", "ClusterLost", "ClusterQuorum", "ClusterLink", "ClusterMtu", "ToolEnded")
@@ -84,6 +86,24 @@ def real_runs(case: Case, folder: Path) -> list[Path]:
 # --- recording --------------------------------------------------------------------------------------------
 
 
+def _lab_problems(case: Case, records: Sequence[observed.Record]) -> Iterator[str]:
+    """Yield the reasons why a real run does not represent its case. The model plays no part in this."""
+    for end in records:
+        if isinstance(end, observed.ToolEnded) and end.status > 0 and end.at_s < case.end_s:
+            yield f"corosync failed on {end.host}"
+    ring = case.scenario["traffic"]["ring"]
+    later = [(step["boot"], step["at"]) for step in case.scenario["timeline"] if "boot" in step]
+    later += ring.get("starts", {}).items()
+    starts = [(node, float(at.removesuffix("s")), _MAX_BOOT_S) for node, at in later]
+    starts += [
+        (node, 0.0, _MAX_FIRST_START_S) for node in ring["corosync"] if node not in ring.get("starts", ())
+    ]
+    rings = trace_of(case, records).rings
+    for node, at_s, limit_s in starts:
+        if not any(at_s <= ring_s <= at_s + limit_s for ring_s in rings[node]):
+            yield f"this host needed more than {limit_s:g} s to start corosync on {node}"
+
+
 def _record_run(job: tuple[Case, Path, float]) -> str:
     case, target, delay_s = job
     time.sleep(delay_s)
@@ -94,9 +114,8 @@ def _record_run(job: tuple[Case, Path, float]) -> str:
             return f"{case.seed}: not recorded: {error}"
         if outcome.status is None or outcome.lost:
             return f"{case.seed}: not recorded: {outcome.impairments or 'interrupted'}"
-        ends = (end for end in read(outcome.folder) if isinstance(end, observed.ToolEnded))
-        if failed := [end.host for end in ends if end.status > 0 and end.at_s < case.end_s]:
-            return f"{case.seed}: not recorded: a daemon failed on {', '.join(failed)}"
+        if problem := next(_lab_problems(case, read(outcome.folder)), ""):
+            return f"{case.seed}: not recorded: {problem}"
         shutil.move(outcome.folder, target)
     return f"{case.seed}: recorded {outcome.impairments}".rstrip()
 
@@ -141,8 +160,8 @@ def differences(case: Case, folder: Path, against: Path | None = None) -> Differ
         try:
             count = MODEL_RUNS if case.is_random else 1
             other = [trace_of(case, model_records(case, seed)) for seed in range(count)]
-        except HarnessError as error:
-            return Differences(states=[f"the model failed: {error}"], times=[])
+        except Exception as error:  # noqa: BLE001  one defect must not hide the other results
+            return Differences(states=[f"the model failed: {error!r}"], times=[])
     if case.is_random:
         return compare_random(real, other, case.steps_s, case.end_s)
     return compare(real[0], other[0], case.steps_s, case.end_s)

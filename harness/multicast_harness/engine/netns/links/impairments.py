@@ -52,7 +52,7 @@ class ImpairedLinks:
             if end.device in self._switches:
                 fd, interface = self._fabric.link_interface(end.device, end.port)
             else:
-                fd, interface = self._fabric.host_fd(end.device), end.port
+                fd, interface = self._fabric.host_fd(end.device), self._plan.host(end.device).interface
             self._losses[end] = Losses(fd, interface, unnoticed=self._is_unnoticed(end))
         return self._losses[end]
 
