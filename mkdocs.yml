@@ -31,6 +31,7 @@ nav:
       - docs/reference/command-line.md
       - docs/reference/scenario-reference.md
       - docs/reference/clusters.md
+      - docs/reference/installed-corosync.md
       - docs/reference/kronosnet.md
       - docs/reference/quorum.md
       - docs/reference/assumptions.md
