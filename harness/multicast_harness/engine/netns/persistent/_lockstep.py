@@ -46,9 +46,11 @@ class Lockstep:
         self._loop = loop
         self._clock = clock
         self._emit = emit
-        self._awaited = Advance(duration_s=0)
-        self._has_happened = False
-        """Whether something has happened since the last reply that the test must see before time passes."""
+        self._unseen: list[Record] = []
+        """The records of programs that the test has not received and that have not been examined yet.
+
+        In real time, programs also print between two requests.
+        """
         self._programs = Supervisor(plan, settings, networks, loop, clock, self._observe)
         self._timeline = LiveTimeline(self._executor_for, loop, clock, _raise)
 
@@ -57,7 +59,7 @@ class Lockstep:
         self._timeline.follow(self._plan, 0.0)
         error: HarnessError | None = None
         while True:
-            self._has_happened = False
+            self._unseen.clear()
             request = controller.exchange(Reply(at_s=self._clock.now(), error=error), self._loop)
             if isinstance(request, Finish):
                 return
@@ -80,9 +82,10 @@ class Lockstep:
             case FollowPlan():
                 self._timeline.follow(request.plan, request.at_s)
             case Advance():
-                self._awaited = request
                 end_s = self._loop.now() + request.duration_s
-                self._loop.wait_until(lambda: self._has_happened, end_s, recheck_s=request.duration_s)
+                self._loop.wait_until(
+                    lambda: self._has_happened(request), end_s, recheck_s=request.duration_s
+                )
             case Flush():
                 self._programs.flush()
             case _:
@@ -99,12 +102,21 @@ class Lockstep:
 
     def _observe(self, record: Record) -> None:
         self._emit(record)
-        awaited = self._awaited
-        if isinstance(record, ProgramExited):
-            self._has_happened = True
-        elif isinstance(record, ProgramOutput) and awaited.pattern is not None:
-            is_awaited = (record.program, record.host) == (awaited.program, awaited.host)
-            self._has_happened |= is_awaited and re.search(awaited.pattern, record.text) is not None
+        self._unseen.append(record)
+
+    def _has_happened(self, request: Advance) -> bool:
+        """Return whether a program has exited or has printed the line that the test is waiting for."""
+        records, self._unseen = self._unseen, []
+        return any(isinstance(record, ProgramExited) or _is_awaited(record, request) for record in records)
+
+
+def _is_awaited(record: Record, request: Advance) -> bool:
+    return (
+        isinstance(record, ProgramOutput)
+        and (record.program, record.host) == (request.program, request.host)
+        and request.pattern is not None
+        and re.search(request.pattern, record.text) is not None
+    )
 
 
 def _raise(error: Exception) -> None:
