@@ -1,0 +1,69 @@
+"""Time the first test of docs/guides/testing-programs.md in virtual time, and compare it with Mininet.
+
+python benchmarks/user_programs.py [--runs 50] [--mininet]
+
+Each time includes building and removing the lab, but not booting the kernel, which is reported separately.
+The overhead is the time of a lab that runs no program. --mininet adds one run in real time, which takes about
+five minutes. The exit code is 1 if the runs in virtual time do not all have identical records.
+"""
+
+from __future__ import annotations
+
+import argparse
+import statistics
+import sys
+import tempfile
+import time
+from collections.abc import Callable
+from pathlib import Path
+
+from multicast_harness import HostError, Lab, open_lab
+
+EXAMPLE = Path(__file__).resolve().parents[1] / "examples" / "python-cluster"
+
+
+def dead_querier(lab: Lab) -> None:
+    apps = [node.start("./cluster") for node in lab.nodes.values()]
+    for app in apps:
+        app.wait_for("members: n1 n2 n3", within=10)
+    lab.do(stop_querier="sw1")
+    assert apps[0].wait_for("members: n1$", within=300).at > 250
+
+
+def measure(backend: str, test: Callable[[Lab], None], folder: str) -> tuple[float, bytes]:
+    """Return the wall-clock time of one test, and its records."""
+    began_s = time.monotonic()
+    with open_lab(
+        "three.scenario.yaml::querier-on", backend=backend, directory=EXAMPLE, folder=folder
+    ) as lab:
+        test(lab)
+    return time.monotonic() - began_s, (lab.folder / "run.jsonl").read_bytes()
+
+
+def main() -> int:
+    parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawTextHelpFormatter)
+    parser.add_argument("--runs", type=int, default=5, help="the number of runs in virtual time")
+    parser.add_argument("--mininet", action="store_true", help="also run the test on Mininet")
+    arguments = parser.parse_args()
+    with tempfile.TemporaryDirectory() as folder:
+        try:
+            boot_s, _ = measure("virtual", lambda _: None, folder)
+        except HostError as error:
+            print(f"skipped: {error}")
+            return 0
+        overhead_s = statistics.median(measure("virtual", lambda _: None, folder)[0] for _ in range(5))
+        print(f"first lab, with the kernel's boot: {boot_s:.2f} s\noverhead per test: {overhead_s:.2f} s")
+        runs = [measure("virtual", dead_querier, folder) for _ in range(arguments.runs)]
+        virtual_s = statistics.median(seconds for seconds, _ in runs)
+        distinct = len({records for _, records in runs})
+        print(
+            f"virtual time: {virtual_s:.2f} s (median of {len(runs)}); distinct sets of records: {distinct}"
+        )
+        if arguments.mininet:
+            mininet_s, _ = measure("mininet", dead_querier, folder)
+            print(f"Mininet: {mininet_s:.1f} s, which is {mininet_s / virtual_s:.0f} times as long")
+    return int(distinct != 1)
+
+
+if __name__ == "__main__":
+    sys.exit(main())
