@@ -160,7 +160,7 @@ def _interfaces(written: Data, node: DraftNode, draft: Draft) -> Iterator[tuple[
             )
             continue
         drafted = _interface_data(nic)
-        keys = ("on", "bond", "vlan", "tagged") if is_placed(draft, nic) else ()
+        keys: tuple[str, ...] = ("on", "bond", "vlan", "tagged") if is_placed(draft, nic) else ()
         keys += ("address", *(() if nic.mtu is None else ("mtu",)))
         yield subject, _compare(own, {key: drafted.get(key) for key in keys})
 

@@ -94,7 +94,7 @@ def place_server(
 
 def _names(server: QuorumServer, way: Uplink | None, used: Collection[str]) -> Iterator[str]:
     """Yield the possible names of the qnetd host in the scenario, best first."""
-    known = () if parse_ipv4(server.host) else (server.host.partition(".")[0],)
+    known: tuple[str, ...] = () if parse_ipv4(server.host) else (server.host.partition(".")[0],)
     known += () if way is None else possible_host_names(way.host)[:1]
     candidates = (*map(to_scenario_name, known), *(f"{_NAMES[0]}{n or ''}" for n in range(len(used) + 1)))
     return (name for name in candidates if name and name not in used)

@@ -370,6 +370,8 @@ def _host(host: PlanHost, plan: Plan) -> Iterator[str]:
     if host.address6 is not None:
         words.append(f"{host.address6} {host.link_local}")
     words += [f"{dialect.name}v{version} only" for dialect, version in host.forced_version.items()]
+    if host.lacks_default_route:
+        words.append("no default route")
     if host.most_memberships:
         words.append(f"at most {host.most_memberships} groups per socket")
     if host.kind is PeerKind.ROUTER:
