@@ -10,6 +10,7 @@ from pathlib import Path
 from multicast_harness._api.scenarios import FilePath
 from multicast_harness.engine.batch.coordinator import Batch
 from multicast_harness.errors import ArgumentError
+from multicast_harness.plan.types._fencing import FencingKind
 from multicast_harness.workflows.rollout._gate import ChangeCheck
 from multicast_harness.workflows.rollout._line_diff import Unverified
 from multicast_harness.workflows.rollout._report import ChangeReport
@@ -18,13 +19,14 @@ from multicast_harness.workflows.rollout._snapshot_files import read_snapshots
 _ACCEPTED = re.compile(r"(?P<file>.+?)(?::(?P<first>\d{1,9})(?:-(?P<last>\d{1,9}))?)?", re.DOTALL)
 
 
-def check_change(
+def check_change(  # noqa: PLR0913  one parameter for each option
     old: FilePath,
     new: FilePath,
     *,
     vlan: int | None = None,
     accept: Sequence[str] = (),
     strict: bool = False,
+    fencing: str | None = None,
     executor: Batch | None = None,
     on_progress: Callable[[str], None] = lambda _: None,
     on_inputs: Callable[[Sequence[Path]], None] = lambda _: None,
@@ -32,6 +34,7 @@ def check_change(
     """Compare the configuration files from before and after a change, and simulate the differences.
 
     ``old`` and ``new`` are files or folders. ``accept`` lists reviewed changes as ``FILE[:LINE[-LINE]]``.
+    ``fencing`` is "proxmox", "pacemaker", "sbd" or "none", and is guessed by default.
     ``on_progress`` receives a description of each step, and ``on_inputs`` receives the files that were read,
     before the simulation starts. Raises HarnessError if the input cannot be read.
     """
@@ -39,10 +42,12 @@ def check_change(
     for parameter, path in (("old", old), ("new", new)):
         if not path.exists():
             raise ArgumentError(parameter, f"{path} does not exist")
+    if fencing not in {None, "none", *(kind.value for kind in FencingKind)}:
+        raise ArgumentError("fencing", f'unknown policy "{fencing}"; use proxmox, pacemaker, sbd or none')
     acceptances = [_acceptance(text, old, new) for text in ((accept,) if isinstance(accept, str) else accept)]
     before, after = read_snapshots(old, new, lambda name: on_progress(f"reading {name}"))
     on_inputs([file.path for file in (*before, *after)])
-    check = ChangeCheck(before, after, vlan)
+    check = ChangeCheck(before, after, vlan, fencing)
     if vlan is not None and not check.has_vlan(vlan):
         raise ArgumentError("vlan", f"no switch configuration mentions VLAN {vlan}")
     on_progress("finding the affected VLANs")

@@ -9,6 +9,7 @@ from multicast_harness.engine.batch.coordinator import Batch
 from multicast_harness.errors import HarnessError
 from multicast_harness.plan.build import build
 from multicast_harness.plan.types.model import Plan, PlanSwitch
+from multicast_harness.plan.workloads.corosync import PlanCorosync
 from multicast_harness.scenario.loader import LoadedVariant
 from multicast_harness.scenario.profiles import DataPlane
 from multicast_harness.workflows.emit._real_names import bridge_name
@@ -89,7 +90,8 @@ class FixCommands:
                 yield from format_precautions(parts, self.plan, fix.plan, version_3_heals=newer)
             yield from format_commands(parts)
             yield ""
-        yield from format_forecast(forecast(self.variant, self.by))
+        if not _is_unicast_cluster(self.plan):
+            yield from format_forecast(forecast(self.variant, self.by))
         if way is not None and not way.first:
             yield from format_transition(found)
 
@@ -150,6 +152,13 @@ def _precaution_lines(
     yield f"     with this step: {describe_loss(way)}"
     yield f"     without this step: {describe_loss(plain)}"
     yield ""
+
+
+def _is_unicast_cluster(plan: Plan) -> bool:
+    """Return whether all traffic belongs to clusters that do not use multicast."""
+    return not plan.streams and all(
+        isinstance(tool, PlanCorosync) and not tool.transport.needs_multicast for tool in plan.tools
+    )
 
 
 def _has_bridges(plan: Plan) -> bool:

@@ -27,7 +27,8 @@ OLD and NEW are single files, or folders that contain the files of all devices. 
 Every changed line is either simulated, known to be irrelevant (such as descriptions, NTP, SNMP, AAA, logging
 and banners), or listed as not evaluated. The simulation covers one hour in every affected VLAN, with and
 without switch restarts, and uses the cluster's own transport, group, port and packet size. A failure names
-the responsible lines. Brief loss while the change is applied is reported, but does not fail the check.
+the responsible lines. Brief loss while the change is applied is reported, and fails the check only if a node
+would be fenced. Changed token, kronosnet and quorum settings are tried against single failures.
 
 \b
 Examples:
@@ -40,7 +41,7 @@ Examples:
 \b
 Exit codes:
   0  passed: no host loses more traffic than before the change
-  1  failed: a host loses more traffic than before the change
+  1  failed: a host loses more traffic, or the cluster loses a link, a vote or a node
   7  unverified: a change may matter and was not evaluated
 """
 
@@ -59,6 +60,11 @@ class _Output:
 @click.argument("old", type=click.Path(exists=True, path_type=Path))
 @click.argument("new", type=click.Path(exists=True, path_type=Path))
 @click.option("--vlan", type=click.IntRange(1, 4094), help="Check only this VLAN.")
+@click.option(
+    "--fencing",
+    type=click.Choice(("proxmox", "pacemaker", "sbd", "none")),
+    help="The software that fences the cluster's nodes. Guessed by default.",
+)
 @click.option(
     "--accept",
     metavar="FILE[:LINE[-LINE]]",
@@ -81,6 +87,7 @@ def command(  # noqa: PLR0913  one parameter for each option
     predicting: PredictionOptions,
     accept: Sequence[str] = (),
     *,
+    fencing: str | None = None,
     strict: bool = False,
     show_all: bool = False,
     wants_json: bool = False,
@@ -112,6 +119,7 @@ def command(  # noqa: PLR0913  one parameter for each option
                 vlan=vlan,
                 accept=accept,
                 strict=strict,
+                fencing=fencing,
                 executor=campaign,
                 on_progress=announce,
                 on_inputs=check_outputs,

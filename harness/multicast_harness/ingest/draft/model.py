@@ -179,6 +179,8 @@ class Draft:
     """The numbers of the corosync links on which every node has an IPv4 address."""
     message_size: int | None = None
     """The size of the messages that fill the cluster's packets, or None if MTUs cannot matter."""
+    fencing: str = ""
+    """The name of the cluster's guessed fencing policy, or an empty string."""
     remarks: tuple[str, ...] = ()
     assumptions: tuple[Assumption, ...] = ()
     """The parts of the input that could affect the result but that the draft ignores, guesses or

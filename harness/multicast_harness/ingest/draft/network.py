@@ -22,6 +22,7 @@ from multicast_harness.ingest.draft._cables import SwitchCables, match_unknown_l
 from multicast_harness.ingest.draft._cluster_networks import cluster_networks
 from multicast_harness.ingest.draft._earlier_cabling import carried_over, node_cables
 from multicast_harness.ingest.draft._extra_interfaces import PlacedNetwork, PortAssigner
+from multicast_harness.ingest.draft._fencing import guess_fencing
 from multicast_harness.ingest.draft._guesses import guesses
 from multicast_harness.ingest.draft._host_assumptions import host_assumptions
 from multicast_harness.ingest.draft._host_bridges import (
@@ -141,6 +142,8 @@ def draft(  # noqa: PLR0913  the first six parameters are released
     )
     if not network_only:
         drafted = with_largest_packets(drafted, cluster, found)
+        fencing, guess = guess_fencing(cluster if cluster_text else None, found)
+        drafted = replace(drafted, fencing=fencing, assumptions=(*drafted.assumptions, *guess))
     if only_link:
         return others.as_only_network(drafted, interfaces)
     prefix_length = IPv4Network(drafted.subnet).prefixlen if interfaces else 0

@@ -251,12 +251,16 @@ def _traffic(draft: Draft) -> Iterator[str]:
     yield f"    corosync: {_flow(tuple(node.name for node in draft.nodes)) if draft.servers else 'all'}"
     if draft.message_size is not None:
         yield f"    size: {draft.message_size}  # messages that fill a packet test the MTUs on the path"
+    if draft.fencing:
+        yield f"    fencing: {draft.fencing}  # guessed; the policies are proxmox, pacemaker and sbd"
     yield "    config: |"
     yield from (f"      {line}".rstrip() for line in without_secrets(draft.cluster).splitlines())
     yield from step
     yield "expect:"
     yield "  - {cluster: ring, at: 60s, ring: whole, quorate: all}"
     yield "  - {cluster: ring, at: 600s, ring: whole, since: 60s, new_rings: 0}"
+    fenced = ", fenced: none" if draft.fencing else ""
+    yield f"  - {{cluster: ring, at: 600s, since: 60s, longest_pause: 10s{fenced}}}"
 
 
 def _failover_step(draft: Draft) -> Iterator[str]:

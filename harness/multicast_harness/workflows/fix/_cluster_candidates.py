@@ -11,6 +11,7 @@ from dataclasses import dataclass, replace
 from typing import Any
 
 from multicast_harness.net.protocols.totem.config import TOKEN_COEFFICIENT_S, TOKEN_S
+from multicast_harness.plan.types._fencing import FencingKind
 from multicast_harness.plan.types.model import Plan
 from multicast_harness.plan.workloads.corosync import PlanCorosync
 from multicast_harness.scenario.cluster_config.model import MAX_LINKS, KnetLink, LinkMode, Transport
@@ -26,6 +27,8 @@ _FIXED_MTUS = (1400, 1000)
 _SMALL_MESSAGE = 800
 _MAX_PRIORITY = 255
 _MAX_SERVERS = 3
+_SBD_TIMEOUT = "the SBD watchdog timeout must then exceed the device's sync_timeout of 30 s"
+_NEEDS_REPAIR = "the former link remains the fallback, and still needs repair if it is faulty"
 _MIN_NODES_TO_SHRINK = 4
 
 
@@ -64,6 +67,10 @@ class _Cluster:
         for interface in self._unused_interfaces() if number < MAX_LINKS else ():
             text = f"add link {number} on {interface} to {tool.name}"
             yield self._change(text, Risk.NONE, self._links(links, {number: interface}))
+            priority = max(link.priority for link in links) + 1
+            if tool.knet.link_mode is LinkMode.PASSIVE and priority <= _MAX_PRIORITY:
+                values = self._links(links, {number: _mapping({"on": interface, "priority": priority})})
+                yield self._change(f"{text}, with the highest priority", Risk.SOME, values, _NEEDS_REPAIR)
         # A scenario can override the timers of an embedded configuration, but it cannot remove them.
         is_embedded = any("knet_ping" in key for key, _ in tool.verbatim)
         usual: dict[str, Any] = {
@@ -120,8 +127,9 @@ class _Cluster:
                     replace(other, priority=best.priority + 1) if other is link else other
                     for other in knet.links
                 )
-                about = f"link {best.number} remains the fallback, and still needs repair if it is faulty"
-                yield self._change(f"prefer link {link.number} of {tool.name}", Risk.SOME, values, about)
+                yield self._change(
+                    f"prefer link {link.number} of {tool.name}", Risk.SOME, values, _NEEDS_REPAIR
+                )
         for mtu in _FIXED_MTUS if tool.size > _SMALL_MESSAGE else ():
             if knet.mtu is None or mtu < knet.mtu:
                 about = "the network still drops the large packets of other programs"
@@ -186,7 +194,9 @@ class _Cluster:
             values |= {key: "off" for key in conflicts if getattr(quorum, key)}
             if quorum.expected_votes is not None:
                 values["expected_votes"] = str(max(quorum.expected_votes, sum(tool.votes) + 1))
-            yield self._change(f"add a quorum device on {server} to {tool.name}", Risk.NONE, values)
+            is_sbd = tool.fencing is not None and tool.fencing.kind is FencingKind.SBD
+            risk, about = (Risk.SOME, _SBD_TIMEOUT) if is_sbd else (Risk.NONE, "")
+            yield self._change(f"add a quorum device on {server} to {tool.name}", risk, values, about)
         for end in ("lowest", "highest") if is_even else ():
             if not (quorum.auto_tie_breaker and quorum.auto_tie_breaker_node == end):
                 text = f"give quorum to the half of {tool.name} that has the {end} node ID"

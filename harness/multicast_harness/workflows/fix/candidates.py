@@ -32,7 +32,7 @@ def candidate_changes(variant: LoadedVariant, plan: Plan) -> tuple[CandidateChan
         switch_changes(network, plan),
         port_changes(variant, plan),
         bridge_changes(network),
-        host_changes(network),
+        host_changes(network, plan),
         vlan_changes(network),
         cluster_changes(variant, plan),
         setting_changes(plan),

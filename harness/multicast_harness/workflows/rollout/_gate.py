@@ -9,16 +9,21 @@ from collections.abc import Callable, Iterator, Sequence
 from dataclasses import dataclass, replace
 from functools import cached_property, partial
 
+from multicast_harness.analysis.verdicts.model import FencingState
 from multicast_harness.assumptions import Assumption, AssumptionKind, AssumptionTopic
 from multicast_harness.engine.batch.coordinator import Batch
 from multicast_harness.errors import ScenarioError
 from multicast_harness.ingest.configs.base.line_coverage import MULTICAST_CONTROL_SYNTAX
+from multicast_harness.ingest.draft._fencing import guess_fencing
 from multicast_harness.ingest.draft.cabling import discover_links
 from multicast_harness.ingest.draft.evidence import HostRules
 from multicast_harness.ingest.draft.ports import DEFAULT_VLAN
 from multicast_harness.ingest.draft.uplinks import is_host
+from multicast_harness.plan._fencing_assumptions import DERIVED
 from multicast_harness.workflows.rollout import _host_lines, _switch_lines
 from multicast_harness.workflows.rollout._blame import Blame, Culprit
+from multicast_harness.workflows.rollout._cluster_check import ClusterCheck, ClusterComparison, IsRepaired
+from multicast_harness.workflows.rollout._cluster_trials import token_s
 from multicast_harness.workflows.rollout._comparison import Comparison, compare
 from multicast_harness.workflows.rollout._firewall_lines import unverified_rules
 from multicast_harness.workflows.rollout._inventory import Inventory
@@ -65,21 +70,32 @@ class Result:
     assumptions: tuple[Assumption, ...]
     skipped_vlans: tuple[int, ...]
     notes: tuple[str, ...]
+    cluster: ClusterComparison | None = None
 
 
 class ChangeCheck:
     """Compares the configuration files from before and after a change.
 
-    ``vlan`` restricts the check to one VLAN. The methods may raise HarnessError.
+    ``vlan`` restricts the check to one VLAN. ``fencing`` names the cluster's fencing policy or is "none", and
+    is guessed by default. The methods may raise HarnessError.
     """
 
-    def __init__(self, old: Sequence[InputFile], new: Sequence[InputFile], vlan: int | None = None) -> None:
+    def __init__(
+        self,
+        old: Sequence[InputFile],
+        new: Sequence[InputFile],
+        vlan: int | None = None,
+        fencing: str | None = None,
+    ) -> None:
         self._old, self._new, self._vlan = old, new, vlan
         self._pairing = pair_devices(old, new)
         self._switches = switch_pairs(self._pairing.devices)
         self._hosts = [pair for pair in self._pairing.devices if not pair.old.platform.profile]
         self._today = current_site(self._pairing.devices, old, new)
         self._blame = Blame(old, new)
+        self._policy, self._policy_guess = guess_fencing(self._today.cluster, self._today.hosts)
+        if fencing is not None:
+            self._policy, self._policy_guess = "" if fencing == "none" else fencing, ()
         transports = [file.cluster.transport for file in (*old, *new) if file.cluster is not None]
         is_unicast = transports and not any(transport.needs_multicast for transport in transports)
         self._unicast_transport = transports[-1].value if is_unicast else ""
@@ -117,9 +133,13 @@ class ChangeCheck:
             comparisons.append(comparison)
             if self._simulated_lines and not comparison.worse and (limit := self._inconclusive(comparison)):
                 unverified += self._report_unverified(f"{where} {limit}")
+        cluster = None
+        if not any(found.worse and found.network.is_cluster for found in comparisons):
+            cluster = self._check_cluster(campaign)
         findings = [
             *self._pairing.findings,
-            *self._unverified_lines(comparisons),
+            *self._unverified_lines(comparisons, cluster),
+            *self._cluster_findings(comparisons, cluster),
             *self._obstructed_changes(),
         ]
         unverified = [*(finding for finding in findings if isinstance(finding, Unverified)), *unverified]
@@ -129,6 +149,7 @@ class ChangeCheck:
         rejections = tuple(self._rejections())
         blamed = {(line.file, line.line) for found in comparisons for line in found.responsible}
         blamed.update((line.file, line.line) for found in rejections for line in found.responsible)
+        blamed.update((line.file, line.line) for line in (cluster.responsible if cluster else ()))
         blamed.update((str(file.path), 0) for file in self._new if file.is_rejected and rejections)
         by_place: dict[tuple[str, int, str], Unverified] = {}
         for item in (item for item in unverified if (item.file, item.line) not in blamed):
@@ -143,14 +164,49 @@ class ChangeCheck:
             assumptions=tuple(dict.fromkeys((*assumptions, *self._assumptions()))),
             skipped_vlans=self._skipped_vlans(),
             notes=tuple(notes),
+            cluster=cluster if cluster is not None and (cluster.worse or cluster.remarks) else None,
         )
+
+    def _check_cluster(self, campaign: Batch) -> ClusterComparison | None:
+        """Simulate corosync before and after the change, and find the lines that cause a regression."""
+        if self._today.cluster is None:
+            return None
+
+        def blame(is_repaired: IsRepaired) -> tuple[Culprit, ...]:
+            return self._blame.find(
+                lambda files: is_repaired(self._planned(files)), lambda _: True, _MAX_SIMULATIONS
+            )
+
+        return ClusterCheck(
+            today=self._today,
+            planned=self._planned(self._new),
+            vlan=self._inventory.cluster.vlan,
+            policy=self._policy,
+            batch=campaign,
+            blame=blame,
+        ).run()
+
+    def _cluster_findings(
+        self, comparisons: Sequence[Comparison], cluster: ClusterComparison | None
+    ) -> Iterator[Unverified | Assumption]:
+        """Yield the fencing outcomes that are uncertain, and the assumptions of all fencing outcomes."""
+        source = next((str(file.path) for file in self._new if file.cluster is not None), "")
+        if cluster is not None and cluster.error:
+            yield Unverified(file=source, reason=cluster.error)
+        risks = [found.fencing for found in comparisons if found.fencing is not None]
+        for risk in risks:
+            if risk.state in {FencingState.POSSIBLE, FencingState.UNDECIDED}:
+                yield from self._report_unverified(f"while the change is applied, {risk.text}")
+        if self._policy and (risks or (cluster is not None and (cluster.worse or cluster.remarks))):
+            yield from self._policy_guess
+            yield Assumption(kind=AssumptionKind.STAND_IN, file=source, reason=DERIVED)
 
     def _compare(self, network: Network, campaign: Batch, on_progress: Callable[[str], None]) -> Comparison:
         """Simulate a network before and after a configuration change.
 
         If the change causes a regression, also find the responsible configuration lines.
         """
-        comparison = compare(network, campaign, on_progress)
+        comparison = compare(network, campaign, on_progress, self._cluster_traffic(network))
         if not comparison.worse:
             return comparison
         names = {switch.name for switch in network.today.draft.switches}
@@ -172,6 +228,18 @@ class ChangeCheck:
             is_repaired, lambda file: not file.is_switch or str(file.path) in sources, _MAX_SIMULATIONS
         )
         return replace(comparison, responsible=found)
+
+    def _cluster_traffic(self, network: Network) -> dict[str, object] | None:
+        """Return a corosync entry that shows whether loss during the rollout gets a node fenced."""
+        config = self._today.cluster
+        if not network.is_cluster or config is None or not self._policy:
+            return None
+        return {
+            "corosync": "all",
+            "group": network.today.workload.group,
+            "token": f"{round(token_s(config) * 1000)}ms",
+            "fencing": self._policy,
+        }
 
     def _rejections(self) -> Iterator[Rejection]:
         for rejected in (file for file in self._new if file.is_rejected and self._today.cluster):
@@ -259,7 +327,9 @@ class ChangeCheck:
             if pair.old is not pair.new
         }
 
-    def _unverified_lines(self, comparisons: Sequence[Comparison]) -> Iterator[Unverified | Assumption]:
+    def _unverified_lines(
+        self, comparisons: Sequence[Comparison], cluster: ClusterComparison | None
+    ) -> Iterator[Unverified | Assumption]:
         inventory = self._inventory
         has_workload = self._has_workload(comparisons)
         simulated = {Coverage.CLUSTER} if has_workload else set()
@@ -272,7 +342,7 @@ class ChangeCheck:
             )
         for pair in (pair for pair in self._hosts if pair.old is not pair.new):
             yield from _host_lines.unverified_lines(
-                pair.old, pair.new, pair.changes, inventory, has_workload=has_workload
+                pair.old, pair.new, pair.changes, inventory, has_workload=has_workload, cluster=cluster
             )
         for old, new in self._pairing.firewalls:
             yield from unverified_rules(

@@ -10,6 +10,7 @@ from functools import cached_property
 from multicast_harness.assumptions import MAX_SHOWN, summarize
 from multicast_harness.errors import ExitCode
 from multicast_harness.ingest.configs.base.vlan_ranges import format_ranges
+from multicast_harness.reporting.text.data import fencing_data
 from multicast_harness.scenario.source.duration import text as seconds
 from multicast_harness.workflows.rollout._blame import Culprit
 from multicast_harness.workflows.rollout._comparison import Comparison, Difference
@@ -72,12 +73,25 @@ class ChangeReport:
             Section(
                 title=f"{_vlans(found.network.vlans)}{' (cluster)' * found.network.is_cluster}",
                 lines=tuple(_comparison_lines(found)),
-                is_failed=bool(found.worse),
+                is_failed=bool(found.worse) or found.fences_node,
                 responsible=found.responsible,
             )
             for found in self.result.comparisons
         )
-        return (*rejected, *simulated)
+        cluster = (
+            Section(
+                title="Cluster links and quorum",
+                lines=(
+                    *(f"worse: {problem}" for problem in found.worse),
+                    *found.remarks,
+                    *_responsible_lines(found.responsible),
+                ),
+                is_failed=bool(found.worse),
+                responsible=found.responsible,
+            )
+            for found in filter(None, [self.result.cluster])
+        )
+        return (*rejected, *simulated, *cluster)
 
     @property
     def responsible(self) -> list[Culprit]:
@@ -106,18 +120,22 @@ class ChangeReport:
 
         A regression takes precedence over unverified configuration lines.
         """
-        if self.worse or self.result.rejections:
+        if any(section.is_failed for section in self.sections):
             return ExitCode.FAILED
         rests_on_assumptions = self.is_strict and self.result.assumptions
         return ExitCode.UNVERIFIED if self.unverified or rests_on_assumptions else ExitCode.PASSED
 
     def as_data(self) -> dict[str, object]:
         """Return the report as a JSON document."""
+        cluster = self.result.cluster
         return {
             "status": self.status,
             "responsible": [asdict(line) for line in self.responsible],
             "invalid": [rejection.reason for rejection in self.result.rejections],
             "networks": [_comparison_data(comparison) for comparison in self.result.comparisons],
+            "cluster": None
+            if cluster is None
+            else {"worse": list(cluster.worse), "remarks": list(cluster.remarks)},
             "unverified": [asdict(item) for item in self.unverified],
             "accepted": [asdict(item) for item in self.accepted],
             "skipped_vlans": list(self.result.skipped_vlans),
@@ -143,12 +161,17 @@ class ChangeReport:
         yield self.verdict
 
     @property
-    def verdict(self) -> str:
+    def verdict(self) -> str:  # noqa: PLR0911  one return per result
         """The overall result of the configuration change check, as one line of text."""
         if self.result.rejections:
             return "FAILED: the cluster would not start with the new configuration"
         if self.worse:
             return f"FAILED: more traffic is lost after the change: {_pairs(self.worse)}"
+        if self.result.cluster is not None and self.result.cluster.worse:
+            return f"FAILED: {self.result.cluster.worse[0]}"
+        for found in self.result.comparisons:
+            if found.fences_node and found.fencing is not None:
+                return f"FAILED: {found.fencing.node} would be fenced while the change is applied"
         if self.unverified:
             count = len(self.unverified)
             changes = "1 change was" if count == 1 else f"{count} changes were"
@@ -156,7 +179,7 @@ class ChangeReport:
             return f"UNVERIFIED: {changes} not evaluated; review and then accept with --accept {example}"
         if self.exit_code is ExitCode.UNVERIFIED:
             return "UNVERIFIED: no traffic is lost, but the result depends on assumptions and --strict is set"
-        if self.result.comparisons:
+        if self.result.comparisons or self.result.cluster is not None:
             return "PASSED: no host loses traffic that it receives today"
         qualifier = "other change" if self.accepted else "change"
         return f"PASSED: no {qualifier} affects traffic within a VLAN"
@@ -254,6 +277,7 @@ def _comparison_data(comparison: Comparison) -> dict[str, object]:
     return {
         "vlans": list(comparison.network.vlans),
         "cluster": comparison.network.is_cluster,
+        "fencing": None if comparison.fencing is None else fencing_data(comparison.fencing),
         "traffic": str(comparison.network.planned.workload),
         "responsible": [asdict(line) for line in comparison.responsible],
         "worse": [loss for difference in differences for loss in losses(difference, difference.worse)],

@@ -101,6 +101,13 @@ class Site:
         )
         return fit_to_scenario(redact_draft(found, devices), devices)
 
+    def cluster_draft(self, vlan: int | None, cabled: Draft | None = None) -> Draft:
+        """Build a draft scenario with all of the cluster's links and its quorum device."""
+        devices = [*self.switches.values(), *self.hosts]
+        cabling = None if cabled is None else cabled.cabling
+        found = draft(devices, self.cluster, self.cluster_text, vlan, self.evidence, cabling=cabling)
+        return fit_to_scenario(redact_draft(found, devices), devices)
+
 
 def _with_filters(device: Device, source: Device) -> Device:
     def port(own: Port) -> Port:

@@ -1,0 +1,113 @@
+"""``check-change`` evaluates a cluster's links, quorum device and settings."""
+
+from pathlib import Path
+
+import pytest
+from multicast_harness._api.changes import check_change
+from multicast_harness.errors import ArgumentError
+
+SWITCH = """\
+hostname sw1
+vlan 40
+vlan 41
+interface GigabitEthernet1/0/1
+ description n1
+ switchport access vlan 40
+interface GigabitEthernet1/0/2
+ description n2
+ switchport access vlan 40
+interface GigabitEthernet1/0/3
+ description qnetd 10.40.0.9
+ switchport access vlan 40
+"""
+CLUSTER = """\
+totem {
+  version: 2
+  cluster_name: c
+  config_version: 1
+  transport: knet
+}
+nodelist {
+  node {
+    name: n1
+    nodeid: 1
+    ring0_addr: 10.40.0.11
+  }
+  node {
+    name: n2
+    nodeid: 2
+    ring0_addr: 10.40.0.12
+  }
+}
+quorum {
+  provider: corosync_votequorum
+}
+"""
+DEVICE = "device {\n model: net\n votes: 1\n net {\n host: 10.40.0.9\n algorithm: ffsplit\n }\n }"
+FIREWALL = "*filter\n:INPUT ACCEPT [0:0]\n{}COMMIT\n"
+
+
+def cluster(totem="", quorum="", *, second_link=False):
+    text = CLUSTER.replace("knet\n", f"knet\n{totem}\n").replace("votequorum\n", f"votequorum\n{quorum}\n")
+    for host in ("11", "12") if second_link else ():
+        text = text.replace(f"10.40.0.{host}\n", f"10.40.0.{host}\n    ring1_addr: 10.41.0.{host}\n")
+    return {"corosync.conf": text}
+
+
+@pytest.fixture
+def check(tmp_path, monkeypatch):
+    monkeypatch.chdir(tmp_path)
+
+    def run(old, new, **options):
+        for side, files in (("old", old), ("new", old | new)):
+            Path(side).mkdir(exist_ok=True)
+            for name, text in ({"sw1.cfg": SWITCH} | files).items():
+                Path(side, name).write_text(text, encoding="utf-8")
+        return check_change("old", "new", **options)
+
+    return run
+
+
+def blamed(report):
+    return [line.text for line in report.responsible]
+
+
+def test_a_token_that_outlasts_the_watchdog_fails(check):
+    report = check(cluster(quorum="auto_tie_breaker: 1"), cluster("token: 30000", "auto_tie_breaker: 1"))
+    assert (report.status, blamed(report)) == ("failed", ["token: 30000"])
+    assert "n1 would be fenced" in report.verdict
+    assert any(
+        assumption.kind == "guess" and "Proxmox" in assumption.reason
+        for assumption in report.result.assumptions
+    )
+
+
+def test_a_setting_that_permits_split_brain_fails(check):
+    report = check(cluster(), cluster(quorum="expected_votes: 1"), fencing="none")
+    assert (report.status, blamed(report)) == ("failed", ["expected_votes: 1"])
+    assert "two parts" in report.verdict
+
+
+def test_a_tie_breaker_passes(check):
+    assert check(cluster(), cluster(quorum="auto_tie_breaker: 1")).status == "passed"
+
+
+def test_a_switch_port_that_cuts_off_the_quorum_device_fails(check):
+    report = check(cluster(quorum=DEVICE), {"sw1.cfg": f"{SWITCH} shutdown\n"})
+    assert report.status == "failed"
+    assert "quorum device" in "".join(report.as_data()["cluster"]["worse"])
+
+
+def test_a_blocked_port_of_the_second_link_fails(check):
+    old = cluster(second_link=True) | {
+        "n1.iptables": FIREWALL.format("-A INPUT -p udp --dport 5999 -j DROP\n")
+    }
+    new = cluster("interface {\n linknumber: 1\n mcastport: 5999\n}", second_link=True)
+    report = check(old, new)
+    assert report.status == "failed"
+    assert "mcastport: 5999" in blamed(report)
+
+
+def test_an_unknown_policy_is_rejected(check):
+    with pytest.raises(ArgumentError):
+        check(cluster(), {}, fencing="stonith")
