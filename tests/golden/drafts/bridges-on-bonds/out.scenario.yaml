@@ -52,6 +52,7 @@ network:
 traffic:
   ring:
     corosync: all
+    fencing: proxmox  # guessed; the policies are proxmox, pacemaker and sbd
     config: |
       totem {
         version: 2
@@ -87,3 +88,6 @@ timeline:
 expect:
   - {cluster: ring, at: 60s, ring: whole, quorate: all}
   - {cluster: ring, at: 600s, ring: whole, since: 60s, new_rings: 0}
+  - {cluster: ring, at: 600s, since: 60s, longest_pause: 10s, fenced: none}
+assumptions:  # input that this scenario does not represent; delete an entry to accept it
+  - {kind: guess, file: corosync.conf, line: 0, reason: "Proxmox HA is assumed to be active on every node, because a host has a vmbr bridge"}

@@ -58,6 +58,7 @@ network:
 traffic:
   ring:
     corosync: all
+    fencing: pacemaker  # guessed; the policies are proxmox, pacemaker and sbd
     config: |
       totem {
         version: 2
@@ -88,5 +89,7 @@ traffic:
 expect:
   - {cluster: ring, at: 60s, ring: whole, quorate: all}
   - {cluster: ring, at: 600s, ring: whole, since: 60s, new_rings: 0}
+  - {cluster: ring, at: 600s, since: 60s, longest_pause: 10s, fenced: none}
 assumptions:  # input that this scenario does not represent; delete an entry to accept it
   - {kind: guess, file: spine.cfg, line: 11, text: interface Ethernet1/3, reason: "the trunk carries VLAN 44 to an unknown device, which may have a querier"}
+  - {kind: guess, file: corosync.conf, line: 0, reason: "Pacemaker is assumed to fence nodes, because nothing indicates Proxmox VE"}

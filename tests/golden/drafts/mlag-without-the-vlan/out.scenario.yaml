@@ -57,6 +57,7 @@ network:
 traffic:
   ring:
     corosync: all
+    fencing: pacemaker  # guessed; the policies are proxmox, pacemaker and sbd
     config: |
       totem {
         version: 2
@@ -87,6 +88,8 @@ traffic:
 expect:
   - {cluster: ring, at: 60s, ring: whole, quorate: all}
   - {cluster: ring, at: 600s, ring: whole, since: 60s, new_rings: 0}
+  - {cluster: ring, at: 600s, since: 60s, longest_pause: 10s, fenced: none}
 assumptions:  # input that this scenario does not represent; delete an entry to accept it
   - {kind: not-modelled, file: tor-a.cfg, line: 60, text: mlag configuration, reason: multi-chassis link aggregation is not modelled}
   - {kind: not-modelled, file: tor-b.cfg, line: 60, text: mlag configuration, reason: multi-chassis link aggregation is not modelled}
+  - {kind: guess, file: corosync.conf, line: 0, reason: "Pacemaker is assumed to fence nodes, because nothing indicates Proxmox VE"}

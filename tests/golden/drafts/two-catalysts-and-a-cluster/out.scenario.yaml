@@ -33,6 +33,7 @@ network:
 traffic:
   ring:
     corosync: all
+    fencing: pacemaker  # guessed; the policies are proxmox, pacemaker and sbd
     config: |
       totem {
         version: 2
@@ -63,3 +64,6 @@ traffic:
 expect:
   - {cluster: ring, at: 60s, ring: whole, quorate: all}
   - {cluster: ring, at: 600s, ring: whole, since: 60s, new_rings: 0}
+  - {cluster: ring, at: 600s, since: 60s, longest_pause: 10s, fenced: none}
+assumptions:  # input that this scenario does not represent; delete an entry to accept it
+  - {kind: guess, file: corosync.conf, line: 0, reason: "Pacemaker is assumed to fence nodes, because nothing indicates Proxmox VE"}
