@@ -8,6 +8,9 @@ from multicast_harness.assumptions import Assumption, AssumptionKind
 from multicast_harness.ingest.configs.read import Configuration
 from multicast_harness.scenario.cluster_config.model import ClusterConfig, Program
 
+GUESSED_POLICY = "the fencing policy is assumed to be "
+"""The beginning of the assumption that records the guess."""
+
 
 def guess_fencing(
     cluster: ClusterConfig | None, files: Sequence[Configuration]
@@ -20,8 +23,10 @@ def guess_fencing(
     if cluster is None or source is None or cluster.program is not Program.COROSYNC:
         return "", ()
     has_proxmox_bridge = any(name.startswith("vmbr") for found in files for name in found.device.bridges)
-    policy, reason = "pacemaker", "Pacemaker is assumed to fence nodes, because nothing indicates Proxmox VE"
-    if has_proxmox_bridge or cluster.version is not None:
-        sign = "a host has a vmbr bridge" if has_proxmox_bridge else "the file sets config_version"
-        policy, reason = "proxmox", f"Proxmox HA is assumed to be active on every node, because {sign}"
+    policy, sign = "pacemaker", "nothing indicates Proxmox VE"
+    if has_proxmox_bridge:
+        policy, sign = "proxmox", "a host has a vmbr bridge, as in Proxmox VE"
+    elif cluster.version is not None:
+        policy, sign = "proxmox", "the file sets config_version, as Proxmox VE does"
+    reason = f"{GUESSED_POLICY}{policy}, because {sign}"
     return policy, (Assumption(kind=AssumptionKind.GUESS, file=source, reason=reason),)

@@ -92,4 +92,4 @@ expect:
   - {cluster: ring, at: 600s, since: 60s, longest_pause: 10s, fenced: none}
 assumptions:  # input that this scenario does not represent; delete an entry to accept it
   - {kind: guess, file: spine.cfg, line: 11, text: interface Ethernet1/3, reason: "the trunk carries VLAN 44 to an unknown device, which may have a querier"}
-  - {kind: guess, file: corosync.conf, line: 0, reason: "Pacemaker is assumed to fence nodes, because nothing indicates Proxmox VE"}
+  - {kind: guess, file: corosync.conf, line: 0, reason: "the fencing policy is assumed to be pacemaker, because nothing indicates Proxmox VE"}

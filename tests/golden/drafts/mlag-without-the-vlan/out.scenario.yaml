@@ -92,4 +92,4 @@ expect:
 assumptions:  # input that this scenario does not represent; delete an entry to accept it
   - {kind: not-modelled, file: tor-a.cfg, line: 60, text: mlag configuration, reason: multi-chassis link aggregation is not modelled}
   - {kind: not-modelled, file: tor-b.cfg, line: 60, text: mlag configuration, reason: multi-chassis link aggregation is not modelled}
-  - {kind: guess, file: corosync.conf, line: 0, reason: "Pacemaker is assumed to fence nodes, because nothing indicates Proxmox VE"}
+  - {kind: guess, file: corosync.conf, line: 0, reason: "the fencing policy is assumed to be pacemaker, because nothing indicates Proxmox VE"}

@@ -84,4 +84,4 @@ assumptions:  # input that this scenario does not represent; delete an entry to 
   - {kind: not-parsed, file: prox2.txt, line: 66, text: "root@prox2:~# corosync-cfgtool ...", reason: the effect of this command is not evaluated}
   - {kind: not-parsed, file: prox2.txt, line: 67, reason: this text is not part of a known host configuration}
   - {kind: guess, file: office-2930.txt, line: 9, text: trunk 25-26 trk1 lacp, reason: "the port of serverraum-5130 that leads to office-2930 is unknown, so it is assumed to match"}
-  - {kind: guess, file: corosync.conf, line: 0, reason: "Proxmox HA is assumed to be active on every node, because a host has a vmbr bridge"}
+  - {kind: guess, file: corosync.conf, line: 0, reason: "the fencing policy is assumed to be proxmox, because a host has a vmbr bridge, as in Proxmox VE"}

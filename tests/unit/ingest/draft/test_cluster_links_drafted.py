@@ -112,6 +112,7 @@ def imported(host, switches, qnetd=""):
         Path(name).write_text(text, encoding="utf-8")
     assert execute(["import", *files, "-o", str(OUTPUT)]) == 0
     entries = to_data(read(OUTPUT)).get("assumptions", ())
+    entries = [entry for entry in entries if "fencing policy" not in entry["reason"]]
     return build_all(OUTPUT)[0], [entry["reason"] for entry in entries if entry["kind"] == "guess"]
 
 

@@ -29,7 +29,8 @@ SVI = "interface Vlan{0}\n ip address 10.{0}.0.2 255.255.255.0\n"
 def assumptions(drafted):
     def run(left, right=RIGHT):
         text, _ = drafted(left__cfg=left, right__cfg=right)
-        return to_data(parse(text, Path("draft"))).get("assumptions", [])
+        entries = to_data(parse(text, Path("draft"))).get("assumptions", [])
+        return [entry for entry in entries if "fencing policy" not in entry["reason"]]
 
     return run
 

@@ -55,10 +55,8 @@ def test_a_token_that_only_postpones_the_split_is_rejected(tmp_path):
         (2, "two_node: on"),
         (3, "expected_votes: 5"),
         (3, "two_node: on, expected_votes: 1, token: 20s, consensus: 30s"),
-        (
-            4,
-            "last_man_standing: on, wait_for_all: on, size: 4000, links: [{ping_interval: 1s, ping_timeout: 9s}]",
-        ),
+        (4, "last_man_standing: on, wait_for_all: on, size: 4000"),
+        (3, "links: [{ping_interval: 1s, ping_timeout: 9s}]"),
     ],
 )
 def test_no_candidate_weakens_quorum_and_each_has_an_edit(tmp_path, count, keys):

@@ -308,7 +308,10 @@ def test_a_vlan_with_one_host_does_not_crash(check):
 
 
 def test_a_unicast_cluster_needs_no_querier_but_needs_its_vlan(check):
-    old = {"corosync.conf": CLUSTER.replace("udp", "knet")}
+    knet = CLUSTER.replace("udp", "knet")
+    old = {
+        "corosync.conf": knet.replace("n1\n", "n1\n    nodeid: 1\n").replace("n2\n", "n2\n    nodeid: 2\n")
+    }
     code, report = check({"left.cfg": LEFT + "no ip igmp snooping vlan 40 querier\n"}, old)
     assert (code, len(report["notes"])) == (ExitCode.PASSED, 1)
     assert check({"left.cfg": LEFT.replace("10,40", "10")}, old)[0] is ExitCode.FAILED
