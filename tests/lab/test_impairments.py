@@ -46,6 +46,19 @@ GROUP = IPv4Address("239.192.0.1")
 FENCE = IPv4Address("224.0.0.200")
 N1_CABLE = (End(device="n1", port="eth0"), End(device="sw1", port="p1"))
 TRUNK = (End(device="sw1", port="p9"), End(device="sw2", port="p9"))
+SECOND_INTERFACE = """\
+scenario: The second interface of a node is silent
+source: test
+speed: 10
+duration: 8s
+network:
+  switches: {sw: {count: 2, profile: class-d}}
+  nodes: {n1: {nics: {eth0: {on: sw1}, eth1: {on: sw2}}}, n2: {on: sw1}}
+traffic:
+  data: {group: 239.192.0.1, port: 5405, senders: n1, receivers: n2, rate: 10/s}
+timeline: [{at: 1s, silence: {between: [n1.eth1, sw2]}}]
+expect: [{deliver: data, result: all}]
+"""
 
 
 def network(**changes: object) -> Fabric:
@@ -482,6 +495,15 @@ def test_a_redundant_link_takes_over_after_the_change_over_and_gives_back(tmp_pa
     ring = "state: up}, [sw1, sw2]]\n  spanning_tree: {change_over: 1s}\n#"
     outcome = run(tmp_path, body, MTU=ring)
     passes(outcome)
+
+
+def test_loss_on_a_second_interface_leaves_the_first_alone(tmp_path: Path) -> None:
+    path = tmp_path / "second.scenario.yaml"
+    path.write_text(SECOND_INTERFACE, encoding="utf-8")
+    (plan,) = build_all(path)
+    with Pool(jobs=1) as pool:
+        pool.submit("one", RunRequest(plan=plan, backend="netns", parent=tmp_path / "runs"))
+        passes(pool.wait("one"))
 
 
 @needs_capabilities
