@@ -115,7 +115,8 @@ def _record_run(job: tuple[Case, Path, float]) -> str:
         if outcome.status is None or outcome.lost:
             return f"{case.seed}: not recorded: {outcome.impairments or 'interrupted'}"
         if problem := next(_lab_problems(case, read(outcome.folder)), ""):
-            return f"{case.seed}: not recorded: {problem}"
+            kept = shutil.move(outcome.folder, tempfile.mkdtemp(prefix="rejected-", dir=target.parent))
+            return f"{case.seed}: not recorded: {problem} (see {kept})"
         shutil.move(outcome.folder, target)
     return f"{case.seed}: recorded {outcome.impairments}".rstrip()
 
