@@ -11,7 +11,7 @@ from collections import Counter
 from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import dataclass, field, replace
 
-from multicast_harness.ingest.configs.base.model import STANDARD_MTU
+from multicast_harness.ingest.configs.base.model import STANDARD_MTU, Port
 from multicast_harness.ingest.configs.linux.links import OVS
 from multicast_harness.ingest.configs.read import Configuration
 from multicast_harness.ingest.draft import mtus
@@ -19,7 +19,7 @@ from multicast_harness.ingest.draft._cluster_networks import ClusterNetwork
 from multicast_harness.ingest.draft._earlier_cabling import carried_over
 from multicast_harness.ingest.draft._port_index import PortIndex, untagged_vlan
 from multicast_harness.ingest.draft.attachment_points import AttachmentPoint, find_attachment_points
-from multicast_harness.ingest.draft.bonds import _HASHING_MODES, _INTERFACE
+from multicast_harness.ingest.draft.bonds import _HASHING_MODES, _INTERFACE, _MODES
 from multicast_harness.ingest.draft.cabling import DiscoveredLinks
 from multicast_harness.ingest.draft.model import DraftNode, _Cabling
 from multicast_harness.ingest.draft.names import join_names, mentions
@@ -79,7 +79,8 @@ class PortAssigner:
         """Return the switch ports to which a node's interface in a network may be connected.
 
         The ports that the input names as the interface's ports are preferred. The ports that it names as
-        belonging to another interface are excluded.
+        belonging to another interface are excluded. Of the other ports, LAGs are preferred for a bond that
+        needs one, and plain ports for any other interface.
         """
         places, way = self._ports(name, vlan), network.uplinks.get(name)
         own = self._named_ports(network, name, places)
@@ -92,7 +93,11 @@ class PortAssigner:
         if way is not None:
             known = {*way.host.device.ports, *way.host.device.routed, *way.host.device.lags}
             foreign += [p for p in places if not known.isdisjoint(_INTERFACE.findall(p.said))]
-        return (*own, *(place for place in places if place not in own and place not in foreign))
+        rest = [place for place in places if place not in own and place not in foreign]
+        fitting = [
+            place for place in rest if way is not None and (place.lag is not None) == _needs_lag(way.bond)
+        ]
+        return (*own, *(fitting or rest))
 
     def place(self, nodes: Sequence[DraftNode], first_vlan: int | None) -> list[PlacedNetwork]:
         """Attach the interfaces of every network but the first, whose interfaces are given in ``nodes``."""
@@ -102,6 +107,13 @@ class PortAssigner:
         for network in self._networks[1:]:
             placed.append(self._place(network, placed))
         return placed[1:]
+
+    def without_ports_of(
+        self, others: Iterable[DraftNode], own: DraftNode, places: Iterable[AttachmentPoint]
+    ) -> tuple[AttachmentPoint, ...]:
+        """Return ``places`` without the ports that the interfaces in ``others`` use but ``own`` does not."""
+        foreign = self._groups(others) - self._groups((own,))
+        return tuple(place for place in places if self._group(place) not in foreign)
 
     def attach(
         self,
@@ -194,7 +206,8 @@ class PortAssigner:
             discovered=self._cables,
             vlan=vlan,
         )
-        return places, bool(named) or (is_vlan_known and is_access)
+        is_only_lag = _is_only_lag(network.uplinks.get(name), places)
+        return places, bool(named) or is_only_lag or (is_vlan_known and is_access)
 
     def _on_same_port(
         self, other: PlacedNetwork, name: str, way: Uplink, has_own_tag: bool
@@ -256,6 +269,19 @@ def most_used_switch(interfaces: Iterable[DraftNode]) -> str:
 
 def _text(place: AttachmentPoint) -> str:
     return " ".join((place.said, *(port.description for port in (place.port, place.lag) if port is not None)))
+
+
+def _needs_lag(bond: Port | None) -> bool:
+    """Return whether a host's bond needs a LAG on the switch."""
+    return bond is not None and _MODES.get(bond.bundling) in _HASHING_MODES
+
+
+def _is_only_lag(way: Uplink | None, places: Sequence[AttachmentPoint]) -> bool:
+    """Return whether the ports form one LAG, and the interface uses the host's only bond that needs a LAG."""
+    if way is None or not _needs_lag(way.bond) or sum(map(_needs_lag, way.host.device.lags.values())) > 1:
+        return False
+    lags = {place.lag and (place.lag.mlag or (place.switch, place.lag.name)) for place in places}
+    return len(lags) == 1 and None not in lags
 
 
 def _shares_port(way: Uplink | None, other: Uplink | None) -> bool:

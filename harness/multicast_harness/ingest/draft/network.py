@@ -191,12 +191,9 @@ class _Placement:
         self._nodes, self._node_remarks = self._attach(self._index)
         placed = self._assigner.place(self._nodes, self._vlan) if len(self._networks) > 1 else []
         self.others = OtherNetworks(placed=placed)
-        taken = {end for interface in self.others.interfaces for end in interface.ends}
-        for node in self._nodes:
-            foreign = taken.difference(node.ends)
-            self._spots[node.name] = tuple(
-                p for p in self._spots[node.name] if (p.switch, p.name) not in foreign
-            )
+        for node in self._nodes if placed else ():
+            interfaces = [network.interfaces[node.name] for network in placed]
+            self._spots[node.name] = self._assigner.without_ports_of(interfaces, node, self._spots[node.name])
         self._placed, self._is_whole = placed, only_link is None
         if only_link is not None:
             self.others = OtherNetworks(placed=placed[only_link - 1 : only_link] if only_link else ())
@@ -205,7 +202,7 @@ class _Placement:
                 network=self._networks[0], vlan=self._vlan, interfaces={n.name: n for n in self._nodes}
             )
             network = (first, *placed)[server.network]
-            interfaces = (*self._nodes, *self.others.interfaces)
+            interfaces = [*self._nodes, *self.others.interfaces]
             self.others = OtherNetworks(
                 placed=placed,
                 server=place_server(

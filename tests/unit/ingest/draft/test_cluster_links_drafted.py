@@ -1,5 +1,6 @@
 """An import keeps every corosync link and the quorum device, and never adds redundancy silently."""
 
+import re
 from pathlib import Path
 
 import pytest
@@ -33,6 +34,7 @@ HOSTS = {
     "vlans on a bridge": LACP + AWARE + iface("vmbr0.10", LINK0) + iface("vmbr0.20", LINK1),
     "backup bond": BACKUP + iface("bond0.10", LINK0) + iface("bond0.20", LINK1),
     "bond and card": LACP + AWARE + iface("vmbr0.10", LINK0) + iface("eno3", LINK1),
+    "card and bond": iface("eno3", LINK0) + LACP + iface("bond0.20", LINK1),
     "alias": iface("eno1", LINK0) + iface("eno1:1", LINK1),
     "two addresses": iface("vmbr0", LINK0, f"address {LINK1}", "bridge-ports eno1"),
     "none": "",
@@ -71,6 +73,7 @@ SWITCHES = {
     "labelled": {"alder": access(0, "ring1", 20), "birch": access(0, "ring0", 10)},
     "channels": {"alder": channels()},
     "channels and one": {"alder": channels(), "birch": access(0, "eno3", 1)},
+    "no card names": {"alder": re.sub(r" (eno.|bond0)", "", channels()), "birch": access(0, "a", 10)},
     "trunks": {
         "alder": trunks("eno1") + port("GigabitEthernet0/9", "birch", "switchport mode trunk"),
         "birch": trunks("eno2") + port("GigabitEthernet0/9", "alder", "switchport mode trunk"),
@@ -140,6 +143,7 @@ def switches_of(plan, host):
         ("cards", "unlabelled", [{"alder"}, {"birch"}], "first unused port is assumed"),
         ("cards", "none", [{"sw1"}, {"sw1"}], "placed on the same switch as link 0"),
         ("bridges", "two", [{"alder"}, {"birch"}], ""),
+        ("card and bond", "no card names", [{"birch"}, {"alder"}], "VLAN 10 is assumed"),
         ("alias", "two", [{"alder"}, {"alder"}], "shared cable is not simulated"),
         ("two addresses", "two", [{"alder"}, {"alder"}], ""),
         ("none", "labelled", [{"birch"}, {"alder"}], "assumed to have its own network card"),
