@@ -6,7 +6,6 @@ import re
 import signal
 from dataclasses import dataclass, field
 
-from multicast_harness._secrets import redact
 from multicast_harness.analysis.observations.model import (
     ProgramExited,
     ProgramOutput,
@@ -66,6 +65,8 @@ class ProgramLog:
 
 def printable(line: str) -> str:
     """Return a line of output for a report: shortened, and without control characters or secrets."""
+    from multicast_harness._secrets import redact  # noqa: PLC0415  slow to import
+
     text = "".join(
         character if character.isprintable() else " " for character in _ESCAPE.sub("", line[:_WIDTH])
     )

@@ -10,7 +10,6 @@ from dataclasses import fields
 from functools import cache
 from typing import Any
 
-from multicast_harness._secrets import HIDDEN, redact_command
 from multicast_harness.net.protocols.dialect import Dialect
 from multicast_harness.plan.types._optional import optional_defaults
 from multicast_harness.plan.types._programs import PlanProgram
@@ -42,6 +41,8 @@ def to_keys(part: Any) -> dict[str, Any]:
             judged = part.querier.each(lambda _: True)
             found |= _two_keys(judged, "querier_judged", "mld_querier_judged", missing=False)
         case PlanProgram():
+            from multicast_harness._secrets import HIDDEN, redact_command  # noqa: PLC0415  slow to import
+
             found["argv"] = tuple(redact_command(part.argv))
             found["environment"] = tuple((name, HIDDEN) for name, _ in part.environment)
         case Plan():

@@ -14,7 +14,6 @@ from ipaddress import IPv4Address, IPv6Address
 from pathlib import Path
 from typing import Any
 
-from multicast_harness._secrets import redact_command
 from multicast_harness.assumptions import Assumption
 from multicast_harness.net.protocols.dialect import Dialect
 from multicast_harness.net.protocols.host_config import HostConfig, IgnoredQuery
@@ -162,6 +161,8 @@ def _programs(plan: Plan) -> Iterator[str]:
     if plan.programs:
         yield "programs"
     for program in plan.programs:
+        from multicast_harness._secrets import redact_command  # noqa: PLC0415  slow to import
+
         yield f"  {program.name} on {program.host}: {' '.join(redact_command(program.argv))}"
 
 
