@@ -7,6 +7,7 @@ lab process imports this package.
 __version__ = "0.2.0"
 
 _EXPORTED_FROM = {
+    "_api.auditing": ("audit",),
     "_api.changes": ("check_change",),
     "_api.explaining": ("explain",),
     "_api.fixing": ("find_fix", "verify_fix"),
@@ -26,6 +27,7 @@ _EXPORTED_FROM = {
     "plan.build": ("build", "build_all"),
     "plan.types.model": ("Plan",),
     "scenario.loader": ("LoadedVariant", "load"),
+    "workflows._audit.model": ("AuditResult",),
     "workflows._testing": ("Lab", "LabFailure", "Node", "OutputLine", "Program", "open_lab"),
     "workflows.fix._result": ("FixResult",),
     "workflows.rollout._report": ("ChangeReport",),

@@ -1,5 +1,6 @@
 # The lazy exports of __init__.py, for type checkers and editors.
 
+from multicast_harness._api.auditing import audit
 from multicast_harness._api.changes import check_change
 from multicast_harness._api.explaining import explain
 from multicast_harness._api.fixing import find_fix, verify_fix
@@ -19,6 +20,7 @@ from multicast_harness.errors import ArgumentError, ExitCode, HarnessError, Host
 from multicast_harness.plan.build import build, build_all
 from multicast_harness.plan.types.model import Plan
 from multicast_harness.scenario.loader import LoadedVariant, load
+from multicast_harness.workflows._audit.model import AuditResult
 from multicast_harness.workflows._testing import Lab, LabFailure, Node, OutputLine, Program, open_lab
 from multicast_harness.workflows.fix._result import FixResult
 from multicast_harness.workflows.rollout._report import ChangeReport
@@ -27,6 +29,7 @@ __version__: str
 __all__ = [
     "ArgumentError",
     "Assumption",
+    "AuditResult",
     "Backend",
     "ChangeReport",
     "ExitCode",
@@ -48,6 +51,7 @@ __all__ = [
     "ProgramStartError",
     "ScenarioError",
     "Wiring",
+    "audit",
     "build",
     "build_all",
     "check_change",

@@ -97,6 +97,14 @@ def test_configurations_are_imported_with_their_assumptions(tmp_path):
         mcast.import_configurations([switch], path=switch)
 
 
+def test_an_audit_finds_the_only_switch():
+    cluster = {"ring": {"corosync": "all", "transport": "udpu"}}
+    scenario = mcast.scenario_from_data({"network": DATA["network"], "traffic": cluster, "duration": "10s"})
+    result = mcast.audit(scenario)
+    assert result.exit_code is mcast.ExitCode.FAILED
+    assert ("sw1",) in [trial.failure.devices for finding in result.findings for trial in finding.trials]
+
+
 def test_a_graph_becomes_a_network():
     graph = networkx.Graph([("sw1", "sw2", {"mtu": 1400}), ("n1", "sw1"), ("n2", "sw1"), ("n2", "sw2")])
     networkx.set_node_attributes(

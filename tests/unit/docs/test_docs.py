@@ -228,9 +228,11 @@ def test_the_example_of_the_python_api_runs(tmp_path, monkeypatch, capsys):
     page = (ROOT / "docs/reference/python-api.md").read_text(encoding="utf-8")
     (tmp_path / "mine.scenario.yaml").write_text(first_scenario(), encoding="utf-8")
     monkeypatch.chdir(tmp_path)
-    exec(re.search(r"```python\n(.*?)```", page, re.DOTALL)[1], {})
+    names = {}
+    for example in re.findall(r"```python\n(.*?)```", page, re.DOTALL):
+        exec(example, names)
     results = [line.split()[:2] for line in capsys.readouterr().out.splitlines()]
-    assert results == [["as-shipped", "FAILED"], ["querier-on", "PASSED"]]
+    assert results == [["as-shipped", "FAILED"], ["querier-on", "PASSED"], ["False", "sw1"], ["1"]]
 
 
 def test_number_of_scenarios():

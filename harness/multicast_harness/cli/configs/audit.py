@@ -12,6 +12,7 @@ from pathlib import Path
 
 import click
 
+from multicast_harness._api.auditing import audit
 from multicast_harness._output import Kind, write_output
 from multicast_harness.cli.configs._audit_report import Report, format_data, format_html, format_text
 from multicast_harness.cli.configs._fix_inputs import scenario_argument, without_temporary_path
@@ -27,7 +28,6 @@ from multicast_harness.scenario.loader import BASE, SUFFIX, LoadedVariant
 from multicast_harness.scenario.source import duration
 from multicast_harness.workflows._audit import reproduction
 from multicast_harness.workflows._audit.model import AuditResult
-from multicast_harness.workflows._audit.run import audit
 
 _SCENARIO = Kind(name="scenario written by mcast audit", mark=reproduction.MARK)
 _HELP = """Try every single failure, and list those that stall, split or fence a corosync cluster.
@@ -126,12 +126,13 @@ def command(  # noqa: PLR0913  one parameter per option
                 fencing=fencing,
                 max_pause_s=max_pause_s,
                 pairs=pairs,
-                batch=batch,
+                strict=strict,
+                executor=batch,
                 on_progress=lambda done, total, doing: line.set_progress(done, doing, total=total),
             )
         finally:
             line.clear()
-    result = _with_doubts(result, strict=strict)
+    result = _without_temporary_paths(result)
     commands = _write_scenarios(result, folder or _default_folder(variant), [*inputs, variant.file])
     report = Report(result=result, commands=commands)
     if form == "json":
@@ -153,11 +154,10 @@ def _only_variant(argument: str) -> LoadedVariant:
     return found[0]
 
 
-def _with_doubts(result: AuditResult, *, strict: bool) -> AuditResult:
-    """Remove temporary paths from the assumptions. If ``strict`` is true, every assumption is a doubt."""
+def _without_temporary_paths(result: AuditResult) -> AuditResult:
     doubts = tuple(dict.fromkeys(map(without_temporary_path, result.doubts)))
     others = tuple(dict.fromkeys(map(without_temporary_path, result.assumptions)))
-    return replace(result, doubts=doubts + others if strict else doubts, assumptions=() if strict else others)
+    return replace(result, doubts=doubts, assumptions=others)
 
 
 def _default_folder(variant: LoadedVariant) -> Path:
