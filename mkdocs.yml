@@ -16,6 +16,7 @@ nav:
       - docs/guides/faults.md
       - docs/guides/importing.md
       - docs/guides/check-change.md
+      - docs/guides/audit.md
       - docs/guides/reading.md
       - docs/guides/listening.md
       - docs/guides/probe-tools.md

@@ -6,9 +6,9 @@ source:
 symptom:
   - unicast is also lost between the same hosts
 about: >-
-  The only corosync link runs over an active-backup bond. The active member of n1 keeps its carrier but drops all frames.
-  The MII monitor sees no fault, so the bond never fails over and n1 is fenced. Kronosnet tests each of its links with
-  pings, so two corosync links survive the same failure. "mcast audit" finds this fault.
+  The only corosync link runs over an active-backup bond. The active member of n1 keeps its carrier but drops all
+  frames. The MII monitor sees no fault, so the bond never fails over and n1 is fenced. Kronosnet tests each of its
+  links with pings, so two corosync links survive the same failure. "mcast audit" finds this fault.
 speed: 12
 duration: 100s
 network:

@@ -6,9 +6,9 @@ source:
 symptom:
   - unicast is also lost between the same hosts
 about: >-
-  The only corosync link runs over an LACP bond. One member of n1's bond keeps its carrier but drops all frames, and the
-  hash places n1's traffic to both other nodes on that member. At the default slow rate, LACP removes the member after up
-  to 90 s, but the Proxmox watchdog expires after 60 s. "mcast audit" finds this fault.
+  The only corosync link runs over an LACP bond. One member of n1's bond keeps its carrier but drops all frames, and
+  the hash places n1's traffic to both other nodes on that member. At the default slow rate, LACP removes the member
+  after up to 90 s, but the Proxmox watchdog expires after 60 s. "mcast audit" finds this fault.
 speed: 15
 duration: 130s
 network:

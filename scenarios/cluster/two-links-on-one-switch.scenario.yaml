@@ -5,9 +5,9 @@ source:
 symptom:
   - unicast is also lost between the same hosts
 about: >-
-  Every node has two interfaces and two corosync links, but both cables lead to sw1. The cluster survives the loss of any
-  one cable, so the links appear to be redundant. When sw1 loses power, every node is alone and without quorum, and the
-  watchdogs reset all of them. "mcast audit" finds this fault.
+  Every node has two interfaces and two corosync links, but both cables lead to sw1. The cluster survives the loss of
+  any one cable, so the links appear to be redundant. When sw1 loses power, every node is alone and without quorum,
+  and the watchdogs reset all of them. "mcast audit" finds this fault.
 speed: 12
 duration: 100s
 network:

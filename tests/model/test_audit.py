@@ -9,6 +9,7 @@ from pathlib import Path
 import pytest
 from multicast_harness.cli import execute
 from multicast_harness.errors import ExitCode
+from multicast_harness.ingest.draft._fencing import GUESSED_POLICY
 from multicast_harness.scenario.loader import load
 from multicast_harness.workflows._audit import coverage
 from multicast_harness.workflows._audit.failures import Inventory, pairs_of
@@ -162,6 +163,11 @@ def test_a_lost_querier_is_observed_until_the_memberships_expire():
     assert found["switch-sw1"].severity is Severity.SPLIT_BRAIN
 
 
+def test_a_multicast_cluster_fails_just_after_a_periodic_query_was_answered():
+    network = "switches: {sw1: {profile: class-c, querier: on}}, nodes: {n: {count: 2, on: sw1}}"
+    assert 31.25 + 10 < read_site(site(network, "transport: udp")).fails_at_s < 45
+
+
 def test_an_unhealthy_cluster_is_not_audited(capsys):
     site(f"{SWITCHES}, nodes: {{n: {{count: 2, on: [sw1, sw2]}}}}")
     code, output = command(capsys)
@@ -197,6 +203,14 @@ def test_a_guess_of_the_importer_can_hide_a_failure():
         True,
         False,
     ]
+
+
+def test_a_chosen_fencing_policy_replaces_the_guess_of_the_importer():
+    variant = site(
+        REDUNDANT, TWO_LINKS, f'assumptions: [{{kind: guess, file: a, reason: "{GUESSED_POLICY}"}}]'
+    )
+    assert read_site(variant).plan.assumptions
+    assert not read_site(variant, fencing="proxmox").plan.assumptions
 
 
 def test_a_silent_standby_member_of_a_transmit_balancing_bond_is_unverified():

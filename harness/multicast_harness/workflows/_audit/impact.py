@@ -23,6 +23,8 @@ from multicast_harness.plan.types.model import ExpectCluster
 from multicast_harness.plan.workloads.corosync import PlanCorosync
 from multicast_harness.workflows._audit.model import Impact
 
+_LATE_S = 30.0
+"""The delay from which a description mentions when a pause starts."""
 _Rings = dict[str, list[tuple[Period, frozenset[str]]]]
 
 
@@ -66,7 +68,8 @@ def describe(impact: Impact) -> str:
             parts.append(f"{subject} {singular if len(others) == 1 else plural}")
             told.update(others)
     if impact.pause_s:
-        parts.append(f"delivery pauses for {format_length(impact.pause_s)}")
+        delay = f", starting after {format_length(impact.began_s)}" if impact.began_s >= _LATE_S else ""
+        parts.append(f"delivery pauses for {format_length(impact.pause_s)}{delay}")
     if parts:
         parts.append("the cluster recovers" if impact.recovers else "the cluster does not recover")
     return "; ".join(parts) or "no effect"

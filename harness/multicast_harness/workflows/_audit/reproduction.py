@@ -22,6 +22,8 @@ FAILURE, REMEDY = "failure", "remedy"
 
 _MARGIN_S = 15.0
 """The time by which the damage may appear later in a lab than in the model."""
+_MULTICAST_MARGIN_S = 30.0
+"""The same margin for a multicast cluster, whose memberships expire at random times."""
 _MIN_PAUSE_S = 3
 _LAB_SPEED = 10
 _PAUSE_SHARE = 0.8
@@ -58,7 +60,8 @@ def scenario_text(
     """
     impact = trial.impact
     assert impact is not None
-    end_s = site.fails_at_s + min(math.ceil(impact.settled_s + _MARGIN_S), site.observed_s)
+    margin_s = _MULTICAST_MARGIN_S if site.uses_multicast else _MARGIN_S
+    end_s = site.fails_at_s + min(math.ceil(impact.settled_s + margin_s), site.observed_s)
     name = site.cluster.name
     window: dict[str, Data] = {"cluster": name, "since": duration(site.fails_at_s), "at": duration(end_s)}
     base = _data(site)
@@ -66,7 +69,7 @@ def scenario_text(
         FAILURE: {
             "role": "fault",
             "about": f"{_sentence(describe(impact))}.",
-            "expect": _damage(site, impact, window, end_s),
+            "expect": _damage(site, impact, window, end_s, max_pause_s),
         }
     }
     if repaired is not None:
@@ -104,18 +107,23 @@ def _sentence(text: str) -> str:
     return text[0].upper() + text[1:] if is_word else text
 
 
-def _damage(site: Site, impact: Impact, window: dict[str, Data], end_s: float) -> list[Data]:
+def _damage(
+    site: Site, impact: Impact, window: dict[str, Data], end_s: float, max_pause_s: float
+) -> list[Data]:
     """Return expectations for the effects that do not depend on exact timing."""
     checks: dict[str, Data] = {}
     visible_s = min(impact.pause_s, end_s - site.fails_at_s - impact.began_s)
+    # The order in which memberships expire is random, and decides which nodes are harmed and for how long.
+    is_random = site.uses_multicast and impact.began_s > site.node_loss_s
+    visible_s = min(visible_s, max_pause_s / _PAUSE_SHARE) if is_random else visible_s
     if (pause_s := math.floor(visible_s * _PAUSE_SHARE)) >= _MIN_PAUSE_S:
         checks["longest_pause"] = {"at_least": duration(pause_s)}
     if impact.separated or impact.without_quorum:
         checks["new_rings"] = {"at_least": 1}
-    if impact.fenced and not impact.at_risk:
+    if impact.fenced and not impact.at_risk and not is_random:
         checks["fenced"] = list(impact.fenced)
     found: list[Data] = [window | checks] if checks else []
-    if impact.split_s is not None:
+    if impact.split_s is not None and not is_random:
         from_s, until_s = (site.fails_at_s + time_s for time_s in impact.split_s)
         if min(until_s, end_s) - from_s >= _MARGIN_S / 2:
             at_s = round((from_s + min(until_s, end_s)) / 2, 1)

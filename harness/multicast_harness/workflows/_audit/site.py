@@ -9,7 +9,10 @@ from dataclasses import dataclass, replace
 from pathlib import Path
 
 from multicast_harness.errors import ExitCode, HarnessError
+from multicast_harness.ingest.draft._fencing import GUESSED_POLICY
+from multicast_harness.net.protocols.dialect import Dialect
 from multicast_harness.net.protocols.link_aggregation import SLOW_TIMEOUT_S
+from multicast_harness.net.protocols.querier_config import QuerierConfig
 from multicast_harness.plan.build import build, build_network
 from multicast_harness.plan.topology.network import PlannedNetwork
 from multicast_harness.plan.types._fencing import FencingKind, FencingPolicy
@@ -67,9 +70,29 @@ class Site:
 
     @property
     def fails_at_s(self) -> float:
-        """The time of each failure, by which a healthy cluster has formed."""
+        """The time of each failure, by which a healthy cluster has formed.
+
+        In a multicast cluster, the failure follows a periodic query and its reports. Damage that only the
+        next query repairs then lasts for nearly the whole query interval.
+        """
         started_s = max(host.starts_s for host in self.plan.hosts)
-        return float(math.ceil(started_s + _FORMATION_S + self.node_loss_s))
+        formed_s = started_s + _FORMATION_S + self.node_loss_s
+        queriers = self._queriers() if self.uses_multicast else []
+        if not queriers:
+            return float(math.ceil(formed_s))
+        querier = min(queriers, key=lambda config: int(config.address) or math.inf)
+        answered_s = querier.start_delay_s + querier.max_response_s + 1
+        answered_s += (querier.startup_query_count - 1) * querier.startup_query_interval_s
+        rounds = max(0, math.ceil((formed_s - answered_s) / querier.query_interval_s))
+        return float(math.ceil(answered_s + rounds * querier.query_interval_s))
+
+    def _queriers(self) -> list[QuerierConfig]:
+        """Return the configuration of each querier that runs from the start for the cluster's IP version."""
+        dialect = Dialect.of(self.cluster.group)
+        switches = (switch.behaviour.get(dialect) for switch in self.plan.switches)
+        hosts = (host.querier.get(dialect) for host in self.plan.hosts)
+        found = [config.querier for config in switches if config is not None and config.querier is not None]
+        return found + [own.config for own in hosts if own is not None and own.on]
 
     @property
     def uses_multicast(self) -> bool:
@@ -138,7 +161,13 @@ def read_site(variant: LoadedVariant, cluster: str | None = None, fencing: str |
     edits: list[Edit] = [((key,), None) for key in ("timeline", "expect", "duration", "role", "quirk")]
     edits += [(("traffic", other), None) for other in traffic if other != name]
     edits += [(("traffic", name, key), None) for key in ("start", "stop", "starts")]
-    edits += [(("traffic", name, "fencing"), fencing)] if fencing else []
+    policy = getattr(traffic[name], "fencing", None)
+    if fencing and (policy is None or policy.policy != fencing):
+        edits.append((("traffic", name, "fencing"), fencing))
+    written = variant.scenario.assumptions or ()
+    kept = [entry for entry in written if not (fencing and entry.reason.startswith(GUESSED_POLICY))]
+    if len(kept) < len(written):
+        edits.append((("assumptions",), [dict[str, Data](entry.as_assumption().as_data()) for entry in kept]))
     return _site(edited(variant, edits), name)
 
 
