@@ -207,7 +207,7 @@ def test_a_guess_of_the_importer_can_hide_a_failure():
 
 def test_a_chosen_fencing_policy_replaces_the_guess_of_the_importer():
     variant = site(
-        REDUNDANT, TWO_LINKS, f'assumptions: [{{kind: guess, file: a, reason: "{GUESSED_POLICY}"}}]'
+        REDUNDANT, TWO_LINKS, f'assumptions: [{{kind: guess, file: a, reason: "{GUESSED_POLICY}sbd"}}]'
     )
     assert read_site(variant).plan.assumptions
     assert not read_site(variant, fencing="proxmox").plan.assumptions
