@@ -123,8 +123,25 @@ def test_healthy_and_dead_links_send_no_pings(tmp_path, monkeypatch):
             ),
             ["sw1:p3", "drops all frames"],
         ),
+        (
+            scenario(
+                CUT, "{at: 15s, silence: {between: [n3.eth1, sw2]}}", transport="udp", ring=", links: [eth1]"
+            ),
+            ["sw2:p3"],
+        ),
     ],
-    ids=["cut", "both-cut", "port", "cipher", "delay", "crash", "broadcast", "black-hole", "outage"],
+    ids=[
+        "cut",
+        "both-cut",
+        "port",
+        "cipher",
+        "delay",
+        "crash",
+        "broadcast",
+        "black-hole",
+        "outage",
+        "udp-on-eth1",
+    ],
 )
 def test_the_cause_names_the_fault(tmp_path, text, phrases):
     verdict = verdict_of(tmp_path, text)

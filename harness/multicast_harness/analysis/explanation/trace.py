@@ -56,7 +56,7 @@ def explain(history: History, stream: PlanStream, sender: str, receiver: str, at
         scene=scene, stream=stream, sender=sender, receiver=receiver, at_s=due_s, tracer=hops_between
     )
     delivered = _delivered(case, number)
-    if number >= 0 and (cluster := _knet_cluster(case)) is not None:
+    if number >= 0 and (cluster := _cluster_of(case)) and cluster.on(sender).transport is Transport.KNET:
         return _explain_knet(case, cluster, delivered)
     hops = _hops(case, number, delivered)
     member = stream.cast is Cast.UNICAST or not explain_not_wanted(case)
@@ -101,15 +101,15 @@ def explain_link_failure(history: History, cluster: PlanCorosync, from_s: float,
     return with_chassis_names(scene, with_port_names(scene, sentences(scene, cause, effect)))
 
 
-def _knet_cluster(case: TracedDatagram) -> PlanCorosync | None:
-    """Return the cluster whose message is traced, if the sender uses kronosnet."""
+def _cluster_of(case: TracedDatagram) -> PlanCorosync | None:
+    """Return the cluster whose message is traced, or None for other traffic."""
     for tool in case.scene.plan.tools:
         if isinstance(tool, PlanCorosync) and case.stream.number in (
             tool.number,
             unicast_stream_number(tool.number),
         ):
             is_pair = case.sender != case.receiver and {case.sender, case.receiver} <= set(tool.hosts)
-            return tool if is_pair and tool.on(case.sender).transport is Transport.KNET else None
+            return tool if is_pair else None
     return None
 
 
@@ -191,12 +191,24 @@ def _reaches(hops: tuple[Hop, ...], *, receiver_too: bool = False) -> bool:
 
 def _hops(case: TracedDatagram, number: int, delivered: bool | None) -> tuple[Hop, ...]:
     hops = [sender_hop(case, number)]
-    hops += hops_between(case)
+    between = _between_cluster_interfaces(case)
+    hops += hops_between(between)
     reached = _reaches(tuple(hops))
     unicast = case.stream.cast is Cast.UNICAST
     unwanted = "" if unicast else explain_not_wanted(case)
-    hops.append(receiver_hop(networks(case)[-1][0], unwanted=unwanted, reached=reached, delivered=delivered))
+    hops.append(
+        receiver_hop(networks(between)[-1][0], unwanted=unwanted, reached=reached, delivered=delivered)
+    )
     return tuple(hops)
+
+
+def _between_cluster_interfaces(case: TracedDatagram) -> TracedDatagram:
+    """Replace the nodes of a cluster by the interfaces that carry its only link."""
+    cluster = _cluster_of(case)
+    if cluster is None:
+        return case
+    interfaces = dict(zip(cluster.hosts, cluster.endpoints(cluster.knet.links[0]), strict=True))
+    return replace(case, sender=interfaces[case.sender], receiver=interfaces[case.receiver])
 
 
 def hops_between(case: TracedDatagram) -> Iterator[Hop]:

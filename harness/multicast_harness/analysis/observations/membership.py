@@ -50,6 +50,11 @@ class MembershipLog:
         initial = [(stream.number, host) for stream in plan.streams for host in stream.receivers]
         for key in dict.fromkeys((*initial, *changes)):
             self._follow(key, changes.get(key, ()))
+        for tool in plan.tools:  # a program may join on another interface than its node's default
+            for interface, _ in tool.ports:
+                if interface not in tool.parties:
+                    joined = self.intervals(tool.number, plan.host(interface).owner)
+                    self._intervals.setdefault((tool.number, interface), joined)
 
     def _follow(self, key: tuple[int, str], changes: Iterable[Membership]) -> None:
         stream = self._streams[key[0]]
