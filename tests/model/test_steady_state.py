@@ -54,6 +54,7 @@ FAULTS = {
     "flap": ("flap: {link: [n3, sw2], down: 2300ms, up: 1100ms, times: 3}", ""),
     "deaf": ("silence: {from: sw2, to: n3}", ""),
     "mute": ("silence: {from: n3, to: sw2, larger_than: 200}", ""),
+    "one way": ("silence: {from: sw2, to: n3, larger_than: 200}", ""),
     "bond member": ('silence: {between: ["n2:eno2", sw1]}', ""),
     "loss": ("impair: {between: [sw1, sw2], loss: 30%}", ""),
     "delay": ("impair: {between: [sw1, sw2], delay: 1500ms}", ""),

@@ -48,6 +48,7 @@ def _program(plan: Plan, tool: PlanCorosync, host: PlanHost, chance: random.Rand
             period_s=tool.message_s,
             size=tool.size,
             hop_s=REAL_HOP_S,
+            start_s=cluster.start_of(host.name),
             ring=replace(ring, node_ids=cluster.node_ids, every_rotation=needs_every_rotation(plan)),
         ),
         create_transport(plan, tool, host.name, ring.token_s, chance),

@@ -16,6 +16,8 @@ _DATAGRAMS_PER_SECOND = 20_000.0
 """The number of datagrams that the nodes of a lab, which share one process, can receive per real second."""
 _MIN_TOKEN_REAL_S = 0.025
 """The shortest token timeout, in real seconds, that ordinary scheduling delays do not trigger."""
+_MIN_PERIOD_REAL_S = 0.005
+"""The shortest real time in which a lab's token completes the rotations that follow a batch of messages."""
 _MIN_PING_REAL_S = 0.008
 """The shortest ping interval, in real seconds, at which a pong reliably arrives before the next ping."""
 _EVERY_ROTATION_SPEED = 10.0
@@ -56,9 +58,10 @@ def sustainable_speed(plan: Plan) -> float:
     limits += [
         interval_s / _MIN_PING_REAL_S for cluster in clusters for interval_s in _ping_intervals(cluster)
     ]
+    limits += [cluster.period_s / _MIN_PERIOD_REAL_S for cluster in clusters]
     if needs_every_rotation(plan):
         limits.append(_EVERY_ROTATION_SPEED)
-    limit = min(limits)
+    limit = round(min(limits), 6)
     if plan.speed <= max(limit, 1.0):
         return plan.speed
     return float(next((speed for speed in _SPEEDS if speed <= limit), 1))

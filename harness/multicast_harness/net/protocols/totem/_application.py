@@ -62,8 +62,12 @@ class Application:
         self._received = [0] * (len(nodes) + 1)
         """The number of messages received from each node, indexed by node ID."""
 
-    def start(self, now: float) -> None:
-        """Schedule the first message."""
+    def start(self, now: float, origin_s: float) -> None:
+        """Schedule the first message, a whole number of periods after ``origin_s``.
+
+        The nodes of a lab start one after another, which must not affect the times of their messages.
+        """
+        now = origin_s + round((now - origin_s) / self.period_s) * self.period_s
         offset_s = min(_SPREAD * self.period_s, _MAX_SPREAD_S) * (self._own - 1) / len(self._nodes)
         self.due_s = now + self.period_s + offset_s // _STEP_S * _STEP_S + (self._own - 1) * _ORDER_S
 

@@ -38,7 +38,6 @@ class Pace:
         self._sequence = self._idle = self._new_messages = 0
         self._planned = 1
         self._busy_visits = 0
-        self._paused_s = 0.0
 
     def is_new(self, token: Token) -> bool:
         """Return whether the token has moved on since its last visit, and so is not a duplicate."""
@@ -77,7 +76,7 @@ class Pace:
         self.is_held = False
         self._idle = 0
 
-    def begin_pause(self, token: Token, now: float, *, is_stalled: bool) -> float:
+    def begin_pause(self, token: Token, *, is_stalled: bool) -> float:
         """Return how long the representative keeps the token to account for the following rotations.
 
         A rotation cannot stand for several rotations if it has work to do. That is the case while the ring is
@@ -96,21 +95,12 @@ class Pace:
             fitting = int(config.hold_s / self._rotation_s)
             self._planned = max(1, min(self._patience - self._idle, fitting))
         self._busy_visits = max(0, self._busy_visits - 1)
-        self._paused_s = now
         return self._planned * self._rotation_s
 
-    def end_pause(self, token: Token, now: float) -> None:
-        """Add the rotations that the pause stands for to the token.
-
-        A lab's timer may fire late. A real token would have kept rotating in that time if there were further
-        messages, so the extra time counts as well.
-        """
-        elapsed = round((now - self._paused_s) / self._rotation_s)
-        most = self._planned * max(1, self._new_messages) if self._planned > 1 else 1
-        rotations = max(self._planned, min(elapsed, most))
-        token.rotation = (token.rotation + (rotations - 1) * self._size) % _MODULUS
+    def end_pause(self, token: Token) -> None:
+        """Add the rotations that the pause stands for to the token."""
+        token.rotation = (token.rotation + (self._planned - 1) * self._size) % _MODULUS
 
     def shift(self, by_s: float) -> None:
         """Move all remembered times into the future."""
         self.message_s += by_s
-        self._paused_s += by_s

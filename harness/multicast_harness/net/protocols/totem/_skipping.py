@@ -70,14 +70,20 @@ class SteadyCluster:
             return due_s
         if len(members) != len(first.totem.members) or not first.totem.keeps_token:
             return now + config.period_s
-        if not all(
-            node.totem.is_up_to_date and node.application.sent_s > self.quiet_since_s for node in members
-        ):
+        if not all(self._has_repeated(node, first) for node in members):
             return (first.totem.next_deadline() or now) + _ROUNDING_S  # just after the next rotation
         for node in members:
             node.is_suspended = True
         self._rings.append((now, members))
         return math.inf
+
+    def _has_repeated(self, node: ClusterNode, representative: ClusterNode) -> bool:
+        """Return whether a node has sent a message since the last change and has all others' messages."""
+        return (
+            node.application.sent_s > self.quiet_since_s
+            and node.totem.is_up_to_date
+            and node.totem.delivered_up_to == representative.totem.delivered_up_to
+        )
 
     def resume(self, now: float) -> Iterator[Happening]:
         """Bring all suspended nodes to their state just before ``now``, and yield the events on the way."""

@@ -179,6 +179,11 @@ class TotemNode:
         return self._token.sequence <= self._delivered_up_to == self._log.highest
 
     @property
+    def delivered_up_to(self) -> int:
+        """The sequence number of the last message of the current ring that the node has delivered."""
+        return self._delivered_up_to
+
+    @property
     def keeps_token(self) -> bool:
         """Whether the node is the representative of its ring and will forward the token later."""
         return _Timer.HOLD in self._timers or _Timer.PAUSE in self._timers
@@ -248,7 +253,7 @@ class TotemNode:
                 self._forward_token(self._token)
             case _Timer.PAUSE:
                 assert isinstance(self._token, Token)
-                self._pace.end_pause(self._token, now)
+                self._pace.end_pause(self._token)
                 self._forward_token(self._token)
             case _Timer.MERGE:
                 if self.state is State.OPERATIONAL and self.ring.representative == self.node:
@@ -499,7 +504,7 @@ class TotemNode:
             self._forward_token(token)
         elif self._pace.is_held:
             self._timers[_Timer.HOLD] = now + self._config.hold_s
-        elif pause_s := self._pace.begin_pause(token, now, is_stalled=self._repair.is_stalled):
+        elif pause_s := self._pace.begin_pause(token, is_stalled=self._repair.is_stalled):
             self._timers[_Timer.PAUSE] = now + pause_s
         else:
             self._forward_token(token)

@@ -61,6 +61,8 @@ class ClusterNodeConfig:
     size: int
     hop_s: float
     ring: TotemConfig
+    start_s: float | None = None
+    """The scheduled time of the node's first start, from which the periods of its messages are counted."""
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -165,7 +167,7 @@ class ClusterNode:
     def start(self, now: float, port: int) -> Iterable[Effect]:
         """Start the transport and start looking for the other nodes."""
         del port
-        self.application.start(now)
+        self.application.start(now, now if self.config.start_s is None else self.config.start_s)
         effects: list[Effect] = []
         self.transport.start(now, effects)
         self._serve_quorum(now, effects)
