@@ -60,9 +60,9 @@ expect:
 variants:
   as-found:
     role: fault
-    about: With the customer's configuration, the memberships expire and all nodes lose quorum.
+    about: With the customer's configuration, the memberships expire and the ring splits.
     expect:
-      - {cluster: ring, at: 380s, quorate: none}
+      - {cluster: ring, at: 380s, ring: split}
   healed:
     role: fix
     about: The switch acts as the querier in VLAN 44, and the ring stays intact.

@@ -7,6 +7,7 @@ docs/internals/decisions/0010-comparison.md.
 
 from __future__ import annotations
 
+import math
 from collections.abc import Iterable, Iterator
 
 from multicast_harness.analysis.comparison.datagrams import sent_by_one
@@ -20,11 +21,12 @@ from multicast_harness.analysis.comparison.series import read
 from multicast_harness.analysis.comparison.tables import TableDifference, table_differences
 from multicast_harness.analysis.comparison.tolerance import tolerance_of
 from multicast_harness.analysis.observations.history import History
-from multicast_harness.analysis.observations.model import Membership, Record
+from multicast_harness.analysis.observations.model import ClusterLost, Membership, Record
 from multicast_harness.analysis.verdicts import phrases
 from multicast_harness.analysis.verdicts.host_load import end_time_s, losses
 from multicast_harness.analysis.verdicts.judge import judge_history
 from multicast_harness.analysis.verdicts.model import Status, Verdict
+from multicast_harness.net.protocols.totem.effects import GatherReason
 from multicast_harness.plan.types.model import ExpectTables, Plan
 from multicast_harness.scenario.profiles import DataPlane
 
@@ -44,10 +46,8 @@ class _Pair:
         self._tolerance = tolerance_of(plan, self._left, self._right)
         self._ways = PathsOfRuns(self._left, self._right)
         self._tables = read(left), read(right)
-        changes = (
-            *self._changes(),
-            *(record.at_s for record in (*left, *right) if isinstance(record, Membership)),
-        )
+        self._memberships = [record for record in (*left, *right) if isinstance(record, Membership)]
+        changes = (*self._changes(), *(record.at_s for record in self._memberships))
         moments = (*(at_s for at_s in changes if at_s > 0), *self._initial_flood_times())
         self._limits = Limits(self._tolerance.seconds, moments)
 
@@ -57,7 +57,12 @@ class _Pair:
         sides = LossyLinkSides(self._plan, chances)
         found = table_differences(self._plan, *self._tables, self._limits, self._until_s)
         by_chance = [table for table in found if sides.is_random(table.line.device, table.line.port)]
-        chosen = [table for table in found if table not in by_chance]
+        rejoined = self._rejoined_groups()
+        chosen = [
+            table
+            for table in found
+            if table not in by_chance and table.span.from_s < rejoined.get(table.line.group, math.inf)
+        ]
         loose = frozenset(table.line.device for table in by_chance)
         deliveries = Deliveries(
             self._plan,
@@ -82,6 +87,10 @@ class _Pair:
         chance = tuple(
             f"the tables of {name} were not compared because they depend on random packet loss"
             for name in sorted(loose)
+        ) + tuple(
+            f"the members of {group} were not compared after {phrases.format_time(at_s)}, because a race "
+            "decides which cluster nodes lose the token and join the group again"
+            for group, at_s in rejoined.items()
         )
         left, right = self._names()
         return Comparison(
@@ -93,6 +102,20 @@ class _Pair:
             chance=(*chance, *deliveries.notes()),
             quirk=self._plan.quirk,
         )
+
+    def _rejoined_groups(self) -> dict[str, float]:
+        """Return the earliest time in either run at which a cluster node may have joined its group again."""
+        groups = {
+            tool.number: str(tool.heard_group) for tool in self._plan.tools if tool.program == "corosync"
+        }
+        joined = {record.stream for record in self._memberships}
+        found: dict[str, float] = {}
+        for record in (*self._left.clusters.records, *self._right.clusters.records):
+            is_token_lost = isinstance(record, ClusterLost) and record.why == GatherReason.TOKEN_LOST.value
+            if is_token_lost and record.tool in joined:
+                group, at_s = groups[record.tool], max(0.0, record.at_s - self._tolerance.seconds)
+                found[group] = min(at_s, found.get(group, at_s))
+        return found
 
     def _names(self) -> tuple[str, str]:
         left, right = (
