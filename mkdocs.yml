@@ -35,6 +35,7 @@ nav:
       - docs/reference/installed-corosync.md
       - docs/reference/kronosnet.md
       - docs/reference/quorum.md
+      - docs/reference/fencing.md
       - docs/reference/assumptions.md
       - docs/reference/platforms.md
       - docs/reference/switch-configurations.md

@@ -40,6 +40,7 @@ CAUSES = {
     "customers": "Example customer cases",
     "cluster": "Corosync and Hazelcast clusters",
     "quorum": "Quorum rules and quorum devices",
+    "fencing": "Stalled rings and fencing",
 }
 """The headings for the folders of ``scenarios/``, in page order. Other folders follow alphabetically."""
 
