@@ -260,9 +260,7 @@ def _is_ring_stable(application: Application, monitor: _QuorumMonitor) -> bool:
     Corosync fails an assertion if a device registers while the node is forming a ring with unknown nodes.
     Corosync does not announce that state, but it delivers no messages during it.
     """
-    if monitor.is_complete:
-        return monitor.stable_s >= 0
-    return monitor.stable_s >= _SETTLED_S and application.is_delivering()
+    return monitor.stable_s >= (0 if monitor.is_complete else _SETTLED_S) and application.is_delivering()
 
 
 class _Node:
