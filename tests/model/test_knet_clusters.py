@@ -178,7 +178,7 @@ def test_a_narrow_path_gives_a_warning(tmp_path):
             "on: sw1, address: 10.77.0.3/24", "on: sw1, port_mtu: 1400, address: 10.77.0.3/24"
         ),
     )
-    ((_, message),) = find_narrow_paths(plan, plan.tools[0])
+    ((_, message),) = find_narrow_paths(plan)
     assert "link 0" in message
     assert "to n3" in message
 

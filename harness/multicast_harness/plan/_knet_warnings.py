@@ -14,10 +14,14 @@ _VLAN_TAG = 4
 """The number of bytes by which a frame may exceed the MTU of a port."""
 
 
-def find_narrow_paths(plan: Plan, cluster: PlanCorosync) -> Iterator[PlanWarning]:
+def find_narrow_paths(plan: Plan) -> Iterator[PlanWarning]:
     """Yield a warning for each link on which a node's largest packets cannot reach another node."""
-    if cluster.transport is not Transport.KNET or cluster.knet.mtu:
-        return
+    for tool in plan.tools:
+        if isinstance(tool, PlanCorosync) and tool.transport is Transport.KNET and not tool.knet.mtu:
+            yield from _narrow_links(plan, tool)
+
+
+def _narrow_links(plan: Plan, cluster: PlanCorosync) -> Iterator[PlanWarning]:
     for link in cluster.knet.links:
         hosts = [plan.host(name) for name in cluster.endpoints(link)]
         sender = max(hosts, key=lambda host: host.mtu)

@@ -12,7 +12,6 @@ from pathlib import Path
 from typing import Any
 
 from multicast_harness.net.protocols.dialect import Dialect
-from multicast_harness.plan._knet_warnings import find_narrow_paths
 from multicast_harness.plan.resolve.device_names import chassis_of, domain_name
 from multicast_harness.plan.resolve.names import Loc, Names
 from multicast_harness.plan.settings.firewall import PlanWarning
@@ -20,7 +19,6 @@ from multicast_harness.plan.settings.mld import SHARED_SETTINGS_PLATFORMS
 from multicast_harness.plan.topology.vlans import settings_of
 from multicast_harness.plan.types.model import ActionKind, Plan, PlanSwitch
 from multicast_harness.plan.types.tools import Made
-from multicast_harness.plan.workloads.corosync import PlanCorosync
 from multicast_harness.plan.workloads.shared_sockets import find_socket_sharing_streams
 from multicast_harness.scenario.expectations import Deliver, Load, Loss, LossResult, Reports, Window
 from multicast_harness.scenario.loader import LoadedVariant
@@ -64,12 +62,10 @@ def warnings_of(variant: LoadedVariant, names: Names, plan: Plan) -> Iterator[Pl
     )
     yield from _expectations(variant)
     yield from _clusters(scenario)
-    yield from (
-        warning
-        for tool in plan.tools
-        if isinstance(tool, PlanCorosync)
-        for warning in find_narrow_paths(plan, tool)
-    )
+    if any(tool.program == "corosync" for tool in plan.tools):
+        from multicast_harness.plan._knet_warnings import find_narrow_paths  # noqa: PLC0415  most scenarios have no cluster
+
+        yield from find_narrow_paths(plan)
     yield from _real_time(variant, plan)
 
 

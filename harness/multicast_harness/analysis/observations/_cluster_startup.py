@@ -3,8 +3,6 @@
 from __future__ import annotations
 
 from multicast_harness.analysis.observations.history import History
-from multicast_harness.plan.workloads._knet import startup_s
-from multicast_harness.plan.workloads.corosync import PlanCorosync
 
 
 def count_startup_messages(history: History, tool: int, sender: str, receiver: str) -> int:
@@ -14,6 +12,11 @@ def count_startup_messages(history: History, tool: int, sender: str, receiver: s
     are not counted, even if the two nodes still have no common ring. The result is 0 for other tools.
     """
     cluster = next((found for found in history.plan.tools if found.number == tool), None)
+    if cluster is None or cluster.program != "corosync":
+        return 0
+    from multicast_harness.plan.workloads._knet import startup_s  # noqa: PLC0415  most plans have no cluster
+    from multicast_harness.plan.workloads.corosync import PlanCorosync  # noqa: PLC0415
+
     if not isinstance(cluster, PlanCorosync) or sender not in cluster.hosts:
         return 0
     together_s = min(

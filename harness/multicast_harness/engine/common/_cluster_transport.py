@@ -8,6 +8,7 @@ from collections.abc import Mapping
 from multicast_harness.analysis.observations.model import ClusterLink, ClusterMtu
 from multicast_harness.engine.common.event_records import EventContext, RecordConverter
 from multicast_harness.net.protocols.knet.config import (
+    START_S,
     TICK_S,
     KnetConfig,
     LinkConfig,
@@ -45,7 +46,7 @@ def create_transport(
             crypto=Crypto.named(settings.cipher, settings.hash, settings.key_number),
             fixed_mtu=settings.mtu or 0,
             pmtud_interval_s=settings.pmtud_interval_s,
-            phase_s=rng.uniform(0, TICK_S),
+            phase_s=START_S + rng.uniform(0, TICK_S),
         )
     )
 

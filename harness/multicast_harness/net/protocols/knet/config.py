@@ -11,6 +11,8 @@ from multicast_harness.net.wire.membership import Address
 
 TICK_S = 0.2
 """The period at which kronosnet examines its timers."""
+START_S = 0.5
+"""The time from the start of corosync 3.1.7 until its kronosnet links are configured, as measured."""
 ROUNDING_S = 1e-6
 PONG_COUNT = 2
 PING_PRECISION = 2048
@@ -65,7 +67,7 @@ class KnetConfig:
 
     ``nodes`` holds the addresses that identify the nodes in events. A ``fixed_mtu`` other than 0 is the size
     of the largest IP packet, and replaces path MTU discovery. ``phase_s`` delays the node's timers, because
-    the timers of real nodes are not synchronised.
+    real nodes take time to start and are not synchronised.
     """
 
     own: int
