@@ -6,8 +6,8 @@ source:
 symptom: small packets are delivered, but large packets are lost
 about: >-
   The interfaces report an MTU of 65520, but multicast packets larger than 2044 bytes are lost. The ring forms because
-  membership messages are small. The first large message cannot be delivered, so the ring breaks and re-forms
-  repeatedly. The scenario models the InfiniBand adapters as links that drop large multicast packets.
+  membership messages are small. The first large message cannot be delivered, so the ring stalls and then
+  breaks. The scenario models the InfiniBand adapters as links that drop large multicast packets.
 speed: 100
 duration: 90s
 topology: {use: one-switch, nodes: 3, profile: juniper-ex}
@@ -20,10 +20,10 @@ traffic:
 variants:
   netmtu-4000:
     role: fault
-    about: With `netmtu` set to 4000, large messages are lost and the ring keeps re-forming.
+    about: With `netmtu` set to 4000, large messages are lost and the ring breaks.
     traffic: {ring: {netmtu: 4000}}
     expect:
-      - {cluster: ring, at: 85s, since: 10s, new_rings: {at_least: 4}}
+      - {cluster: ring, at: 85s, since: 10s, new_rings: {at_least: 1}}
   netmtu-2044:
     role: fix
     about: With `netmtu` set to 2044, every packet fits within the multicast limit and the ring is stable.

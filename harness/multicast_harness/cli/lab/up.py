@@ -62,6 +62,13 @@ def command(
     plan = _with_delay_relays(scenario.plan(), variant, delays=delays)
     if speed is not None:
         plan = replace(plan, speed=speed)
+    from multicast_harness.plan.workloads._cluster_pace import sustainable_speed  # noqa: PLC0415  slow to import
+
+    if (slower := sustainable_speed(plan)) < plan.speed:
+        click.echo(
+            f"the cluster's nodes cannot keep up with speed {plan.speed:g}; using {slower:g}", err=True
+        )
+        plan = replace(plan, speed=slower)
     request = LabRequest(
         scenario=scenario,
         plan=plan,
