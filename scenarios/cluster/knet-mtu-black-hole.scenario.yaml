@@ -1,7 +1,7 @@
 # yaml-language-server: $schema=../../schema/scenario.schema.json
 scenario: A new MTU black hole stops the cluster's messages while all kronosnet links stay up
 source:
-  - "kronosnet 1.25, libknet/threads_pmtud.c: the timeout of an encrypted probe is doubled up to 128 times the ping timeout"
+  - "kronosnet 1.25, libknet/threads_pmtud.c: an encrypted probe waits for up to 128 ping timeouts"
   - "corosync.conf(5), knet_mtu"
 symptom: small packets are delivered, but large packets are lost
 about: >-

@@ -4,8 +4,8 @@ source:
   - "corosync.conf(5), crypto_cipher and crypto_hash"
 symptom: a node stays alone although the network delivers its packets
 about: >-
-  Node n3 has an outdated corosync.conf without encryption. Each side discards the other's pings, so the links to n3 never
-  come up.
+  Node n3 has an outdated corosync.conf without encryption. Each side discards the other's pings, so the links to n3
+  never come up.
 speed: 10
 duration: 12s
 topology: {use: one-switch, nodes: 3, profile: class-d}
