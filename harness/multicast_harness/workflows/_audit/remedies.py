@@ -207,15 +207,18 @@ class Adviser:
         dead = trial.impact.dead_links
         if len(numbers) > 1 and dead:
             return Candidate(text=f"Repair corosync link {dead[0]}, which is down before the failure.")
-        number = numbers[-1] if len(numbers) > 1 else next(free for free in count() if free not in numbers)
-        if len(numbers) > 1 and len(trial.impact.failed_links) == len(numbers):
+        is_moved = len(numbers) > 1 and len(trial.failure.kinds) == 1
+        number = numbers[-1] if is_moved else next(free for free in count() if free not in numbers)
+        if is_moved and len(trial.impact.failed_links) == len(numbers):
             links = phrases.listed([str(each) for each in numbers])
             text = (
                 f"Corosync links {links} fail together. Move link {number} to a separate interface and a "
                 "separate switch."
             )
-        elif len(numbers) > 1:
+        elif is_moved:
             text = f"Move corosync link {number} to a separate interface and a separate switch."
+        elif len(numbers) > 1:
+            text = "Add another corosync link on a separate interface and a separate switch."
         elif self._site.cluster.transport is Transport.KNET:
             text = "Add a second corosync link on a separate interface and a separate switch."
         else:

@@ -105,15 +105,17 @@ class Site:
         """The time for which each failure is observed.
 
         The network needs time to react, the ring then needs time to change, and a watchdog needs time to
-        expire. Each of these can start only when the previous one has finished.
+        expire. Each of these can start only when the previous one has finished. A short watchdog does
+        not shorten the period, because a stall must still have time to exceed its limit.
         """
         tree, device = self.network.tree, self.cluster.quorum.device
         network_s = SLOW_TIMEOUT_S if self.network.aggregates else 0.0
         network_s += 0.0 if tree is None else tree.change_over_s
         network_s += self._snooping_s() if self.uses_multicast else 0.0
         cluster_s = _ROUNDS * self.node_loss_s + (0.0 if device is None else device.sync_timeout_s)
-        policy = self.cluster.fencing or FencingPolicy(kind=FencingKind.PROXMOX)
-        return float(math.ceil(network_s + cluster_s + policy.expiry_s[1]))
+        policies = (self.cluster.fencing, FencingPolicy(kind=FencingKind.PROXMOX))
+        watchdog_s = max(policy.expiry_s[1] for policy in policies if policy is not None)
+        return float(math.ceil(network_s + cluster_s + watchdog_s))
 
     def _snooping_s(self) -> float:
         """Return the time by which the switches have forgotten a querier and every membership."""
