@@ -10,6 +10,7 @@ five minutes. The exit code is 1 if the runs in virtual time do not all have ide
 from __future__ import annotations
 
 import argparse
+import os
 import statistics
 import sys
 import tempfile
@@ -45,6 +46,8 @@ def main() -> int:
     parser.add_argument("--runs", type=int, default=5, help="the number of runs in virtual time")
     parser.add_argument("--mininet", action="store_true", help="also run the test on Mininet")
     arguments = parser.parse_args()
+    # A version manager's wrapper script for python3 would take longer than the test itself.
+    os.environ["PATH"] = f"{Path(sys.executable).parent}{os.pathsep}{os.environ['PATH']}"
     with tempfile.TemporaryDirectory() as folder:
         try:
             boot_s, _ = measure("virtual", lambda _: None, folder)

@@ -2,6 +2,7 @@
 
 import os
 import signal
+import sys
 import time
 from contextlib import contextmanager
 from pathlib import Path
@@ -125,7 +126,8 @@ def test_virtual_time_stands_still_while_the_test_runs(opened):
 
 
 @pytest.mark.usefixtures("kernel")
-def test_a_failure_shows_the_output_the_tables_and_the_cause(tmp_path):
+def test_a_failure_shows_the_output_the_tables_and_the_cause(tmp_path, monkeypatch):
+    monkeypatch.setenv("PATH", str(Path(sys.executable).parent), prepend=os.pathsep)
     with (
         pytest.raises(LabFailure, match="cluster on n1 did not print 'never'") as caught,
         open_lab("three.scenario.yaml::querier-on", directory=EXAMPLE, folder=tmp_path) as lab,
@@ -143,11 +145,12 @@ def test_a_failure_shows_the_output_the_tables_and_the_cause(tmp_path):
     assert "stop" in note.partition("would not reach n1")[2]
 
 
-def test_the_watchdog_names_a_program_that_stalls_virtual_time(opened, monkeypatch):
-    monkeypatch.setenv("MCAST_STALL_LIMIT", "3")
+def test_the_watchdog_names_a_program_that_stalls_virtual_time(opened):
     with opened("virtual") as lab:
         lab.nodes["n1"].start("sleep", "100")
         lab.nodes["n2"].start("sh", "-c", "sleep 1; while :; do :; done")
+        lab.sleep(0.5)
+        lab._session._connection._job._watchdog._limit_s = 2  # only now, because a busy host starts slowly
         name = "sh on n2" if os.geteuid() == 0 else ""
         with pytest.raises(LabFailure, match=f"{name} stalled virtual time"):
             lab.sleep(5)

@@ -16,8 +16,10 @@ from pathlib import Path
 from multicast_harness.engine.common._programs import PROGRAM_VARIABLE, STALL_VARIABLE, TimeStalledError
 
 _SAMPLE_S = 0.5
-_STACK_BYTES = 1 << 21
-"""The size of the region at the top of a guest process's address space that contains its environment."""
+_GUEST_MAPPING = re.compile(rb"^(\w+)-(\w+) r..s ", re.MULTILINE)
+"""Matches the guest's memory in a host process, which is shared with the guest kernel."""
+_STACK_MAPPINGS = 64
+"""The number of mappings at the top of a guest process's memory that are searched for its environment."""
 _IDENTITY = re.compile(rb"%b=([^\0]{1,200})\0" % PROGRAM_VARIABLE.encode())
 
 
@@ -81,15 +83,11 @@ def _cpu_ticks(group: int) -> dict[int, int]:
 
 def _identity(process: int) -> str:
     with suppress(OSError), Path(f"/proc/{process}/mem").open("rb", buffering=0) as memory:
-        lines = Path(f"/proc/{process}/maps").read_text(encoding="utf-8", errors="replace").splitlines()
-        ranges = [
-            [int(address, 16) for address in line.split()[0].split("-")] for line in lines if " rw" in line
-        ]
+        mappings = _GUEST_MAPPING.findall(Path(f"/proc/{process}/maps").read_bytes())
         stack = b""
-        for start, end in ranges:
-            if start >= ranges[-1][1] - _STACK_BYTES:
-                with suppress(OSError):
-                    stack += os.pread(memory.fileno(), end - start, start)
+        for start, end in ((int(start, 16), int(end, 16)) for start, end in mappings[-_STACK_MAPPINGS:]):
+            with suppress(OSError):
+                stack += os.pread(memory.fileno(), end - start, start)
         if found := _IDENTITY.findall(stack):
             return str(found[-1].decode(errors="replace"))
     return ""

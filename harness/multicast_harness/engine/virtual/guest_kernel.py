@@ -99,7 +99,7 @@ class GuestKernel:
         """Kill the kernel and remove its files."""
         atexit.unregister(self.close)
         self._guard.communicate(b"\n")
-        self._process.wait()
+        self._process.communicate()  # waits, and closes the pipe
 
     @contextmanager
     def taken(self) -> Iterator[bool]:
