@@ -32,7 +32,7 @@ from multicast_harness.plan.types.model import UNBOUNDED, ExpectCluster
 from multicast_harness.plan.workloads.corosync import PlanCorosync
 
 STALL_S = 30.0
-"""The delivery pause from which a ring no longer counts as whole, although its membership is unchanged."""
+"""The delivery pause from which a ring counts as stalled, although its membership is unchanged."""
 _MAX_PAIRS = 48
 DERIVED = "derived from documented timers"
 
@@ -147,7 +147,7 @@ def _checks(
 def _stall(
     history: History, expectation: ExpectCluster, cluster: PlanCorosync, slack_s: float
 ) -> Iterator[Check]:
-    """Fail a whole ring that has stalled, and note a pause that is too short or too early to fail it."""
+    """Note a pause of a whole ring. A long stall fails the ring if the cluster has a fencing policy."""
     at_s = expectation.at_s
     observed = Availability(history, cluster)
     pauses = [
@@ -158,7 +158,7 @@ def _stall(
     since_s = expectation.since_s + observed.regular_s if is_window else at_s
     current = [pause for pause in pauses if pause.until_s >= min(since_s, observed.end_s)]
     worst = max(current, key=lambda pause: pause.length_s, default=None)
-    if worst is not None and worst.length_s >= STALL_S + slack_s:
+    if cluster.fencing is not None and worst is not None and worst.length_s >= STALL_S + slack_s:
         yield Check(
             status=Status.FAILED,
             got=describe_pause(worst),

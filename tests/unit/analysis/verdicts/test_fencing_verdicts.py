@@ -159,7 +159,8 @@ def test_a_passing_run_reports_its_margin(planned):
     assert "documented timers" in data["assumptions"][-1]["reason"]
 
 
-def test_a_whole_ring_reports_an_earlier_stall(planned):
+def test_a_whole_ring_reports_a_stall_that_does_not_fail_it(planned):
+    assert "180 s" in verdict_of(planned("ring: whole", keys=""), stall(500)).notes[0]
     assert "40 s" in verdict_of(planned("ring: whole"), stall(40)).notes[0]
 
 

@@ -52,3 +52,15 @@ def test_what_harms_nobody_needs_no_precaution(variant):
 
 def test_without_new_settings_there_is_nothing_to_tell(variant):
     assert list(format_transition(predict_transitions(variant(""), build(variant(""))))) == []
+
+
+def test_a_cluster_with_a_fencing_policy_gets_its_margin(tmp_path):
+    def cluster(settings):
+        text = NODES.format(settings=settings).partition("traffic:")[0]
+        path = tmp_path / f"{len(settings)}.scenario.yaml"
+        path.write_text(f"{text}traffic: {{ring: {{corosync: all, fencing: proxmox}}}}\n", encoding="utf-8")
+        return load(path).variants[0]
+
+    (plain,) = predict_transitions(cluster(""), build(cluster("querier: on")), ())
+    assert plain.fencing.outage_s > 5
+    assert "its watchdog expires after 50 to 60 s" in next(format_transition((plain,)))
