@@ -25,11 +25,12 @@ from itertools import zip_longest
 from pathlib import Path
 
 from multicast_harness.net.protocols._quorum.config import QuorumConfig
-from multicast_harness.net.protocols._quorum.service import QuorumService
+from multicast_harness.net.protocols._quorum.votequorum import VoteQuorum
+from multicast_harness.net.wire._quorum import NodeInfo
 
 STEPS = 8
 PARTITIONS = 3
-ORDERS = 100
+ORDERS = 300
 WINDOW_S = 0.3
 SETTLE_S = 0.9
 """The time for which each step is left to settle, which includes the last_man_standing window."""
@@ -77,18 +78,17 @@ def corosync_conf(config: QuorumConfig) -> str:
 
 
 class Cluster:
-    """Built-in quorum services whose messages are delivered at once within each partition."""
+    """Built-in vote counters whose messages are delivered at once within each partition."""
 
     def __init__(self, config: QuorumConfig, order: random.Random | None) -> None:
         self.config = config
         self._order = order
         self.places: dict[int, int] = {}
-        self._services: dict[int, QuorumService] = {}
-        self._rings = 0
+        self._nodes: dict[int, VoteQuorum] = {}
 
     def start(self, node: int, place: int) -> None:
         """Start a node, which first forms a ring of its own."""
-        self._services[node] = QuorumService(node, self.config)
+        self._nodes[node] = VoteQuorum(node, self.config)
         self._form((node,))
         self.places[node] = place
 
@@ -96,21 +96,29 @@ class Cluster:
         """Form a new ring in each of the given partitions, and let the timers expire."""
         for place in places:
             self._form(tuple(sorted(node for node, own in self.places.items() if own == place)))
-        for service in self._services.values():
-            service.tick(SETTLE_S)
+        for state in self._nodes.values():
+            state.tick(SETTLE_S)
 
     def quorate(self) -> dict[int, bool]:
         """Return the quorum state of each running node."""
-        return {node: self._services[node].events[-1].quorate for node in self.places}
+        return {node: self._nodes[node].is_quorate for node in self.places}
 
     def _form(self, members: tuple[int, ...]) -> None:
-        self._rings += 1
+        """Synchronise a ring as vqsim does, in which a node finishes as soon as it has sent its node info."""
         for node in members:
-            self._services[node].ring_formed((members[0], self._rings), members, 0.0)
+            self._nodes[node].begin_ring(members, 0.0)
+        pending: dict[int, list[tuple[int, NodeInfo]]] = {node: [] for node in members}
         for sender in self._order.sample(members, len(members)) if self._order else members:
-            info = self._services[sender].outbox.pop()
-            for node in members:
-                self._services[node].receive(sender, info, 0.0)
+            early = self._order.randint(0, len(pending[sender])) if self._order else 0
+            for _ in range(early):
+                self._nodes[sender].receive(*pending[sender].pop(0))
+            info = self._nodes[sender].info()
+            self._nodes[sender].finish_ring()
+            for queue in pending.values():
+                queue.append((sender, info))
+        for node, queue in pending.items():
+            for sender, info in queue:
+                self._nodes[node].receive(sender, info)
 
 
 def take_step(cluster: Cluster, chance: random.Random) -> str:

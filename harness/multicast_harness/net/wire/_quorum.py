@@ -17,7 +17,7 @@ NO_RING: Ring = (0, 0)
 
 NODE_INFO_PREFIX = b"VQ"
 """The first bytes of a node info message. An application message starts with two zero bytes instead."""
-_NODE_INFO = struct.Struct("<2sIII???IQ")
+_NODE_INFO = struct.Struct("<2sIII????IQ")
 _SEGMENT = struct.Struct("<2sIIIIBIQ")
 _SEGMENT_PREFIX = b"QD"
 
@@ -33,6 +33,7 @@ class NodeInfo:
     expected_votes: int
     device_votes: int = 0
     quorate: bool = False
+    waiting: bool = False
     leaving: bool = False
     has_device_vote: bool = False
     synchronised: Ring = NO_RING
@@ -41,7 +42,7 @@ class NodeInfo:
 def pack_node_info(info: NodeInfo) -> bytes:
     """Serialise a node info message."""
     votes = (info.votes, info.expected_votes, info.device_votes)
-    flags = (info.quorate, info.leaving, info.has_device_vote)
+    flags = (info.quorate, info.waiting, info.leaving, info.has_device_vote)
     return _NODE_INFO.pack(NODE_INFO_PREFIX, *votes, *flags, *info.synchronised)
 
 
@@ -49,12 +50,13 @@ def parse_node_info(data: bytes) -> NodeInfo:
     """Parse a node info message. Raises Malformed."""
     if len(data) != _NODE_INFO.size or not data.startswith(NODE_INFO_PREFIX):
         raise Malformed("not a node info message")
-    _, votes, expected, device, quorate, leaving, has_vote, node, sequence = _NODE_INFO.unpack(data)
+    _, votes, expected, device, quorate, waiting, leaving, has_vote, node, sequence = _NODE_INFO.unpack(data)
     return NodeInfo(
         votes=votes,
         expected_votes=expected,
         device_votes=device,
         quorate=quorate,
+        waiting=waiting,
         leaving=leaving,
         has_device_vote=has_vote,
         synchronised=(node, sequence),

@@ -31,8 +31,10 @@ class VoteQuorum:
         self._config = config
         self._own = _Member(config.votes[config.node_ids.index(node)], config.initial_expected_votes)
         self._members = {node: self._own}
-        self._last_info: dict[int, tuple[bool, bool]] = {}
-        """Whether each node was quorate and had the device's vote, according to its last message."""
+        self._last_info: dict[int, tuple[bool, bool, bool]] = {}
+        """The flags in each node's last message."""
+        self._claims_quorum = False
+        """The quorum state in this node's messages. As in corosync, receiving its own message resets it."""
         self._device_votes = config.device_votes
         self._needed = 0
         self._is_waiting = config.waits_for_all
@@ -59,7 +61,8 @@ class VoteQuorum:
             votes=self._own.votes,
             expected_votes=self._own.expected_votes,
             device_votes=self._device_votes,
-            quorate=self.is_quorate,
+            quorate=self._claims_quorum,
+            waiting=self._is_waiting,
             leaving=leaving,
             has_device_vote=self.has_device_vote,
             synchronised=synchronised,
@@ -83,12 +86,14 @@ class VoteQuorum:
 
     def receive(self, sender: int, info: NodeInfo) -> None:
         """Process the node info of a ring member, which may be this node."""
-        state = (info.quorate, info.has_device_vote)
+        state = (info.quorate, info.waiting, info.has_device_vote)
         known = self._members.get(sender)
         before = None if known is None else (known.votes, known.expected_votes, self._last_info.get(sender))
         self._last_info[sender] = state
         member = self._members.setdefault(sender, self._own if sender == self._node else _Member(0, 0))
         member.votes = info.votes
+        if sender == self._node:
+            self._claims_quorum = info.quorate
         if info.leaving:
             del self._members[sender]
         adopts = info.quorate and not self.is_quorate
@@ -100,7 +105,7 @@ class VoteQuorum:
             self._may_shrink, self.due_s = False, math.inf
         if sender == self._node or info.leaving or before != (member.votes, member.expected_votes, state):
             self._recount(may_decrease=adopts or info.leaving, shrinks=info.leaving)
-        if info.quorate:
+        if self._claims_quorum if sender == self._node else info.quorate:
             self._is_waiting = False
         self._learn_device_votes(info)
 
@@ -147,7 +152,7 @@ class VoteQuorum:
         if has_majority:
             nodes = (self._node, *self._members)
             self._extremes = {"lowest": min(nodes), "highest": max(nodes)}
-        self.is_quorate = has_majority or self._wins_tie(votes)
+        self.is_quorate = self._claims_quorum = has_majority or self._wins_tie(votes)
         self._is_waiting = self._config.waits_for_all and not self.is_quorate
 
     def _wins_tie(self, votes: int) -> bool:
