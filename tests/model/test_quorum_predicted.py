@@ -31,9 +31,9 @@ def cut(node):
     return f"silence: {{between: [{node}, sw1]}}"
 
 
-def plan(folder, nodes, keys, *steps, quorate="all", rules=()):
-    """Plan a cluster with one step every 20 seconds, starting at 10 seconds."""
-    timeline = ", ".join(f"{{at: {10 + 20 * index}s, {step}}}" for index, step in enumerate(steps))
+def plan(folder, nodes, keys, *steps, quorate="all", rules=(), first_s=10):
+    """Plan a cluster with one step every 20 seconds, starting at ``first_s``."""
+    timeline = ", ".join(f"{{at: {first_s + 20 * index}s, {step}}}" for index, step in enumerate(steps))
     text = SCENARIO.format(nodes=nodes, keys=keys, steps=timeline, quorate=quorate, rules=", ".join(rules))
     return plan_of(folder, text.replace(", firewall: {iptables: []}", ""))
 
@@ -76,17 +76,21 @@ def test_a_ring_waits_for_an_unreachable_device_until_the_sync_timeout(tmp_path)
     assert reports[-1].at_s == pytest.approx(formed_s + 30, abs=0.5)
 
 
-@pytest.mark.parametrize("steps", [("crash: n1",), ("link_down: arbiter", "link_up: n1", "link_up: arbiter")])
-def test_omitted_heartbeats_do_not_change_the_records(tmp_path, monkeypatch, steps):
-    made = plan(tmp_path, 2, DEVICE, "link_up: n1", *steps)
+@pytest.mark.parametrize("step", ["crash: n1", "link_down: arbiter"])
+def test_omitted_heartbeats_do_not_change_the_records(tmp_path, monkeypatch, step):
+    made = plan(tmp_path, 2, DEVICE, step, first_s=62)
 
     def reports():
         found = history_of(made).clusters.quorum_reports(made.tools[0].number, "n2")
         return [(round(report.at_s, 2), report.quorate, report.votes) for report in found]
 
-    with_omissions = reports()
+    received = []
+    receive = QDevice.receive
+    monkeypatch.setattr(QDevice, "receive", lambda *given: received.append(receive(*given)))
+    with_omissions, count = reports(), len(received)
     monkeypatch.setattr(QDevice, "network_changed", lambda *_, **__: None)
     assert reports() == with_omissions
+    assert len(received) > 2 * count
 
 
 @pytest.mark.parametrize(

@@ -60,15 +60,6 @@ class Connection:
         self._owes_receipt = False
         return datagrams
 
-    def restart(self, began_s: float, now: float) -> None:
-        """Schedule the next retransmission of a connection attempt as if it had begun at ``began_s``."""
-        self._timeout_s = _CONNECT_RETRANSMIT_S
-        self.due_s = began_s + self._timeout_s
-        while self.due_s < now:
-            self._timeout_s *= 2
-            self.due_s += self._timeout_s
-        self._transmitted = len(self._unconfirmed)
-
     def close(self) -> bytes:
         """Return the datagram that closes or refuses the connection."""
         return self._pack(0, DeviceMessage(Kind.CLOSE))

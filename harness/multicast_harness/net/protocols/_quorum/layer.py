@@ -33,8 +33,8 @@ class QuorumLayer:
 
     def __init__(self, number: int, config: QuorumConfig, route: DeviceRoute | None = None) -> None:
         self.service = QuorumService(config.node_ids[number - 1], config)
-        self.socket = -1
-        """The number of the socket that leads to qnetd, or -1 if there is none."""
+        self.socket = 0
+        """The number of the socket that leads to qnetd, or 0 if there is none."""
         self.has_left = False
         """Whether the ring has delivered this node's announcement that it is leaving."""
         self._number = number
@@ -47,9 +47,9 @@ class QuorumLayer:
         if self._route is None:
             return sockets
         local = self._route.local
-        own = SocketSpec(version=local.version, local=local, replaces_tcp=True, watches_network=True)
+        own = SocketSpec(version=local.version, local=local, replaces_tcp=True)
         self.socket = len(sockets.others) + 1
-        return replace(sockets, others=(*sockets.others, own))
+        return replace(sockets, others=(*sockets.others, own), watches_network=True)
 
     def ring_formed(self, representative: int, sequence: int, members: tuple[int, ...], now: float) -> None:
         """Begin the synchronisation of a new ring."""
@@ -65,15 +65,16 @@ class QuorumLayer:
         self.has_left |= info.leaving and sender == self._number
         self.service.receive(self._ids[sender], info, now)
 
-    def receive(self, datagram: IncomingDatagram, now: float) -> None:
-        """Process a datagram from the socket of the quorum device."""
+    def receive(self, datagram: IncomingDatagram, now: float) -> bool:
+        """Process a datagram from qnetd or a notice from the network. Return False for any other datagram."""
         device = self.service.device
-        if device is None:
-            return
         if isinstance(datagram, NetworkChanged):
-            device.network_changed(now, is_repeatable=datagram.is_repeatable)
-        else:
+            if device is not None:
+                device.network_changed(now, is_repeatable=datagram.is_repeatable)
+            return True
+        if device is not None and datagram.socket == self.socket:
             device.receive(datagram.payload, now)
+        return datagram.socket == self.socket
 
     def flush(self, now: float, effects: list[Effect]) -> list[bytes]:
         """Append pending events and datagrams to ``effects``, and return the messages for the ring."""

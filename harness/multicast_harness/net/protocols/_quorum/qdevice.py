@@ -55,15 +55,13 @@ class QDevice:
     @property
     def due_s(self) -> float:
         """The time at which ``tick`` must next be called."""
-        if self._is_idle and not self._is_connected:
-            return self._poll_s
         retransmit_s = math.inf if self._connection is None else self._connection.due_s
         return min(self._poll_s, retransmit_s, math.inf if self._is_idle else self._timer_s)
 
     def flush(self, now: float) -> list[bytes]:
         """Return the datagrams to send to qnetd."""
         datagrams, self._closing = self._closing, []
-        if self._connection is not None and (self._is_connected or not self._is_idle):
+        if self._connection is not None:
             datagrams += self._connection.flush(now)
         return datagrams
 
@@ -84,8 +82,6 @@ class QDevice:
     def ring_changed(self, ring: Ring, members: tuple[int, ...], now: float) -> None:
         """Ask for a vote for a new ring."""
         self._ring, self._members = ring, members
-        if self._is_idle and not self._is_connected:
-            self.network_changed(now, is_repeatable=True)
         if self._is_connected:
             self._send_membership(now)
         elif self._vote:
@@ -129,9 +125,7 @@ class QDevice:
         if self._connection is None:
             self._connect(now)
         elif not self._is_connected:
-            is_repeated = now - self._connect_timeout_s > self._steady_since_s
             self._disconnect(now, waits=False)
-            self._is_idle = is_repeated
         elif self._awaits_echo and not self._holds_on:
             self._disconnect(now, waits=True)
         else:
@@ -141,28 +135,21 @@ class QDevice:
                 self._send(Kind.ECHO)
 
     def network_changed(self, now: float, *, is_repeatable: bool) -> None:
-        """Resume the omitted timers in their original phase.
+        """Resume the omitted heartbeats in their original phase.
 
-        On a repeatable network, heartbeats and connection attempts are omitted again once a repetition has
-        changed nothing.
+        On a repeatable network, heartbeats are omitted again once qnetd has answered another one.
         """
         self._steady_since_s = now if is_repeatable else math.inf
         if self._is_idle:
             self._is_idle = False
-            period_s = self._config.heartbeat_s if self._is_connected else self._connect_timeout_s
+            period_s = self._config.heartbeat_s
             self._timer_s += max(0, math.ceil((now - self._timer_s) / period_s)) * period_s
-            if self._connection is not None and not self._is_connected:
-                self._connection.restart(self._timer_s - period_s, now)
 
     # --- helpers --------------------------------------------------------------------------------------------
 
     @property
     def _holds_on(self) -> bool:
         return self._keeps_vote and self._is_quorate
-
-    @property
-    def _connect_timeout_s(self) -> float:
-        return self._config.connect_timeout_s or self._config.heartbeat_s
 
     def _handle(self, message: DeviceMessage, now: float) -> None:
         if message.kind is Kind.WELCOME:
@@ -183,7 +170,7 @@ class QDevice:
     def _connect(self, now: float) -> None:
         self._has_started = True
         self._connection = Connection(self._node, round(now * 1000) % 2**32)
-        self._timer_s = now + self._connect_timeout_s
+        self._timer_s = now + (self._config.connect_timeout_s or self._config.heartbeat_s)
         self._send(Kind.HELLO)
 
     def _disconnect(self, now: float, *, waits: bool) -> None:

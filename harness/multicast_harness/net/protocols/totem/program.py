@@ -179,10 +179,10 @@ class ClusterNode:
         if self._ended:
             return ()
         effects: list[Effect] = []
-        if self._quorum is not None and datagram.socket == self._quorum.socket:
-            self._quorum.receive(datagram, now)
+        if self._quorum is not None and self._quorum.socket and self._quorum.receive(datagram, now):
             self._serve_quorum(now, effects)
-            return effects
+            if datagram.socket or not self.transport.sockets.watches_network:
+                return effects
         payload = self.transport.receive(datagram, now, effects)
         if self.transport.changes != self._transport_changes:
             self._transport_changed()
