@@ -3,7 +3,7 @@ scenario: With diskless SBD, the survivor of two nodes resets itself
 source:
   - "sbd(8): operation without shared storage"
   - "corosync-qdevice(8): the ffsplit algorithm and sync_timeout"
-symptom: healthy nodes reboot when another node fails
+symptom: the cluster splits into parts that cannot exchange multicast
 about: >-
   With two_node, each node keeps quorum on its own. SBD cannot tell a failed peer from a split, so it stops feeding the
   watchdog as soon as the peer is missing.
