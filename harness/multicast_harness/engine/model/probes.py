@@ -79,7 +79,7 @@ class Probes:
         if self._skips_with is None:
             return
         tools = self._plan.tools
-        other_ports = {tool.port for tool in tools if not isinstance(tool, PlanCorosync)}
+        other_ports = {getattr(tool, "port", 0) for tool in tools if not isinstance(tool, PlanCorosync)}
         for tool in tools:
             if isinstance(tool, PlanCorosync) and other_ports.isdisjoint(port for _, port in tool.ports):
                 skipper = ClusterSkipper(self._agenda, self._skips_with, moments)
