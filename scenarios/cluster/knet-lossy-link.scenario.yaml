@@ -5,8 +5,8 @@ source:
   - "corosync.conf(5), knet_link_priority"
 symptom: the cluster keeps forming new rings
 about: >-
-  The only link to n3 loses 30% of its frames. With the default timers, one lost ping or pong can take a kronosnet link
-  down for several seconds, so the cluster suffers much more than the loss rate suggests.
+  The only link to n3 loses half of its frames. With the default timers, one lost ping or pong can take a kronosnet link
+  down for several seconds, so a loss of 5% has the same effect, only less often.
 speed: 10
 duration: 45s
 network:
@@ -18,7 +18,7 @@ network:
 traffic:
   ring: {corosync: [n1, n2, n3], cluster_name: pve, transport: knet}
 timeline:
-  - {at: 10s, impair: {between: [n3, sw1], loss: 30%}}
+  - {at: 10s, impair: {between: [n3, sw1], loss: 50%}}
 variants:
   lossy-link:
     role: fault
