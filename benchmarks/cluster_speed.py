@@ -45,7 +45,7 @@ traffic:
   ring: {{corosync: all, transport: knet, links: [eth0, eth1]}}
 timeline: [{step}]
 expect:
-  - {{cluster: ring, at: 119s, ring: {ring}}}
+  - {{cluster: ring, at: 119s, ring: whole}}
 """
 NODE = """\
     n{0}:
@@ -53,10 +53,10 @@ NODE = """\
         eth0: {{on: sw{1}, address: 10.77.0.{0}/24}}
         eth1: {{on: sw{2}, address: 10.77.1.{0}/24}}"""
 FAILURES = {
-    "none": ("", "whole"),
-    "silent link": ("{at: 30s, silence: {between: [n5.eth1, sw4]}}", "whole"),
-    "switch": ("{at: 30s, power_off: sw1}", "whole"),
-    "node": ("{at: 30s, crash: n5}", "split"),
+    "none": "",
+    "silent link": "{at: 30s, silence: {between: [n5.eth1, sw4]}}",
+    "switch": "{at: 30s, power_off: sw1}",
+    "node": "{at: 30s, crash: n5}",
 }
 
 
@@ -76,9 +76,9 @@ def cpu_s(text: str, rounds: int) -> float:
     return statistics.median(times)
 
 
-def failure(step: str, ring: str) -> str:
+def failure(step: str) -> str:
     nodes = "\n".join(NODE.format(node, 1 + node % 2, 3 + node % 2) for node in range(1, 17))
-    return FAILURE.format(nodes=nodes, step=step, ring=ring)
+    return FAILURE.format(nodes=nodes, step=step)
 
 
 def main() -> None:
@@ -96,8 +96,8 @@ def main() -> None:
             times = f"{minute_s * 1000:>6.0f} ms {hour_s * 1000:>6.0f} ms"
             print(f"{transport:<10} {nodes:>5} {times} {hour_s / minute_s:>6.2f}")
     print(f"\n{'failure':<16} {'CPU':>9}")
-    for name, (step, ring) in FAILURES.items():
-        print(f"{name:<16} {cpu_s(failure(step, ring), options.rounds) * 1000:>6.0f} ms")
+    for name, step in FAILURES.items():
+        print(f"{name:<16} {cpu_s(failure(step), options.rounds) * 1000:>6.0f} ms")
 
 
 if __name__ == "__main__":
