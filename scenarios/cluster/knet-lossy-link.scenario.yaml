@@ -3,7 +3,7 @@ scenario: Packet loss makes a kronosnet link flap
 source:
   - "kronosnet 1.25, libknet/host.c: the passive policy selects a link by priority, regardless of loss"
   - "corosync.conf(5), knet_link_priority"
-symptom: the cluster keeps forming new rings
+symptom: the cluster forms new rings or drops a working node
 about: >-
   The only link to n3 loses half of its frames. With the default timers, one lost ping or pong can take a kronosnet link
   down for several seconds, so a loss of 5% has the same effect, only less often.

@@ -3,7 +3,7 @@ scenario: A firewall blocks the port of the second kronosnet link
 source:
   - "corosync.conf(5), mcastport: each kronosnet link uses its own UDP port"
   - 'Proxmox VE Administration Guide, "Cluster Manager": UDP ports 5405 to 5412'
-symptom: a node leaves the cluster although it has a second link
+symptom: the cluster forms new rings or drops a working node
 about: >-
   The firewall on n3 accepts only UDP port 5405, but link 1 uses port 5406 and never comes up. The cluster appears
   healthy until link 0 fails.

@@ -2,7 +2,7 @@
 scenario: A long ping timeout makes the second kronosnet link useless
 source:
   - "corosync.conf(5), knet_ping_timeout and knet_ping_interval"
-symptom: a node leaves the cluster although it has a second link
+symptom: the cluster forms new rings or drops a working node
 about: >-
   The ping timeout of link 0 is longer than the token and consensus timeouts together. When the link fails, Totem drops
   n3 before kronosnet switches to link 1.

@@ -3,7 +3,7 @@ scenario: Pacemaker fences a node after a network outage of a few seconds
 source:
   - "Pacemaker Explained, Fencing"
   - "corosync.conf(5): several links with kronosnet"
-symptom: the cluster splits into parts that cannot exchange multicast
+symptom: healthy nodes are fenced or reboot
 about: >-
   The link to n3 drops all frames for 15 s. Corosync drops n3 after 8 s, and Pacemaker fences it at once. The Proxmox
   watchdog would tolerate the same outage.

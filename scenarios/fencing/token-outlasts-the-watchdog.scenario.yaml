@@ -3,7 +3,7 @@ scenario: A long token timeout lets one failed node reset the whole Proxmox clus
 source:
   - "corosync.conf(5): token, token_coefficient and consensus"
   - "Proxmox VE documentation, High Availability, Fencing"
-symptom: the cluster splits into parts that cannot exchange multicast
+symptom: healthy nodes are fenced or reboot
 about: >-
   Corosync delivers no messages until it has dropped a failed node, which takes 2.2 times the token timeout. The other
   nodes still report quorum, but they cannot renew their locks, so their watchdogs expire. About 40 nodes reach the

@@ -1,7 +1,7 @@
 # yaml-language-server: $schema=../../schema/scenario.schema.json
 scenario: A firewall blocks the quorum device, which nothing reveals until a node stops
 source: "corosync-qdevice(8): the daemon connects to qnetd on TCP port 5403"
-symptom: the cluster has a quorum device, but loses quorum when one node is shut down
+symptom: nodes that are still running lose quorum
 about: >-
   The host that runs qnetd drops TCP port 5403. While both nodes run, they have two of three votes and the cluster
   looks healthy. When one node is shut down for maintenance, the other node lacks the vote of the device.

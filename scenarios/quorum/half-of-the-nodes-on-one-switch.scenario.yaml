@@ -1,7 +1,7 @@
 # yaml-language-server: $schema=../../schema/scenario.schema.json
 scenario: A switch with half of the nodes loses power, and the other half loses quorum
 source: "votequorum(5): auto_tie_breaker"
-symptom: the failure of one rack stops the nodes in the other rack too
+symptom: nodes that are still running lose quorum
 about: >-
   Two of four votes are not a majority. With auto_tie_breaker, the half that contains the lowest node ID keeps quorum.
   That protects against the loss of the second switch only; a quorum device at a third site protects both halves.

@@ -3,7 +3,7 @@ scenario: With the lms algorithm, three nodes cannot lose a node while qnetd is 
 source:
   - "corosync-qdevice(8): the lms algorithm has one vote fewer than the nodes"
   - 'Proxmox VE Administration Guide, "Corosync External Vote Support"'
-symptom: two of three nodes are running, but they have no quorum
+symptom: nodes that are still running lose quorum
 about: >-
   The device adds two votes to the three of the nodes, so quorum needs three of five. Without qnetd, every node is
   needed. A cluster with an odd number of nodes is safer without a device.

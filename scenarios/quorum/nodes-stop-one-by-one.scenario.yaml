@@ -1,7 +1,7 @@
 # yaml-language-server: $schema=../../schema/scenario.schema.json
 scenario: Two of four nodes are shut down one after the other, and the rest lose quorum
 source: "votequorum(5): last_man_standing"
-symptom: shutting down a second node for maintenance blocks the whole cluster
+symptom: nodes that are still running lose quorum
 about: >-
   A clean shutdown does not lower the expected votes. With last_man_standing, the expected votes follow the running
   nodes ten seconds after each loss, as long as those nodes have quorum.

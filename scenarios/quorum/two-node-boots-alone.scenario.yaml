@@ -1,7 +1,7 @@
 # yaml-language-server: $schema=../../schema/scenario.schema.json
 scenario: After a power failure, one node of a two_node cluster boots alone and has no quorum
 source: "votequorum(5): two_node enables wait_for_all"
-symptom: a node kept working when its peer failed, but has no quorum after its own reboot
+symptom: nodes that are still running lose quorum
 about: >-
   With two_node, a running node keeps quorum when its peer fails. A node that has just booted cannot know whether its
   peer is running elsewhere, so it waits until it has seen the peer. A quorum device can tell the difference.

@@ -1,7 +1,7 @@
 # yaml-language-server: $schema=../../schema/scenario.schema.json
 scenario: A cluster has grown to three nodes with two_node still on, and both sides of a split have quorum
 source: "votequorum(5): two_node sets the quorum to one vote"
-symptom: after a network failure, two parts of the cluster run the same services
+symptom: two parts of the cluster have quorum at the same time
 about: >-
   Corosync starts with two_node even if the node list has three nodes, and then gives quorum to any partition of one
   or two nodes.

@@ -3,7 +3,7 @@ scenario: The survivor of two nodes has no quorum
 source:
   - "votequorum(5): quorum needs more than half of the expected votes"
   - "corosync-qdevice(8): the ffsplit algorithm"
-symptom: when one of two nodes fails, the other node stops working too
+symptom: nodes that are still running lose quorum
 about: >-
   One vote of two is not a majority, so the loss of either node blocks the cluster. A quorum device on a third host
   gives its vote to the surviving node.

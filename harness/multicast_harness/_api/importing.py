@@ -22,7 +22,11 @@ from multicast_harness.workflows._valid_draft import valid_draft
 
 
 def import_configurations(
-    files: Iterable[FilePath], *, vlan: int | None = None, platform: str = "", path: FilePath | None = None
+    files: Iterable[FilePath] | Path,
+    *,
+    vlan: int | None = None,
+    platform: str = "",
+    path: FilePath | None = None,
 ) -> LoadedVariant:
     """Create a scenario from configuration files, as ``mcast import`` does.
 
@@ -32,7 +36,7 @@ def import_configurations(
     """
     if path is not None and Path(path).exists():
         raise ArgumentError("path", f"{os.fspath(path)} exists; use mcast import -o to update a scenario")
-    names = [files] if isinstance(files, str | os.PathLike) else files
+    names: Iterable[FilePath] = [Path(files)] if isinstance(files, str | Path) else files
     return store_scenario(
         imported_text(tuple(map(os.fspath, names)), vlan=vlan, platform=platform), None, path
     )

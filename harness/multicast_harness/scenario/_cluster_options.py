@@ -9,7 +9,6 @@ from pydantic import BeforeValidator, Field, GetJsonSchemaHandler, WithJsonSchem
 from pydantic.json_schema import JsonSchemaValue
 from pydantic_core import CoreSchema
 
-from multicast_harness.scenario.cluster_config.model import MAX_LINKS
 from multicast_harness.scenario.fields import DeviceName, Length, OnOff
 from multicast_harness.scenario.strict import Strict
 
@@ -69,9 +68,7 @@ class ClusterLinkUse(Strict):
     pong_count: int = Field(2, ge=1, le=255, description="The knet_pong_count setting.")
 
 
-_LinkNumber = Annotated[
-    int, Field(ge=0, lt=MAX_LINKS), WithJsonSchema({"type": "string", "pattern": "^[0-7]$"})
-]
+_LinkNumber = Annotated[int, Field(ge=0, le=7), WithJsonSchema({"type": "string", "pattern": "^[0-7]$"})]
 _Link = Annotated[ClusterLinkUse, BeforeValidator(_expand_name), _Or({"type": "string"})]
 
 

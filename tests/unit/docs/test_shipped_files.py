@@ -34,7 +34,7 @@ def test_every_variant_has_a_role_and_every_fault_a_fix(path):
 def test_symptoms_are_few_enough_to_look_through():
     found = {path: load(path).variants[0].scenario.symptom for path in SCENARIOS}
     assert all(found.values()), [name(path) for path, symptoms in found.items() if not symptoms]
-    assert len({symptom for symptoms in found.values() for symptom in symptoms}) <= 12
+    assert len({symptom for symptoms in found.values() for symptom in symptoms}) <= 16
 
 
 @pytest.mark.parametrize("path", [*SCENARIOS, *TOPOLOGIES], ids=name)

@@ -45,7 +45,8 @@ def plan_quorum_options(
         options = _with_tie_breaker(use, options, ids)
     device = options.device
     if "quorum_device" in written.model_fields_set:
-        device = written.quorum_device and _with_device_keys(use, device, written.quorum_device, ids)
+        keys = written.quorum_device
+        device = None if keys is None else _with_device_keys(use, device, keys, ids)
     host = "" if device is None else _find_server(use, device.host)
     if device is not None and not host and written.quorum_device is not None:
         if device.host and written.quorum_device.on is not None:
