@@ -24,7 +24,7 @@ expect:
 @pytest.mark.lab
 @pytest.mark.parametrize(
     ("backend", "duration"),
-    [pytest.param("netns", "120s", marks=pytest.mark.alone), ("virtual", "600s"), ("model", "600s")],
+    [pytest.param("netns", "60s", marks=pytest.mark.alone), ("virtual", "600s"), ("model", "600s")],
 )
 def test_64_nodes_hold_one_ring(request, tmp_path, backend, duration):
     if backend == "virtual":

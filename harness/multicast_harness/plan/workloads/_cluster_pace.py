@@ -22,6 +22,8 @@ _MIN_PING_REAL_S = 0.008
 """The shortest ping interval, in real seconds, at which a pong reliably arrives before the next ping."""
 _EVERY_ROTATION_SPEED = 10.0
 """The highest speed at which a lab's token rotates often enough to meet as much random loss as a real one."""
+_FORMING_ROUNDS, _FORMING_SHARE = 8, 1 / 3
+"""To form a ring, each node sends about 8 messages to all nodes, which may take a third of the timeout."""
 _MAX_TOKEN_HOPS = 110.0
 """The most hops per second that the token makes if one rotation stands for all idle rotations."""
 _ETHERNET_MTU, _KNET_MTU = 1500, 65536
@@ -59,6 +61,10 @@ def sustainable_speed(plan: Plan) -> float:
         interval_s / _MIN_PING_REAL_S for cluster in clusters for interval_s in _ping_intervals(cluster)
     ]
     limits += [cluster.period_s / _MIN_PERIOD_REAL_S for cluster in clusters]
+    limits += [
+        _DATAGRAMS_PER_SECOND * _FORMING_SHARE * cluster.token_s / (_FORMING_ROUNDS * len(cluster.hosts) ** 2)
+        for cluster in clusters
+    ]
     if needs_every_rotation(plan):
         limits.append(_EVERY_ROTATION_SPEED)
     limit = round(min(limits), 6)
