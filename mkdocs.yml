@@ -24,6 +24,7 @@ nav:
       - docs/guides/reports.md
       - docs/guides/persistent-labs.md
       - docs/guides/testing-programs.md
+      - examples/README.md
       - docs/guides/virtual-time.md
       - docs/guides/mininet.md
       - docs/guides/ci.md

@@ -18,6 +18,7 @@ PUBLISHED = (
     "docs/**/*.md",
     "docs/images/*",
     "docs/tools/*.css",
+    "examples/README.md",
     "scenarios/**/*",
     "topologies/*",
     "schema/*",

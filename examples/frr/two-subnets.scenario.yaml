@@ -1,0 +1,20 @@
+scenario: Two routers between a sender's subnet and a receiver's subnet
+source: RFC 7761, section 4.7, which requires all routers to map a group to the same rendezvous point
+network:
+  switches:
+    left: {profile: cisco-catalyst}
+    transit: {profile: cisco-catalyst}
+    right: {profile: cisco-catalyst}
+  nodes:
+    sender: {on: left, address: 10.1.0.10/24}
+    receiver: {on: right, address: 10.2.0.10/24}
+  routers:
+    # These routers forward only unicast and send no queries. Multicast is left to FRR.
+    r1:
+      nics:
+        eth0: {on: left, address: 10.1.0.1/24, querier: off}
+        eth1: {on: transit, address: 10.9.0.1/24, querier: off}
+    r2:
+      nics:
+        eth0: {on: right, address: 10.2.0.1/24, querier: off}
+        eth1: {on: transit, address: 10.9.0.2/24, querier: off}
