@@ -65,6 +65,7 @@ VALUES = {
         "ring8_addr": ("10.0.8.99",),
     },
     "quorum": {
+        "provider": ("corosync_voteqourum", None),
         "expected_votes": ("0", "1", "2", "5"),
         "last_man_standing_window": ("5000", "5s"),
         "auto_tie_breaker_node": ("lowest", "highest", "2 1", "first"),

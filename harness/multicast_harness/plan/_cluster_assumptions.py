@@ -7,6 +7,7 @@ from __future__ import annotations
 from collections import Counter
 from collections.abc import Iterator
 from dataclasses import dataclass
+from ipaddress import IPv4Address, IPv6Address, ip_address
 
 from multicast_harness.assumptions import Assumption, AssumptionKind
 from multicast_harness.plan.resolve.names import Loc
@@ -174,7 +175,7 @@ def _addresses(source: _Source, tool: PlanCorosync, plan: Plan) -> Iterator[Assu
     network.
 
     If the scenario does not have the configured addresses, the cluster runs on the interfaces that the
-    scenario names. That can be a different network only if a node is multihomed or uses the other IP version.
+    scenario names. This goes unreported only if the scenario gives no addresses and no node is multihomed.
     """
     addresses = source.audit.addresses
     wrong_version = f"ipv{6 if tool.version == 4 else 4}"
@@ -186,17 +187,30 @@ def _addresses(source: _Source, tool: PlanCorosync, plan: Plan) -> Iterator[Assu
         )
     interfaces = Counter(host.node or host.name for host in plan.hosts)
     hosts = [plan.host(name) for name in tool.endpoints(tool.knet.links[0])]
-    if all(interfaces[host.node or host.name] == 1 for host in hosts):
-        return
     if (link := source.written.links.get(0)) is not None and link.on is not None:
         return
+    used = {address for host in hosts for address in (host.address, host.address6)}
+    literal = {setting: parsed for setting in addresses if (parsed := _ip_address(setting.value))}
+    if not used.isdisjoint(literal.values()):
+        reason = "no node has this address, so the real node would not join; the simulated node uses its own"
+        for setting in (setting for setting, parsed in literal.items() if parsed not in used):
+            yield source.at_gap(Gap(line=setting.line, text=quote("address", setting.value), reason=reason))
+        return
+    has_addresses = any(node.address for node in source.variant.scenario.network.nodes.values())
+    if all(interfaces[host.node or host.name] == 1 for host in hosts) and not (has_addresses and literal):
+        return
     reason = "the cluster uses the interfaces specified in the scenario, regardless of the configured address"
-    used = {str(address) for host in hosts for address in (host.address, host.address6)}
     for address in addresses:
-        if address.value not in used:
-            yield source.at_gap(Gap(line=address.line, text=quote("address", address.value), reason=reason))
+        yield source.at_gap(Gap(line=address.line, text=quote("address", address.value), reason=reason))
     if not addresses and source.value("bindnetaddr") is not None:
         yield source.at_key("bindnetaddr", reason)
+
+
+def _ip_address(text: str) -> IPv4Address | IPv6Address | None:
+    try:
+        return ip_address(text)
+    except ValueError:
+        return None
 
 
 def _mismatches(common: _Source, node: _Source, tool: PlanCorosync) -> Iterator[_Found]:

@@ -102,6 +102,7 @@ def test_an_ignored_setting_is_reported_at_its_line(reported, part, lines, reaso
         ({"totem": "crypto_cipher: aes256", "transport": "knet"}, "crypto_cipher: aes256"),
         ({"totem": "interface {\nlinknumber: 0\nttl: 5\n}"}, "ttl: 5"),
         ({"node": "ring1_addr: 10.9.0.1"}, "transport: udpu"),
+        ({"quorum": "provider: corosync_voteqourum"}, "provider: corosync_voteqourum"),
         ({"totem": "downcheck: 5"}, "downcheck: 5"),
         ({"totem": "interface {\nlinknumber: 0\nknet_link_priority: 5\n}"}, "knet_link_priority: 5"),
         ({"rest": "uidgid {\nuser: 1\n}"}, "user: 1"),
@@ -117,6 +118,13 @@ def test_a_configuration_that_corosync_rejects_is_an_error(plan_of, settings, li
         ScenarioError, match=f"line {number} of the cluster configuration: corosync would not"
     ):
         plan_of(HEAD + embedded(config))
+
+
+def test_an_address_that_no_node_has_is_reported(reported):
+    config = corosync_conf(totem="cluster_uuid: 0a1b2c").replace("10.77.0.3", "10.77.0.33")
+    ((line, reason),) = reported(HEAD + embedded(config)).items()
+    assert line == "ring0_addr: 10.77.0.33"
+    assert "would not join" in reason
 
 
 def test_knet_requires_node_ids(plan_of):

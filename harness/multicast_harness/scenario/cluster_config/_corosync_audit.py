@@ -60,6 +60,8 @@ _HARMLESS = {
         # These are local to a node, or only affect its log.
         *("version", "nodeid", "clear_node_high_bit", "threads", "token_warning", "keyfile"),
         *("crypto_model", "crypto_type", "crypto_compat"),
+        # Only pcs reads this key.
+        "cluster_uuid",
         # All nodes of a plan are listed in the configuration.
         "block_unlisted_ips",
         # These only tune an option that is reported itself.

@@ -36,6 +36,7 @@ _CHOICES = {
     "totem.crypto_hash": ("none", "md5", "sha1", "sha256", "sha384", "sha512"),
     "totem.knet_compression_model": ("zlib", "lz4", "lz4hc", "lzo2", "lzma", "bzip2", "zstd"),
     "totem.interface.knet_transport": ("udp", "sctp"),
+    "quorum.provider": ("corosync_votequorum", "corosync_ykd", "quorum_cman"),
     "system.qb_ipc_type": ("native", "shm", "socket"),
     "system.sched_rr": _YES_NO,
     "system.move_to_root_cgroup": (*_YES_NO, "auto"),

@@ -10,8 +10,8 @@ def _words(text: str) -> frozenset[str]:
 COROSYNC = {
     "totem": _words(
         """
-        version config_version cluster_name transport ip_version netmtu nodeid clear_node_high_bit
-        threads vsftype token token_warning token_coefficient token_retransmit
+        version config_version cluster_name cluster_uuid transport ip_version netmtu nodeid
+        clear_node_high_bit threads vsftype token token_warning token_coefficient token_retransmit
         token_retransmits_before_loss_const hold consensus join send_join merge downcheck
         fail_recv_const seqno_unchanged_const miss_count_const heartbeat_failures_allowed
         max_network_delay window_size max_messages cancel_token_hold_on_retransmit secauth crypto_model

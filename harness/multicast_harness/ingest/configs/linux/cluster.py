@@ -54,7 +54,9 @@ _USED = re.compile(
     )
 )
 """Matches the corosync.conf settings that the cluster model uses, written as ``section.key=value``."""
-_HARMLESS = re.compile(r"(?:(?:logging|uidgid)\..*|totem\.(?:config_version|token_warning)|compatibility)=.*")
+_HARMLESS = re.compile(
+    r"(?:(?:logging|uidgid)\..*|totem\.(?:config_version|cluster_uuid|token_warning)|compatibility)=.*"
+)
 """Matches the corosync.conf settings that do not affect cluster traffic.
 
 These are logging, access to the local daemon, and the version of the file.
