@@ -1,9 +1,11 @@
 """Filters drop the same traffic in a lab as in the model. The shipped scenarios cover the common cases."""
 
+import shutil
+
 import pytest
 
 from tests.lab.same_in_the_model import run_both
-from tests.model.filter_cases import CASES, scenario_text
+from tests.model.filter_cases import CASES, VRRP_SCENARIO, scenario_text
 
 pytestmark = pytest.mark.lab
 
@@ -20,3 +22,8 @@ pytestmark = pytest.mark.lab
 )
 def test_filters_agree_with_the_model(tmp_path, name):
     run_both(tmp_path, scenario_text(CASES[name]))
+
+
+@pytest.mark.skipif(not shutil.which("iptables"), reason="iptables is not installed; fix: install iptables")
+def test_vrrp_is_filtered_as_in_the_model(tmp_path):
+    run_both(tmp_path, VRRP_SCENARIO)

@@ -239,3 +239,48 @@ CASES = {
         network=_tagged_uplink("on"), multicast=_EVERY_PAIR, unicast=_EVERY_PAIR
     ),
 }
+
+
+VRRP_SCENARIO = """
+scenario: Filters treat the keepalived pattern as IP protocol 112
+source: a test
+speed: 10
+duration: 10s
+network:
+  switches:
+    sw:
+      profile: class-d
+      acls: {UDP: [{action: permit, protocol: udp}], VRRP: [{action: permit, protocol: vrrp}]}
+      ports: {e1: {}, e2: {}, e3: {}, e5: {acl_out: VRRP}, e6: {acl_out: UDP}, e7: {}}
+  nodes:
+    master: {on: "sw:e1"}
+    rule-vrrp:
+      on: "sw:e2"
+      firewall:
+        iptables: [-P INPUT DROP, -A INPUT -p 112 -j ACCEPT]
+        ip6tables: [-P INPUT DROP, -A INPUT -p 112 -j ACCEPT]
+    rule-udp:
+      on: "sw:e3"
+      firewall:
+        iptables: [-P INPUT DROP, -A INPUT -p udp -j ACCEPT]
+        ip6tables: [-P INPUT DROP, -A INPUT -p udp -j ACCEPT]
+    acl-vrrp: {on: "sw:e5"}
+    acl-udp: {on: "sw:e6"}
+    outsider: {on: "sw:e7"}
+traffic:
+  four: {pattern: keepalived, senders: master, receivers: all but outsider}
+  six: {pattern: keepalived, senders: master, group: "ff02::12", receivers: [rule-vrrp, rule-udp]}
+  large: {pattern: keepalived, senders: master, size: 2000, receivers: [rule-vrrp, rule-udp]}
+  udp: {group: 224.0.0.18, port: 112, ttl: 255, senders: master}
+expect:
+  - {deliver: four, senders: master, to: [rule-vrrp, acl-vrrp], result: all}
+  - {deliver: four, senders: master, to: [rule-udp, acl-udp], result: none}
+  - {deliver: four, senders: master, to: outsider, result: all}
+  - {deliver: six, to: rule-vrrp, result: all}
+  - {deliver: six, to: rule-udp, result: none}
+  - {deliver: six, to: outsider, result: all}
+  - {deliver: large, to: rule-vrrp, result: all}
+  - {deliver: large, to: rule-udp, result: none}
+  - {deliver: udp, to: [rule-udp, acl-udp], result: all}
+  - {deliver: udp, to: [rule-vrrp, acl-vrrp], result: none}
+"""

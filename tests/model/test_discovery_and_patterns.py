@@ -63,7 +63,7 @@ def test_every_pattern_is_planned_with_what_only_its_author_knows(planned, name)
     assert [one.status for one in predict(plan).outcome.verdicts] == [Status.PASSED]
     (found,) = plan.tools if is_discovery else plan.streams
     assert isinstance(found, PlanDiscovery) is is_discovery
-    assert found.port == pattern.keys["port"]
+    assert found.port == pattern.keys.get("port", 0)
 
 
 def test_what_is_written_goes_before_the_pattern(planned):

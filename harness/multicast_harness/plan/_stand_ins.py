@@ -17,7 +17,7 @@ from multicast_harness.plan.types.tools import Made, PlanTool
 from multicast_harness.scenario.loader import LoadedVariant
 from multicast_harness.scenario.tools import CorosyncUse, DiscoveryUse
 
-_VRRP = "VRRP (IP protocol 112) is sent as UDP to port 112, so filters treat it differently"
+_VRRP_PORT = "the port is ignored, because VRRP (IP protocol 112) has no ports"
 _DISCOVERY = (
     "this discovery protocol is simulated as a generic exchange of multicast requests and unicast replies"
 )
@@ -60,10 +60,10 @@ def _traffic(variant: LoadedVariant, plan: Plan) -> Iterator[Assumption | Condit
     for name, written in variant.scenario.traffic.items():
         if name not in evaluated:
             continue
-        # The other stream patterns are UDP in reality too, and use their real group and port.
+        # The stream patterns use their real IP protocol, group and port.
         pattern = getattr(written, "pattern", None)
-        if pattern == "keepalived":
-            yield _stand_in(variant, name, "pattern", _VRRP)
+        if pattern == "keepalived" and "port" in written.model_fields_set:
+            yield replace(_stand_in(variant, name, "port", _VRRP_PORT), kind=AssumptionKind.NOT_MODELLED)
         elif pattern is not None and isinstance(written, DiscoveryUse):
             yield _stand_in(variant, name, "pattern", _DISCOVERY)
         if name in tools and tools[name].made is Made.SYSTEM:

@@ -85,7 +85,7 @@ PATTERNS: Mapping[PatternName, Pattern] = {
     "hazelcast": _discovery(group="224.2.2.3", port=54327, ttl=32, interval="125ms", count=16),
     "ignite": _discovery(group="228.1.2.4", port=47400, interval="500ms", count=2),
     "infinispan": _JGROUPS,
-    "keepalived": _single_sender(group="224.0.0.18", port=112, ttl=255, rate="1/s"),
+    "keepalived": _single_sender(group="224.0.0.18", ttl=255, rate="1/s"),
     "keycloak": _JGROUPS,
     "mdns": _discovery(group="224.0.0.251", port=5353, ttl=255, interval="250ms", count=3),
     "mod-cluster": _single_sender(group="224.0.1.105", port=23364, rate="0.1/s"),

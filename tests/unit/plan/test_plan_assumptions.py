@@ -62,10 +62,11 @@ def test_plan_file_omits_an_empty_list(planned):
     assert "assumptions" not in json.loads(plan_file.dump(planned()))
 
 
-def test_vrrp_is_a_stand_in_if_an_expectation_evaluates_it(planned):
-    vrrp = "{pattern: keepalived, senders: n1}"
+def test_a_port_for_vrrp_is_listed_if_an_expectation_evaluates_it(planned):
+    assert planned(("{group: 239.192.3.20}", "{pattern: keepalived, senders: n1}")).assumptions == ()
+    vrrp = "{pattern: keepalived, senders: n1, port: 112}"
     (found,) = planned(("{group: 239.192.3.20}", vrrp)).assumptions
-    assert (found.kind, found.line, found.text) == (AssumptionKind.STAND_IN, 4, "pattern: keepalived")
+    assert (found.kind, found.line, found.text) == (AssumptionKind.NOT_MODELLED, 4, "port: 112")
     assert planned(("traffic: {", f"traffic: {{other: {vrrp}, ")).assumptions == ()
 
 

@@ -30,7 +30,15 @@ def filter_hop(case: TracedDatagram, came_in: End, port: str) -> Hop | None:
     else:
         source, target = ip_address(case.source), stream.group
     source_port = _source_port(case)
-    packet = udp_packet(source, target, stream.port, stream.hops, (case.packet,), source_port=source_port)
+    packet = udp_packet(
+        source,
+        target,
+        stream.port,
+        stream.hops,
+        (case.packet,),
+        source_port=source_port,
+        protocol=stream.protocol,
+    )
     traffic = _Traffic(case, packet, case.enters_at or case.sender, f"the datagrams from {case.sender}")
     why = traffic.received(came_in) or traffic.sent(came_in.port, End(device=came_in.device, port=port))
     if not why:

@@ -116,7 +116,7 @@ def headers_of(stream: PlanStream, sender: PlanHost, receiver: PlanHost) -> byte
     return datagram_headers(
         (mac_bytes(sender.mac), mac_bytes(receiver.mac)),
         (source, receiver.unicast_for(group) if unicast else group),
-        (stream.source_port or EPHEMERAL_PORT, stream.port),
+        (stream.source_port or EPHEMERAL_PORT, stream.port) if stream.is_udp else (0, 0),
         fragmented=stream.size + before > sender.mtu,
     )
 

@@ -13,7 +13,7 @@ from multicast_harness.analysis.explanation._reasons import root_cause
 from multicast_harness.analysis.explanation.subject import TracedDatagram
 from multicast_harness.net.protocols.dialect import Dialect
 from multicast_harness.net.protocols.firewall.frames import EPHEMERAL_PORT, udp_packet
-from multicast_harness.net.protocols.firewall.host import HostFirewall
+from multicast_harness.net.protocols.firewall.host import HostFirewall, problems
 from multicast_harness.net.protocols.firewall.packet import ICMPV6, IGMP, Direction, OwnAddress, Packet, State
 from multicast_harness.net.protocols.firewall.rules import UnsupportedRuleError
 from multicast_harness.plan.types.model import Cast, PlanHost
@@ -45,7 +45,10 @@ def drops_datagram(
         (case.packet,),
         source_port=stream.source_port or EPHEMERAL_PORT,
         state=state,
+        protocol=stream.protocol,
     )
+    if not stream.is_udp and problems(case.scene.hosts[name].firewall, (stream.protocol,)):
+        return None
     return _dropping_rule(case, name, direction, packet)
 
 

@@ -15,7 +15,7 @@ from typing import Protocol
 from multicast_harness.engine.common.link_queue import FrameTraits, LinkQueue, applies_to_traits, traits_of
 from multicast_harness.engine.model.event_queue import EventQueue, Receive
 from multicast_harness.net.protocols.firewall.frames import EPHEMERAL_PORT, udp_packet
-from multicast_harness.net.protocols.firewall.packet import ICMP, ICMPV6, Packet
+from multicast_harness.net.protocols.firewall.packet import ICMP, ICMPV6, UDP, Packet
 from multicast_harness.net.wire.membership import Address
 from multicast_harness.plan.types.impairment import FrameKind, Impairment
 
@@ -35,7 +35,8 @@ class DatagramType:
 
     ``sizes`` lists the sizes in bytes of one datagram's IP packets, and has several entries if the datagram
     is fragmented. ``group`` is the stream's group, even if the stream is sent by unicast. For datagrams that
-    belong to no stream, ``group`` is the destination address. ``port`` is 0 for an ICMP error.
+    belong to no stream, ``group`` is the destination address. ``port`` is 0 for an ICMP error,
+    and both ports are 0 if ``protocol`` is not UDP.
     """
 
     group: Address
@@ -45,6 +46,7 @@ class DatagramType:
     kinds: frozenset[FrameKind]
     sizes: tuple[int, ...]
     source_port: int = EPHEMERAL_PORT
+    protocol: int = UDP
     destination: Address | None = None
     """The receiver's address, for a datagram of a unicast stream.
 
@@ -68,9 +70,11 @@ class DatagramType:
         If the datagram is fragmented, the first fragment determines whether the filters permit it.
         """
         to = self.group if self.destination is None else self.destination
-        if self.port:
+        if self.port or self.protocol != UDP:
             return udp_packet(
-                self.source, to, self.port, self.hops, self.sizes[:1], source_port=self.source_port
+                *(self.source, to, self.port, self.hops, self.sizes[:1]),
+                source_port=self.source_port,
+                protocol=self.protocol,
             )
         protocol, kind, code = _PORT_UNREACHABLE[to.version]
         return Packet(

@@ -381,5 +381,6 @@ def kind_of(stream: PlanStream, sender: PlanHost) -> DatagramType:
         hops=stream.hops,
         kinds=kinds_of(FrameKind.MULTICAST if multicast else FrameKind.UNICAST, stream.hops),
         sizes=packet_sizes(stream.size, sender.mtu, stream.group.version),
-        source_port=stream.source_port or EPHEMERAL_PORT,
+        source_port=(stream.source_port or EPHEMERAL_PORT) if stream.is_udp else 0,
+        protocol=stream.protocol,
     )

@@ -413,6 +413,7 @@ class Host:
             *(kind.source, destination, kind.port, kind.hops, kind.sizes),
             source_port=kind.source_port,
             state=state,
+            protocol=kind.protocol,
         )
         return self.lets_pass(direction, packet)
 

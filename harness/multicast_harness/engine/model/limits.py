@@ -33,8 +33,9 @@ def _firewalls(plan: Plan) -> Iterator[str]:
         return
     from multicast_harness.net.protocols.firewall.host import problems  # noqa: PLC0415  most hosts have no rules
 
+    protocols = tuple({stream.protocol for stream in plan.streams if not stream.is_udp})
     for commands, name in carriers.items():
-        for problem in problems(commands):
+        for problem in problems(commands, protocols):
             yield f"{name}: the model {problem}; run the scenario in a lab with --backend netns"
 
 

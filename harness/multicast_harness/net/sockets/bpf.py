@@ -12,6 +12,7 @@ import socket
 import struct
 from collections.abc import Iterable, Sequence
 
+from multicast_harness.net.protocols.firewall.packet import VRRP
 from multicast_harness.net.wire import ipv6, mld
 from multicast_harness.net.wire.ethernet import ETHERTYPE_IPV4, ETHERTYPE_IPV6, VLAN_ETHERTYPES
 from multicast_harness.net.wire.pim import PROTOCOL_PIM
@@ -141,7 +142,9 @@ IGMP, PIM and ICMPv6 frames are excluded, so no frame passes both this filter an
 UDP_TO_GROUPS = _assembled(
     (
         (_LD_B, 9),
+        (_JEQ, VRRP, "datagram", ""),
         (_JEQ, socket.IPPROTO_UDP, "", "leave"),
+        "datagram",
         (_LD_W, 16),
         (_AND, 0xF0000000),
         (_JEQ, 0xE0000000, "", "leave"),
@@ -154,7 +157,7 @@ UDP_TO_GROUPS = _assembled(
         (_RET, _HEADERS),
     )
 )
-"""A BPF filter that accepts IPv4 multicast UDP packets that are unfragmented or a first fragment.
+"""A BPF filter that accepts IPv4 multicast UDP and VRRP packets that are unfragmented or a first fragment.
 
 The filter expects packets without a link-layer header.
 """
@@ -165,9 +168,12 @@ UDP6_TO_GROUPS = _assembled(
         (_JEQ, 0xFF, "", "leave"),
         (_LD_B, 6),
         (_JEQ, socket.IPPROTO_UDP, "take", ""),
+        (_JEQ, VRRP, "take", ""),
         (_JEQ, ipv6.PROTOCOL_FRAGMENT, "", "leave"),
         (_LD_B, ipv6.HEADER.size),
+        (_JEQ, VRRP, "fragment", ""),
         (_JEQ, socket.IPPROTO_UDP, "", "leave"),
+        "fragment",
         (_LD_H, ipv6.HEADER.size + 2),
         (_JSET, 0xFFF8, "leave", "take"),
         "leave",
@@ -176,7 +182,7 @@ UDP6_TO_GROUPS = _assembled(
         (_RET, _HEADERS),
     )
 )
-"""A BPF filter that accepts IPv6 multicast UDP packets that are unfragmented or a first fragment.
+"""A BPF filter that accepts IPv6 multicast UDP and VRRP packets that are unfragmented or a first fragment.
 
 The filter expects packets without a link-layer header.
 """

@@ -428,8 +428,9 @@ def _stream(stream: PlanStream) -> str:
         return f"{stream.number} {stream.name} {between}, {rate}, {times}"
     sources = "source-specific" if stream.source_specific else "any source"
     group = stream.group if isinstance(stream.group, IPv4Address) else f"[{stream.group}]"
+    target = f"{group}:{stream.port}" if stream.is_udp else f"{stream.group}, IP protocol {stream.protocol}"
     return (
-        f"{stream.number} {stream.name} {group}:{stream.port}: from {_format_names(stream.senders)}, {rate}, "
+        f"{stream.number} {stream.name} {target}: from {_format_names(stream.senders)}, {rate}, "
         f"{times}; initial members: {_format_names(stream.receivers)} ({sources})"
     )
 

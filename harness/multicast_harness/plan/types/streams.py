@@ -6,6 +6,7 @@ import math
 from dataclasses import dataclass
 from enum import Enum
 
+from multicast_harness.net.protocols.firewall.packet import UDP
 from multicast_harness.net.wire.membership import Address
 from multicast_harness.plan.types._optional import optional
 
@@ -58,6 +59,13 @@ class PlanStream:
 
     A value of 0 selects an ephemeral port.
     """
+    protocol: int = optional(UDP)
+    """The IP protocol. If it is not UDP, ``port`` is 0, and eight zero bytes replace the UDP header."""
+
+    @property
+    def is_udp(self) -> bool:
+        """Whether the datagrams are sent as UDP, and therefore have ports."""
+        return self.protocol == UDP
 
     @property
     def hops(self) -> int:

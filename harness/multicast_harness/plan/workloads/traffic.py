@@ -11,6 +11,7 @@ import math
 from collections.abc import Iterator, Mapping
 from dataclasses import replace
 
+from multicast_harness.net.protocols.firewall.packet import UDP, VRRP
 from multicast_harness.plan.resolve.names import ErrorCollector, Loc, Names
 from multicast_harness.plan.resolve.times import TimeResolver
 from multicast_harness.plan.types.model import Cast, PlanStream
@@ -136,12 +137,14 @@ def _stream(
     senders = names.who(written.senders, (*loc, "senders"), mistakes, everyone=names.nodes)
     if not senders and len(mistakes) == before:
         mistakes.add((*loc, "senders"), f"no host sends {name}")
+    protocol, port = (VRRP, 0) if written.pattern == "keepalived" else (UDP, written.port)
     return PlanStream(
         name=name,
         number=0,
         cast=Cast.MULTICAST,
         group=written.group,
-        port=written.port,
+        protocol=protocol,
+        port=port,
         source_specific=written.source_specific,
         senders=senders,
         receivers=names.who(written.receivers, (*loc, "receivers"), mistakes, everyone=names.nodes),

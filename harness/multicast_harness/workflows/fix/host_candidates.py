@@ -5,6 +5,7 @@ from __future__ import annotations
 import json
 from collections.abc import Iterator, Mapping, Sequence
 
+from multicast_harness.net.protocols.firewall.packet import VRRP
 from multicast_harness.plan.types.model import Plan
 from multicast_harness.plan.workloads.corosync import PlanCorosync
 from multicast_harness.scenario.bonds import Bond, BondMode, LacpRate
@@ -66,7 +67,9 @@ def _bonds(network: Network) -> Iterator[CandidateChange]:
 
 
 def _cluster_rules(plan: Plan) -> Iterator[_Rules]:
-    """Yield the firewall rules for kronosnet links and quorum devices, beyond corosync's usual ports."""
+    """Yield the firewall rules for VRRP, kronosnet links and quorum devices, beyond the usual ones."""
+    if any(stream.protocol == VRRP for stream in plan.streams):
+        yield "VRRP", (f"-I INPUT -p {VRRP} -j ACCEPT",)
     for tool in plan.tools:
         if not isinstance(tool, PlanCorosync):
             continue

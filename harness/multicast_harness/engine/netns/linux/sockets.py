@@ -37,6 +37,8 @@ The IPv4 limit can be set per namespace, but the IPv6 limit is system-wide.
 _FAMILIES = {4: socket.AF_INET, 6: socket.AF_INET6}
 _DISCARD_PORT = 9
 _FRAGMENT_HEADER, _UDP_HEADER = 8, 8
+PORTLESS_HEADER = bytes(_UDP_HEADER)
+"""The bytes that replace the UDP header in other protocols, so that sizes and offsets stay the same."""
 _TAPS = {4: (ethernet.ETHERTYPE_IPV4, UDP_TO_GROUPS), 6: (ethernet.ETHERTYPE_IPV6, UDP6_TO_GROUPS)}
 
 
@@ -84,6 +86,35 @@ def open_receiver(address: Address, port: int, index: int) -> socket.socket:
     groups.receive_only_joined(sock, address.version)
     sock.bind(sockaddr(address, port, index))
     return sock
+
+
+def open_portless_sender(version: int, hops: int, index: int, protocol: int) -> socket.socket:
+    """Open a socket like ``open_sender`` for an IP protocol without ports. The kernel adds the IP header."""
+    sock = _open_portless(version, protocol)
+    groups.send_groups_via(sock, version, InterfaceSelector(index=index), hops=hops, loop=False)
+    return sock
+
+
+def open_portless_receiver(address: Address, protocol: int, index: int) -> socket.socket:
+    """Open a socket like ``open_receiver`` for an IP protocol without ports.
+
+    Packets arrive after the host's firewall has accepted them. See ``portless_payload`` for their format.
+    """
+    sock = _open_portless(address.version, protocol)
+    grow_buffer(sock)
+    sock.bind(sockaddr(address, 0, index))
+    return sock
+
+
+def _open_portless(version: int, protocol: int) -> socket.socket:
+    sock = socket.socket(_FAMILIES[version], socket.SOCK_RAW | socket.SOCK_NONBLOCK, protocol)
+    groups.receive_only_joined(sock, version)
+    return sock
+
+
+def portless_payload(packet: bytes, version: int) -> bytes:
+    """Return the payload of a packet from a portless receiver, which includes the IP header only in IPv4."""
+    return packet[payload_at(packet, version) if version == 4 else len(PORTLESS_HEADER) :]
 
 
 def change_membership(

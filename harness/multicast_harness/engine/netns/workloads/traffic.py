@@ -1,7 +1,7 @@
 """Send the plan's streams from the hosts' sockets and account for every datagram that arrives.
 
 Sockets are opened in their host's namespace and served by the lab's single event loop, so nodes need no
-processes. A member receives on a UDP socket that has joined the group, and the kernel handles IGMP. A packet
+processes. A member receives on a socket that has joined the group, and the kernel handles IGMP. A packet
 socket detects datagrams that reach the interface of a non-member, and they count as flooded. Arrivals are
 grouped by datagram and emitted ten times a second.
 """
@@ -11,7 +11,7 @@ from __future__ import annotations
 import errno
 import socket
 import struct
-from collections.abc import Callable
+from collections.abc import Callable, Iterable
 from contextlib import AbstractContextManager
 from dataclasses import dataclass, field
 from ipaddress import IPv4Address
@@ -22,15 +22,19 @@ from multicast_harness.engine.common.base import Emit
 from multicast_harness.engine.netns.linux.error_hints import hint_for_errno
 from multicast_harness.engine.netns.linux.sockets import (
     MAX_SOURCES_PER_SOCKET,
+    PORTLESS_HEADER,
     allow_memberships,
     allow_sources,
     announce,
     change_membership,
     index_of,
+    open_portless_receiver,
+    open_portless_sender,
     open_receiver,
     open_sender,
     open_tap,
     payload_at,
+    portless_payload,
 )
 from multicast_harness.engine.netns.recording.clock import Clock, to_microseconds
 from multicast_harness.engine.netns.workloads.batch_receive import BatchReader
@@ -121,8 +125,8 @@ class Traffic:
         self._by_number = {_wire_number(index): host.name for index, host in enumerate(plan.hosts)}
         self._numbers = {name: number for number, name in self._by_number.items()}
         self._streams = {stream.number: stream for stream in plan.streams}
-        self._senders: dict[tuple[str, int, int], socket.socket] = {}
-        """The sockets that send stream datagrams, keyed by host, IP version and TTL."""
+        self._senders: dict[tuple[str, int, int, int], socket.socket] = {}
+        """The sockets that send stream datagrams, keyed by host, IP version, TTL and IP protocol."""
         self._receivers: dict[ReceiverKey, socket.socket] = {}
         self._taps: dict[tuple[str, int], socket.socket] = {}
         """The packet sockets that detect flooded datagrams, keyed by host and IP version."""
@@ -170,19 +174,24 @@ class Traffic:
 
     def _open_sender(self, host: PlanHost, stream: PlanStream) -> None:
         version = stream.group.version
-        if (host.name, version, stream.ttl) not in self._senders:
+        if (key := (host.name, version, stream.ttl, stream.protocol)) not in self._senders:
             index = 0 if host.lacks_route_to(stream.group) else self._indexes[host.name]
-            self._senders[host.name, version, stream.ttl] = open_sender(
-                version, stream.ttl, index, self._source_port
-            )
+            if stream.is_udp:
+                self._senders[key] = open_sender(version, stream.ttl, index, self._source_port)
+            else:
+                self._senders[key] = open_portless_sender(version, stream.ttl, index, stream.protocol)
 
     def _open_receiver(self, host: PlanHost, stream: PlanStream) -> None:
         ear = self._receiver_key(host, stream)
         if ear in self._receivers:
             return
         _, address, port, own = ear
-        sock = self._receivers[ear] = open_receiver(address, port, self._indexes[host.name])
-        self._loop.watch(sock.fileno(), lambda: self._read_socket(sock, host.name, own))
+        if stream.is_udp:
+            sock = open_receiver(address, port, self._indexes[host.name])
+        else:
+            sock = open_portless_receiver(address, stream.protocol, self._indexes[host.name])
+        self._receivers[ear] = sock
+        self._loop.watch(sock.fileno(), lambda: self._read_socket(sock, host.name, own, stream))
         count = len(stream.senders)
         if stream.source_specific and address.version == 4 and count > MAX_SOURCES_PER_SOCKET[4]:
             allow_sources(count)
@@ -310,7 +319,9 @@ class Traffic:
         """
         payload = self._payloads.setdefault(stream.number, bytearray(stream.size))
         probe.pack_into(payload, stream.number, self._numbers[name], sequence)
-        sock = self._senders[name, stream.group.version, stream.ttl]
+        if not stream.is_udp:
+            payload = bytearray(PORTLESS_HEADER) + payload
+        sock = self._senders[name, stream.group.version, stream.ttl, stream.protocol]
         error = ""
         for target in self._targets(stream, name):
             try:
@@ -340,10 +351,13 @@ class Traffic:
 
     # --- receiving ----------------------------------------------------------------------------------------
 
-    def _read_socket(self, sock: socket.socket, host: str, own: frozenset[int]) -> None:
+    def _read_socket(self, sock: socket.socket, host: str, own: frozenset[int], opener: PlanStream) -> None:
         parse, arrivals = probe.HEADER.unpack_from, self._arrivals
         at_s = self._clock.now()
-        for payload in self._reader.read(sock):
+        payloads: Iterable[bytes] = self._reader.read(sock)
+        if not opener.is_udp:
+            payloads = (portless_payload(packet, opener.group.version) for packet in payloads)
+        for payload in payloads:
             if len(payload) < probe.MINIMUM_SIZE:
                 continue
             magic, stream, sender, sequence = parse(payload)

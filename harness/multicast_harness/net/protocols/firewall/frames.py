@@ -55,20 +55,21 @@ def udp_packet(
     *,
     source_port: int = EPHEMERAL_PORT,
     state: State | None = None,
+    protocol: int = UDP,
 ) -> Packet:
     """Build a ``Packet`` for evaluating a UDP datagram against a firewall.
 
-    ``sizes`` contains the size of each IP fragment, in bytes.
+    ``sizes`` contains the size of each IP fragment, in bytes. Other protocols ignore the ports.
     """
     header = _IPV4_HEADER if destination.version == 4 else _IPV6_HEADER
     repeated = header if destination.version == 4 else header + _FRAGMENT_HEADER
     fragments = tuple(sizes) if len(sizes) > 1 else ()
     return Packet(
-        protocol=UDP,
+        protocol=protocol,
         source=source,
         destination=destination,
-        source_port=source_port,
-        destination_port=port,
+        source_port=source_port if protocol == UDP else None,
+        destination_port=port if protocol == UDP else None,
         hops=hops,
         size=header + sum(size - repeated for size in fragments) if fragments else sizes[0],
         fragments=fragments,

@@ -55,7 +55,7 @@ class HostFirewall:
         """
         if not commands:
             return None
-        ruleset, found = _read(tuple(commands))
+        ruleset, found = _read(tuple(commands), ())
         if found:
             raise UnsupportedRuleError(found[0])
         return cls(ruleset, addresses)
@@ -68,21 +68,23 @@ class HostFirewall:
         return self._ruleset.evaluate(direction, packet, self._addresses)
 
 
-def problems(commands: Sequence[Command]) -> tuple[str, ...]:
+def problems(commands: Sequence[Command], more_protocols: tuple[int, ...] = ()) -> tuple[str, ...]:
     """Return the problems in a host's firewall commands, as messages like ``cannot evaluate "-m u32" in
     ...``.
+
+    Rules for unusual IP protocols are checked only if ``more_protocols`` lists the protocol.
     """
-    return _read(tuple(commands))[1] if commands else ()
+    return _read(tuple(commands), more_protocols)[1] if commands else ()
 
 
 @lru_cache(maxsize=_RULESETS)
-def _read(commands: tuple[Command, ...]) -> tuple[Ruleset, tuple[str, ...]]:
+def _read(commands: tuple[Command, ...], more_protocols: tuple[int, ...]) -> tuple[Ruleset, tuple[str, ...]]:
     from multicast_harness.net.protocols.firewall._loading import load_ruleset  # noqa: PLC0415  rarely needed
 
     ruleset, rejected = load_ruleset(commands)
     unsupported = (
         f'cannot evaluate "{word}" in "{rule.text}"'
-        for rule in ruleset.reachable()
+        for rule in ruleset.reachable(more_protocols)
         for word in rule.unsupported
     )
     return ruleset, tuple(dict.fromkeys((*rejected, *unsupported)))

@@ -14,7 +14,7 @@ from ipaddress import IPv4Address, IPv4Interface, IPv6Interface
 
 from multicast_harness.net.wire.membership import Address
 
-ICMP, IGMP, UDP, ICMPV6 = 1, 2, 17, 58
+ICMP, IGMP, UDP, ICMPV6, VRRP = 1, 2, 17, 58, 112
 """IANA numbers of the protocols that occur in a simulated network."""
 INTERFACE = "eth0"
 """The name of a simulated host's only network interface apart from ``lo``."""

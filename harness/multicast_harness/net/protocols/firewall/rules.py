@@ -106,13 +106,18 @@ class FirewallRule:
 
         The rule must be able to match such a packet, and must do more than count or log.
         """
+        return self.can_affect(_POSSIBLE[Field.PROTOCOL])
+
+    def can_affect(self, protocols: tuple[int | str, ...]) -> bool:
+        """Return whether the firewall rule can affect a simulated packet of one of the given IP protocols."""
         if self.action is Action.NOTHING:
             return False
+        possible = _POSSIBLE | {Field.PROTOCOL: protocols}
         simple = (condition for condition in self.conditions if not isinstance(condition, AnyOf))
         return all(
-            any(map(condition.holds, _POSSIBLE[condition.field]))
+            any(map(condition.holds, possible[condition.field]))
             for condition in simple
-            if condition.field in _POSSIBLE
+            if condition.field in possible
         )
 
 
@@ -294,15 +299,17 @@ class Ruleset:
         """
         return self._bases[version, hook]
 
-    def reachable(self) -> Iterator[FirewallRule]:
+    def reachable(self, more_protocols: tuple[int, ...] = ()) -> Iterator[FirewallRule]:
         """Yield each firewall rule that packets to or from a simulated host can reach.
 
-        The rules are yielded in order, without duplicates.
+        The rules are yielded in order, without duplicates. ``more_protocols`` lists the IP protocols that
+        the scenario sends in addition to the usual ones.
         """
         seen: set[int] = set()
+        protocols = (*_POSSIBLE[Field.PROTOCOL], *more_protocols)
         for (_, hook), bases in self._bases.items():
             for chain, chains in bases if hook != _FORWARD else ():
-                yield from _reachable(chain, chains, seen)
+                yield from _reachable(chain, chains, seen, protocols)
 
 
 def _walk(chain: Chain, chains: dict[str, Chain], passage: PacketState) -> FirewallVerdict | None:
@@ -371,12 +378,14 @@ def _uses_conntrack(tables: Tables, families: frozenset[str]) -> bool:
     return False
 
 
-def _reachable(chain: Chain, chains: dict[str, Chain], seen: set[int]) -> Iterator[FirewallRule]:
+def _reachable(
+    chain: Chain, chains: dict[str, Chain], seen: set[int], protocols: tuple[int | str, ...]
+) -> Iterator[FirewallRule]:
     if id(chain) in seen:
         return
     seen.add(id(chain))
     for rule in chain.rules:
-        if rule.is_relevant:
+        if rule.can_affect(protocols):
             yield rule
             if rule.action in (Action.JUMP, Action.GOTO) and rule.target in chains:
-                yield from _reachable(chains[rule.target], chains, seen)
+                yield from _reachable(chains[rule.target], chains, seen, protocols)
