@@ -14,6 +14,9 @@ sources:
     Cisco, Switches Emulators, SG200 and SG300: multicast forwarding (after a query from another
     querier, the switch stays passive for robustness x query interval + half the response interval);
     these three values are taken from RFC 2236, because no document was found for them
+  admin-guide: >-
+    Cisco Small Business 200 Series Smart Switch Administration Guide, Configuring IGMP Snooping (the switch detects
+    the ports that receive PIM); no document was found for the default of MRouter Ports Auto Learn
   remembered: >-
     General knowledge of the small business switches; no document was found for this value
 
@@ -25,6 +28,7 @@ unregistered: {value: flood, source: emulator, verified: true}
 flood_until: {value: never, source: emulator, verified: true}
 
 router_port_interval: {value: 300s, source: remembered, verified: false}
+learn_router_from_pim: {value: true, source: admin-guide, verified: false}
 
 querier_defaults:
   other_querier_interval: {value: 255s, source: passive-interval, verified: false}

@@ -12,6 +12,9 @@ about: >-
 sources:
   techhub: >-
     HPE techhub, Comware IP Multicast Configuration Guide, IGMP snooping (ageing timers, querier, drop-unknown)
+  msr-guide: >-
+    HP MSR4080 router manual (Comware 7), IGMP snooping, ageing timers for dynamic ports, page 20 (a PIMv2 hello sets the
+    ageing timer of a dynamic router port)
   remembered: >-
     General knowledge of Comware; no document was found for this value
 
@@ -26,6 +29,7 @@ membership_interval: {value: 260s, source: techhub, verified: true}
 last_member_interval: {value: 1s, source: techhub, verified: true}
 
 router_port_interval: {value: 260s, source: techhub, verified: true}
+learn_router_from_pim: {value: true, source: msr-guide, verified: true}
 
 report_suppression: {value: on, source: techhub, verified: true}
 
