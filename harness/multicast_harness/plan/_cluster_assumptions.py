@@ -6,7 +6,7 @@ from __future__ import annotations
 
 from collections import Counter
 from collections.abc import Iterator
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from ipaddress import IPv4Address, IPv6Address, ip_address
 
 from multicast_harness.assumptions import Assumption, AssumptionKind
@@ -33,6 +33,9 @@ _MULTICAST_LOST = (
     "corosync detects multicast loss after a number of token rotations, so the time of the split depends on "
     "the real cluster's message rate and on the speed of its hosts"
 )
+_CONSENSUS_FACTOR = 1.2
+_ROUNDING_S = 0.0015
+"""The tolerance for timeouts that were rounded to whole milliseconds."""
 _KNET_KEYS = frozenset(KnetKeys.model_fields) - {"links"}
 _NO_CONFIG = Audit(gaps=(), settings={})
 
@@ -108,6 +111,7 @@ def cluster_assumptions(variant: LoadedVariant, plan: Plan, name: str) -> Iterat
         yield from _addresses(source, tool, plan)
     yield from _transport(common, tool)
     yield from _omitted_parts(common, tool)
+    yield from _consensus(common, nodes, tool)
     for host, source in nodes.items():
         yield from _transport(source, tool.on(host))
         if source.written.config is not None:
@@ -115,6 +119,31 @@ def cluster_assumptions(variant: LoadedVariant, plan: Plan, name: str) -> Iterat
     if tool.transport.needs_multicast:
         lost = common.at_key("transport", _MULTICAST_LOST, AssumptionKind.STAND_IN)
         yield _when(AssumptionCondition.MULTICAST_LOST, lost, tool)
+
+
+def short_consensus(token_s: float, consensus_s: float | None, node_count: int) -> str:
+    """Return a warning if the consensus timeout is below the minimum in corosync.conf(5), or "" otherwise.
+
+    ``token_s`` includes the token coefficient. Corosync does not enforce the minimum, and a cluster of two
+    nodes is exempt.
+    """
+    minimum_s = _CONSENSUS_FACTOR * token_s
+    if node_count <= 2 or consensus_s is None or consensus_s >= minimum_s - _ROUNDING_S:
+        return ""
+    return (
+        f"the consensus timeout of {consensus_s:g} s is below the minimum of {minimum_s:g} s in "
+        f"corosync.conf(5), which is 1.2 times the total token timeout of {token_s:g} s; corosync starts, "
+        "but may drop healthy nodes during a membership change, which the simulation may not show"
+    )
+
+
+def _consensus(common: _Source, nodes: dict[str, _Source], tool: PlanCorosync) -> Iterator[Assumption]:
+    """Yield an assumption for each consensus timeout that is too short for its token timeout."""
+    own = ((source, tool.on(host)) for host, source in nodes.items() if tool.on(host).times != tool.times)
+    for source, settings in ((common, tool), *own):
+        token_s = replace(settings, differing=()).token_s
+        if reason := short_consensus(token_s, settings.times.consensus_s, len(tool.hosts)):
+            yield source.at_key("consensus", reason)
 
 
 def _when(

@@ -228,3 +228,19 @@ def test_remedy_for_a_missing_transport_removes_the_guess(reported):
     text = HEAD + embedded(corosync_conf(totem="interface {\nringnumber: 0\n}", transport=""))
     assert 'set "transport: udp"' in reported(text)["config: |"]
     assert not reported(text + "    transport: udp\n")
+
+
+@pytest.mark.parametrize(
+    ("count", "settings", "is_reported"),
+    [
+        (3, "    token: 10s\n    consensus: 11s\n", True),
+        (3, "    token: 10s\n    consensus: 12s\n", False),
+        (2, "    token: 10s\n    consensus: 5s\n", False),
+        (3, "    consensus: 5s\n    except: {n2: {token: 10s}}\n", True),
+        (3, embedded(corosync_conf(totem="token: 10000\nconsensus: 12000")), True),
+        (3, embedded(corosync_conf(totem="token: 10000\nconsensus: 12780")), False),
+    ],
+)
+def test_a_short_consensus_timeout_is_reported(plan_of, count, settings, is_reported):
+    plan = plan_of(HEAD.replace("count: 3", f"count: {count}") + settings)
+    assert sum("consensus timeout" in found.reason for found in plan.assumptions) == is_reported

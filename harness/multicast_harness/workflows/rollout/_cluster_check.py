@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import re
-from collections.abc import Callable, Iterator
+from collections.abc import Callable, Iterator, Mapping
 from dataclasses import dataclass, replace
 from functools import cached_property, partial
 
@@ -12,6 +12,7 @@ from multicast_harness.engine.batch.coordinator import Batch
 from multicast_harness.errors import ScenarioError
 from multicast_harness.ingest.draft.model import Draft
 from multicast_harness.net.protocols.totem.config import TOKEN_S
+from multicast_harness.plan._cluster_assumptions import short_consensus
 from multicast_harness.scenario.cluster_config.model import ClusterConfig, Program, Transport
 from multicast_harness.workflows.rollout._blame import Culprit
 from multicast_harness.workflows.rollout._cluster_trials import (
@@ -19,11 +20,14 @@ from multicast_harness.workflows.rollout._cluster_trials import (
     Failure,
     IdealNetwork,
     consensus_s,
+    distinct_nodes,
     failures,
     imported_plan,
+    isolations,
     link_numbers,
     measure_cluster,
     regression,
+    switch_failures,
     token_s,
 )
 from multicast_harness.workflows.rollout._line_diff import Change
@@ -109,6 +113,23 @@ class ClusterCheck:
     def _cabled(self) -> Draft:
         return self.today.cluster_draft(self.vlan)
 
+    def _draft(self, site: Site) -> Draft:
+        return site.cluster_draft(self._cabled.vlan, self._cabled)
+
+    def _measure_imported(self, site: Site, step: Mapping[str, object] | None = None) -> ClusterResult:
+        assert site.cluster is not None
+        plan = imported_plan(self._draft(site), site.cluster, self.policy, step)
+        return self.batch.answer(measure_cluster, plan)
+
+    def _failures(self, network: IdealNetwork, old: ClusterConfig, new: ClusterConfig) -> Iterator[Failure]:
+        """Yield the failures to try. The way in which a cluster divides matters only for quorum settings."""
+        sides = (old, self.today.cluster_text), (new, self.planned.cluster_text)
+        nodes = distinct_nodes([network.plan(config, text, Failure(title="")) for config, text in sides])
+        yield from failures(old, new, nodes)
+        if _quorum_settings(old) != _quorum_settings(new):
+            yield from isolations(nodes if len(network.nodes) > 2 else ())
+            yield from switch_failures(self._draft(self.today), self._draft(self.planned))
+
     def _on_imported_network(self, old: ClusterConfig, new: ClusterConfig) -> ClusterComparison:
         """Compare the links and votes that work on the real network."""
         today, planned = self.today, self.planned
@@ -117,10 +138,7 @@ class ClusterCheck:
         if is_same_cluster and devices[0] == devices[1] and today.evidence.rules == planned.evidence.rules:
             return ClusterComparison()
 
-        def measure(site: Site) -> ClusterResult:
-            assert site.cluster is not None
-            draft = site.cluster_draft(self._cabled.vlan, self._cabled)
-            return self.batch.answer(measure_cluster, imported_plan(draft, site.cluster, self.policy))
+        measure = self._measure_imported
 
         def is_repaired(site: Site) -> bool:
             return site.cluster is not None and not any(_lost_paths(before, measure(site), site.cluster))
@@ -145,13 +163,19 @@ class ClusterCheck:
 
         def measure(site: Site, failure: Failure) -> ClusterResult:
             assert site.cluster is not None
+            if failure.imported_step is not None:
+                return self._measure_imported(site, failure.imported_step)
             return self.batch.answer(measure_cluster, network.plan(site.cluster, site.cluster_text, failure))
 
         def is_repaired(before: ClusterResult, failure: Failure, site: Site) -> bool:
             return site.cluster is not None and not regression(before, measure(site, failure), failure)
 
         remarks, doubts = list(found.remarks), []
-        tried = tuple(failures(old, new, nodes))
+        if warning := short_consensus(token_s(new), new.times.consensus_s, len(nodes)):
+            remarks.append(f"warning: {warning}")
+            is_new = (token_s(old), consensus_s(old)) != (token_s(new), consensus_s(new))
+            doubts += [warning] if is_new else []
+        tried = tuple(self._failures(network, old, new))
         for failure in tried:
             before, after = measure(self.today, failure), measure(self.planned, failure)
             if problem := regression(before, after, failure):
@@ -186,16 +210,14 @@ def _packet_sizes(config: ClusterConfig) -> object:
 def _behaviour(config: ClusterConfig) -> object:
     """Return the settings that decide how a cluster reacts to a failure."""
     links = [replace(link, port=None) for link in config.knet.links]
+    return config.times, config.knet.link_mode, links, _quorum_settings(config)
+
+
+def _quorum_settings(config: ClusterConfig) -> object:
+    """Return the settings that decide which part of a cluster has quorum."""
     votes = [node.votes for node in config.nodes]
-    return (
-        config.times,
-        config.knet.link_mode,
-        links,
-        config.quorum,
-        config.two_node,
-        config.expected_votes,
-        votes,
-    )
+    weighted = [node.name or node.address for node in config.nodes if node.votes != 1]
+    return config.quorum, config.two_node, config.expected_votes, votes, weighted
 
 
 def _has_other_paths(config: ClusterConfig) -> bool:

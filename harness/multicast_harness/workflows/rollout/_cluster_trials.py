@@ -2,13 +2,15 @@
 
 The cluster runs on the imported network to show whether its links and its quorum device work. Changed
 settings matter only when something fails, so they are tried on an ideal network with one failure at a time.
+Changed quorum settings are also tried against the failures of the imported switches and their links.
 """
 
 from __future__ import annotations
 
 import json
 import tempfile
-from collections.abc import Iterator, Mapping
+from collections import Counter
+from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass
 from pathlib import Path
 
@@ -88,13 +90,17 @@ def measure_cluster(found: Prediction) -> ClusterResult:
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class Failure:
-    """A situation on the ideal network. ``title`` completes a sentence that begins with "if"."""
+    """A situation in which a cluster is tried. ``title`` completes a sentence that begins with "if"."""
 
     title: str
     crash: str = ""
     cut_links: tuple[int, ...] | None = ()
-    """The links that fail between the two halves of the cluster. None stands for all links."""
+    """The links that fail between the two parts of the cluster. None stands for all links."""
+    alone: str = ""
+    """The only node in the second part. By default, the parts are the two halves of the cluster."""
     from_start: bool = False
+    imported_step: Mapping[str, object] | None = None
+    """The timeline step of a failure that occurs on the imported network instead of the ideal one."""
 
 
 def regression(before: ClusterResult, after: ClusterResult, failure: Failure | None = None) -> str:
@@ -133,9 +139,32 @@ def link_numbers(config: ClusterConfig) -> tuple[int, ...]:
     return tuple(link.number for link in config.knet.links) if config.transport is Transport.KNET else (0,)
 
 
+def distinct_nodes(plans: Sequence[Plan]) -> tuple[str, ...]:
+    """Return the first node, the last node, and one node for each other role in the quorum.
+
+    Two nodes have the same role if, in every plan, they have equal votes and neither can break a tie.
+    """
+    clusters = [tool for plan in plans for tool in plan.tools if isinstance(tool, PlanCorosync)]
+    hosts = clusters[0].hosts
+
+    def role(cluster: PlanCorosync, node: str) -> tuple[int, int | None]:
+        index, quorum, ids = cluster.hosts.index(node), cluster.quorum, cluster.node_ids
+        choices: list[str | int] = [] if quorum.device is None else [quorum.device.tie_breaker]
+        if quorum.auto_tie_breaker or quorum.auto_tie_breaker_node != "lowest":
+            named = quorum.auto_tie_breaker_node
+            choices += [named] if isinstance(named, str) else named
+        breaks_ties = bool(choices) and ids[index] in {min(ids), max(ids), *choices}
+        return cluster.votes[index], ids[index] if breaks_ties else None
+
+    by_role: dict[object, str] = {}
+    for node in (hosts[0], hosts[-1], *hosts):
+        by_role.setdefault(tuple(role(cluster, node) for cluster in clusters), node)
+    return tuple(node for node in hosts if node in {hosts[-1], *by_role.values()})
+
+
 def failures(old: ClusterConfig, new: ClusterConfig, nodes: tuple[str, ...]) -> Iterator[Failure]:
-    """Yield the single failures for which the behaviour of two configurations is compared."""
-    yield from (Failure(title=f"{node} fails", crash=node) for node in (nodes[0], nodes[-1]))
+    """Yield the single failures for which two configurations are compared. Each of ``nodes`` crashes."""
+    yield from (Failure(title=f"{node} fails", crash=node) for node in nodes)
     if len(link_numbers(old)) > 1:
         yield from (Failure(title=f"link {n} fails", cut_links=(n,)) for n in link_numbers(old))
     if old.quorum.device is not None or new.quorum.device is not None:
@@ -144,12 +173,43 @@ def failures(old: ClusterConfig, new: ClusterConfig, nodes: tuple[str, ...]) -> 
     yield Failure(title="the cluster starts in two parts", cut_links=None, from_start=True)
 
 
-def imported_plan(draft: Draft, config: ClusterConfig, policy: str) -> Plan:
-    """Return the plan of a cluster on its imported network. Raises ScenarioError."""
+def isolations(nodes: tuple[str, ...]) -> Iterator[Failure]:
+    """Yield the failures in which one of ``nodes`` keeps running but cannot reach the other nodes."""
+    for node in nodes:
+        yield Failure(title=f"{node} is cut off", cut_links=None, alone=node)
+        yield Failure(title=f"{node} starts cut off", cut_links=None, alone=node, from_start=True)
+
+
+def switch_failures(old: Draft, new: Draft) -> Iterator[Failure]:
+    """Yield the failure of each switch, and of each sole link between two switches, that both drafts have."""
+
+    def parts(draft: Draft) -> tuple[set[str], set[tuple[str, ...]]]:
+        names = {switch.name for switch in draft.switches if switch.settings.get("profile") != "linux-bridge"}
+        pairs = Counter(tuple(sorted(link.between)) for link in draft.links)
+        return names, {pair for pair, count in pairs.items() if count == 1 and len(names & {*pair}) == 2}
+
+    (old_names, old_links), (new_names, new_links) = parts(old), parts(new)
+    for name in sorted(old_names & new_names):
+        yield Failure(title=f"switch {name} fails", imported_step={"power_off": name})
+    for ends in sorted(old_links & new_links):
+        title = f"the link between {ends[0]} and {ends[1]} fails"
+        yield Failure(title=title, imported_step={"silence": {"between": ends}})
+
+
+def imported_plan(
+    draft: Draft, config: ClusterConfig, policy: str, step: Mapping[str, object] | None = None
+) -> Plan:
+    """Return the plan of a cluster on its imported network. Raises ScenarioError.
+
+    ``step`` is a timeline step that occurs after the cluster has started.
+    """
     cluster: dict[str, object] = {"corosync": [node.name for node in draft.nodes]}
     if draft.message_size is not None:
         cluster["size"] = draft.message_size
-    return _plan(network_text(draft), cluster, draft.cluster, policy, _settled_s(config) + _OBSERVED_S, [])
+    at_s = 0 if step is None else _settled_s(config)
+    steps: list[object] = [] if step is None else [{"at": f"{at_s}s", **step}]
+    duration_s = at_s + _settled_s(config) + _OBSERVED_S
+    return _plan(network_text(draft), cluster, draft.cluster, policy, duration_s, steps)
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -170,7 +230,8 @@ class IdealNetwork:
         if failure.crash and (failure.crash != _SERVER or config.quorum.device is not None):
             steps.append({"at": f"{at_s}s", "crash": failure.crash})
         duration_s = at_s + _settled_s(config) + _OBSERVED_S
-        return _plan(self._network(config), self._cluster(config), text, self.policy, duration_s, steps)
+        network = self._network(config, failure.alone)
+        return _plan(network, self._cluster(config), text, self.policy, duration_s, steps)
 
     def mixed_plan(self, config: ClusterConfig, text: str, other_text: str) -> Plan:
         """Return the plan of a cluster in which only the last node has the configuration ``other_text``."""
@@ -183,16 +244,16 @@ class IdealNetwork:
         device = {} if config.quorum.device is None else {"quorum_device": {"on": _SERVER}}
         return {"corosync": list(self.nodes), "links": links, **device}
 
-    def _network(self, config: ClusterConfig) -> str:
+    def _network(self, config: ClusterConfig, alone: str = "") -> str:
         numbers, has_device = link_numbers(config), config.quorum.device is not None
-        half = (len(self.nodes) + 1) // 2
+        second = (alone,) if alone else self.nodes[(len(self.nodes) + 1) // 2 :]
 
         def interface(switch: str, network: int, index: int) -> dict[str, str]:
             return {"on": switch, "address": f"198.18.{network}.{index + 1}/24"}
 
         nodes: dict[str, object] = {}
         for index, name in enumerate(self.nodes):
-            nics = {f"eth{n}": interface(f"{'a' if index < half else 'b'}{n}", n, index) for n in numbers}
+            nics = {f"eth{n}": interface(f"{'b' if name in second else 'a'}{n}", n, index) for n in numbers}
             nodes[name] = {"nics": nics | ({"eth9": interface("q0", 9, index)} if has_device else {})}
         switches = [f"{side}{number}" for number in numbers for side in "ab"]
         if has_device:

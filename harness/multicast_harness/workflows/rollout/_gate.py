@@ -25,6 +25,7 @@ from multicast_harness.workflows.rollout._blame import Blame, Culprit
 from multicast_harness.workflows.rollout._cluster_check import ClusterCheck, ClusterComparison, IsRepaired
 from multicast_harness.workflows.rollout._cluster_trials import token_s
 from multicast_harness.workflows.rollout._comparison import Comparison, compare
+from multicast_harness.workflows.rollout._config_version import StaleVersion, stale_versions
 from multicast_harness.workflows.rollout._firewall_lines import unverified_rules
 from multicast_harness.workflows.rollout._inventory import Inventory
 from multicast_harness.workflows.rollout._line_diff import CLUSTER_ONLY, Change, Unverified
@@ -50,10 +51,11 @@ the second limits the trials that only need parsing.
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class Rejection:
-    """A new cluster configuration with which the cluster would not start."""
+    """A new cluster configuration that the cluster would not accept."""
 
     reason: str
     responsible: tuple[Culprit, ...]
+    consequence: str = "the cluster would not start with the new configuration"
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -141,6 +143,7 @@ class ChangeCheck:
             *self._unverified_lines(comparisons, cluster),
             *self._cluster_findings(comparisons, cluster),
             *self._obstructed_changes(),
+            *(stale.finding for stale in self._stale_versions if not stale.is_refused),
         ]
         unverified = [*(finding for finding in findings if isinstance(finding, Unverified)), *unverified]
         assumptions = [finding for finding in findings if isinstance(finding, Assumption)]
@@ -244,6 +247,16 @@ class ChangeCheck:
     def _rejections(self) -> Iterator[Rejection]:
         for rejected in (file for file in self._new if file.is_rejected and self._today.cluster):
             yield Rejection(reason=rejected.problem, responsible=self._blame_rejection(rejected.name))
+        for found in (stale.finding for stale in self._stale_versions if stale.is_refused):
+            yield Rejection(
+                reason=found.reason,
+                responsible=(Culprit(file=found.file, line=found.line, change="changed", text=found.text),),
+                consequence="the new cluster configuration has a lower config_version than the current one",
+            )
+
+    @cached_property
+    def _stale_versions(self) -> tuple[StaleVersion, ...]:
+        return tuple(stale_versions(self._old, self._new))
 
     def _blame_rejection(self, name: str) -> tuple[Culprit, ...]:
         return self._blame.find(

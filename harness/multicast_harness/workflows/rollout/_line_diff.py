@@ -10,6 +10,7 @@ import re
 from collections import Counter
 from collections.abc import Collection, Hashable, Iterator, Sequence
 from dataclasses import dataclass
+from pathlib import Path
 
 from multicast_harness.assumptions import Assumption, AssumptionKind
 from multicast_harness.ingest.configs.base._line_rules import Impact
@@ -18,10 +19,13 @@ from multicast_harness.ingest.configs.read import Configuration
 from multicast_harness.ingest.draft._redaction import redacted_lines
 from multicast_harness.ingest.draft._site import quote
 from multicast_harness.ingest.outputs.base.text import Line
+from multicast_harness.scenario.cluster_config.sections import Section, parse
 
 CLUSTER_ONLY = "the change was simulated only with the cluster's traffic"
 _REVISION = re.compile(r' config_version="\d+"')
 """Matches the revision counter in cluster.conf, which is on the same line as the cluster's name."""
+_IDENTIFYING_KEYS = {"node": ("name", "nodeid", "ring0_addr"), "interface": ("linknumber", "ringnumber")}
+"""The keys that tell repeated sections of corosync.conf apart, in order of preference."""
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -133,13 +137,15 @@ def _changes(kind: str, settings: Sequence[Setting], configuration: Configuratio
 
 def _settings(configuration: Configuration, outputs: Collection[int]) -> Iterator[Setting]:
     ledger, is_switch = configuration.ledger, bool(configuration.platform.profile)
+    sections = _corosync_contexts(ledger.lines) if configuration.platform.name == "corosync" else {}
     for line, fate, note in ledger:
         impact, clauses, subjects = ledger.impact(line), ledger.clauses(line), ledger.subjects(line)
         if line.number in outputs or (fate is LineStatus.WITHOUT_INFLUENCE and impact is Impact.NONE):
             continue
         if is_switch and not clauses and (fate is LineStatus.USED or ledger.is_continuation(line)):
             continue  # the line only opens a block or continues another line, whose clauses are compared
-        for clause in clauses or (Clause(subjects, _REVISION.sub("", " ".join(line.text.split()))),):
+        context = (*subjects, *sections.get(line.number, ()))
+        for clause in clauses or (Clause(context, _REVISION.sub("", " ".join(line.text.split()))),):
             yield Setting(
                 file=ledger.source,
                 line=line,
@@ -149,6 +155,25 @@ def _settings(configuration: Configuration, outputs: Collection[int]) -> Iterato
                 note=note,
                 subjects=subjects,
             )
+
+
+def _corosync_contexts(lines: Sequence[Line]) -> dict[int, tuple[str, ...]]:
+    """Map each line number of a corosync.conf to its section, so that equal lines of two nodes differ.
+
+    The line that identifies a node belongs to the node list, so that reordered nodes are visible.
+    """
+    contexts: dict[int, tuple[str, ...]] = {}
+    root = parse("\n".join(line.text for line in lines), Path(), [])
+    waiting: list[tuple[tuple[str, ...], Section]] = [((), section) for section in root.sections]
+    for outer, section in waiting:
+        identity = next(filter(None, map(section.last, _IDENTIFYING_KEYS.get(section.name, ()))), None)
+        context = (*outer, section.name, "0" if identity is None else identity.value)
+        contexts[lines[section.line - 1].number] = context
+        for entry in section.entries:
+            names_node = section.name == "node" and entry is identity
+            contexts[lines[entry.line - 1].number] = outer if names_node else context
+        waiting.extend((context, inner) for inner in section.sections)
+    return contexts
 
 
 def _subtract(settings: Sequence[Setting], others: Sequence[Setting]) -> tuple[list[Setting], list[Setting]]:

@@ -164,7 +164,7 @@ class ChangeReport:
     def verdict(self) -> str:  # noqa: PLR0911  one return per result
         """The overall result of the configuration change check, as one line of text."""
         if self.result.rejections:
-            return "FAILED: the cluster would not start with the new configuration"
+            return f"FAILED: {self.result.rejections[0].consequence}"
         if self.worse:
             return f"FAILED: more traffic is lost after the change: {_pairs(self.worse)}"
         if self.result.cluster is not None and self.result.cluster.worse:

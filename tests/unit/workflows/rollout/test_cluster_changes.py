@@ -24,7 +24,7 @@ CLUSTER = """\
 totem {
   version: 2
   cluster_name: c
-  config_version: 1
+  config_version: 2
   transport: knet
 }
 nodelist {
@@ -54,12 +54,33 @@ def cluster(totem="", quorum="", *, second_link=False):
     return {"corosync.conf": text}
 
 
+def weighted(*votes, totem="", quorum=""):
+    """Return the files of a cluster on one switch, with one node for each number of votes."""
+    nodes = "".join(
+        f"node {{\nname: n{n}\nnodeid: {n}\nquorum_votes: {count}\nring0_addr: 10.40.0.1{n}\n}}\n"
+        for n, count in enumerate(votes, 1)
+    )
+    text = cluster(totem, quorum)["corosync.conf"]
+    text = f"{text[: text.index('nodelist')]}nodelist {{\n{nodes}}}\n{text[text.index('quorum {') :]}"
+    return {"corosync.conf": text, "sw1.cfg": switch("sw1", [f"n{n + 1}" for n in range(len(votes))])}
+
+
+def switch(name, neighbours):
+    ports = "".join(
+        f"interface GigabitEthernet1/0/{n}\n description {neighbour}\n switchport access vlan 40\n"
+        for n, neighbour in enumerate(neighbours, 1)
+    )
+    return f"hostname {name}\nvlan 40\n{ports}"
+
+
 @pytest.fixture
 def check(tmp_path, monkeypatch):
     monkeypatch.chdir(tmp_path)
 
-    def run(old, new, **options):
-        for side, files in (("old", old), ("new", old | new)):
+    def run(old, new, version="config_version: 3", **options):
+        new = old | new
+        new["corosync.conf"] = new["corosync.conf"].replace("config_version: 2", version)
+        for side, files in (("old", old), ("new", new)):
             Path(side).mkdir(exist_ok=True)
             for name, text in ({"sw1.cfg": SWITCH} | files).items():
                 Path(side, name).write_text(text, encoding="utf-8")
@@ -111,3 +132,48 @@ def test_a_blocked_port_of_the_second_link_fails(check):
 def test_an_unknown_policy_is_rejected(check):
     with pytest.raises(ArgumentError):
         check(cluster(), {}, fencing="stonith")
+
+
+@pytest.mark.parametrize(("old", "new"), [((1, 1, 1), (1, 3, 1)), ((1, 2, 1, 1), (1, 3, 1, 1))])
+def test_the_votes_of_a_middle_node_are_tried_against_its_failure(check, old, new):
+    report = check(weighted(*old), weighted(*new))
+    assert (report.status, blamed(report)) == ("failed", ["quorum_votes: 3"])
+    assert "if n2 fails" in report.verdict
+    assert [item for item in report.unverified if item.change == "moved"] == []
+
+
+def test_votes_are_tried_against_the_failure_of_each_switch(check):
+    switches = {
+        "sw1.cfg": switch("sw1", ["n1", "n3", "n5", "uplink to sw2"]),
+        "sw2.cfg": switch("sw2", ["n2", "n4", "uplink to sw1"]),
+    }
+    report = check(weighted(1, 1, 1, 1, 1) | switches, weighted(1, 2, 1, 2, 1) | switches)
+    assert report.status == "failed"
+    assert "if switch sw2 fails" in report.verdict
+
+
+def test_harmless_votes_pass(check):
+    assert check(weighted(1, 1, 1, 1), weighted(1, 2, 1, 1)).status == "passed"
+
+
+@pytest.mark.parametrize(
+    ("version", "totem", "status"),
+    [
+        ("config_version: 1", "", "failed"),
+        ("config_version: 2", "token: 4000", "unverified"),
+        ("config_version: 2", "# reviewed", "passed"),
+        ("config_version: 0", "", "unverified"),
+        ("", "", "unverified"),
+    ],
+)
+def test_a_changed_file_needs_a_higher_version(check, version, totem, status):
+    report = check(cluster(), cluster(totem), version)
+    assert report.status == status
+    assert ("set config_version to 3" in "".join(report.lines(show_all=True))) == (status != "passed")
+
+
+def test_a_token_that_outgrows_the_consensus_timeout_is_unverified(check):
+    old, new = (weighted(1, 1, 1, totem=f"{token}\nconsensus: 5000") for token in ("", "token: 10000"))
+    (item,) = check(old, new).unverified
+    assert item.text == "token: 10000"
+    assert "minimum of 12.78 s" in item.reason
