@@ -36,10 +36,9 @@ def import_configurations(
     """
     if path is not None and Path(path).exists():
         raise ArgumentError("path", f"{os.fspath(path)} exists; use mcast import -o to update a scenario")
-    names: Iterable[FilePath] = [Path(files)] if isinstance(files, str | Path) else files
-    return store_scenario(
-        imported_text(tuple(map(os.fspath, names)), vlan=vlan, platform=platform), None, path
-    )
+    paths = [files] if isinstance(files, str | Path) else list(files)
+    names = tuple(str(Path(file)) for file in paths)
+    return store_scenario(imported_text(names, vlan=vlan, platform=platform), None, path)
 
 
 def imported_text(files: tuple[str, ...], *, vlan: int | None, platform: str = "") -> str:

@@ -171,7 +171,7 @@ def test_every_plugin_option_is_documented():
     pytest_plugin.pytest_addoption(parser)
     defined = {name for option in parser.getgroup("harness").options for name in option.names()}
     documented = (ROOT / "docs/reference/commands.md").read_text(encoding="utf-8")
-    assert defined == set(re.findall(r"--harness-\w+", documented))
+    assert defined == set(re.findall(r"--harness-[\w-]+", documented))
 
 
 @pytest.mark.parametrize("document", DOCUMENTS, ids=lambda path: path.name)

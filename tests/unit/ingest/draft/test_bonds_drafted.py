@@ -120,7 +120,7 @@ def test_a_group_of_ports_is_a_bond_of_its_node(drafted, mode, expected):
     assert network["nodes"]["n2"]["on"] == "core"
 
 
-@pytest.mark.parametrize(("fast_members", "rate"), [(2, "fast"), (1, None)])
+@pytest.mark.parametrize(("fast_members", "rate"), [(2, "fast"), (1, "slow")])
 def test_a_port_channel_is_fast_only_if_all_of_its_members_are(drafted, fast_members, rate):
     modes = ["active\n lacp rate fast" if number < fast_members else "active" for number in range(2)]
     text = switch("core", *(port.format(mode=mode) for port, mode in zip(LAG, modes, strict=True)))

@@ -1,5 +1,6 @@
 """An imported scenario sends the cluster's largest packets, or lists an assumption, if MTUs can matter."""
 
+import re
 from pathlib import Path
 
 import pytest
@@ -33,7 +34,8 @@ def run_import(*, trunk, host=9000, netmtu=None, transport="udp"):
             )
     if transport:
         setting = f"\n  netmtu: {netmtu}" if netmtu else ""
-        files["corosync.conf"] = CLUSTER.replace("udp", transport + setting)
+        with_ids = re.sub(r"name: n(\d)", r"\g<0>\n    nodeid: \1", CLUSTER)
+        files["corosync.conf"] = with_ids.replace("udp", transport + setting)
     for name, text in files.items():
         Path(name).write_text(text, encoding="utf-8")
     assert execute(["import", *files, "-o", str(SCENARIO)]) == 0

@@ -93,7 +93,7 @@ def parse(kind, setting):
         ("ifcfg", ". /etc/other"),
         ("ovs", 'error: "could not open network device eno1"'),
         ("ovs", "type: patch"),
-        ("corosync", "link_mode: rr"),
+        ("corosync", "knet_compression_model: zlib"),
         ("corosync", "version: 3"),
         ("cman", '<cman cluster_id="7"/>'),
         ("cman", '<quorumd votes="2"/>'),
