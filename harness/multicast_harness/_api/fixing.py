@@ -17,7 +17,7 @@ from multicast_harness.errors import HarnessError, HostError
 from multicast_harness.plan.types.model import Plan
 from multicast_harness.workflows.fix._result import FixResult, LabProof
 from multicast_harness.workflows.fix._side_effects import unproven_effects
-from multicast_harness.workflows.fix.search import Fix, find_fixes, is_healthy
+from multicast_harness.workflows.fix.search import Fix, cluster_notes, find_fixes, is_healthy
 from multicast_harness.workflows.fix_commands import FixCommands
 
 
@@ -40,7 +40,8 @@ def find_fix(
     variant, executor = variant_of(scenario), executor or Batch()
     plan, goal = plan_of(variant), None if expect is None else variant_of(expect)
     if goal is None and is_healthy(plan, executor):
-        return FixResult(plan=plan, assumptions=_assumptions(executor, plan))
+        notes = cluster_notes(plan, executor)
+        return FixResult(plan=plan, assumptions=_assumptions(executor, plan), notes=notes)
     commands = FixCommands(variant=variant, plan=plan, expect=goal, platform=platform, by=executor)
     found = commands.verified_first(
         find_fixes(

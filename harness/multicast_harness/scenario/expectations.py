@@ -440,6 +440,9 @@ class ClusterState(Strict):
         ),
     )
     quorate: HostSelection | None = Field(None, description="The nodes that have quorum.")
+    links: Literal["up"] | None = Field(
+        None, description="Requires every kronosnet link to be up between all running nodes."
+    )
     since: TimeExpression | None = Field(
         None, description="The time from which new_rings, longest_pause and fenced apply."
     )
@@ -458,9 +461,10 @@ class ClusterState(Strict):
     @model_validator(mode="after")
     def _require_a_check(self) -> Self:
         has_window = any(value is not None for value in (self.new_rings, self.longest_pause, self.fenced))
-        if self.ring is None and self.quorate is None and not has_window:
+        if self.ring is None and self.quorate is None and self.links is None and not has_window:
             raise ValueError(
-                "this expectation checks nothing; add ring, quorate, new_rings, longest_pause or fenced"
+                "this expectation checks nothing; add ring, quorate, links, new_rings, longest_pause "
+                "or fenced"
             )
         if self.since is None and self.new_rings is not None:
             raise ValueError('"since" and "new_rings" must be used together')

@@ -34,6 +34,14 @@ def explain_quorum(history: History, cluster: PlanCorosync, node: str, at_s: flo
     return with_chassis_names(scene, with_port_names(scene, sentences(scene, *clauses)))
 
 
+def explain_device_vote(history: History, cluster: PlanCorosync, node: str, at_s: float) -> str:
+    """State why a node does not have the vote of the quorum device."""
+    scene = NetworkState(history)
+    state = history.clusters.quorum(cluster.number, node, at_s)
+    clauses = () if state is None else _QuorumCase(scene, cluster, state, at_s).why_no_device_vote()
+    return with_chassis_names(scene, with_port_names(scene, sentences(scene, *clauses)))
+
+
 class _QuorumCase:
     """The quorum state of one node at one time."""
 
@@ -89,7 +97,7 @@ class _QuorumCase:
         if off := [host for host in self._cluster.hosts if not self._log.is_running(host, self._at_s)]:
             yield f"{' and '.join(off)} {'is' if len(off) == 1 else 'are'} off"
         if config.device is not None and state.votes <= self._member_votes:
-            yield from self._device()
+            yield from self.why_no_device_vote()
 
     @property
     def _is_half(self) -> bool:
@@ -124,7 +132,7 @@ class _QuorumCase:
                 f"{format_time(config.last_man_standing_window_s)}"
             )
 
-    def _device(self) -> Iterator[str]:
+    def why_no_device_vote(self) -> Iterator[str]:
         """Yield the reasons why the node does not have the vote of the quorum device."""
         plan, cluster, node = self._scene.plan, self._cluster, self._node
         server = plan.host(cluster.qnetd_host).owner
@@ -133,7 +141,8 @@ class _QuorumCase:
         if not self._config.runs_device:
             yield f'{missing} because ffsplit requires "votes: 1" for the device and one vote for each node'
         elif not self._log.is_running(server, self._at_s):
-            yield f"{missing} because {server}, which runs qnetd, is off"
+            host = "the host qnetd" if server == "qnetd" else f"{server}, which runs qnetd,"
+            yield f"{missing} because {host} is off"
         elif block is not None and block.rule:
             yield missing
             yield f"the firewall on {block.host} drops the TCP connection to qnetd: {block.rule}"

@@ -13,7 +13,7 @@ from dataclasses import replace
 from multicast_harness.analysis.explanation._configured_names import with_configured_names, with_port_names
 from multicast_harness.analysis.explanation._filters import filter_hop
 from multicast_harness.analysis.explanation._knet import KnetTracer
-from multicast_harness.analysis.explanation._port_faults import port_vlans, separating_faults
+from multicast_harness.analysis.explanation._port_faults import access_port, port_vlans, separating_faults
 from multicast_harness.analysis.explanation._reasons import root_causes, sentences, with_chassis_names
 from multicast_harness.analysis.explanation.bonds import describe_active_interface
 from multicast_harness.analysis.explanation.hosts import receiver_hop, sender_hop
@@ -85,19 +85,31 @@ def explain_link_failure(history: History, cluster: PlanCorosync, from_s: float,
     first = next((change for change in failures if from_s <= change.at_s <= until_s), None)
     if first is None:
         return ""
+    return explain_down_link(history, cluster, first.link, (first.host, first.peer), first.at_s)
+
+
+def explain_down_link(
+    history: History, cluster: PlanCorosync, number: int, ends: tuple[str, str], at_s: float
+) -> str:
+    """State why the first node in ``ends`` considers a kronosnet link to the second node to be down."""
     scene = NetworkState(history)
+    node, peer = ends
     case = TracedDatagram(
         scene=scene,
         stream=replace(cluster.answers()[0], cast=Cast.UNICAST),
-        sender=first.host,
-        receiver=first.peer,
-        at_s=first.at_s,
+        sender=node,
+        receiver=peer,
+        at_s=at_s,
         tracer=hops_between,
     )
-    link = next(link for link in cluster.on(first.host).knet.links if link.number == first.link)
-    cause = KnetTracer(case, cluster).trace_link_failure(link, first.host, first.peer).cause
-    when = format_time(first.at_s)
-    effect = f"{first.host} marked kronosnet link {first.link} to {first.peer} as down at {when}"
+    links = (*cluster.on(node).knet.links, *cluster.knet.links)
+    link = next(link for link in links if link.number == number)
+    cause = KnetTracer(case, cluster).trace_link_failure(link, node, peer).cause
+    changes = history.tools.knet.link_changes(cluster.number, node, peer, number, at_s)
+    if down := next((change for change in changes[-1:] if not change.up), None):
+        effect = f"{node} marked kronosnet link {number} to {peer} as down at {format_time(down.at_s)}"
+    else:
+        effect = f"kronosnet link {number} from {node} to {peer} has not come up"
     return with_chassis_names(scene, with_port_names(scene, sentences(scene, cause, effect)))
 
 
@@ -286,20 +298,21 @@ def _no_path_hop(case: TracedDatagram) -> Hop:
     scene = case.scene
     here, there = scene.hosts[case.sender].switch, scene.hosts[case.receiver].switch
     why, faults = f"there is no layer 2 path from {here} to {there}", separating_faults(case)
-    reasons = faults or (*_why_unconnected(scene.plan, here, there), *port_vlans(case))
+    near, far = (access_port(scene, name).device for name in (case.sender, case.receiver))
+    reasons = faults or (*_why_unconnected(scene.plan, near, far), *port_vlans(case))
     cause = sentences(scene, *(faults[:2] or reasons or (why,)))
     return Hop(kind=HopKind.CABLE, device=here, passes=False, why=why, because=reasons, cause=cause)
 
 
 def _why_unconnected(plan: Plan, here: str, there: str) -> Iterator[str]:
     near, far = plan.switch(here), plan.switch(there)
+    if near.vlan is None or far.vlan is None:
+        return
     if near.vlan != far.vlan:
         yield (
             f"the sender is in VLAN {near.vlan} and the receiver is in VLAN {far.vlan}, and no router "
             "forwards between them"
         )
-        return
-    if near.vlan is None:
         return
     both = {near.chassis, far.chassis}
     lanes = [link for link in plan.links if both & {chassis_of(link.a[0]), chassis_of(link.b[0])}]

@@ -24,6 +24,10 @@ class KnetLog:
             if isinstance(record, ClusterMtu) or record.up:
                 self._sizes.setdefault((record.tool, record.host), []).append(record)
 
+    def has_links(self, cluster: int) -> bool:
+        """Return whether any node of a cluster has recorded the state of a link."""
+        return any(key[0] == cluster for key in self._links)
+
     def link_changes(
         self, cluster: int, node: str, peer: str, link: int, until_s: float
     ) -> list[ClusterLink]:

@@ -1,4 +1,4 @@
-"""Evaluation of the parts of a cluster expectation that concern delivery pauses and fencing."""
+"""Evaluation of the parts of a cluster expectation that concern delivery pauses, fencing and links."""
 
 from __future__ import annotations
 
@@ -16,6 +16,12 @@ from multicast_harness.analysis.verdicts._fencing import (
     describe_pause,
     format_length,
     severity,
+)
+from multicast_harness.analysis.verdicts._redundancy import (
+    describe_down_links,
+    down_links,
+    has_link_records,
+    without_device_vote,
 )
 from multicast_harness.analysis.verdicts.clusters import (
     _cluster,
@@ -42,7 +48,7 @@ class Check:
     """The result of one part of a cluster expectation.
 
     ``problem`` completes a sentence about the cluster. ``is_excess`` means that the outage is worse than
-    expected, and ``node`` and ``from_s`` then locate it.
+    expected, and ``node``, ``from_s`` and ``until_s`` then locate it. ``cause`` explains any other failure.
     """
 
     status: Status
@@ -53,16 +59,19 @@ class Check:
     is_excess: bool = False
     node: str = ""
     from_s: float = 0.0
+    until_s: float = 0.0
+    cause: str = ""
     rests_on_absence: bool = False
     fencing: tuple[NodeFencing, ...] = ()
     longest_pause_s: float | None = None
 
 
 def evaluate_with_outages(history: History, expectation: ExpectCluster, slack_s: float = 0.0) -> Finding:
-    """Evaluate a whole cluster expectation: its membership and quorum, its pauses and its fencing."""
+    """Evaluate a whole cluster expectation: its membership and quorum, its pauses, fencing and links."""
     finding = evaluate_cluster(history, expectation, slack_s)
     cluster = _cluster(history, expectation)
     checks = list(_checks(history, expectation, cluster, slack_s))
+    checks += _redundancy(history, expectation, cluster, slack_s)
     if not checks:
         return finding
     at = f"{cluster.name} at {phrases.format_time(expectation.at_s)}: "
@@ -93,14 +102,93 @@ def evaluate_with_outages(history: History, expectation: ExpectCluster, slack_s:
 
         cause = explain_link_failure(history, cluster, excess.from_s - 3 * cluster.token_s, expectation.at_s)
         cause = cause or _power_steps(history, cluster, expectation)
+    reasons = [cause, *(check.cause for check in failed)]
+    if excess is not None:
+        reasons.insert(1, _why_so_long(history, cluster, failed))
     return replace(
         finding,
         status=Status.FAILED,
         conclusion=f'The cluster "{cluster.name}" {" and ".join(check.problem for check in failed)}.',
         first=None if cause else first,
-        cause=cause,
-        only_lost=all(check.is_excess for check in failed),
+        cause=" ".join(dict.fromkeys(filter(None, reasons))),
+        only_lost=all(check.is_excess or check.cause for check in failed),
     )
+
+
+def _why_so_long(history: History, cluster: PlanCorosync, failed: list[Check]) -> str:
+    """Name the timers that prolong an excessive outage, and the reason why a fenced node has no quorum."""
+    from multicast_harness.analysis.explanation import _outage_reasons  # noqa: PLC0415  only needed for failures
+
+    check = [check for check in failed if check.is_excess][-1]  # fencing matters more than a pause
+    pauses = Availability(history, cluster).pauses_between(check.from_s, check.until_s)
+    own = (pause for pause in pauses if pause.node == check.node)
+    pause = max(own, key=lambda pause: pause.length_s, default=None)
+    reasons = []
+    if pause is not None and 2 * pause.length_s >= check.until_s - check.from_s:
+        reasons.append(
+            _outage_reasons.explain_timers(history, cluster, pause.node, pause.from_s, pause.until_s)
+        )
+    if check.fencing:
+        reasons.append(
+            _outage_reasons.explain_lost_quorum(history, cluster, check.node, check.from_s, check.until_s)
+        )
+    return " ".join(filter(None, reasons))
+
+
+def _redundancy(
+    history: History, expectation: ExpectCluster, cluster: PlanCorosync, slack_s: float
+) -> Iterator[Check]:
+    """Check the links if that is expected, and note the links and quorum device votes that are missing."""
+    at_s = expectation.at_s
+    if expectation.links_up:
+        yield _links(history, cluster, at_s, slack_s)
+    elif has_link_records(history, cluster):
+        for text in describe_down_links(down_links(history, cluster, at_s)):
+            yield Check(status=Status.PASSED, note=f"kronosnet {text}")
+    if nodes := without_device_vote(history, cluster, at_s):
+        from multicast_harness.analysis.explanation._quorum import explain_device_vote  # noqa: PLC0415  most devices vote
+
+        why = explain_device_vote(history, cluster, nodes[0], at_s)
+        yield Check(
+            status=Status.PASSED, note=f"the quorum device gives no vote to {phrases.listed(nodes)}. {why}"
+        )
+
+
+def _links(history: History, cluster: PlanCorosync, at_s: float, slack_s: float) -> Check:
+    """Check that all links are up. A match within ``slack_s`` of the expected time also passes."""
+
+    def are_up_within(margin_s: float) -> bool:
+        changes = (
+            record.at_s for record in history.tools.knet.records if abs(record.at_s - at_s) <= margin_s
+        )
+        moments = {max(at_s - margin_s, 0.0), *changes}
+        return any(
+            not down_links(history, cluster, moment_s) for moment_s in moments if moment_s >= started_s
+        )
+
+    started_s = max(
+        (start_s for start_s in map(cluster.start_of, cluster.hosts) if start_s <= at_s), default=0.0
+    )
+    check = Check(status=Status.PASSED, expected="all kronosnet links are up")
+    if not has_link_records(history, cluster):
+        return replace(check, status=Status.INCONCLUSIVE, got="the run has no records of the links")
+    down = down_links(history, cluster, at_s)
+    if not down or (slack_s and are_up_within(slack_s)):
+        return check
+    got = "; ".join(f"kronosnet {text}" for text in describe_down_links(down))
+    if are_up_within(history.guard_s):
+        got = f"{got}, but a link changed too close to that time for a reliable result"
+        return replace(check, status=Status.INCONCLUSIVE, got=got)
+    from multicast_harness.analysis.explanation.trace import explain_down_link  # noqa: PLC0415  only needed for failures
+
+    first = {item.link: item for item in reversed(down)}
+    causes = (
+        explain_down_link(history, cluster, number, (item.node, item.peer), at_s)
+        for number, item in sorted(first.items())
+    )
+    links = f"link{'s' * (len(first) > 1)} {phrases.listed(map(str, sorted(first)), most=8)}"
+    problem = f"has kronosnet {links} down at {phrases.format_time(at_s)}"
+    return replace(check, status=Status.FAILED, got=got, problem=problem, cause=" ".join(causes))
 
 
 def _cause(history: History, cluster: PlanCorosync, check: Check) -> Violation | None:
@@ -166,6 +254,7 @@ def _stall(
             is_excess=True,
             node=worst.node,
             from_s=worst.from_s,
+            until_s=worst.until_s,
             longest_pause_s=worst.length_s,
         )
         return
@@ -198,6 +287,7 @@ def _pause(found: ClusterAssessment, least_s: float, most_s: float, slack_s: flo
             is_excess=True,
             node=longest.node,
             from_s=longest.from_s,
+            until_s=longest.until_s,
         )
     is_short = length_s < least_s - slack_s
     unfinished = next((pause for pause in found.pauses if pause.is_open), None)
@@ -243,6 +333,7 @@ def _fencing(found: ClusterAssessment, expected: tuple[str, ...]) -> Check:
         is_excess=bool(excess),
         node=worst.node,
         from_s=worst.from_s or 0.0,
+        until_s=(worst.from_s or 0.0) + worst.outage_s,
         rests_on_absence=bool(expected),
         fencing=found.nodes,
     )

@@ -55,10 +55,7 @@ class Report:
     def notes(self) -> list[str]:
         """Sentences that state what was tried and how it was evaluated."""
         result = self.result
-        notes = [
-            f"Corosync link {link} is down between some nodes before any failure."
-            for link in result.dead_links
-        ]
+        notes = [f"Before any failure, corosync {note}." for note in result.dead_link_notes]
         if not result.trials:
             return notes
         kinds = Counter(_kind(trial) for trial in result.trials)

@@ -147,6 +147,7 @@ def _print_result(result: FixResult, took_s: float, output: _Output) -> None:
     if result.found is None:
         conclusion = f"{result.plan.name} meets all its expectations; there is nothing to fix"
         output.conclusion(conclusion, result.assumptions)
+        output.lines(tuple(f"    note: {note}" for note in result.notes))
         return
     conclusion, *candidates = _result_lines(result.plan, result.found, took_s)
     output.conclusion(conclusion, result.assumptions)

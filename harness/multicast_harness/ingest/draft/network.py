@@ -53,7 +53,14 @@ from multicast_harness.ingest.draft.cabling import discover_links, unattributed_
 from multicast_harness.ingest.draft.evidence import Evidence
 from multicast_harness.ingest.draft.firewalls import _forward_rules, firewall_assumptions, with_firewalls
 from multicast_harness.ingest.draft.links import links, remarks, switch_link_ends
-from multicast_harness.ingest.draft.model import Draft, DraftNode, DraftSwitch, ScenarioValue, _Cabling
+from multicast_harness.ingest.draft.model import (
+    Draft,
+    DraftLink,
+    DraftNode,
+    DraftSwitch,
+    ScenarioValue,
+    _Cabling,
+)
 from multicast_harness.ingest.draft.nodes import (
     NodeIdentity,
     address_of,
@@ -230,6 +237,16 @@ class _Placement:
                 return vlan, f"the switch ports of {first.title} are in this VLAN"
         return detected
 
+    def _switch_links(self, links: Sequence[DraftLink]) -> list[DraftLink]:
+        """Return the links between switches without the guessed links that the cluster does not need.
+
+        A draft of one cluster link keeps a guess that has a port, because other VLANs may depend on it.
+        """
+        if self._is_whole:
+            return self.others.needed_links(links, self._nodes)
+        needed = OtherNetworks(placed=self._placed).needed_links(links, self._nodes)
+        return [link for link in links if link in needed or any(link.ports)]
+
     def site(self, hosts: Sequence[DraftNode], ports: Iterable[tuple[str, str]]) -> Site:
         """Return the draft's nodes, host bridges and links, with the switch ports that they use.
 
@@ -239,7 +256,7 @@ class _Placement:
         index, ends = self._index, tuple(switch_link_ends(self._devices, self._cables, index=self._index))
         taken = [end for node in (*self._nodes, *self.others.interfaces) for end in node.ends]
         cables = SwitchCables(index, self._vlan, self._cables, ends, self._earlier.switch_cables, taken)
-        joined = self.others.needed_links(cables.links(), self._nodes) if self._is_whole else cables.links()
+        joined = self._switch_links(cables.links())
         peers: dict[str, dict[str, str]] = {name: {} for name in self._switches}
         uses = [(end, node.name) for node in (*self._nodes, *hosts) for end in node.ends]
         uses += [use for link in joined for use in zip(link.ends, link.between[::-1], strict=True)]

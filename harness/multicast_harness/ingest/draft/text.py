@@ -261,6 +261,8 @@ def _traffic(draft: Draft) -> Iterator[str]:
     yield "  - {cluster: ring, at: 600s, ring: whole, since: 60s, new_rings: 0}"
     fenced = ", fenced: none" if draft.fencing else ""
     yield f"  - {{cluster: ring, at: 600s, since: 60s, longest_pause: 10s{fenced}}}"
+    if len(draft.cluster_links) > 1:
+        yield "  - {cluster: ring, at: 600s, links: up}"
 
 
 def _failover_step(draft: Draft) -> Iterator[str]:

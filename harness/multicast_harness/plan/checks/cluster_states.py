@@ -9,6 +9,7 @@ from multicast_harness.plan.types._outages import is_running
 from multicast_harness.plan.types.model import UNBOUNDED, ExpectCluster, Origin
 from multicast_harness.plan.workloads.corosync import PlanCorosync
 from multicast_harness.scenario._fencing import PauseBounds
+from multicast_harness.scenario.cluster_config.model import Transport
 from multicast_harness.scenario.expectations import ClusterState
 from multicast_harness.scenario.source.duration import text as seconds
 
@@ -52,6 +53,8 @@ class ClusterReader(Reader):
             tool.start_s < at_s and since_s < tool.stop_s
         ):
             self.mistakes.add((*loc, "at"), f"{tool.name} does not run in this time window; move the window")
+        if written.links is not None:
+            self._check_links(tool, (*loc, "links"), at_s)
         if len(self.mistakes) > before:
             return None
         return ExpectCluster(
@@ -65,7 +68,18 @@ class ClusterReader(Reader):
             new_rings=bounds(written.new_rings),
             longest_pause_s=pause_s,
             fenced=fenced,
+            links_up=written.links is not None,
         )
+
+    def _check_links(self, tool: PlanCorosync, loc: Loc, at_s: float) -> None:
+        if tool.transport is not Transport.KNET:
+            self.mistakes.add(
+                loc,
+                f"{tool.name} uses the {tool.transport.value} transport, which does not monitor links; "
+                'use "ring: whole" instead',
+            )
+        elif not tool.start_s < at_s <= tool.stop_s:
+            self.mistakes.add(loc, f'{tool.name} does not run at {seconds(at_s)}; change "at"')
 
     def _pause(self, tool: PlanCorosync, written: PauseBounds | None, loc: Loc) -> tuple[float, float] | None:
         if written is None:

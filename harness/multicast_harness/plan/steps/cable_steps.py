@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
 from dataclasses import replace
+from itertools import permutations
 
 from multicast_harness.plan.resolve.device_names import chassis_of, owner_of
 from multicast_harness.plan.resolve.names import ErrorCollector, Loc, Names
@@ -257,7 +258,9 @@ class LinkSteps:
         found = [lane for lane in self._oriented() if all(map(_is_end, names, lane))]
         if not found and self._network.complete:
             problem = "are not connected to each other" if len(names) == 2 else "is not a connected port"
-            if any(chassis_of(name.partition(":")[0]) in self._names.ports for name in names):
+            if others := self._other_interfaces(names):
+                problem += f" by that interface; specify {' or '.join(others)}"
+            elif any(chassis_of(name.partition(":")[0]) in self._names.ports for name in names):
                 problem += " in any VLAN that works"
             self._mistakes.add(loc, f"{' and '.join(written)} {problem}")
         cables = {physical(lane)[0]: self._labels.get(lane[0], lane[0].port) for lane in found}
@@ -268,6 +271,16 @@ class LinkSteps:
                 loc, f"{' and '.join(names)} {are} connected by several links; specify a port ({ports})"
             )
         return tuple(found) if len(cables) == 1 else ()
+
+    def _other_interfaces(self, names: tuple[str, ...]) -> list[str]:
+        """Return the additional interfaces of a host in ``names`` that are connected to the other device."""
+        return [
+            interface
+            for host, other in permutations(names, 2)
+            for interface in (*self._names.interfaces, *self._names.router_interfaces)
+            if interface.partition(".")[0] == host.partition(".")[0]
+            and any(_is_end(interface, near) and _is_end(other, far) for near, far in self._oriented())
+        ]
 
     def _planned_name(self, name: str) -> str:
         """Translate a port name or member link name from the scenario file to the corresponding port name in

@@ -206,7 +206,8 @@ class ExpectCluster:
     ``whole`` specifies whether all nodes must be in one ring. ``members`` maps a node to the members of its
     ring. ``quorate`` lists the nodes that have quorum. ``new_rings`` bounds the total number of ring changes
     on all nodes since ``since_s``. ``longest_pause_s`` bounds the longest delivery pause since then, and
-    ``fenced`` lists the nodes that are fenced. Fields that are None are not checked.
+    ``fenced`` lists the nodes that are fenced. Fields that are None are not checked. ``links_up`` requires
+    every kronosnet link to be up between the running nodes.
     """
 
     where: Origin
@@ -219,6 +220,7 @@ class ExpectCluster:
     new_rings: tuple[int, int] | None = None
     longest_pause_s: tuple[float, float] | None = optional(None)
     fenced: tuple[str, ...] | None = optional(None)
+    links_up: bool = optional(False)
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)

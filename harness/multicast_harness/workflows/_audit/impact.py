@@ -14,6 +14,7 @@ from multicast_harness.analysis.observations.model import ClusterLink, Record
 from multicast_harness.analysis.verdicts import phrases
 from multicast_harness.analysis.verdicts._availability import SETTLING_S, Availability, Period, clipped, gaps
 from multicast_harness.analysis.verdicts._fencing import assess_cluster, format_length
+from multicast_harness.analysis.verdicts._redundancy import DownLink, describe_down_links
 from multicast_harness.analysis.verdicts.model import Status, Verdict
 from multicast_harness.assumptions import Assumption
 from multicast_harness.engine.runner._cached_assumptions import cacheable_assumptions
@@ -112,7 +113,7 @@ def _measure(history: History, records: Sequence[Record], cluster: PlanCorosync,
     periods = [*damage, *((pause.from_s, pause.until_s) for pause in pauses)]
     fenced = tuple(node for node in assessment.fenced if node in survivors)
     at_risk = tuple(node for node in assessment.at_risk if node in survivors)
-    failed_links, dead_links = _links(records, cluster, survivors, from_s)
+    failed_links, dead = _links(records, cluster, survivors, from_s)
     split = max((period for period, _ in partial), key=lambda period: period[1] - period[0], default=None)
     outages = [(found.from_s, found.outage_s) for found in assessment.nodes if found.node in fenced]
     expiry_s = (cluster.fencing or FencingPolicy(kind=FencingKind.PROXMOX)).expiry_s[1]
@@ -130,7 +131,8 @@ def _measure(history: History, records: Sequence[Record], cluster: PlanCorosync,
         fencing=assessment.summary if assessment.nodes else "",
         split_brain=_has_split_brain(active),
         failed_links=failed_links,
-        dead_links=dead_links,
+        dead_links=tuple(sorted({item.link for item in dead})),
+        dead_link_notes=tuple(describe_down_links(dead)),
         split_s=None if split is None else (split[0] - from_s, split[1] - from_s),
         began_s=0.0 if longest is None else longest.from_s - from_s,
         settled_s=max(visible, default=from_s) - from_s,
@@ -160,7 +162,7 @@ def _has_split_brain(active: set[tuple[Period, frozenset[str]]]) -> bool:
 
 def _links(
     records: Iterable[Record], cluster: PlanCorosync, survivors: tuple[str, ...], from_s: float
-) -> tuple[tuple[int, ...], tuple[int, ...]]:
+) -> tuple[tuple[int, ...], list[DownLink]]:
     """Return the kronosnet links that failed after ``from_s``, and the links that were down at that time."""
     failed: set[int] = set()
     state: dict[tuple[str, str, int], bool] = {}
@@ -171,8 +173,12 @@ def _links(
             state[record.host, record.peer, record.link] = record.up
         elif not record.up and record.host in survivors and record.peer in survivors:
             failed.add(record.link)
-    dead = {link for host, peer, link in _all_links(cluster) if state and not state.get((host, peer, link))}
-    return tuple(sorted(failed)), tuple(sorted(dead))
+    dead = [
+        DownLink(link=link, node=host, peer=peer)
+        for host, peer, link in _all_links(cluster)
+        if state and not state.get((host, peer, link))
+    ]
+    return tuple(sorted(failed)), dead
 
 
 def _all_links(cluster: PlanCorosync) -> Iterator[tuple[str, str, int]]:

@@ -94,6 +94,8 @@ class Impact:
     """The kronosnet links that went down between two survivors."""
     dead_links: tuple[int, ...] = ()
     """The kronosnet links that were already down between two nodes at the time of the failure."""
+    dead_link_notes: tuple[str, ...] = ()
+    """A phrase for each of the ``dead_links`` that names the nodes."""
     split_s: tuple[float, float] | None = None
     began_s: float = 0.0
     """The start of the longest delivery pause."""
@@ -175,6 +177,7 @@ class AuditResult:
     planned: int
     unhealthy: tuple[str, ...] = ()
     dead_links: tuple[int, ...] = ()
+    dead_link_notes: tuple[str, ...] = ()
     trials: tuple[Trial, ...] = ()
     findings: tuple[Finding, ...] = ()
     doubts: tuple[Assumption, ...] = ()

@@ -207,6 +207,7 @@ class _Audit:
             planned=0 if unhealthy else len(self._failures),
             unhealthy=unhealthy,
             dead_links=() if self._healthy is None else self._healthy.impact.dead_links,
+            dead_link_notes=() if self._healthy is None else self._healthy.impact.dead_link_notes,
             trials=tuple(self._trials),
             findings=tuple(map(self._finding, self._group() if self._groups is None else self._groups)),
             doubts=doubts,

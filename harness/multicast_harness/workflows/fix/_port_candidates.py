@@ -1,6 +1,7 @@
 """Candidate fixes for named switch ports: changes to port state, VLANs, LACP mode, protection and ACLs.
 
-Only connected ports are considered. VLAN changes are proposed only for the VLAN that most hosts use.
+Only connected ports are considered. VLAN changes are proposed only for the VLAN that most hosts use, and
+for the VLAN that most nodes use on each link of a cluster.
 """
 
 from __future__ import annotations
@@ -12,6 +13,7 @@ from typing import Any
 
 from multicast_harness.plan.types._disconnections import DisconnectionKind
 from multicast_harness.plan.types.model import Plan
+from multicast_harness.plan.workloads.corosync import PlanCorosync
 from multicast_harness.scenario._switch_ports import DEFAULT_VLAN, SwitchPort
 from multicast_harness.scenario.loader import LoadedVariant
 from multicast_harness.scenario.network import Link, Network
@@ -52,6 +54,7 @@ def port_changes(variant: LoadedVariant, plan: Plan) -> Iterator[CandidateChange
 def cluster_vlans(plan: Plan) -> tuple[int, ...]:
     """Return the VLAN that has the most hosts, or several VLANs if there is a tie.
 
+    The result also includes the VLAN that has the most nodes on each link of a cluster with several links.
     A host behind a bridge without VLANs is counted in the VLAN of the bridge's uplink.
     """
     vlans = {switch.name: switch.vlan for switch in plan.switches}
@@ -60,15 +63,26 @@ def cluster_vlans(plan: Plan) -> tuple[int, ...]:
             vlans[near] = vlans[near] or vlans[far]
     counts = Counter(vlan for host in plan.hosts if (vlan := vlans[host.switch]) is not None)
     counts = counts or Counter(fault.vlan for fault in plan.disconnections if fault.vlan is not None)
-    return tuple(vlan for vlan, count in counts.items() if count == max(counts.values()))
+    tallies = [counts]
+    for tool in plan.tools:
+        if isinstance(tool, PlanCorosync) and len(tool.knet.links) > 1:
+            tallies += (
+                Counter(vlan for end in tool.endpoints(link) if (vlan := vlans[plan.host(end).switch]))
+                for link in tool.knet.links
+            )
+    most = (vlan for tally in tallies for vlan, count in tally.items() if count == max(tally.values()))
+    return tuple(dict.fromkeys(most))
 
 
 def _connected_ports(network: Network) -> set[tuple[str, str]]:
     """Return the switch and port names of all link ends."""
     ends = [router.on for router in network.routers.values()]
+    for router in network.routers.values():
+        ends += (nic.on for nic in (router.nics or {}).values())
     for node in network.nodes.values():
-        ends += node.on
-        ends += node.bond.on if node.bond is not None else ()
+        for interface in (node, *(node.nics or {}).values()):
+            ends += interface.on
+            ends += interface.bond.on if interface.bond is not None else ()
     for name, bridge in (network.switches | network.bridges).items():
         ends += (*bridge.bond.on, f"{name}:{bridge.bond.port or 'bond0'}") if bridge.bond is not None else ()
     for link in network.links if isinstance(network.links, tuple) else ():

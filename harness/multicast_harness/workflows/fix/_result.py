@@ -43,6 +43,7 @@ class FixResult:
     """The result of ``mcast fix`` for one scenario variant.
 
     ``found`` is None if the network needs no fix, and ``proof`` is None if no lab run was requested.
+    ``notes`` holds the remarks on a network that needs no fix, such as a link that is down.
     """
 
     plan: Plan
@@ -50,6 +51,7 @@ class FixResult:
     found: SearchResult | None = None
     instructions: tuple[str, ...] = ()
     proof: LabProof | None = None
+    notes: tuple[str, ...] = ()
 
     @property
     def all_assumptions(self) -> tuple[Assumption, ...]:
@@ -98,4 +100,4 @@ class FixResult:
             if proof is None
             else {"before": proof.before or None, "after": proof.after or None, "error": proof.error or None},
             "assumptions": [assumption.as_data() for assumption in self.all_assumptions],
-        }
+        } | ({"notes": list(self.notes)} if self.notes else {})

@@ -20,7 +20,7 @@ from multicast_harness.engine.batch.coordinator import Batch
 from multicast_harness.engine.runner.predict import Prediction
 from multicast_harness.errors import ScenarioError
 from multicast_harness.plan.build import build
-from multicast_harness.plan.types.model import Plan
+from multicast_harness.plan.types.model import ExpectCluster, Plan
 from multicast_harness.scenario.loader import LoadedVariant, revise_variant
 from multicast_harness.scenario.source import Mapping, parse, put
 from multicast_harness.workflows.fix._cluster_guard import ClusterGuard
@@ -155,6 +155,17 @@ def _checked(fix: Fix, others: OtherVlans) -> Fix:
 def is_healthy(plan: Plan, by: Batch) -> bool:
     """Return whether a network meets all its expectations, using ``by`` for the prediction."""
     return all(found is True for found in by.answers(meets_expectations, lambda _: plan, 1))
+
+
+def cluster_notes(plan: Plan, by: Batch) -> tuple[str, ...]:
+    """Return the notes on the cluster expectations that a network meets."""
+    has_cluster = any(isinstance(expectation, ExpectCluster) for expectation in plan.expectations)
+    return by.answer(verdict_notes, plan) if has_cluster else ()
+
+
+def verdict_notes(found: Prediction) -> tuple[str, ...]:
+    """Return the distinct notes of a prediction's verdicts."""
+    return tuple(dict.fromkeys(note for verdict in found.outcome.verdicts for note in verdict.notes))
 
 
 def _evaluate(

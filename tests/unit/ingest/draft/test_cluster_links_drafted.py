@@ -9,7 +9,9 @@ from multicast_harness.ingest.configs.read import read as read_configuration
 from multicast_harness.plan.build import build_all
 from multicast_harness.plan.resolve.reachability import breadth_first_search
 from multicast_harness.plan.topology.next_hops import Routes
+from multicast_harness.scenario.loader import load
 from multicast_harness.scenario.source import read, to_data
+from multicast_harness.workflows.fix.candidates import candidate_changes
 
 OUTPUT = Path("out.scenario.yaml")
 NODES = (1, 2)
@@ -241,4 +243,26 @@ def test_check_change_simulates_the_second_link(capsys, file, old, new, code, sh
         for name, text in texts.items():
             Path(side, name).write_text(text, encoding="utf-8")
     assert execute(["check-change", "old", "new"]) == code
-    assert shown in capsys.readouterr().out
+    printed = capsys.readouterr().out
+    assert shown in printed
+    assert "the link between alder and birch" not in printed
+
+
+def misplaced(switch):
+    """Return switches on which the port of pve2 for one link is in VLAN 30."""
+    switches = dict(SWITCHES["two"])
+    before, _, after = switches[switch].rpartition("access vlan ")
+    switches[switch] = f"vlan 30\n{before}access vlan 30{after[2:]}"
+    return switches
+
+
+@pytest.mark.parametrize("host", ["cards", "bridges"])
+def test_a_second_link_in_the_wrong_vlan_fails_and_is_repaired(capsys, host):
+    imported(host, misplaced("birch"))
+    assert execute(["predict", str(OUTPUT)]) == 1
+    printed = " ".join(capsys.readouterr().out.split())
+    assert "has kronosnet link 1 down" in printed
+    assert "GigabitEthernet0/2 on birch puts pve2.link1 in VLAN 30 (birch.cfg:" in printed
+    (variant,) = load(OUTPUT).variants
+    moves = [move.text for move in candidate_changes(variant, build_all(OUTPUT)[0])]
+    assert "move GigabitEthernet0/2 on birch to VLAN 20" in moves
