@@ -16,7 +16,7 @@ from multicast_harness.plan.types.model import Plan
 from multicast_harness.plan.workloads.corosync import PlanCorosync
 from multicast_harness.scenario._switch_ports import DEFAULT_VLAN, SwitchPort
 from multicast_harness.scenario.loader import LoadedVariant
-from multicast_harness.scenario.network import Link, Network
+from multicast_harness.scenario.network import Link, Network, Nic, Nodes
 from multicast_harness.scenario.source import to_data
 from multicast_harness.scenario.switches import Switch
 from multicast_harness.workflows.fix.model import CandidateChange, Change, Place, Risk
@@ -80,7 +80,8 @@ def _connected_ports(network: Network) -> set[tuple[str, str]]:
     for router in network.routers.values():
         ends += (nic.on for nic in (router.nics or {}).values())
     for node in network.nodes.values():
-        for interface in (node, *(node.nics or {}).values()):
+        interfaces: list[Nodes | Nic] = [node, *(node.nics or {}).values()]
+        for interface in interfaces:
             ends += interface.on
             ends += interface.bond.on if interface.bond is not None else ()
     for name, bridge in (network.switches | network.bridges).items():
