@@ -66,8 +66,8 @@ class KnetTracer:
     def trace_link_failure(self, link: KnetLink, node: str, peer: str) -> LinkTrace:
         """Explain why ``node`` receives no timely pongs from ``peer`` on a link.
 
-        The fault may already be over, so the network is also examined as it was after each timeline step
-        since the link came up. The cause is empty if no fault is found.
+        The fault may already have cleared. If the link is down, the network is therefore also examined at the
+        timeline steps shortly before the link went down. The cause is empty if no fault is found.
         """
         case = self._case
         changes = self._log.link_changes(self._cluster.number, node, peer, link.number, case.at_s)
@@ -125,7 +125,7 @@ class KnetTracer:
                 yield f"kronosnet link {link.number} fails too. {trace.cause}"
 
     def _trace_unreachable(self, node: str, peer: str) -> LinkTrace:
-        """Explain why ``node`` has no link to ``peer``, and therefore exchanges no data with it."""
+        """Explain why ``node`` has no working link to ``peer`` and therefore exchanges no data with it."""
         links = self._cluster.on(node).knet.links
         traces = [(link, self.trace_link_failure(link, node, peer)) for link in links]
         failed = [(link, trace) for link, trace in traces if trace.cause]
@@ -253,8 +253,8 @@ def _is_impaired(trace: LinkTrace) -> bool:
 def _firewall_rule(packet: TracedDatagram, host: str, direction: Direction) -> str:
     """Return the rule that drops a packet at a host, or an empty string.
 
-    Both ends of a link send from and to the same port. A firewall that accepts the opposite direction
-    therefore treats the packet as part of an established connection.
+    Both ends of a link use the same port as source and destination port. If a firewall accepts packets in the
+    opposite direction, it therefore treats this packet as part of an established connection.
     """
     opposite = Direction.IN if direction is Direction.OUT else Direction.OUT
     reply = replace(packet, sender=packet.receiver, receiver=packet.sender)

@@ -16,7 +16,7 @@ _CONSENSUS_FACTOR = 1.2
 def explain_lost_quorum(
     history: History, cluster: PlanCorosync, node: str, from_s: float, until_s: float
 ) -> str:
-    """State why a node has no quorum in the longest unchanged state of a period.
+    """Explain why a node lacks quorum during the longest inquorate interval of a period.
 
     Return an empty string if the node has quorum throughout.
     """
@@ -32,9 +32,10 @@ def explain_lost_quorum(
 
 
 def explain_timers(history: History, cluster: PlanCorosync, node: str, from_s: float, until_s: float) -> str:
-    """State how long corosync needs to drop a silent node, if that accounts for most of a delivery pause.
+    """Describe the timeouts that corosync waits for before it removes an unresponsive node from the ring.
 
-    Otherwise, return an empty string.
+    Return an empty string unless a node was removed and these timeouts account for most of the delivery
+    pause.
     """
     token_s = cluster.token_s
     consensus_s = cluster.on(node).times.consensus_s or _CONSENSUS_FACTOR * token_s

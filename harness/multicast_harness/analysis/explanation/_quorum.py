@@ -105,7 +105,7 @@ class _QuorumCase:
 
     @property
     def _has_won_tie(self) -> bool:
-        """Whether the node's partition is the half that auto_tie_breaker prefers in a complete cluster."""
+        """Whether the node's partition has half of the votes and contains the auto_tie_breaker node."""
         choice, ids = self._config.tie_breaker, self._cluster.node_ids
         if choice is None or not self._is_half:
             return False

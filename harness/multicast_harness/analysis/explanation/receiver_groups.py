@@ -48,7 +48,7 @@ def explain_not_wanted(case: TracedDatagram) -> str:
 def lacks_route(case: TracedDatagram, host: str) -> bool:
     """Return whether a host cannot use the traced group because it has no default route.
 
-    Tools other than peer discovery name their interface, so they need no route for the group.
+    All tools except peer discovery specify an interface, so they do not need a route to the group.
     """
     tools = (tool for tool in case.scene.plan.tools if tool.number == case.stream.number)
     names_interface = any(not isinstance(tool, PlanDiscovery) for tool in tools)

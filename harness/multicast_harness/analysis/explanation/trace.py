@@ -215,7 +215,10 @@ def _hops(case: TracedDatagram, number: int, delivered: bool | None) -> tuple[Ho
 
 
 def _between_cluster_interfaces(case: TracedDatagram) -> TracedDatagram:
-    """Replace the nodes of a cluster by the interfaces that carry its only link."""
+    """Replace the sender and receiver with their interfaces on the cluster's first link.
+
+    Traffic that does not belong to a cluster is returned unchanged.
+    """
     cluster = _cluster_of(case)
     if cluster is None:
         return case

@@ -8,8 +8,8 @@ from multicast_harness.analysis.observations.history import History
 def count_startup_messages(history: History, tool: int, sender: str, receiver: str) -> int:
     """Return the number of initial messages from ``sender`` that no network could have delivered.
 
-    Every kronosnet node starts in a ring of its own. Messages that are sent after the normal start-up time
-    are not counted, even if the two nodes still have no common ring. The result is 0 for other tools.
+    Every kronosnet node starts in a single-node ring. Messages that are sent after the normal start-up time
+    are not counted, even if the two nodes are not yet in the same ring. The result is 0 for other tools.
     """
     cluster = next((found for found in history.plan.tools if found.number == tool), None)
     if cluster is None or cluster.program != "corosync":

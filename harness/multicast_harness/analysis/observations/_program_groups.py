@@ -1,4 +1,4 @@
-"""Infer the multicast groups of the user's programs from the tables of the switches."""
+"""Infer the multicast groups of user programs from the switches' membership tables."""
 
 from __future__ import annotations
 
@@ -11,7 +11,7 @@ _SOLICITED_NODE = "ff02::1:ff"
 
 
 def groups_of_programs(history: History) -> dict[str, set[str]]:
-    """Return each group that a host with a program has joined at some time, with the hosts that joined it.
+    """Map each multicast group to the hosts that ran a user program and joined the group during the run.
 
     The groups of the plan's streams and of IPv6 neighbour discovery are left out.
     """

@@ -1,4 +1,4 @@
-"""The output and the exits of the user programs of a run."""
+"""The output and exit statuses of the user programs in a run."""
 
 from __future__ import annotations
 
@@ -23,7 +23,7 @@ class Execution:
 
     started: ProgramStarted
     output: list[ProgramOutput] = field(default_factory=list)
-    """All output records. A line that was printed in several parts has a record for each state."""
+    """All output records. A line that was printed in several parts has one record for each part."""
     lines: list[ProgramOutput] = field(default_factory=list)
     """The latest record of each line."""
     exited: ProgramExited | None = None
@@ -64,7 +64,7 @@ class ProgramLog:
 
 
 def printable(line: str) -> str:
-    """Return a line of output for a report: shortened, and without control characters or secrets."""
+    """Truncate a line of output for a report, and remove control characters and secrets from it."""
     from multicast_harness._secrets import redact  # noqa: PLC0415  slow to import
 
     text = "".join(

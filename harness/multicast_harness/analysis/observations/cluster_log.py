@@ -46,7 +46,7 @@ class ClusterLog:
                 self._rings.setdefault((record.tool, record.host), []).append(record)
 
     def is_running(self, node: str, at_s: float) -> bool:
-        """Return whether a node is on at ``at_s``."""
+        """Return whether a node is powered on at ``at_s``."""
         return is_running(self._outages, node, at_s)
 
     def survives(self, record: ToolRecord, at_s: float) -> bool:
@@ -104,9 +104,10 @@ class ClusterLog:
 
 
 def continue_numbers(records: Iterable[ToolRecord], plan: Plan) -> Iterator[ToolRecord]:
-    """Yield the records, with the messages of each booted node numbered as if it had never stopped.
+    """Yield the records, renumbering the messages of each rebooted node as if it had never stopped.
 
-    A node numbers its messages from 1 after each boot, but a message's number determines its scheduled time.
+    A node restarts its sequence numbers at 1 after each boot. They must be continuous here, because the
+    scheduled time of a message is derived from its sequence number.
     """
     outages = find_outages(plan.actions)
     if not outages:

@@ -1,7 +1,7 @@
 """The periods in which each node of a cluster is running, is without quorum, or delivers no messages.
 
-The cost depends on the number of records. One record covers any number of regular deliveries, so the length
-of a run does not matter.
+The computation time depends on the number of records, not on the length of the run, because one record covers
+any number of regular deliveries.
 """
 
 from __future__ import annotations
@@ -61,9 +61,10 @@ def gaps(periods: Iterable[Period], from_s: float, until_s: float) -> list[Perio
 
 
 def uptime(history: History, cluster: PlanCorosync, node: str) -> list[Period]:
-    """Return the periods in which the timeline has a node switched on. The last end may be infinite.
+    """Return the periods in which a node is powered on according to the timeline.
 
-    A node whose corosync exits unexpectedly still counts as running.
+    The last period ends at infinity if the node stays on. A node still counts as running after its corosync
+    process exits unexpectedly.
     """
     outages = find_outages(history.plan.actions).get(node, ())
     return gaps(((outage.from_s, outage.until_s) for outage in outages), cluster.start_of(node), math.inf)
@@ -89,12 +90,15 @@ class Availability:
         self.pauses = {node: self._pauses(node) for node in cluster.hosts}
 
     def overlaps(self, period: Period, since_s: float, until_s: float) -> bool:
-        """Return whether more than a regular gap between deliveries of a period lies in a time window."""
+        """Return whether a period overlaps a time window significantly.
+
+        The period must either lie entirely inside the window or overlap it by more than ``regular_s``.
+        """
         inside_s = min(period[1], until_s) - max(period[0], since_s)
         return inside_s > self.regular_s or since_s <= period[0] <= period[1] <= until_s
 
     def pauses_between(self, since_s: float, until_s: float) -> list[Pause]:
-        """Return the pauses of all nodes that overlap a time window, each in its full length."""
+        """Return all nodes' pauses that overlap a time window, without clipping them to the window."""
         return [
             Pause(node=node, from_s=period[0], until_s=period[1], is_open=period[1] >= self.end_s)
             for node, periods in self.pauses.items()
@@ -103,7 +107,10 @@ class Availability:
         ]
 
     def rings(self, node: str) -> list[tuple[Period, tuple[str, ...]]]:
-        """Return the members of each ring of a node, with the period until its next ring or its shutdown."""
+        """Return the period and the members of each ring that a node joined.
+
+        A period ends when the node joins its next ring, when the node stops, or when the run ends.
+        """
         formed = [record for record in self._events[node] if isinstance(record, ClusterFormed)]
         ends = [*(record.at_s for record in formed[1:]), self.end_s]
         return [
@@ -116,8 +123,8 @@ class Availability:
     def quorate(self, node: str) -> list[Period]:
         """Return the periods in which a node has quorum.
 
-        A node reports its old quorum until it has counted the votes of a new ring. A loss of quorum in that
-        time is dated back to the formation of the ring.
+        A node reports its previous quorum state until it has counted the votes of a new ring. A loss of
+        quorum during that delay is backdated to the time at which the ring formed.
         """
         rings = self.rings(node)
         reports = self.history.clusters.quorum_reports(self.cluster.number, node)
@@ -139,7 +146,7 @@ class Availability:
         return merged(found)
 
     def has_split_brain(self) -> bool:
-        """Return whether two rings without a common node both have quorum just before the run ends."""
+        """Return whether two disjoint rings both have quorum just before the run ends."""
         log, cluster, at_s = self.history.clusters, self.cluster, self.end_s - SETTLING_S
         quorate = (node for node in cluster.hosts if log.is_quorate(cluster, node, at_s))
         rings = {frozenset(log.members(cluster.number, node, at_s)) for node in quorate}

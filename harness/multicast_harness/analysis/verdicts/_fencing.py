@@ -1,4 +1,4 @@
-"""Derive from a run's records which nodes of a cluster would be fenced, and how close the others come.
+"""Derive from a run's records which cluster nodes would be fenced, and the safety margin of the others.
 
 No fencing software runs. The rules follow the documented timers, which docs/reference/fencing.md lists.
 """
@@ -25,9 +25,9 @@ from multicast_harness.plan.types._fencing import FencingKind, FencingPolicy
 from multicast_harness.plan.workloads.corosync import PlanCorosync
 
 _RACE_S = 5.0
-"""The lead that one node needs to be sure of fencing another first. It allows for a slow fence device."""
+"""The head start that a node needs to be certain of winning a fencing race, even with a slow fence device."""
 _QUORUM_DELAY_S = 5.0
-"""The time for which Pacemaker waits for further nodes after it has gained quorum."""
+"""The time that Pacemaker waits for additional nodes after it gains quorum."""
 _SEVERITY = {state: number for number, state in enumerate(FencingState)}
 
 
@@ -101,8 +101,8 @@ def assess_cluster(
 ) -> ClusterAssessment:
     """Assess the outages of a cluster that overlap a time window, which defaults to the whole run.
 
-    ``policy`` defaults to the cluster's own. ``slack_s`` is the uncertainty of the recorded times. Nodes are
-    not assessed while the timeline has them switched off.
+    ``policy`` defaults to the cluster's fencing policy. ``slack_s`` is the uncertainty of the recorded times.
+    A node is not assessed while it is powered off by a timeline step.
     """
     observed = Availability(history, cluster)
     window = since_s, observed.end_s if until_s is None else until_s
@@ -130,7 +130,7 @@ class _Watchdog:
     slack_s: float
 
     def outcomes(self, node: str) -> Iterator[NodeFencing]:
-        """Yield the outcome of each outage of a node, and one outcome for the time without outages."""
+        """Yield the fencing outcome of each of a node's outages, followed by a baseline outcome."""
         policy, observed = self.policy, self.observed
         if policy.nodes is not None and node not in policy.nodes:
             text = f"{node} runs no HA services, so its watchdog is not active"
@@ -212,7 +212,7 @@ class _Request:
 
 
 class _Pacemaker:
-    """The rules by which the quorate part of a Pacemaker cluster fences the nodes that it has lost."""
+    """The rules by which the quorate partition of a Pacemaker cluster fences the nodes outside it."""
 
     def __init__(self, observed: Availability, policy: FencingPolicy, window: Period) -> None:
         self._observed = observed

@@ -38,7 +38,7 @@ from multicast_harness.plan.types.model import UNBOUNDED, ExpectCluster
 from multicast_harness.plan.workloads.corosync import PlanCorosync
 
 STALL_S = 30.0
-"""The delivery pause from which a ring counts as stalled, although its membership is unchanged."""
+"""The minimum delivery pause for a ring to count as stalled even though its membership is unchanged."""
 _MAX_PAIRS = 48
 DERIVED = "derived from documented timers"
 
@@ -47,8 +47,9 @@ DERIVED = "derived from documented timers"
 class Check:
     """The result of one part of a cluster expectation.
 
-    ``problem`` completes a sentence about the cluster. ``is_excess`` means that the outage is worse than
-    expected, and ``node``, ``from_s`` and ``until_s`` then locate it. ``cause`` explains any other failure.
+    ``problem`` is a verb phrase whose subject is the cluster, such as "stalls for 40 s". If ``is_excess`` is
+    true, the outage is worse than expected, and ``node``, ``from_s`` and ``until_s`` specify where and when
+    it occurred. ``cause`` explains any other failure.
     """
 
     status: Status
@@ -67,7 +68,7 @@ class Check:
 
 
 def evaluate_with_outages(history: History, expectation: ExpectCluster, slack_s: float = 0.0) -> Finding:
-    """Evaluate a whole cluster expectation: its membership and quorum, its pauses, fencing and links."""
+    """Evaluate all parts of a cluster expectation: membership, quorum, pauses, fencing and links."""
     finding = evaluate_cluster(history, expectation, slack_s)
     cluster = _cluster(history, expectation)
     checks = list(_checks(history, expectation, cluster, slack_s))
@@ -116,7 +117,7 @@ def evaluate_with_outages(history: History, expectation: ExpectCluster, slack_s:
 
 
 def _why_so_long(history: History, cluster: PlanCorosync, failed: list[Check]) -> str:
-    """Name the timers that prolong an excessive outage, and the reason why a fenced node has no quorum."""
+    """Explain which timers prolong an excessive outage, and why a fenced node has no quorum."""
     from multicast_harness.analysis.explanation import _outage_reasons  # noqa: PLC0415  only needed for failures
 
     check = [check for check in failed if check.is_excess][-1]  # fencing matters more than a pause
@@ -138,7 +139,10 @@ def _why_so_long(history: History, cluster: PlanCorosync, failed: list[Check]) -
 def _redundancy(
     history: History, expectation: ExpectCluster, cluster: PlanCorosync, slack_s: float
 ) -> Iterator[Check]:
-    """Check the links if that is expected, and note the links and quorum device votes that are missing."""
+    """Yield the link check, if the expectation requests it, and notes on lost redundancy.
+
+    The notes list links that are down and nodes that lack the vote of the quorum device.
+    """
     at_s = expectation.at_s
     if expectation.links_up:
         yield _links(history, cluster, at_s, slack_s)
@@ -192,7 +196,7 @@ def _links(history: History, cluster: PlanCorosync, at_s: float, slack_s: float)
 
 
 def _cause(history: History, cluster: PlanCorosync, check: Check) -> Violation | None:
-    """Return a message from the beginning of an outage that the network drops, or None if none is found."""
+    """Return a message that the network drops at the start of an outage, or None if none is found."""
     stream = next(iter(cluster.answers()), None)
     if stream is None:
         return None
@@ -210,7 +214,7 @@ def _cause(history: History, cluster: PlanCorosync, check: Check) -> Violation |
 def _checks(
     history: History, expectation: ExpectCluster, cluster: PlanCorosync, slack_s: float
 ) -> Iterator[Check]:
-    """Yield a result for the expected pause, for the expected fencing, and for a stall of a whole ring."""
+    """Yield the results of the stall check, the ``longest_pause`` check and the ``fenced`` check."""
     has_all_records = history.ended is not None  # deliveries are buffered until the run ends
     if expectation.whole and expectation.longest_pause_s is None and has_all_records:
         yield from _stall(history, expectation, cluster, slack_s)
@@ -223,7 +227,7 @@ def _checks(
     if expectation.longest_pause_s is not None:
         checks.append(_pause(found, *expectation.longest_pause_s, slack_s))
     if expectation.fenced is not None:
-        checks = [replace(check, note="") for check in checks]  # the fencing margin says more
+        checks = [replace(check, note="") for check in checks]  # the fencing note replaces this note
         checks.append(_fencing(found, expectation.fenced))
     for check in checks:
         if has_all_records:
@@ -235,7 +239,11 @@ def _checks(
 def _stall(
     history: History, expectation: ExpectCluster, cluster: PlanCorosync, slack_s: float
 ) -> Iterator[Check]:
-    """Note a pause of a whole ring. A long stall fails the ring if the cluster has a fencing policy."""
+    """Report a long delivery pause in a ring that is expected to contain all running nodes.
+
+    The result is a failure if the ring stalls and the cluster has a fencing policy. Otherwise, it is only a
+    note.
+    """
     at_s = expectation.at_s
     observed = Availability(history, cluster)
     pauses = [

@@ -1,4 +1,4 @@
-"""Evaluate expectations about the output and the exits of the user's programs."""
+"""Evaluate expectations about the output and exit statuses of user programs."""
 
 from __future__ import annotations
 
@@ -17,7 +17,7 @@ from multicast_harness.plan.types._programs import ProgramCheck
 from multicast_harness.plan.types.model import ExpectProgram
 
 _Result = tuple[Status, str]
-"""The result for one host, with a phrase that follows the name of the program."""
+"""The status for one host, and a verb phrase whose subject is the program."""
 
 
 def evaluate_program(history: History, expectation: ExpectProgram, slack_s: float = 0.0) -> Finding:
@@ -125,7 +125,7 @@ def _keeps_running(history: History, _: ExpectProgram, runs: list[Execution]) ->
 
 
 def _is_awaited(history: History, exited: ProgramExited) -> bool:
-    """Return whether an ``exits`` expectation covers an exit, and therefore decides whether it is correct."""
+    """Return whether an exit is evaluated by an ``exits`` expectation."""
     for other in history.plan.expectations:
         if (
             isinstance(other, ExpectProgram)

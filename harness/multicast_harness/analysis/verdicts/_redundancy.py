@@ -25,7 +25,8 @@ class DownLink:
 def has_link_records(history: History, cluster: PlanCorosync) -> bool:
     """Return whether the run shows the state of a cluster's links.
 
-    A run without link records shows that no link came up, unless its nodes formed a ring together.
+    If a run has no link records, no link is considered to have come up. The exception is a run in which nodes
+    formed a ring together; its link states are unknown.
     """
     if cluster.transport is not Transport.KNET:
         return False

@@ -263,7 +263,10 @@ def _link_failure(history: History, cluster: PlanCorosync, expectation: ExpectCl
 
 
 def _quorum_cause(history: History, expectation: ExpectCluster, cluster: PlanCorosync) -> str:
-    """Explain the quorum of the first node that contradicts the expectation, if the rings are as expected."""
+    """Explain the quorum state of the first node that contradicts the expectation.
+
+    Return an empty string if the quorum is as expected, or if the ring membership is also wrong.
+    """
     at_s = expectation.at_s
     rings_only = replace(expectation, quorate=None, new_rings=None)
     if expectation.quorate is None or any(_differences(history, rings_only, cluster, at_s)):
@@ -277,9 +280,9 @@ def _quorum_cause(history: History, expectation: ExpectCluster, cluster: PlanCor
 
 
 def _power_steps(history: History, cluster: PlanCorosync, expectation: ExpectCluster) -> str:
-    """Name the nodes that have stopped or booted if the running nodes have not lost each other.
+    """Describe the shutdowns, crashes and boots of cluster nodes in the expectation's time window.
 
-    Return an empty string if no node has, or if the network has separated running nodes.
+    Return an empty string if there are none, or if the running nodes are not all in the same ring.
     """
     rings = _rings(history, cluster, expectation.at_s)
     steps = [

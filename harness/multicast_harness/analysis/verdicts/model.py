@@ -70,9 +70,9 @@ class FencingState(Enum):
     UNDECIDED = "undecided"
     """The run ends before the outcome is decided."""
     POSSIBLE = "possible"
-    """The outcome depends on the phase of timers that the run does not include."""
+    """The outcome depends on the phase of fencing timers, which are not simulated."""
     RACE = "race"
-    """Two quorate parts of the cluster try to fence each other, and either can win."""
+    """Two quorate partitions try to fence each other, and either can win."""
     FENCED = "fenced"
 
 
@@ -121,7 +121,7 @@ class Verdict:
     """
     conclusion: str = ""
     notes: tuple[str, ...] = ()
-    """Phrases that reports show although the expectation passed, such as the margin before fencing."""
+    """Notes to show in reports when the expectation passes, such as the margin before fencing."""
     fencing: tuple[NodeFencing, ...] = ()
     longest_pause_s: float | None = None
 
