@@ -73,7 +73,7 @@ class QuorumServer:
 def cluster_networks(
     found: Sequence[Configuration], hosts: Sequence[Configuration], cluster: ClusterConfig | None
 ) -> tuple[tuple[ClusterNetwork, ...], QuorumServer | None]:
-    """Return a cluster's networks, starting with that of its first link, and its qnetd host.
+    """Return a cluster's networks and its qnetd host. The network of the first link comes first.
 
     A link is left out unless every node has an IPv4 address on it. The planner reports such links.
     """
@@ -208,7 +208,7 @@ def _source(host: Configuration, destinations: Iterator[str] | Sequence[str]) ->
 
 
 def _gateways(host: Configuration) -> Iterator[str]:
-    """Yield the gateway addresses in a host's configuration, those of default routes first."""
+    """Yield the gateway addresses in a host's configuration, starting with the default gateways."""
     lines = (
         line.text[:_MAX_SEARCHED] for line in host.ledger.lines if not line.text.lstrip().startswith("#")
     )

@@ -1,4 +1,4 @@
-"""Connects the nodes' interfaces for a cluster's additional links, and its qnetd host, to switch ports.
+"""Assigns switch ports to the interfaces of a cluster's additional links and to its qnetd host.
 
 A guess never adds redundancy. An interface whose switch is unknown is connected to a switch that the cluster
 already depends on, and the guess is reported as an assumption.
@@ -72,15 +72,15 @@ class PortAssigner:
         return next((vlan for vlan, _ in vlans.most_common(1)), None)
 
     def is_identified(self, network: ClusterNetwork) -> bool:
-        """Return whether the input names any switch port as belonging to a network."""
+        """Return whether the input identifies at least one switch port of a network."""
         return any(self._named_ports(network, name, self._ports(name, None)) for name in network.addresses)
 
     def candidates(self, network: ClusterNetwork, name: str, vlan: int | None) -> tuple[AttachmentPoint, ...]:
         """Return the switch ports to which a node's interface in a network may be connected.
 
-        The ports that the input names as the interface's ports are preferred. The ports that it names as
-        belonging to another interface are excluded. Of the other ports, LAGs are preferred for a bond that
-        needs one, and plain ports for any other interface.
+        Ports that the input assigns to this interface are preferred, and ports that it assigns to another
+        interface are excluded. Among the remaining ports, LAGs are preferred for a bond that needs a LAG, and
+        individual ports are preferred for any other interface.
         """
         places, way = self._ports(name, vlan), network.uplinks.get(name)
         own = self._named_ports(network, name, places)
@@ -100,7 +100,7 @@ class PortAssigner:
         return (*own, *(fitting or rest))
 
     def place(self, nodes: Sequence[DraftNode], first_vlan: int | None) -> list[PlacedNetwork]:
-        """Attach the interfaces of every network but the first, whose interfaces are given in ``nodes``."""
+        """Attach the interfaces of all additional networks. ``nodes`` holds those of the first network."""
         placed = [
             PlacedNetwork(network=self._networks[0], vlan=first_vlan, interfaces={n.name: n for n in nodes})
         ]
@@ -214,7 +214,7 @@ class PortAssigner:
     ) -> tuple[DraftNode, bool]:
         """Return an interface that uses the same network card or bond as the node's interface in ``other``.
 
-        The flag is false if the scenario has to give the two interfaces separate links.
+        The second return value is false if the scenario has to model the two interfaces with separate links.
         """
         base, base_way = other.interfaces[name], other.network.uplinks[name]
         mtu = mtus._node_mtu(way)

@@ -9,7 +9,7 @@ from multicast_harness.ingest.configs.read import Configuration
 from multicast_harness.scenario.cluster_config.model import ClusterConfig, Program
 
 GUESSED_POLICY = "the fencing policy is assumed to be "
-"""The beginning of the assumption that records the guess."""
+"""The prefix of the assumption text that reports the guessed policy."""
 
 
 def guess_fencing(

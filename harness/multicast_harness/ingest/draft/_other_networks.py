@@ -21,9 +21,10 @@ from multicast_harness.ingest.draft.uplinks import Uplink
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class OtherNetworks:
-    """A cluster's networks apart from that of its first link, and its qnetd host.
+    """A cluster's qnetd host and all of its networks except the network of the first link.
 
-    ``default_nic`` names the nodes' interface that has the default route, unless it is the first interface.
+    ``default_nic`` is the name of the interface that has the default route on each node. It is empty if the
+    first interface has the default route.
     """
 
     placed: Sequence[PlacedNetwork] = ()
@@ -78,9 +79,9 @@ class OtherNetworks:
     def add_to(
         self, draft: Draft, interfaces: Mapping[str, Sequence[DraftNode]], prefix_length: int
     ) -> Draft:
-        """Return a draft with the additional interfaces and the qnetd host.
+        """Return a copy of the draft that includes the additional interfaces and the qnetd host.
 
-        ``prefix_length`` belongs to the addresses of the nodes' first interfaces.
+        ``prefix_length`` is the prefix length of the address on each node's first interface.
         """
         if not self.placed and self.server is None:
             return draft
@@ -106,15 +107,18 @@ class OtherNetworks:
         )
 
     def as_only_network(self, draft: Draft, interfaces: Mapping[str, Sequence[DraftNode]]) -> Draft:
-        """Return a draft in which each node has only its interface in the one additional network."""
+        """Return a draft in which each node is connected only to the additional network.
+
+        There must be exactly one additional network.
+        """
         (placed,) = self.placed
         nodes = tuple(replace(own, nic="eth0", prefix_length=None) for (own,) in interfaces.values())
         return replace(draft, vlan=placed.vlan, subnet=str(placed.network.subnet), nodes=nodes)
 
     def needed_links(self, links: Sequence[DraftLink], nodes: Sequence[DraftNode]) -> list[DraftLink]:
-        """Return the links between switches without the guessed links that no network needs.
+        """Return the inter-switch links, omitting guessed links that no network needs.
 
-        The switches of different cluster links are often deliberately not connected.
+        Different corosync links often use switches that are deliberately isolated from each other.
         """
         if not self.placed:
             return list(links)
@@ -161,7 +165,10 @@ class OtherNetworks:
 
 
 def _on_bridge(interface: DraftNode, bridge: HostBridge) -> DraftNode:
-    """Return an interface with a VLAN that is valid on a bridge which another interface may have defined."""
+    """Return a copy of an interface with its VLAN settings adjusted to match a host bridge.
+
+    The bridge may have been drafted for another interface of the same node.
+    """
     if "vlans" not in bridge.switch.settings:
         return replace(interface, vlan=None, tagged=False)
     if not interface.tagged and not bridge.node.tagged:

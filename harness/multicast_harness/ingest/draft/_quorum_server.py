@@ -101,7 +101,7 @@ def _names(server: QuorumServer, way: Uplink | None, used: Collection[str]) -> I
 
 
 def _remote_subnet(address: str) -> IPv4Network:
-    """Return the smallest subnet from a /24 upwards in which an address is a host address."""
+    """Return the smallest subnet, /24 or larger, in which ``address`` is a valid host address."""
     subnet = IPv4Network((address, _REMOTE_PREFIX), strict=False)
     while address in {str(subnet[0]), str(subnet[-1])}:
         subnet = subnet.supernet()

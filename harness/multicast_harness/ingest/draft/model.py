@@ -84,13 +84,13 @@ class DraftNode:
     """The prefix length of ``address``, or None if the draft's subnet applies."""
     nic: str = "eth0"
     nics: tuple[DraftNode, ...] = ()
-    """The node's other interfaces. Each has the node's name, and ``nic`` tells them apart."""
+    """The node's other interfaces. They all have the node's name and are distinguished by ``nic``."""
     default_nic: str = ""
     """The interface that has the default route, or an empty string for the first interface."""
 
     @property
     def interfaces(self) -> tuple[DraftNode, ...]:
-        """All interfaces of the node, starting with the one that the node's own fields describe."""
+        """All interfaces of the node. The first is this object, which also represents the first interface."""
         return (self, *self.nics)
 
     @property

@@ -238,9 +238,10 @@ class _Placement:
         return detected
 
     def _switch_links(self, links: Sequence[DraftLink]) -> list[DraftLink]:
-        """Return the links between switches without the guessed links that the cluster does not need.
+        """Return the inter-switch links, omitting guessed links that the cluster does not need.
 
-        A draft of one cluster link keeps a guess that has a port, because other VLANs may depend on it.
+        If only one corosync link is drafted, guessed links with a known port are kept, because other VLANs
+        may depend on them.
         """
         if self._is_whole:
             return self.others.needed_links(links, self._nodes)
@@ -464,7 +465,7 @@ def _access_vlans(site: Site) -> Iterator[set[int]]:
 def _switches(
     site: Site, vlans: set[int], hosts: Sequence[DraftNode], complete: bool, interfaces: Sequence[DraftNode]
 ) -> Iterator[DraftSwitch]:
-    """Yield the physical switches. ``interfaces`` lists those of ``hosts`` that belong to the cluster."""
+    """Yield the physical switches. ``interfaces`` is the subset of ``hosts`` that belongs to the cluster."""
     if not site.switches:
         yield _placeholder((*site.nodes, *interfaces), () if site.vlan is None else vlans)
     required = site.unnamed_vlans(hosts)

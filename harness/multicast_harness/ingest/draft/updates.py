@@ -53,7 +53,7 @@ from multicast_harness.scenario.source.decoding import normalise_pasted_text
 
 _UNNAMED = Path("scenario")
 _OF_OTHER_NETWORK = re.compile(r"link \d:|quorum device:|the quorum device's network:")
-"""Matches the assumptions about a cluster's other networks, which moving a node does not correct."""
+"""Matches assumptions about a cluster's additional networks. Moving a node does not resolve them."""
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
