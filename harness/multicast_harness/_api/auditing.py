@@ -1,4 +1,4 @@
-"""Audit a cluster by trying every single failure of its network."""
+"""Audit a cluster by simulating each single failure in its network."""
 
 from __future__ import annotations
 
@@ -25,8 +25,9 @@ def audit(
 ) -> AuditResult:
     """Predict the effect of every single failure on a scenario's cluster, and rank the harmful failures.
 
-    The arguments correspond to the options of ``mcast audit``. If ``strict`` is true, any assumption makes a
-    pass unverified. After Ctrl-C, the function returns the partial result. Raises HarnessError.
+    The arguments correspond to the options of ``mcast audit``. If ``strict`` is true, a passing result that
+    depends on any assumption is reported as unverified. After Ctrl-C, the function returns the partial
+    result. Raises HarnessError.
     """
     policies = [kind.value for kind in FencingKind]
     if fencing is not None and fencing not in policies:

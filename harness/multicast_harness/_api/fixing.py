@@ -31,11 +31,11 @@ def find_fix(
     on_progress: Callable[[int, int, int], None] = lambda *_: None,
     on_fix: Callable[[Fix], None] = lambda _: None,
 ) -> FixResult:
-    """Search the model for the smallest sets of changes with which a scenario meets its expectations.
+    """Search the model for the smallest sets of changes that make a scenario meet its expectations.
 
     ``expect`` is another variant whose expectations apply instead. ``platform`` selects the command syntax
-    for switches whose profile has none. ``on_progress`` receives the size of the sets, the number that have
-    been evaluated, and their total. Raises HarnessError.
+    for switches whose profile has no command templates. ``on_progress`` receives the current set size, the
+    number of sets evaluated so far, and the total number of sets. Raises HarnessError.
     """
     variant, executor = variant_of(scenario), executor or Batch()
     plan, goal = plan_of(variant), None if expect is None else variant_of(expect)

@@ -85,7 +85,10 @@ def _numbered(entry: str, devices: Container[str]) -> Iterator[str]:
 
 
 def _renamed(value: Any, entry: str, device: str) -> Any:
-    """Copy the keys of an entry with a ``count`` for one device, which replaces the entry in impairments."""
+    """Copy the settings of an entry with a ``count`` for one of its devices.
+
+    Impairments whose ``from`` key names the entry are changed to name the device.
+    """
     if isinstance(value, list):
         return [_renamed(item, entry, device) for item in value]
     if not isinstance(value, Mapping):
@@ -97,7 +100,7 @@ def _renamed(value: Any, entry: str, device: str) -> Any:
 
 
 def _attachments(name: str, keys: _Keys, plan: Plan) -> Iterator[tuple[str, str, _Keys]]:
-    """Yield the edges of a host, and remove the keys that they replace from ``keys``."""
+    """Yield the edges of a host, and remove the corresponding connection settings from ``keys``."""
     interfaces = {host.interface: host for host in plan.hosts if name in {host.name, host.node}}
     for interface, written in keys.pop("nics", {}).items():
         edge = {"interface": interface, **written}
@@ -108,7 +111,10 @@ def _attachments(name: str, keys: _Keys, plan: Plan) -> Iterator[tuple[str, str,
 
 
 def _resolve(keys: _Keys, host: PlanHost) -> str:
-    """Replace the values that an entry with a ``count`` distributes over its hosts. Return the switch."""
+    """Update ``keys`` with the host's own VLAN and addresses, and return the name of its switch.
+
+    These values can differ between the hosts of an entry with a ``count``.
+    """
     if not (isinstance(keys["on"], str) and ":" in keys["on"]):
         del keys["on"]
         if "." in host.switch:

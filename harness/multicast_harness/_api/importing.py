@@ -67,7 +67,7 @@ def read_inputs(files: tuple[str, ...], platform: str) -> ParsedInputs:
 def draft_network(
     found: ParsedInputs, vlan: int | None, before: str = "", *, only_link: int | None = None
 ) -> Draft:
-    """Draft a network from parsed files. ``before`` is the text of the scenario that is imported again."""
+    """Draft a network from parsed files. For a re-import, ``before`` is the existing scenario's text."""
     drafted = draft(
         found.devices,
         found.cluster,

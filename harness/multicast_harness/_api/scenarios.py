@@ -87,7 +87,7 @@ def _temporary_folder() -> tempfile.TemporaryDirectory[str]:
 
 
 def _plain(value: object, place: str) -> object:
-    """Convert Python data to the types that YAML has. Addresses and paths become strings."""
+    """Convert Python data to types that YAML can represent. Addresses and paths become strings."""
     if isinstance(value, Mapping):
         return {key: _plain(item, f"{place}[{key!r}]") for key, item in value.items()}
     if isinstance(value, list | tuple | range):

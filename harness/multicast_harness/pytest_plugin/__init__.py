@@ -182,7 +182,7 @@ def pytest_generate_tests(metafunc: pytest.Metafunc) -> None:
 
 @pytest.fixture
 def mcast_lab(request: pytest.FixtureRequest) -> Iterator[Lab]:
-    """Provide the network that the test's ``mcast_lab`` marker names, for running programs on its nodes."""
+    """Provide a lab in which the test can run programs. The ``mcast_lab`` marker selects the scenario."""
     from multicast_harness.pytest_plugin._lab_fixture import provide  # noqa: PLC0415  needed only for such tests
 
     yield from provide(request)

@@ -30,7 +30,7 @@ _MAX_NAME_LENGTH = 100
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class _Case:
-    """One repetition of a test. None selects the default."""
+    """The backend and seed for one run of a parametrized test. None selects the default."""
 
     backend: str | None
     seed: int | None
@@ -109,7 +109,7 @@ class _LabPlugin:
 
     @pytest.hookimpl(tryfirst=True)
     def pytest_collection_modifyitems(self, items: list[pytest.Item]) -> None:
-        """Leave out the scenarios that have no expectations and only describe the network of a test."""
+        """Remove scenario items that have no expectations and only define the network for a test."""
         networks = {
             (item.path.parent / split_reference(marker.args[0])[0]).resolve()
             for item in items
@@ -125,7 +125,7 @@ class _LabPlugin:
 
     @pytest.hookimpl(wrapper=True)
     def pytest_runtest_call(self, item: pytest.Item) -> Generator[None, None, None]:
-        """Fail a test that would pass although one of its programs has exited unexpectedly."""
+        """Fail an otherwise passing test if one of its programs has exited unexpectedly."""
         __tracebackhide__ = True
         yield
         if (lab := item.stash.get(_LAB_KEY, None)) is not None:
@@ -146,7 +146,7 @@ class _LabPlugin:
         if call.when == "call":
             setattr(report, ASSUMPTIONS, [assumption.as_data() for assumption in lab.assumptions])
         if call.excinfo is not None:
-            with suppress(AssertionError, HarnessError):  # the state shows the exits; do not fail twice
+            with suppress(AssertionError, HarnessError):  # avoid a second failure; the report lists exits
                 lab.check()
         if report.failed and hasattr(report.longrepr, "addsection"):
             state = f"{lab.describe()}\nreplay: {_replay(item, lab)}"

@@ -53,7 +53,7 @@ class Report:
 
     @property
     def notes(self) -> list[str]:
-        """Sentences that state what was tried and how it was evaluated."""
+        """Notes on the simulated failures and the criteria used to evaluate them."""
         result = self.result
         notes = [f"Before any failure, corosync {note}." for note in result.dead_link_notes]
         if not result.trials:

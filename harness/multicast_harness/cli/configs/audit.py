@@ -1,4 +1,4 @@
-"""``mcast audit``: try every single failure, and report those that stall, split or fence a cluster."""
+"""``mcast audit``: simulate each single failure, and report those that stall, split or fence a cluster."""
 
 from __future__ import annotations
 

@@ -55,7 +55,7 @@ def _verdict(verdict: Verdict) -> dict[str, Any]:
 
 
 def _outages(verdict: Verdict) -> dict[str, Any]:
-    """Return the keys that only verdicts about a cluster's pauses and fencing have."""
+    """Return the JSON fields that are specific to cluster verdicts: notes, longest pause and fencing."""
     data: dict[str, Any] = {"notes": list(verdict.notes)} if verdict.notes else {}
     if verdict.longest_pause_s is not None:
         data["longest_pause_s"] = round(verdict.longest_pause_s, 3)

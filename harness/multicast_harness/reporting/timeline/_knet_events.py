@@ -10,7 +10,10 @@ from multicast_harness.analysis.observations.phrases import names
 from multicast_harness.reporting.timeline.model import Event, EventKind
 
 _SIMULTANEOUS_S = 0.3
-"""The period within which changes to one link number are shown as one event. It exceeds kronosnet's tick."""
+"""The time window for merging state changes of the same link number into one event.
+
+The window is longer than kronosnet's timer interval.
+"""
 
 
 def knet_events(history: History, lanes: dict[str, str]) -> Iterator[Event]:

@@ -1,4 +1,4 @@
-"""Timeline events for the starts, the output and the exits of the user's programs."""
+"""Timeline events for user programs: start, output and exit."""
 
 from __future__ import annotations
 

@@ -1,7 +1,7 @@
 """Decide which assumptions can hide a harmful failure.
 
-Every assumption counts as a doubt, unless this module knows that it cannot turn a harmful failure into a
-harmless one. A new kind of assumption therefore cannot cause a false pass.
+Every assumption makes a passing result unverified, unless it is known not to make a harmful failure look
+harmless. A new kind of assumption therefore cannot cause a false pass.
 """
 
 from __future__ import annotations
@@ -29,15 +29,15 @@ _SILENT_TREE = (
 _HARMLESS = frozenset({_SILENT_TREE, _BOND_HASH, _MULTICAST_LOST, _PREDICTED, DERIVED, _TIMELINE, _TRAFFIC})
 """The assumptions that cannot make a harmful failure look harmless.
 
-Every member of a bond is tried, so some trial hits the traffic whatever the hash is. A loss of multicast
-pauses delivery at once, however long corosync takes to react to it.
+The audit fails each bond member in turn, so at least one trial affects the traffic regardless of the hash. A
+loss of multicast pauses delivery at once, however long corosync takes to react to it.
 """
 
 
 def can_hide_failure(assumption: Assumption, site: Site) -> bool:
     """Return whether a failure may be more harmful in the real network because of an assumption."""
     if assumption.reason.startswith(MLAG_STAND_IN):
-        # Each peer carries the port while the other is off, but the snooping state of a pair is not modelled.
+        # The model fails a port over to the other MLAG peer, but does not model the pair's snooping state.
         return site.uses_multicast
     return assumption.reason not in _HARMLESS
 
@@ -62,9 +62,10 @@ def _has_rate_limit(site: Site) -> bool:
 
 
 def _unknown_lacp_rates(site: Site, inventory: Inventory) -> Iterator[Assumption]:
-    """Yield an assumption for each configured port-channel that faces fast LACP and has no rate of its own.
+    """Yield an assumption for each port-channel that sets no LACP rate and whose partner uses the fast rate.
 
-    Each end times out by its own rate, so a switch with the slow rate keeps using a silent member.
+    The LACP timeout at each end depends on that end's rate, so a switch with the slow rate keeps using a
+    silent member.
     """
     labels, switches = site.network.labels(), site.variant.scenario.network.switches
     for aggregate in site.network.aggregates:

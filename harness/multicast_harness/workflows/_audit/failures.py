@@ -71,7 +71,10 @@ class Inventory:
         return _with_unique_names((*self._switch_failures(), *wires, *self._queriers(), *self._hosts()))
 
     def _find_host_bridges(self) -> dict[str, str]:
-        """Find the software bridges with only one of the cluster's hosts. Others are treated as switches."""
+        """Find the software bridges with exactly one cluster host attached, and map each bridge to its host.
+
+        All other bridges are treated as switches.
+        """
         network = self._site.network
         software = {
             switch.chassis for switch in network.switches if switch.platform is not DataPlane.EMULATED
@@ -187,7 +190,10 @@ class Inventory:
             )
 
     def _with_mlag_doubt(self, wire: _Wire, wires: Sequence[_Wire]) -> _Wire:
-        """Mark a wire of an MLAG peer link, because the model places each MLAG port on only one peer."""
+        """Return the wire with ``doubt`` set if it belongs to an MLAG peer link that is modelled inexactly.
+
+        The model places each MLAG port on only one peer.
+        """
         pair = set(wire.devices)
         switch = self._site.variant.scenario.network.switches.get(wire.devices[0])
         if switch is None or switch.mlag_peer != wire.devices[1]:

@@ -1,6 +1,6 @@
-"""Measure what a failure does to the nodes that survive it.
+"""Measure the impact of a failure on the surviving nodes.
 
-``observe`` runs where the prediction runs, which can be another process or a Dask worker.
+``observe`` runs in the same process as the prediction, which may be a worker process or a Dask worker.
 """
 
 from __future__ import annotations
@@ -25,7 +25,7 @@ from multicast_harness.plan.workloads.corosync import PlanCorosync
 from multicast_harness.workflows._audit.model import Impact
 
 _LATE_S = 30.0
-"""The delay from which a description mentions when a pause starts."""
+"""The minimum delay between a failure and a pause for which ``describe`` reports the delay."""
 _Rings = dict[str, list[tuple[Period, frozenset[str]]]]
 
 
@@ -39,7 +39,7 @@ class Observation:
 
 
 def observe(prediction: Prediction) -> Observation:
-    """Evaluate a prediction of a plan from ``Site.plan_for``."""
+    """Evaluate the prediction for a plan that ``Site.plan_for`` created."""
     plan = prediction.outcome.plan
     window = plan.expectations[-1]
     (cluster,) = plan.tools
@@ -144,7 +144,8 @@ def _separated(
 ) -> tuple[str, ...]:
     """Return the nodes that were missing from the main ring, or every node if there was no main ring.
 
-    A ring is the main ring if it has most of the survivors, or failing that, if it has quorum.
+    A ring is the main ring if it contains a majority of the survivors. If no ring does, a ring that has
+    quorum is the main ring.
     """
     main = {members for members in partial if 2 * len(members) > len(survivors)} or partial & quorate
     if main:

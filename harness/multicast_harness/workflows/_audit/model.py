@@ -1,4 +1,4 @@
-"""The failures that an audit tries, and its results."""
+"""Data types for the failures that an audit simulates and for its results."""
 
 from __future__ import annotations
 
@@ -57,9 +57,9 @@ class AuditStatus(StrEnum):
 class Failure:
     """One failure, or two simultaneous failures, and the timeline steps that cause it.
 
-    ``components`` identifies what fails, so that a link has the same component whether it is down or silent.
-    ``devices`` lists the devices that fail or are at the ends of the failed link. ``doubt`` explains why the
-    simulation of this failure can hide damage, and is normally empty.
+    ``components`` identifies the failed components. A link has the same identifier whether it is down or
+    silent. ``devices`` lists the devices that fail or are at the ends of the failed link. ``doubt`` explains
+    why the simulation of this failure can hide damage, and is normally empty.
     """
 
     name: str
@@ -95,7 +95,7 @@ class Impact:
     dead_links: tuple[int, ...] = ()
     """The kronosnet links that were already down between two nodes at the time of the failure."""
     dead_link_notes: tuple[str, ...] = ()
-    """A phrase for each of the ``dead_links`` that names the nodes."""
+    """A description of each link in ``dead_links``, including the affected nodes."""
     split_s: tuple[float, float] | None = None
     began_s: float = 0.0
     """The start of the longest delivery pause."""
@@ -164,9 +164,9 @@ class Finding:
 class AuditResult:
     """The result of an audit. ``findings`` is ranked, with the most harmful finding first.
 
-    ``unhealthy`` describes what is wrong with the cluster before any failure, in which case no failure is
-    tried. ``doubts`` holds the assumptions that can hide a harmful failure, and ``assumptions`` holds the
-    others. ``planned`` exceeds the number of trials if the audit was interrupted.
+    ``unhealthy`` lists the problems that the cluster has before any failure. If there are any, no failures
+    are simulated. ``doubts`` holds the assumptions that can hide a harmful failure, and ``assumptions`` holds
+    the others. ``planned`` exceeds the number of trials if the audit was interrupted.
     """
 
     cluster: str

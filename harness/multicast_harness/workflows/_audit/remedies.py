@@ -62,7 +62,7 @@ class Adviser:
     # --- multicast ----------------------------------------------------------------------------------------
 
     def _queriers(self, trial: Trial) -> Iterator[Candidate]:
-        """Propose a second querier if the failure does not show until the snooping timers have expired."""
+        """Propose a second querier if the failure takes effect only after the snooping timers expire."""
         assert trial.impact is not None
         is_querier = FailureKind.QUERIER in trial.failure.kinds
         if not self._site.uses_multicast or not (is_querier or trial.impact.began_s > self._site.node_loss_s):
@@ -189,7 +189,7 @@ class Adviser:
             )
 
     def _physical(self, switch: str) -> str:
-        """Return the nearest VLAN of a physical switch, starting from a bond, a host bridge or a switch."""
+        """Return the name of the physical switch VLAN that is nearest to a bond, host bridge or switch."""
         plan = self._site.plan
 
         def neighbours(name: str) -> Iterator[str]:

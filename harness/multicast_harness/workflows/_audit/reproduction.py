@@ -21,25 +21,25 @@ FAILURE, REMEDY = "failure", "remedy"
 """The names of the variants."""
 
 _MARGIN_S = 15.0
-"""The time by which the damage may appear later in a lab than in the model."""
+"""The extra time allowed for a failure to take effect in a lab, compared with the model."""
 _MULTICAST_MARGIN_S = 30.0
 """The same margin for a multicast cluster, whose memberships expire at random times."""
 _MIN_PAUSE_S = 3
 _LAB_SPEED = 10
 _PAUSE_SHARE = 0.8
-"""The part of a predicted pause that a lab must reproduce."""
+"""The fraction of a predicted pause that a lab must reproduce."""
 
 
 class _Dumper(yaml.SafeDumper):
-    """A YAML writer that follows the scenario reader's rules for quoting, and repeats shared values."""
+    """A YAML dumper that follows the scenario parser's quoting rules and does not use aliases."""
 
     def ignore_aliases(self, data: object) -> bool:
-        """Return True, so that no anchors are written."""
+        """Disable YAML anchors and aliases, so that shared values are written out in full."""
         del data
         return True
 
     def represent_str(self, data: str) -> yaml.ScalarNode:
-        """Represent multi-line text as a block, and quote text that the reader would take for a number."""
+        """Represent multi-line text as a block, and quote text that would be parsed as a non-string."""
         style = "|" if "\n" in data else None if resolve(data) == data else '"'
         return self.represent_scalar("tag:yaml.org,2002:str", data, style=style)
 

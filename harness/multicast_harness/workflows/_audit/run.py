@@ -1,4 +1,4 @@
-"""Run an audit: check the undisturbed cluster, try every failure, and test remedies for the harmful ones."""
+"""Run an audit: check the baseline, simulate each failure, and test remedies for the harmful failures."""
 
 from __future__ import annotations
 
@@ -37,8 +37,8 @@ def audit(
     """Predict the effect of every single failure on a scenario's cluster, and rank the harmful failures.
 
     ``cluster`` names the cluster if there are several, and ``fencing`` replaces its fencing policy. A
-    delivery pause is harmful if it exceeds ``max_pause_s``, which by default allows for a crashed node. If
-    ``pairs`` is true, the failures that are harmless alone are also tried in pairs.
+    delivery pause is harmful if it exceeds ``max_pause_s``, whose default allows for the pause that a node
+    crash causes. If ``pairs`` is true, the failures that are harmless alone are also tried in pairs.
 
     After a KeyboardInterrupt, return the results so far. Raises AuditError or ScenarioError for unusable
     input, and HostError if a Dask cluster fails.
@@ -50,7 +50,7 @@ def audit(
 
 @dataclass(slots=True)
 class _Group:
-    """Harmful failures that are alike, and the state of the search for their remedy."""
+    """A group of similar harmful failures, and the state of the search for their remedy."""
 
     trials: list[Trial]
     candidates: tuple[Candidate, ...]
@@ -79,7 +79,7 @@ class _Audit:
             *self._baseline.assumptions,
             *coverage.audit_assumptions(original, site, self._inventory),
         ]
-        """The assumptions behind every trial."""
+        """The assumptions that apply to every trial."""
         self._occasional: set[Assumption] = set()
         self._healthy: Observation | None = None
         self._trials: list[Trial] = []
@@ -156,7 +156,7 @@ class _Audit:
         return list(groups.values())
 
     def _find_remedies(self, groups: Sequence[_Group]) -> None:
-        """Simulate the candidates of each group in order, until one makes its worst failure harmless."""
+        """Simulate each group's candidate remedies in order, until the group's worst failure is harmless."""
         for turn in range(max((len(group.candidates) for group in groups), default=0)):
             tests = [
                 (group, candidate)

@@ -27,14 +27,14 @@ Edit = tuple[tuple[str | int, ...], Data]
 """A location in a scenario and its new value. None removes the key."""
 
 GENERATED = Path("mcast audit")
-"""The file name in the source positions of the values that an audit generates."""
+"""The placeholder file name that is reported as the source of audit-generated values."""
 
 _CONSENSUS_FACTOR = 1.2
 _FORMATION_S = 15.0
-"""The time in which healthy nodes find each other, form a ring and connect to their quorum device."""
+"""The time allowed for healthy nodes to find each other, form a ring and connect to the quorum device."""
 _PAUSE_MARGIN_S = 3.0
 _ROUNDS = 3
-"""The number of ring changes in a row for which the observation period leaves time."""
+"""The number of consecutive ring changes that the observation period allows for."""
 
 
 class AuditError(HarnessError):
@@ -54,7 +54,7 @@ class Site:
 
     @property
     def node_loss_s(self) -> float:
-        """The time for which the ring stops when a node crashes: the token and the consensus timeout."""
+        """The duration of the pause after a node crash: the token timeout plus the consensus timeout."""
         configs = [self.cluster.on(host) for host in self.cluster.hosts]
         tokens_s = [replace(config, differing=()).token_s for config in configs]
         return max(
@@ -64,13 +64,13 @@ class Site:
 
     @property
     def default_max_pause_s(self) -> float:
-        """The longest harmless pause. It allows for the loss of a node, unless that could fence a node."""
+        """The longest harmless pause. It allows for a node crash, but is capped to rule out fencing."""
         safe_s = FencingPolicy(kind=FencingKind.PROXMOX).safe_s
         return min(float(math.ceil(self.node_loss_s + _PAUSE_MARGIN_S)), safe_s)
 
     @property
     def fails_at_s(self) -> float:
-        """The time of each failure, by which a healthy cluster has formed.
+        """The time at which each failure is injected. A healthy cluster has formed by then.
 
         In a multicast cluster, the failure follows a periodic query and its reports. Damage that only the
         next query repairs then lasts for nearly the whole query interval.
@@ -87,7 +87,7 @@ class Site:
         return float(math.ceil(answered_s + rounds * querier.query_interval_s))
 
     def _queriers(self) -> list[QuerierConfig]:
-        """Return the configuration of each querier that runs from the start for the cluster's IP version."""
+        """Return the configurations of the initially enabled queriers for the cluster's IP version."""
         dialect = Dialect.of(self.cluster.group)
         switches = (switch.behaviour.get(dialect) for switch in self.plan.switches)
         hosts = (host.querier.get(dialect) for host in self.plan.hosts)
@@ -102,10 +102,10 @@ class Site:
 
     @property
     def observed_s(self) -> float:
-        """The time for which each failure is observed.
+        """The length of the observation period after each failure.
 
         The network needs time to react, the ring then needs time to change, and a watchdog needs time to
-        expire. Each of these can start only when the previous one has finished. A short watchdog does
+        expire. Each phase can start only when the previous phase has finished. A short watchdog timeout does
         not shorten the period, because a stall must still have time to exceed its limit.
         """
         tree, device = self.network.tree, self.cluster.quorum.device
@@ -118,7 +118,7 @@ class Site:
         return float(math.ceil(network_s + cluster_s + watchdog_s))
 
     def _snooping_s(self) -> float:
-        """Return the time by which the switches have forgotten a querier and every membership."""
+        """Return the time needed for the querier state and all memberships to expire on the switches."""
         configs = [config for switch in self.plan.switches for _, config in switch.behaviour.items()]
         querier_s = [
             max(config.router_port_interval_s, config.other_querier_interval_s) for config in configs
@@ -126,15 +126,15 @@ class Site:
         return max(querier_s, default=0.0) + max((c.membership_interval_s for c in configs), default=0.0)
 
     def revised(self, edits: Iterable[Edit]) -> Site:
-        """Return the site with changes to its scenario. Raises ScenarioError if they are invalid."""
+        """Return a copy of the site with the edits applied. Raises ScenarioError if they are invalid."""
         return _site(edited(self.variant, edits), self.cluster.name)
 
     def timeline(self, failure: Failure) -> list[Data]:
-        """Return the timeline that causes a failure."""
+        """Return the timeline steps that inject a failure."""
         return [{"at": duration(self.fails_at_s), **step} for step in failure.steps]
 
     def plan_for(self, failure: Failure | None) -> Plan:
-        """Return the plan that observes a failure, or the undisturbed cluster if ``failure`` is None.
+        """Return the plan that simulates a failure, or the baseline plan if ``failure`` is None.
 
         The first expectation checks the cluster at the time of the failure. Raises ScenarioError if the
         failure cannot be simulated.
@@ -142,7 +142,7 @@ class Site:
         start, end = duration(self.fails_at_s), duration(self.fails_at_s + self.observed_s)
         healthy: dict[str, Data] = {"cluster": self.cluster.name, "ring": "whole", "quorate": "all"}
         last: dict[str, Data] = {"cluster": self.cluster.name, "at": end, "since": start}
-        # A failed expectation is traced to its cause, which takes time that only the baseline is worth.
+        # Tracing the cause of a failed expectation is slow, so only the baseline has a strict final check.
         last |= {**healthy, "new_rings": 0} if failure is None else {"new_rings": {"at_least": 0}}
         last |= {"fenced": "none"} if failure is None and self.cluster.fencing else {}
         edits: list[Edit] = [

@@ -1,4 +1,4 @@
-"""The lab and its nodes, as test code sees them."""
+"""The ``Lab`` and ``Node`` classes, through which test code controls a lab."""
 
 from __future__ import annotations
 
@@ -34,7 +34,7 @@ from multicast_harness.workflows._testing.session import LabFailure, Session
 _Value = TypeVar("_Value")
 _Path = str | os.PathLike[str]
 TESTS_FOLDER = ".tests"
-"""The subdirectory for the run folders of tests, which reports of scenarios skip because of its dot."""
+"""The subdirectory for test run folders. Scenario reports skip it because its name starts with a dot."""
 _IGNORED_KEYS = ("timeline", "expect", "programs")
 
 
@@ -71,8 +71,9 @@ class Node:
         """Start a program in the background. Each argument is converted to a string.
 
         ``env`` adds to the environment. ``files`` maps absolute paths to contents that only this node sees,
-        and ``private`` lists directories that start empty on this node. An exit that the test neither
-        requests nor waits for fails the test, unless ``may_exit`` is true. Raises ProgramStartError.
+        and ``private`` lists directories that start empty on this node. The test fails if the program exits
+        when the test has not stopped it or waited for it, unless ``may_exit`` is true. Raises
+        ProgramStartError.
         """
         __tracebackhide__ = True
         if isinstance(private, str):
@@ -240,7 +241,7 @@ class Lab:
         return History(self._session.records, plan).switches.tables_at(name, at_s, protocol)
 
     def check(self) -> None:
-        """Raise LabFailure if a program has exited unexpectedly. This happens at the end of every test."""
+        """Raise LabFailure if a program has exited unexpectedly. This check also runs after every test."""
         __tracebackhide__ = True
         if self._session.is_usable:
             self._session.request(Flush())
@@ -276,8 +277,8 @@ def open_lab(  # noqa: PLR0913  independent options
     scenario path. ``shared`` lists further paths that stay visible inside the nodes' private directories. The
     run folder is ``folder/.tests/name``, with a default name derived from the scenario.
 
-    Raises ScenarioError for an invalid file, and HostError if this host cannot run the lab. An exception in
-    the block gets the lab's state as a note.
+    Raises ScenarioError for an invalid file, and HostError if this host cannot run the lab. If the block
+    raises an exception, the lab's state is added to the exception as a note.
     """
     __tracebackhide__ = True
     variant = scenario if isinstance(scenario, LoadedVariant) else _load_variant(scenario, Path(directory))

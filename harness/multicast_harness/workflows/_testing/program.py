@@ -13,7 +13,7 @@ from multicast_harness.workflows._testing.session import LabFailure, Session
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class OutputLine:
-    """A line that a program printed, and the lab's time in seconds when it did."""
+    """A line that a program printed, with its timestamp in seconds of lab time."""
 
     at: float
     text: str
@@ -29,7 +29,7 @@ class Program:
         self._execution = execution
         self._next_line = 0
         self._next_column = 0
-        """The length of a partial line that has matched already, whose continuation can match again."""
+        """The offset at which the search resumes in a partial line that has already matched."""
 
     def __repr__(self) -> str:
         return f"<Program {self}>"
@@ -81,7 +81,7 @@ class Program:
         return OutputLine(at=line.at_s, text=line.text)
 
     def lines(self, pattern: str = "", *, since: float = 0) -> list[OutputLine]:
-        """Return the lines so far that contain a match of a regular expression, from the time ``since``."""
+        """Return the lines printed at or after ``since`` that contain a match of a regular expression."""
         if self._session.is_usable:
             self._session.request(Flush())
         compiled = re.compile(pattern)

@@ -117,7 +117,10 @@ class Session:
             raise reply.error
 
     def now(self) -> float:
-        """Return the lab's current time. A lab in real time has moved on since its last reply."""
+        """Return the lab's current time.
+
+        A real-time lab is queried first, because its clock keeps running between requests.
+        """
         if self.is_usable and not is_cpu_bound(self.backend):
             self.request(Advance(duration_s=0))
         return self.at_s
@@ -156,7 +159,10 @@ class Session:
                 warnings.warn(f"{warning.file}: {warning.message}", stacklevel=3)
 
     def excuse(self, execution: Execution) -> None:
-        """Accept a program's exit because the test has waited for it. Excess output is never accepted."""
+        """Mark a program's exit as expected, because the test has waited for it.
+
+        A program that was killed for exceeding the output limit is still reported.
+        """
         if execution.exited is not None and not execution.exited.exceeded_limit:
             self._problems = [other for other in self._problems if other is not execution]
 

@@ -24,7 +24,7 @@ _MAX_SWITCHES = 8
 _MAX_TRACES = 30
 _LAST_CHANGES = 3
 _STEP_LINE = re.compile(r" \(line 1\)")
-"""Matches the line number of a step that a test made, which is in no file."""
+"""Matches the placeholder line number of a step that comes from test code instead of a file."""
 
 
 def describe_state(plan: Plan, records: Sequence[Record]) -> Iterator[str]:
@@ -95,7 +95,7 @@ def _dropping_path(history: History, records: Sequence[Record], at_s: float) -> 
         )
         plan = replace(history.plan, streams=(*history.plan.streams, stream), duration_s=at_s + 1)
         found = explain(History(records, plan), stream, sender, receiver, at_s)
-        found = replace(found, hops=found.hops[1:-1])  # the two hosts' hops would describe the made-up stream
+        found = replace(found, hops=found.hops[1:-1])  # omit the host hops, because the stream is synthetic
         if found.stopped_at is not None:
             yield f"a datagram from {sender} to {group} would not reach {receiver} at {format_time(at_s)}:"
             yield from (f"  {_STEP_LINE.sub('', line)}" for line in hop_lines(found))
@@ -103,7 +103,10 @@ def _dropping_path(history: History, records: Sequence[Record], at_s: float) -> 
 
 
 def _member_pairs(history: History) -> Iterator[tuple[str, str, str]]:
-    """Yield each group with the pairs of hosts that joined it at some time and still run a program."""
+    """Yield a (group, sender, receiver) tuple for each multicast path to trace.
+
+    Both hosts have joined the group during the test and are still running a program.
+    """
     active = {run.started.host for run in history.programs.executions if run.exited is None}
     for group, members in groups_of_programs(history).items():
         hosts = sorted(host for host in members if history.plan.host(host).owner in active)

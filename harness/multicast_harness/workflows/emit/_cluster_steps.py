@@ -1,4 +1,4 @@
-"""Generates the corosync.conf edits that change a cluster's kronosnet, token and quorum settings."""
+"""Generate the corosync.conf edits that change a cluster's kronosnet, token and quorum settings."""
 
 from __future__ import annotations
 
@@ -25,7 +25,7 @@ _DEFAULT_LINK = KnetLink(number=0)
 
 
 def cluster_steps(before: Plan, after: Plan, name: str) -> Iterator[Step]:
-    """Yield the steps that turn the settings of the named cluster in one plan into those in another."""
+    """Yield the steps that change the named cluster's settings from ``before`` to ``after``."""
     old, new = (next((tool for tool in plan.tools if tool.name == name), None) for plan in (before, after))
     if not isinstance(old, PlanCorosync) or not isinstance(new, PlanCorosync):
         return

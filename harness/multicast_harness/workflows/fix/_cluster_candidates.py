@@ -22,7 +22,7 @@ _SHORT_COEFFICIENT_S = 0.125
 """The token coefficient that current releases of Proxmox VE give to new clusters."""
 _CONSENSUS_FACTOR = 1.2
 _SLOW_DETECTION_S = 15.0
-"""The time to drop a silent node from which shorter timers are worth trying."""
+"""The failure detection time at or above which shorter timers are proposed."""
 _FIXED_MTUS = (1400, 1000)
 _SMALL_MESSAGE = 800
 _MAX_PRIORITY = 255
@@ -61,7 +61,7 @@ class _Cluster:
         return CandidateChange(text=text, risk=risk, changes=changes, about=about, tunes_cluster=True)
 
     def link_repairs(self) -> Iterator[CandidateChange]:
-        """Propose a further link on each unused interface, and the default values of harmful settings."""
+        """Propose adding a link on each unused interface, and restoring the default ping timers and MTU."""
         tool, links = self.tool, self.tool.knet.links
         number = min(set(range(MAX_LINKS + 1)) - {link.number for link in links})
         for interface in self._unused_interfaces() if number < MAX_LINKS else ():
@@ -113,7 +113,7 @@ class _Cluster:
         return sorted(set.intersection(*free))
 
     def link_choices(self) -> Iterator[CandidateChange]:
-        """Propose another use of the existing links, and fixed packet sizes."""
+        """Propose a different link mode, a different preferred link, or a fixed MTU."""
         tool, knet = self.tool, self.tool.knet
         if len(knet.links) > 1 and knet.link_mode is not LinkMode.ACTIVE:
             about = "every packet is then sent on all links, and a faulty link still needs repair"

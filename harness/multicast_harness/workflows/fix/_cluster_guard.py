@@ -1,7 +1,7 @@
 """Reject changes to cluster settings that meet the expectations without making the cluster healthy.
 
-A longer timeout, for example, keeps a ring whole for a while although a node is unreachable. The changed
-scenario therefore runs on until every timeout has expired, and is compared with the unchanged scenario.
+A longer timeout, for example, only delays the removal of an unreachable node from the ring. The changed
+scenario is therefore extended until every timeout has expired, and is compared with the unchanged scenario.
 """
 
 from __future__ import annotations
@@ -54,7 +54,7 @@ class ClusterGuard:
     batch: Batch
 
     def objection(self, after: Plan) -> str:
-        """Return why a fix must not be offered, or an empty string. Raises HarnessError."""
+        """Return the reason for rejecting a fix, or an empty string. Raises HarnessError."""
         is_random = any(0 < item.loss < 1 for end in after.impaired_ever for item in end.impairments)
         for offset in range(_RANDOM_SEEDS if is_random else 1):
             health = self.batch.answer(measure_health, _extended(replace(after, seed=after.seed + offset)))

@@ -18,7 +18,7 @@ _Rules = tuple[str, tuple[str, ...]]
 
 
 def host_changes(network: Network, plan: Plan | None = None) -> Iterator[CandidateChange]:
-    """Yield the candidate changes for the nodes. ``plan`` shows which ports the clusters use."""
+    """Yield the candidate changes for the nodes. ``plan`` provides the clusters' port numbers."""
     for name, nodes in network.nodes.items():
         loc = ("network", "nodes", name)
         if nodes.rp_filter == 1:
@@ -67,7 +67,7 @@ def _bonds(network: Network) -> Iterator[CandidateChange]:
 
 
 def _cluster_rules(plan: Plan) -> Iterator[_Rules]:
-    """Yield the firewall rules for VRRP, kronosnet links and quorum devices, beyond the usual ones."""
+    """Yield the additional firewall rules that VRRP, kronosnet links and quorum devices need."""
     if any(stream.protocol == VRRP for stream in plan.streams):
         yield "VRRP", (f"-I INPUT -p {VRRP} -j ACCEPT",)
     for tool in plan.tools:

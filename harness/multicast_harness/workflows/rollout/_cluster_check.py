@@ -1,4 +1,4 @@
-"""Check what a configuration change does to a corosync cluster's links, quorum and fencing."""
+"""Check how a configuration change affects a corosync cluster's links, quorum and fencing."""
 
 from __future__ import annotations
 
@@ -39,7 +39,7 @@ _SETTING_KEYS = frozenset(
     | {"two_node", "expected_votes", "wait_for_all", "auto_tie_breaker", "auto_tie_breaker_node"}
     | {"algorithm", "tie_breaker", "votes", "timeout", "sync_timeout"}
 )
-"""The keys of corosync.conf whose effect the single failures show."""
+"""The corosync.conf keys that are evaluated by simulating single failures."""
 _SHRINKING_KEYS = frozenset({"last_man_standing", "last_man_standing_window"})
 """The keys that can cause split brain after several failures, unless wait_for_all is set."""
 _SIZE_KEYS = frozenset({"knet_mtu", "knet_pmtud_interval"})
@@ -122,7 +122,10 @@ class ClusterCheck:
         return self.batch.answer(measure_cluster, plan)
 
     def _failures(self, network: IdealNetwork, old: ClusterConfig, new: ClusterConfig) -> Iterator[Failure]:
-        """Yield the failures to try. The way in which a cluster divides matters only for quorum settings."""
+        """Yield the failures to simulate.
+
+        Isolated nodes and switch failures are included only if the quorum settings have changed.
+        """
         sides = (old, self.today.cluster_text), (new, self.planned.cluster_text)
         nodes = distinct_nodes([network.plan(config, text, Failure(title="")) for config, text in sides])
         yield from failures(old, new, nodes)
@@ -131,7 +134,7 @@ class ClusterCheck:
             yield from switch_failures(self._draft(self.today), self._draft(self.planned))
 
     def _on_imported_network(self, old: ClusterConfig, new: ClusterConfig) -> ClusterComparison:
-        """Compare the links and votes that work on the real network."""
+        """Compare the cluster's link states and votes on the imported network before and after the change."""
         today, planned = self.today, self.planned
         devices = [(side.devices, [host.device for host in side.hosts]) for side in (today, planned)]
         is_same_cluster = replace(old, version=None, remarks=()) == replace(new, version=None, remarks=())
@@ -238,7 +241,7 @@ def _has_tighter_timers(old: ClusterConfig, new: ClusterConfig) -> bool:
 
 
 def _lost_paths(before: ClusterResult, after: ClusterResult, new: ClusterConfig) -> Iterator[str]:
-    """Describe the quorum, the links and the votes that work before a change but not after it."""
+    """Yield a message for each loss of quorum, links or quorum device votes that a change causes."""
     if problem := regression(before, after):
         yield problem
         return
@@ -255,7 +258,7 @@ def _lost_paths(before: ClusterResult, after: ClusterResult, new: ClusterConfig)
 
 
 def _faults(result: ClusterResult, config: ClusterConfig) -> Iterator[str]:
-    """Yield the links and the quorum device that do not work for all nodes."""
+    """Yield the name of each link or quorum device that is unavailable to at least one node."""
     count = len(config.nodes)
     for number in link_numbers(config) if config.transport is Transport.KNET else ():
         if sum(key[2] == number for key in result.links_up) < count * (count - 1):

@@ -32,7 +32,7 @@ from multicast_harness.scenario.cluster_config.model import ClusterConfig, Trans
 from multicast_harness.scenario.loader import load
 
 _OBSERVED_S = 60
-"""The time for which a cluster is observed after it has had time to detect a failure."""
+"""The length of the observation period that follows the time allowed for failure detection."""
 _SERVER = "quorum-device"
 
 
@@ -90,7 +90,7 @@ def measure_cluster(found: Prediction) -> ClusterResult:
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class Failure:
-    """A situation in which a cluster is tried. ``title`` completes a sentence that begins with "if"."""
+    """A failure case to simulate. ``title`` completes a sentence that begins with "if"."""
 
     title: str
     crash: str = ""
@@ -163,7 +163,7 @@ def distinct_nodes(plans: Sequence[Plan]) -> tuple[str, ...]:
 
 
 def failures(old: ClusterConfig, new: ClusterConfig, nodes: tuple[str, ...]) -> Iterator[Failure]:
-    """Yield the single failures for which two configurations are compared. Each of ``nodes`` crashes."""
+    """Yield the single failures used to compare two configurations, including a crash of each given node."""
     yield from (Failure(title=f"{node} fails", crash=node) for node in nodes)
     if len(link_numbers(old)) > 1:
         yield from (Failure(title=f"link {n} fails", cut_links=(n,)) for n in link_numbers(old))
@@ -181,7 +181,7 @@ def isolations(nodes: tuple[str, ...]) -> Iterator[Failure]:
 
 
 def switch_failures(old: Draft, new: Draft) -> Iterator[Failure]:
-    """Yield the failure of each switch, and of each sole link between two switches, that both drafts have."""
+    """Yield a failure for each switch and each non-parallel inter-switch link that both drafts contain."""
 
     def parts(draft: Draft) -> tuple[set[str], set[tuple[str, ...]]]:
         names = {switch.name for switch in draft.switches if switch.settings.get("profile") != "linux-bridge"}
@@ -199,9 +199,10 @@ def switch_failures(old: Draft, new: Draft) -> Iterator[Failure]:
 def imported_plan(
     draft: Draft, config: ClusterConfig, policy: str, step: Mapping[str, object] | None = None
 ) -> Plan:
-    """Return the plan of a cluster on its imported network. Raises ScenarioError.
+    """Return a plan that runs the cluster on the imported network.
 
-    ``step`` is a timeline step that occurs after the cluster has started.
+    ``step`` is a timeline step that occurs after the cluster has started. Raises ScenarioError if the
+    generated scenario is invalid.
     """
     cluster: dict[str, object] = {"corosync": [node.name for node in draft.nodes]}
     if draft.message_size is not None:
@@ -214,16 +215,16 @@ def imported_plan(
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class IdealNetwork:
-    """A network in which each link has two switches, with half of the nodes on each switch.
+    """A network with two switches for each corosync link, and half of the nodes on each switch.
 
-    Every node reaches the quorum device through a further switch. The methods raise ScenarioError.
+    Every node reaches the quorum device through an additional switch. The methods raise ScenarioError.
     """
 
     nodes: tuple[str, ...]
     policy: str
 
     def plan(self, config: ClusterConfig, text: str, failure: Failure) -> Plan:
-        """Return the plan of a configuration in which one failure occurs."""
+        """Return a plan that runs the cluster with the given configuration and injects one failure."""
         at_s = 0 if failure.from_start else _settled_s(config)
         cut = [n for n in link_numbers(config) if failure.cut_links is None or n in failure.cut_links]
         steps: list[object] = [{"at": f"{at_s}s", "silence": {"between": [f"a{n}", f"b{n}"]}} for n in cut]
@@ -268,7 +269,7 @@ class IdealNetwork:
 
 
 def _settled_s(config: ClusterConfig) -> int:
-    """Return a time in which a cluster can start, or can detect a failure and recover."""
+    """Return the time to allow for a cluster to start, or to detect a failure and recover."""
     return round(20 + 2 * token_s(config) + consensus_s(config))
 
 

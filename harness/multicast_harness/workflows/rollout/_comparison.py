@@ -72,7 +72,7 @@ class Comparison:
 
     @property
     def fences_node(self) -> bool:
-        """Whether applying the change without a precaution gets a node fenced."""
+        """Whether applying the change without a precaution causes a node to be fenced."""
         return self.fencing is not None and self.fencing.state in {FencingState.FENCED, FencingState.RACE}
 
     @property

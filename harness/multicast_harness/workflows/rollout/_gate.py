@@ -233,7 +233,7 @@ class ChangeCheck:
         return replace(comparison, responsible=found)
 
     def _cluster_traffic(self, network: Network) -> dict[str, object] | None:
-        """Return a corosync entry that shows whether loss during the rollout gets a node fenced."""
+        """Return a corosync traffic entry to test whether packet loss during the rollout causes fencing."""
         config = self._today.cluster
         if not network.is_cluster or config is None or not self._policy:
             return None
@@ -297,7 +297,7 @@ class ChangeCheck:
 
     @cached_property
     def _other_links(self) -> dict[OtherLink, Networks]:
-        """The networks of the cluster's further links. Each link is checked as if it were the only one."""
+        """The networks of the cluster's additional links. Each link is checked in isolation."""
         first, found = self._inventory.cluster, {}
         for position, number in enumerate(first.cluster_links[1:], 1):
             link = OtherLink(number=number, position=position, first_vlan=first.vlan)

@@ -158,9 +158,10 @@ def _settings(configuration: Configuration, outputs: Collection[int]) -> Iterato
 
 
 def _corosync_contexts(lines: Sequence[Line]) -> dict[int, tuple[str, ...]]:
-    """Map each line number of a corosync.conf to its section, so that equal lines of two nodes differ.
+    """Map each line number of a corosync.conf to the section that contains the line.
 
-    The line that identifies a node belongs to the node list, so that reordered nodes are visible.
+    The section distinguishes identical lines of different nodes. The line that identifies a node is mapped to
+    the node list instead, so that a change in node order is detected.
     """
     contexts: dict[int, tuple[str, ...]] = {}
     root = parse("\n".join(line.text for line in lines), Path(), [])

@@ -73,7 +73,7 @@ class Network:
     planned: Model
     is_cluster: bool = False
     link: OtherLink | None = None
-    """The corosync link that the network carries, unless it is the cluster's first link."""
+    """The additional corosync link that this network carries. None for the first link and other VLANs."""
 
     @property
     def loses_querier(self) -> bool:
@@ -103,7 +103,7 @@ class Networks:
     """Selects the networks that a configuration change affects, and builds draft scenarios for them.
 
     If ``with_gateways`` is true, a unicast-only host is added to represent each IP address of a switch.
-    ``link_ports`` lists the switch ports of the nodes' interfaces for the cluster's other links.
+    ``link_ports`` lists the switch ports that connect the nodes to the additional corosync links.
     """
 
     def __init__(

@@ -67,7 +67,10 @@ class Site:
         return {name: found.device for name, found in self.switches.items()}
 
     def on_link(self, link: OtherLink, today: Site) -> Site:
-        """Return a copy of the site that drafts another link, with the link addresses from ``today``."""
+        """Return a copy of the site whose ``draft`` builds the network of ``link``.
+
+        The copy uses the cluster configuration, and therefore the link addresses, from ``today``.
+        """
         return replace(self, link=link, cluster=today.cluster, cluster_text=today.cluster_text)
 
     def with_filters_of(self, other: Site) -> Site:

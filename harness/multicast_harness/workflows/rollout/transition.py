@@ -89,7 +89,7 @@ class TransitionResult:
     ``gaps`` lists the interruptions of traffic that was being delivered before the change. ``cut_off`` lists
     the receivers that were already losing traffic. ``heard_after_s`` is the time from which those receivers
     get all traffic, or None if they do not recover within the simulated time. ``fencing`` is the outcome for
-    the cluster node that the interruptions bring closest to being fenced, if the cluster has a policy.
+    the cluster node that comes closest to being fenced, if the cluster has a fencing policy.
     """
 
     first: Precaution | Literal[""]
