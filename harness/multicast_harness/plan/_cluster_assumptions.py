@@ -203,8 +203,8 @@ def _addresses(source: _Source, tool: PlanCorosync, plan: Plan) -> Iterator[Assu
     """Yield an assumption for each corosync address setting that conflicts with the simulated cluster
     network.
 
-    If the scenario does not have the configured addresses, the cluster runs on the interfaces that the
-    scenario names. This goes unreported only if the scenario gives no addresses and no node is multihomed.
+    If the configured addresses do not exist in the scenario, the cluster runs on the interfaces that the
+    scenario specifies. This is reported unless the scenario specifies no addresses and no node is multihomed.
     """
     addresses = source.audit.addresses
     wrong_version = f"ipv{6 if tool.version == 4 else 4}"

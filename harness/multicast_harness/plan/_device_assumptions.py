@@ -11,7 +11,7 @@ from multicast_harness.plan.workloads.corosync import PlanCorosync
 
 
 def device_doubts(plan: Plan, cluster: PlanTool) -> Iterator[str]:
-    """Yield the reason of each assumption that the built-in quorum device of a cluster depends on."""
+    """Yield a description of each assumption that a cluster's built-in quorum device depends on."""
     assert isinstance(cluster, PlanCorosync)
     users = device_users(cluster)
     blocks = (find_block(plan, cluster, node) for node in users)

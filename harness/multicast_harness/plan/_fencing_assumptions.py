@@ -1,4 +1,4 @@
-"""Record, as assumptions, the limits of a fencing verdict."""
+"""Record the limitations of fencing verdicts as assumptions."""
 
 from __future__ import annotations
 
@@ -17,7 +17,7 @@ _SLOW_DEVICE = (
 
 
 def fencing_assumptions(variant: LoadedVariant, plan: Plan, name: str) -> Iterator[Assumption]:
-    """Yield the assumptions of the ``fenced`` expectations about the named cluster."""
+    """Yield the assumptions that the named cluster's ``fenced`` expectations depend on."""
     tool = next(tool for tool in plan.tools if tool.name == name)
     assert isinstance(tool, PlanCorosync)
     policy, device = tool.fencing, tool.quorum.device

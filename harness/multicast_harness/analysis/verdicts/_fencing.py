@@ -262,7 +262,7 @@ class _Pacemaker:
         )
 
     def _requests(self, node: str) -> Iterator[_Request]:
-        """Yield a request for each period in which ``node`` has quorum without another running node."""
+        """Yield a fencing request for each period in which ``node`` has quorum without a running peer."""
         observed = self._observed
         rings, quorate = observed.rings(node), observed.quorate(node)
         for target in observed.cluster.peers_of(node):

@@ -122,7 +122,7 @@ class ClusterReader(Reader):
         return found
 
     def _nodes(self, tool: PlanCorosync, written: tuple[str, ...], loc: Loc, at_s: float) -> tuple[str, ...]:
-        """Resolve a list of nodes. A group of nodes, such as "all", excludes the nodes that are off."""
+        """Resolve a list of nodes. Node groups such as "all" exclude nodes that are powered off."""
         found = self.names.who(written, loc, self.mistakes, everyone=tool.hosts)
         if outsiders := [name for name in found if name not in tool.hosts]:
             self.mistakes.add(loc, f"the cluster {tool.name} does not include {', '.join(outsiders)}")

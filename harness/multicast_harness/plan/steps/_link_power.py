@@ -1,8 +1,8 @@
 """Track which links lose their carrier because a device at one end has no power.
 
-An aggregated bond is one logical link to the switch of its first member. If its members end on two switches
-(MLAG) and the first switch is off, that switch keeps the logical link and the link to its peer, and so stands
-in for the peer.
+An aggregated bond is modelled as one logical link to the switch of its first member. If the members are
+connected to two switches (MLAG) and the first switch is powered off, its logical link and its peer link stay
+up. The first switch then forwards the bond's traffic on behalf of its peer.
 """
 
 from __future__ import annotations
@@ -46,7 +46,7 @@ class LinkPower:
         return any(self._off & self._devices(member) for member in _members(aggregate))
 
     def update(self) -> Iterator[tuple[tuple[Cable, ...], bool]]:
-        """Yield the VLANs of each link that has gained or lost power, with the new state."""
+        """Yield (per-VLAN links, new state) for each physical link that has gained or lost power."""
         alive = {end: bool(self._usable(bond)) for bond in self._aggregates for end in bond.ends}
         peer_links = {frozenset((off, peer)) for off in self._off for peer in self.stands_in_for(off)}
         changed: dict[tuple[Cable, bool], list[Cable]] = {}
@@ -60,13 +60,13 @@ class LinkPower:
             yield tuple(lanes), up
 
     def members(self) -> Iterator[tuple[Member, bool]]:
-        """Yield each member link of the bonds that still work, with the state that it should have."""
+        """Yield (member link, whether it should be up) for every bond that still has a usable member."""
         for aggregate in self._aggregates:
             if usable := self._usable(aggregate):
                 yield from ((member, member in usable) for member in _members(aggregate))
 
     def stands_in_for(self, switch: str) -> tuple[str, ...]:
-        """Return the running switches whose bond members are simulated as ports of a switch that is off."""
+        """Return the running MLAG peers whose bond members are simulated on the powered-off ``switch``."""
         peers: set[str] = set()
         for aggregate in self._aggregates:
             logical = set(map(_device, aggregate.ends))

@@ -1,4 +1,4 @@
-"""Timeline steps that switch hosts and switches off and on.
+"""Timeline steps that power hosts and switches off and on.
 
 Each step becomes an action that marks the event, followed by ordinary actions on links and queriers. Bonds
 and the spanning tree therefore react as they do to any other loss of carrier.
@@ -20,17 +20,17 @@ from multicast_harness.scenario.source.duration import text as seconds
 from multicast_harness.scenario.timeline import Step
 
 SHUTDOWN_S = 2.0
-"""The time for which a host keeps its links after a shutdown, so that its programs can notify their peers."""
+"""The time that a host's links stay up after a shutdown, so that its programs can notify their peers."""
 POWER_ACTIONS = frozenset({"shutdown", "crash", "boot", "power_off", "power_on"})
 _SWITCH_ACTIONS = frozenset({"power_off", "power_on"})
 
 
 class _Halt(Step):
-    """The generated step that ends a shutdown."""
+    """The generated step that completes a shutdown by taking the host's links down."""
 
 
 def halting_steps(step: Step, at_s: float) -> Iterator[tuple[float, Step]]:
-    """Yield the step that ends a shutdown, with its time. Yield nothing for any other step."""
+    """Yield the time and the step that complete a shutdown. Yield nothing if ``step`` is not a shutdown."""
     if step.shutdown is not None:
         yield round(at_s + SHUTDOWN_S, 9), _Halt.model_construct(at=step.at, shutdown=step.shutdown)
 

@@ -14,7 +14,7 @@ from multicast_harness.scenario.timeline import Step
 def program_changes(
     step: Step, programs: tuple[PlanProgram, ...], loc: Loc, names: Names, mistakes: ErrorCollector
 ) -> tuple[Change, ...]:
-    """Return one change for each host that a program step concerns, or none if the step is invalid."""
+    """Return one change for each host that a program step selects, or an empty tuple if it is invalid."""
     target: ProgramTarget = getattr(step, step.action)
     control = ProgramControl(
         name=target.program, operation=ProgramOperation(step.action.removesuffix("_program"))

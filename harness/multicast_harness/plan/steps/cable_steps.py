@@ -73,9 +73,11 @@ class LinkSteps:
     def _shares(
         self, names: Sequence[str], ends: tuple[End, ...]
     ) -> Iterator[tuple[Member | None, tuple[End, ...]]]:
-        """Yield the member link that a step names, or None, with the link ends that the step affects.
+        """Yield the bond member that a step refers to, and the link ends that the step affects.
 
-        If several aggregates share the member link, yield each of them with its ends on the same sides.
+        The member is None if the step does not refer to a bond member. If several aggregates share the
+        physical link, yield one pair for each aggregate, with that aggregate's ends on the affected sides of
+        the link.
         """
         member = self._member(names)
         sharing = () if member is None else self._aggregates.sharing(member)
@@ -182,7 +184,7 @@ class LinkSteps:
         return self._follow_power(loc)
 
     def stands_in_for(self, switch: str) -> tuple[str, ...]:
-        """Return the running switches whose bond members are simulated as ports of a switch that is off."""
+        """Return the running MLAG peers whose bond members are simulated on the powered-off ``switch``."""
         return self._power.stands_in_for(switch)
 
     def _follow_power(self, loc: Loc) -> tuple[Change, ...]:
@@ -213,7 +215,7 @@ class LinkSteps:
         )
 
     def _link_of_bond(self, member: Member, loc: Loc, *, up: bool) -> tuple[Change, ...]:
-        """Bring one member link of an aggregated bond up or down. The bond is down while all members are."""
+        """Bring a member link of an aggregated bond up or down. The bond is down if all members are down."""
         self._power.plug(member, up=up)
         if self._power.affects(member.aggregate):
             text = f"link {member.name} {'up' if up else 'down'} (one end has no power)"

@@ -72,8 +72,8 @@ def bundle_links(
 ) -> tuple[LogicalLink, ...]:
     """Return the logical links in file order, and report ports that are connected more than once.
 
-    ``failing`` names the switches that lose power during the run. An MLAG port is simulated on the switch of
-    its first member, so the members on those switches come last.
+    ``failing`` lists the switches that lose power during the run. Members on those switches are sorted last,
+    because an MLAG port-channel is simulated on the switch of its first member.
     """
     groups: dict[frozenset[Hashable], list[PhysicalLink]] = {}
     for link in links:

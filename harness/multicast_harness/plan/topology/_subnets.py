@@ -51,7 +51,10 @@ def find_subnets(interfaces: Sequence[WrittenAddress], mistakes: ErrorCollector)
 
 
 def with_prefix_length(device: Device, written: IPv4Address | None, subnets: Iterable[IPv4Network]) -> Device:
-    """Return the interface with the prefix length of its subnet, unless it only has ``network.subnet``."""
+    """Return a copy of the interface with ``prefix_length`` set from its address or its subnet.
+
+    The interface is returned unchanged if it belongs to the default subnet, ``network.subnet``.
+    """
     if isinstance(written, IPv4Interface):
         return replace(device, prefix_length=written.network.prefixlen)
     subnet = None if written is None else longest_match(subnets, device.address)

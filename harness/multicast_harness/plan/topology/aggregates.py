@@ -85,7 +85,7 @@ class _State:
     carrying: list[str]
     down: set[str] = field(default_factory=set)
     overdue: str = ""
-    """A failed link that stays active only because it is the last one."""
+    """A failed member link that stays active only because it is the bond's last active member."""
 
 
 class Aggregates:
@@ -116,7 +116,7 @@ class Aggregates:
         return member.cable in self._states[member.aggregate.host].down
 
     def sharing(self, member: Member) -> tuple[Member, ...]:
-        """Return a member link as a member of each link aggregate that uses the same physical link.
+        """Return the corresponding member of every link aggregate that uses the same physical link.
 
         There are several if the link carries several VLAN interfaces, because each VLAN interface has its own
         aggregate.

@@ -88,11 +88,10 @@ def _networks(switches: Iterable[str], links: Iterable[PlanLink]) -> dict[str, s
 class Routes:
     """Determines the interface through which each node reaches an address.
 
-    Between interfaces that have their own subnets, the longest matching prefix selects the interface, as in
-    Linux, regardless of cabling and link state. An interface or a destination in the plan's common subnet has
-    no prefix that identifies its network, so the interface that is cabled to the destination's network is
-    used. The first interface wins a tie. All other addresses are reached through the default route.
-    A router has a route to every host, so it always selects the interface by the cabling.
+    If the interface and the destination both have explicit subnets, the interface is selected by longest
+    prefix match, as in Linux, regardless of cabling and link state. If either is in the plan's common subnet,
+    no prefix identifies its network, so the interface that is cabled to the destination's network is used. If
+    several interfaces qualify, the first is used. All other addresses are reached through the default route.
     """
 
     def __init__(
@@ -126,7 +125,7 @@ class Routes:
         return self.of(node).get(address) or self._connected(self._interfaces[node], address) or node
 
     def lacks_route(self, host: PlanHost, target: PlanHost) -> bool:
-        """Return whether a node without a default route has no other IPv4 route to ``target``."""
+        """Return whether a node has neither a default route nor a specific IPv4 route to ``target``."""
         own = self._interfaces[host.owner]
         if not own[0].lacks_default_route or target.owner == host.owner:
             return False

@@ -13,7 +13,7 @@ PROXMOX_RETRY_S = 5.0
 SBD_WATCHDOG_S = 5.0
 SBD_LOOP_S = 1.0
 SBD_OUTDATED_S = 4.0
-"""The time for which SBD continues to trust the last health report from Pacemaker."""
+"""The time that SBD treats the last health report from Pacemaker as valid."""
 STARTUP_GRACE_S = 20.0
 
 
@@ -29,8 +29,9 @@ class FencingKind(Enum):
 class FencingPolicy:
     """A fencing mechanism and its timers.
 
-    A ``watchdog_s`` of None selects the mechanism's default. ``nodes`` lists the nodes with an active
-    watchdog, and None means all nodes. ``delays`` holds the time by which the fencing of a node is delayed.
+    If ``watchdog_s`` is None, the mechanism's default timeout applies. ``nodes`` lists the nodes with an
+    active watchdog, and None means all nodes. ``delays`` pairs node names with the delay before each node is
+    fenced.
     """
 
     kind: FencingKind
@@ -54,7 +55,7 @@ class FencingPolicy:
 
     @property
     def retry_s(self) -> float:
-        """The longest time between the end of an outage and the next feeding of the watchdog."""
+        """The maximum delay after the end of an outage until the watchdog is fed again."""
         return PROXMOX_RETRY_S if self.kind is FencingKind.PROXMOX else SBD_LOOP_S
 
     @property

@@ -27,7 +27,7 @@ Outages = Mapping[str, tuple[Outage, ...]]
 
 
 def find_outages(actions: Iterable[Action]) -> Outages:
-    """Return the outages of each host that a timeline stops. The actions must be in chronological order."""
+    """Return each host's outages caused by shutdowns and crashes. ``actions`` must be sorted by time."""
     found: dict[str, tuple[Outage, ...]] = {}
     for action in actions:
         before = found.get(action.target, ())
@@ -40,5 +40,5 @@ def find_outages(actions: Iterable[Action]) -> Outages:
 
 
 def is_running(outages: Outages, host: str, at_s: float) -> bool:
-    """Return whether a host is on at a given time."""
+    """Return whether a host is powered on at a given time."""
     return not any(outage.covers(at_s) for outage in outages.get(host, ()))

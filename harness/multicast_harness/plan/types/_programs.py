@@ -1,4 +1,4 @@
-"""The user's own programs in a plan, and the timeline operations on them."""
+"""Plan types for user programs and for the timeline operations that control them."""
 
 from __future__ import annotations
 
@@ -10,8 +10,9 @@ from enum import Enum
 class PlanProgram:
     """A program on one host, with all placeholders replaced. ``line`` is its line in the scenario file.
 
-    ``files`` pairs each path on the host with its source, which is relative to the scenario file. A stored
-    plan has no secrets in ``argv`` and no values in ``environment``, so it cannot be run again.
+    ``files`` pairs each path on the host with its source path, which is relative to the scenario file. When a
+    plan is stored, secrets are removed from ``argv`` and all values are removed from ``environment``, so the
+    program cannot be run from a stored plan.
     """
 
     name: str

@@ -202,7 +202,7 @@ class PlanHost:
     """Whether the host is the first interface of a node that has no IPv4 default route."""
 
     def lacks_route_to(self, group: Address) -> bool:
-        """Return whether a program that names no interface fails to join a group or to send to it."""
+        """Return whether the host has no route to a group, so that programs must specify an interface."""
         return self.lacks_default_route and group.version == 4
 
     @property
@@ -212,7 +212,7 @@ class PlanHost:
 
     @property
     def owner(self) -> str:
-        """The name of the node or router that has this interface."""
+        """The name of the node or router that this interface belongs to."""
         return self.node or self.name
 
     @property

@@ -244,7 +244,7 @@ class ExpectFound:
 class ExpectProgram:
     """An expectation about one of the user's programs during [from_s, until_s], on each of ``hosts``.
 
-    ``pattern`` is the regular expression of a check on the output, and ``status`` is the exit status.
+    ``pattern`` is the regular expression for output checks, and ``status`` is the expected exit status.
     """
 
     where: Origin

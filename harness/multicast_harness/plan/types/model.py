@@ -223,7 +223,10 @@ class Plan:
         return self._by_address.get(address)
 
     def interfaces_of(self, name: str) -> tuple[PlanHost, ...]:
-        """Return all interfaces of the node or router that has the named interface, the default one first."""
+        """Return all interfaces of the node or router that owns the named interface.
+
+        The default interface comes first.
+        """
         return self._interfaces[self._hosts[name].owner]
 
     def address_of(self, host: PlanHost) -> IPv4Interface:

@@ -70,7 +70,7 @@ class PlanTool(ABC):
 
     @property
     def helpers(self) -> tuple[str, ...]:
-        """Further hosts that exchange unicast with the parties, but whose traffic is not recorded."""
+        """Additional hosts that exchange unrecorded unicast traffic with the hosts in ``parties``."""
         return ()
 
     @abstractmethod

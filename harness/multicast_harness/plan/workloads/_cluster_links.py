@@ -30,7 +30,10 @@ _LINK_FIELDS = {
 
 
 def find_interface(devices: tuple[PlanHost, ...], address: str) -> PlanHost | None:
-    """Return the interface that has the given IP address, or None if there is none or it is a host name."""
+    """Return the interface that has the given IP address.
+
+    Return None if no interface has the address, or if ``address`` is a host name.
+    """
     try:
         parsed = ip_address(address)
     except ValueError:
@@ -46,7 +49,7 @@ def _owners(use: Use[CorosyncUse]) -> dict[str, str]:
 def match_nodes(
     use: Use[CorosyncUse], found: ClusterConfig | None, hosts: tuple[str, ...]
 ) -> dict[str, ClusterNode]:
-    """Return the entry in the node list for each host, or nothing if there is no complete node list.
+    """Map each host to its node list entry. Return an empty dict if there is no complete node list.
 
     Entries are matched by name, then by address, and the remaining entries are matched in order.
     """
@@ -66,7 +69,7 @@ def match_nodes(
 
 
 def node_ids(entries: Mapping[str, ClusterNode], hosts: tuple[str, ...]) -> tuple[int, ...]:
-    """Return the node ID of each host. The IDs count up from 1 unless the node list gives all of them."""
+    """Return each host's node ID. Hosts are numbered from 1 unless the node list specifies every ID."""
     ids = tuple(node.node_id for node in entries.values() if node.node_id)
     return ids if len(ids) == len(hosts) else tuple(range(1, len(hosts) + 1))
 
@@ -155,7 +158,7 @@ def _named_interfaces(
 def _configured_interfaces(
     use: Use[CorosyncUse], number: int, entries: Mapping[str, ClusterNode]
 ) -> tuple[str, ...]:
-    """Return the interfaces that have a link's configured addresses, or nothing if any is missing."""
+    """Return the interfaces that have a link's configured addresses, or an empty tuple if any is missing."""
     owners = _owners(use)
     ends = []
     for host, node in entries.items():

@@ -1,4 +1,4 @@
-"""The work that a plan's built-in cluster nodes cause, and the highest speed at which a lab can do it."""
+"""Estimate the load of a plan's built-in cluster nodes, and the highest speed that a lab can sustain."""
 
 from __future__ import annotations
 
@@ -17,15 +17,15 @@ _DATAGRAMS_PER_SECOND = 20_000.0
 _MIN_TOKEN_REAL_S = 0.025
 """The shortest token timeout, in real seconds, that ordinary scheduling delays do not trigger."""
 _MIN_PERIOD_REAL_S = 0.005
-"""The shortest real time in which a lab's token completes the rotations that follow a batch of messages."""
+"""The minimum real time that a lab needs for the token rotations that follow a batch of messages."""
 _MIN_PING_REAL_S = 0.008
 """The shortest ping interval, in real seconds, at which a pong reliably arrives before the next ping."""
 _EVERY_ROTATION_SPEED = 10.0
-"""The highest speed at which a lab's token rotates often enough to meet as much random loss as a real one."""
+"""The highest speed at which a lab's token rotates often enough to see a realistic amount of random loss."""
 _FORMING_ROUNDS, _FORMING_SHARE = 8, 1 / 3
-"""To form a ring, each node sends about 8 messages to all nodes, which may take a third of the timeout."""
+"""Forming a ring takes about 8 messages from each node to all nodes, within a third of the token timeout."""
 _MAX_TOKEN_HOPS = 110.0
-"""The most hops per second that the token makes if one rotation stands for all idle rotations."""
+"""The maximum number of token hops per second when idle rotations are collapsed into a single rotation."""
 _ETHERNET_MTU, _KNET_MTU = 1500, 65536
 _SPEEDS = (1000, 500, 200, 100, 50, 40, 30, 20, 15, 10, 8, 5, 4, 3, 2)
 
@@ -33,7 +33,7 @@ _SPEEDS = (1000, 500, 200, 100, 50, 40, 30, 20, 15, 10, 8, 5, 4, 3, 2)
 def needs_every_rotation(plan: Plan) -> bool:
     """Return whether a link ever delays a cluster's datagrams or drops them at random.
 
-    The result then depends on how often the token crosses that link.
+    If a link does, the outcome of the run depends on how often the token crosses that link.
     """
     return any(
         not impairment.is_repeatable and impairment.kind not in (FrameKind.IGMP, FrameKind.MLD)

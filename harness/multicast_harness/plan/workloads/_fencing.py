@@ -11,7 +11,7 @@ if TYPE_CHECKING:
     from multicast_harness.scenario.tools import CorosyncUse
 
 _MIN_MESSAGES_PER_S = 0.5
-"""The lowest message rate at which a stalled ring can be timed well enough for a watchdog."""
+"""The lowest message rate at which stalls can be measured precisely enough to predict watchdog expiry."""
 
 
 def planned_fencing(use: Use[CorosyncUse], hosts: tuple[str, ...]) -> FencingPolicy | None:

@@ -1,4 +1,4 @@
-"""Values that follow from the kronosnet settings of a planned cluster."""
+"""Values derived from the kronosnet settings of a planned cluster."""
 
 from __future__ import annotations
 
@@ -38,7 +38,8 @@ def startup_s(cluster: PlanCorosync) -> float:
 def describe_mismatch(cluster: PlanCorosync, sender: str, receiver: str, link: KnetLink) -> str:
     """Describe the setting that makes ``receiver`` ignore the packets of ``sender`` on one of its links.
 
-    The text is meant to follow the receiver's name. Return an empty string if the settings are compatible.
+    The text is a verb phrase whose subject is the receiver. Return an empty string if the settings are
+    compatible.
     """
     here, there = cluster.on(receiver), cluster.on(sender)
     if here.transport is not there.transport:

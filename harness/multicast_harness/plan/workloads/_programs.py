@@ -55,9 +55,10 @@ def hosts_of_program(
     names: Names,
     mistakes: ErrorCollector,
 ) -> tuple[str, ...]:
-    """Resolve a selection among the hosts of a program. ``locs`` locates the name and the selection.
+    """Resolve a host selection against the hosts that run a program.
 
-    Report an error and return an empty tuple if the name or the selection is invalid.
+    ``locs`` holds the file locations of the program name and of the selection. Report an error and return an
+    empty tuple if either is invalid.
     """
     everyone = tuple(program.host for program in programs if program.name == name)
     if not everyone:
@@ -77,7 +78,7 @@ def _filled(text: str, host: str, address: str) -> str:
 
 
 def _spelling(tree: Node, loc: Loc, parsed: str) -> str:
-    """Return a value as it is written, so that an argument such as 0755, 1.10 or true is not changed."""
+    """Return a value's source text, so that YAML parsing does not alter values such as 0755, 1.10 or true."""
     node: Node | None = tree
     for part in loc:
         if isinstance(node, Mapping):

@@ -1,4 +1,4 @@
-"""The quorum rules that apply on each node of a planned cluster, and the firewalls on the way to qnetd."""
+"""The quorum rules of each node in a planned cluster, and firewall checks for connections to qnetd."""
 
 from __future__ import annotations
 
@@ -18,7 +18,7 @@ from multicast_harness.plan.workloads.corosync import PlanCorosync
 _CLIENT_PORT = 40001
 _PACKET_BYTES = 60
 _TCP_FLAGS = re.compile(r"--(?:tcp-flags|tcp-option|syn)\b")
-"""Matches the iptables options that the evaluation of rules skips."""
+"""Matches the iptables options that are ignored when firewall rules are evaluated."""
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -91,7 +91,7 @@ def find_block(
 ) -> FirewallBlock | None:
     """Return the host firewall that drops a node's connection to qnetd, or None if it passes.
 
-    With the protocol "udp", the result applies to the datagrams of the built-in programs.
+    If ``protocol`` is "udp", check the datagrams that the built-in quorum device sends instead of TCP.
     """
     if not any(host.firewall for host in plan.hosts):
         return None

@@ -82,9 +82,15 @@ class PlanCorosync(PlanClusterNodes):
     qnetd_host: str = optional("")
     """The host or interface on which qnetd listens, if ``quorum`` has a device."""
     configured_ids: tuple[int, ...] = optional(())
-    """The node IDs in the order of ``hosts``, unless they count up from 1. Use ``node_ids``."""
+    """The node IDs in the order of ``hosts``, or empty if they are 1, 2, 3 and so on.
+
+    Use ``node_ids`` instead of reading this field.
+    """
     link_hosts: tuple[tuple[str, ...], ...] = optional(())
-    """The interface of each node on each link, unless ``hosts`` form the only link. Use ``endpoints``."""
+    """The interface of each node on each link, or empty if there is one link and it uses ``hosts``.
+
+    Use ``endpoints`` instead of reading this field.
+    """
     verbatim: tuple[tuple[str, str], ...] = optional(())
     """The settings of the embedded corosync.conf that the scenario does not override, under their cmap keys.
 
@@ -95,7 +101,7 @@ class PlanCorosync(PlanClusterNodes):
     @classmethod
     def planned(cls, use: Use[CorosyncUse]) -> Self:
         """Plan the cluster from its scenario entry, collecting validation errors."""
-        from multicast_harness.plan.workloads.corosync_settings import _cluster_settings, _node_settings  # noqa: PLC0415  it reads files: a lab does not
+        from multicast_harness.plan.workloads.corosync_settings import _cluster_settings, _node_settings  # noqa: PLC0415  labs do not need the config parsers
 
         common = cls(**use.common, **_cluster_settings(use), differing=())
         common = replace(common, fencing=planned_fencing(use, common.hosts))
@@ -110,7 +116,7 @@ class PlanCorosync(PlanClusterNodes):
     def endpoints(self, link: KnetLink) -> tuple[str, ...]:
         """Return the interface that each node uses for a link, such as n1.eth1, in the order of ``hosts``.
 
-        The transports udp and udpu use the only entry of ``knet.links``.
+        With the udp and udpu transports, ``knet.links`` has exactly one entry.
         """
         numbers = [known.number for known in self.knet.links]
         return self.link_hosts[numbers.index(link.number)] if self.link_hosts else self.hosts
