@@ -1,4 +1,4 @@
-"""Creates the transport of a built-in cluster node, and converts the transport's events to records."""
+"""Create the transport of a built-in cluster node, and convert the transport's events to records."""
 
 from __future__ import annotations
 

@@ -20,7 +20,7 @@ _ETHERNET_MTU = 1500
 _KEY_BYTES = 128
 _CRYPTO = ("totem.secauth", "totem.crypto_cipher", "totem.crypto_hash")
 _REPLACED = ("bindnetaddr", "nodeid", "force_ip_version")
-"""The names of the settings that refer to the original hosts."""
+"""The settings that identify the original hosts. They are not copied from an embedded corosync.conf."""
 _FIXED: _Settings = {
     "totem.version": 2,
     "quorum.provider": "corosync_votequorum",
@@ -36,7 +36,7 @@ _TIMES = {
     "retransmit_s": "token_retransmit",
     "retransmits_before_loss": "token_retransmits_before_loss_const",
 }
-"""The fields of ``Times`` whose names differ from the corosync.conf keys by more than the unit."""
+"""The corosync.conf key for each ``Times`` field whose key is not simply its name without ``_s``."""
 
 
 def configuration(
@@ -146,7 +146,7 @@ def _verbatim(tool: PlanCorosync) -> Iterator[tuple[str, str]]:
             key.rpartition(".")[2] in _REPLACED
             or (key.startswith("totem.interface.") and not key.startswith(links))
             or (key.startswith("quorum.device.") and tool.quorum.device is None)
-            or (key in _CRYPTO and tool.transport is not Transport.KNET)  # only corosync 2 can encrypt these
+            or (key in _CRYPTO and tool.transport is not Transport.KNET)  # corosync 3 encrypts only knet
         )
         if not is_left_out:
             yield key, value
@@ -174,7 +174,10 @@ def _below(section: str, settings: _Settings) -> _Settings:
 
 
 def _format(settings: Mapping[str, object]) -> Iterator[str]:
-    """Yield the lines for the given settings. A number in a key separates sections that share a name."""
+    """Yield the corosync.conf lines for the given settings.
+
+    A numeric component in a key distinguishes sections that have the same name.
+    """
     sections: dict[tuple[str, str], _Settings] = {}
     for key, value in settings.items():
         name, _, rest = key.partition(".")

@@ -36,10 +36,11 @@ from multicast_harness.scenario.cluster_config.model import Transport
 _SCRIPT = Path(__file__).parents[1] / "netns" / "workloads" / "corosync_node.py"
 """The script that runs the daemons together with a test application."""
 _RING_NUMBERS_PER_S = 100
-"""An upper limit for the growth of a cluster's ring sequence number.
+"""An upper bound on the increase of a cluster's ring sequence number per second.
 
-A real node stores its last ring number, and its peers ignore it for a while if it returns with a lower one. A
-node in a lab loses its files when it stops, so it boots with a number that no earlier ring can have reached.
+A real node stores its last ring number on disk. If it restarts with a lower number, its peers ignore it for a
+while. A lab node loses its files when it stops, so it boots with a number that is higher than any earlier
+ring number.
 """
 
 

@@ -1,4 +1,4 @@
-"""The description of a user program that a lab runs, and the messages that control a lab in lockstep.
+"""Settings for the user programs in a lab, and the messages that control a lab in lockstep.
 
 In lockstep, a test sends one request at a time and the lab answers it. All messages can be pickled, because
 the lab runs in another process or in another kernel.
@@ -41,7 +41,7 @@ class ProgramSettings:
     start_date: date
     """The date on which a lab in virtual time starts, at midnight UTC."""
     stall_limit_s: float = _STALL_LIMIT_S
-    """The wall-clock time that one second of virtual time may take."""
+    """The maximum wall-clock time that one second of virtual time may take."""
     output_limit: int = OUTPUT_LIMIT
     """The number of bytes that one program may print."""
     heartbeat: Callable[[], None] | None = None

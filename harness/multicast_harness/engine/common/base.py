@@ -61,7 +61,7 @@ class Options:
     The delay is measured on the clock of the lab's kernel.
     """
     programs: ProgramSettings | None = None
-    """The settings for user programs. If they are missing, the user has not allowed such programs."""
+    """The settings for user programs, or None if the user has not allowed programs to run."""
     controller: Controller | None = None
     """The connection to a test that controls the lab. If it is set, the plan's traffic is not sent."""
 

@@ -33,7 +33,7 @@ _LOST = {
     "A processor failed, forming new configuration": GatherReason.TOKEN_LOST,
     "FAILED TO RECEIVE": GatherReason.FAILED_TO_RECEIVE,
 }
-"""The reasons for abandoning a ring that corosync logs without debugging output."""
+"""The log messages that explain why corosync left a ring. They appear even if debug logging is off."""
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -58,7 +58,7 @@ class QuorumLogged(Event):
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class LinkLogged(Event):
-    """An event for a log message that says that the kronosnet link to the host ``peer`` is up or down."""
+    """An event for a log message reporting that the kronosnet link to the host ``peer`` is up or down."""
 
     peer: str
     link: int

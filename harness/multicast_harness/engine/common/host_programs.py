@@ -64,7 +64,7 @@ class ScheduledProgram:
 
 
 KILLED = -9
-"""The exit status of a program whose host has crashed, as ``subprocess`` reports a SIGKILL."""
+"""The exit status of a program whose host has crashed. ``subprocess`` uses this value for SIGKILL."""
 
 
 def lives(plan: Plan, host: str, start_s: float, stop_s: float) -> Iterator[tuple[float, float, bool]]:
@@ -99,9 +99,12 @@ class InstalledProgram:
     command_lines: Callable[[Plan, Any, str], Mapping[ProgramRole, tuple[str, ...]]]
     reader: Callable[[Any], Reader]
     arguments: Callable[[Plan, Any, ScheduledProgram], tuple[str, ...]] = lambda *_: ()
-    """A function that returns further arguments, which differ between the hosts."""
+    """A function that returns the additional command-line arguments that are specific to one host."""
     extra_programs: Callable[[Any], tuple[str, ...]] = lambda _: ()
-    """A function that lists the programs that a tool needs from other packages, which have the same names."""
+    """A function that lists the additional programs that a tool needs.
+
+    Each program is provided by a package with the same name as the program.
+    """
     tcp_port: Callable[[Any], int | None] = lambda _: None
     """A function that returns the port of the tool's server, if the server uses TCP."""
     package: str = ""

@@ -19,8 +19,8 @@ _MIN_NICE = -20
 _PRIORITY = 2
 """The real-time scheduling priority that a lab requests (sched(7)).
 
-The lowest priority, 1, is left for ``run_below_lab``. A lab that already has a real-time priority keeps it,
-because the kernel's threads must run first in virtual time.
+The lowest priority, 1, is reserved for ``run_below_lab``. If a lab already has a real-time priority, that
+priority is not changed, because kernel threads must run before the lab in virtual time.
 """
 
 

@@ -54,7 +54,8 @@ def programs_of(
     """Create the programs for a probe tool: any server first, then one program per host in order.
 
     With ``installed``, the result describes the third-party programs, whose server handles both IP versions
-    in one process. A program ends when its host stops, and a service has a new program after each boot.
+    in one process. A program ends when its host stops. For a service, the result contains a new program
+    instance for each boot of the host.
     """
     kind = KINDS[type(tool)]
     most = None if kind.is_service else 1

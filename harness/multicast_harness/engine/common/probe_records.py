@@ -34,7 +34,10 @@ from multicast_harness.plan.types.tools import PlanTool
 
 _ROUNDING_S = 1e-6
 _BURST_S = 0.1
-"""The time within which the messages that a ring delivers after a pause are combined in one record."""
+"""The time window, in seconds, for combining the backlog that a ring delivers after a pause.
+
+Consecutive messages within this window are written as one record.
+"""
 _ALL = -1
 """Key used instead of a peer address for requests that are sent to all peers at once."""
 
@@ -233,7 +236,10 @@ class HostToolRecorder:
         self._answers[key] = _Answers(event, at_s, at_s, event.sequence, event.sequence + 1)
 
     def _repeated(self, event: MessagesRepeated) -> None:
-        """Extend the current series, which exist because a ring is skipped only after a complete period."""
+        """Add the messages of skipped periods to the buffered series of requests and replies.
+
+        These series always exist, because a ring is suspended only after it has run for a complete period.
+        """
         answers = (self._answers[int(peer), event.cast, False] for peer in event.peers)
         runs: tuple[_Requests | _Answers, ...] = (self._requests[_ALL], *answers)
         for run in runs:

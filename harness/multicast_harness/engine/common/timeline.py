@@ -114,7 +114,7 @@ class Timeline:
                 | ActionKind.POWER_ON
                 | ActionKind.CONTROL_PROGRAM
             ):
-                pass  # programs follow the plan's outages, and other actions change the network
+                pass  # programs are stopped and started elsewhere; separate actions change the network
             case _:
                 assert_never(action.kind)
 

@@ -1,4 +1,4 @@
-"""Notifies programs of changes to the simulated network, so that they can omit repetitive traffic."""
+"""Notify programs of changes to the simulated network, so that they can omit repetitive traffic."""
 
 from __future__ import annotations
 
@@ -20,12 +20,12 @@ class ChangeNotices:
         self._is_pending = False
 
     def watch(self, sockets: Sockets) -> None:
-        """Notify the owner of the sockets until they are closed."""
+        """Register a program's sockets to receive notifications until the sockets are closed."""
         self._watchers.append(sockets)
         self.announce()
 
     def announce(self) -> None:
-        """Schedule one notification, which follows the changes that are being made at the current time."""
+        """Schedule a single notification for all changes that are made at the current simulated time."""
         if self._watchers and not self._is_pending:
             self._is_pending = True
             self._agenda.at(self._agenda.now, self._notify)

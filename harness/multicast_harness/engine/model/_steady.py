@@ -20,11 +20,11 @@ from multicast_harness.net.wire.membership import Address
 from multicast_harness.plan.types.impairment import FrameKind, Impairment
 
 _CHECK_AFTER_S = 0.125
-"""The time after a change at which the nodes are first examined."""
+"""The delay, in seconds, between a change and the first attempt to suspend the nodes."""
 
 
 class ClusterSkipper:
-    """Suspends the nodes of one cluster while they repeat themselves, and resumes them before any change."""
+    """Suspends a cluster's nodes while they are in a steady state, and resumes them before any change."""
 
     def __init__(self, agenda: EventQueue, flows: Flows, clock: ProgramClock) -> None:
         self._agenda = agenda
@@ -38,7 +38,7 @@ class ClusterSkipper:
         flows.watchers.append(self._before_network_change)
 
     def add(self, node: ClusterNode, driver: ProgramDriver) -> None:
-        """Include a node that is about to start."""
+        """Register a node that is about to start."""
         self._drivers[node] = driver
         if node.sockets.group is not None:
             self._groups.add(node.sockets.group)

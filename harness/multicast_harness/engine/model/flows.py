@@ -73,7 +73,7 @@ class _Arrival:
 
 
 def _last_error(addressed: tuple[tuple[str, str], ...]) -> str:
-    """Return the error that a lab records for a datagram, which is that of the last failed send."""
+    """Return the error of a datagram's last failed send, which is the error that a lab would record."""
     return next((error for _, error in reversed(addressed) if error), "")
 
 
@@ -98,7 +98,7 @@ class Flows:
         self.on_change: Callable[[], None] | None = None
         """A callback that is invoked before each change that may affect unicast."""
         self.watchers: list[Callable[[Address | None, bool], None]] = []
-        """The callbacks that ``invalidate`` passes its arguments to."""
+        """The callbacks that ``invalidate`` calls with its ``group`` and ``only_multicast`` arguments."""
         self._agenda = agenda
         self._switches = switches
         self._hosts = hosts
@@ -262,9 +262,9 @@ class Flows:
         return replace(flow.kind, destination=self._hosts[name].plan.unicast_for(flow.stream.group))
 
     def _addressed(self, flow: _Flow) -> tuple[tuple[str, str], ...]:
-        """Return each destination of a sender's datagrams, with the error that sending to it causes, if any.
+        """Return a (destination, send error) pair for each destination of a sender's datagrams.
 
-        An empty destination stands for the multicast group.
+        An empty destination stands for the multicast group. The error is empty if the send succeeds.
         """
         stream, sender = flow.stream, flow.sender
         if stream.cast is Cast.MULTICAST:

@@ -184,7 +184,8 @@ class Host:
     def join(self, stream: PlanStream, sources: tuple[Address, ...], *, by_route: bool) -> int:
         """Join a stream's group, restricted to ``sources`` if the stream is source-specific.
 
-        ``by_route`` is true if the socket names no interface. Return the errno of a failed join, or 0.
+        ``by_route`` is true if the socket does not specify an interface, so that the routing table selects
+        the interface. Return 0 on success, or the errno if the join fails.
         """
         wanted = ANY_SOURCE
         if stream.source_specific:

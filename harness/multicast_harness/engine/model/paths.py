@@ -47,7 +47,7 @@ class Paths:
         self._hosts = hosts
         self._found: dict[str, dict[str, LinkEnd]] = {}
         self._egress: dict[tuple[str, str, int], Host | None] = {}
-        """The results of ``leaves_by``, which never change because routes are static."""
+        """The cached results of ``leaves_by``. They never change, because routes are static."""
         self.routes: Routes | None = None
         """The routes that select the egress interface of multihomed nodes, or None if no node is
         multihomed or has its own subnet.

@@ -44,7 +44,7 @@ class Probes:
         self._skips_with: Flows | None = None
 
     def skip_steady_state(self, flows: Flows) -> None:
-        """Let clusters skip their steady state. ``flows`` announces the changes in the network."""
+        """Enable steady-state skipping for clusters. ``flows`` reports changes to the network."""
         self._skips_with = flows
 
     def start(self, zero_s: float) -> None:
@@ -75,7 +75,11 @@ class Probes:
             self._agenda.at(zero_s + stop_s, partial(_interrupt, ending))
 
     def _add_skippers(self, parts: list[_Part], moments: ProgramClock) -> None:
-        """Give each cluster a skipper, unless another kind of tool may be listening to its datagrams."""
+        """Attach a ``ClusterSkipper`` to each cluster, which suspends its nodes during a steady state.
+
+        A cluster is excluded if a tool other than corosync uses one of its ports, because that tool could
+        receive the datagrams that would be skipped.
+        """
         if self._skips_with is None:
             return
         tools = self._plan.tools

@@ -46,7 +46,7 @@ class Owner(Protocol):
 
 @dataclass(frozen=True, slots=True)
 class NumberedOwner:
-    """The owner of one of a program's additional sockets, which marks datagrams with the socket's number."""
+    """Forwards datagrams from an additional socket to its program, tagged with the socket's number."""
 
     program: Owner
     number: int
@@ -158,7 +158,7 @@ class DatagramNetwork(Protocol):
         ...
 
     def carries_smaller(self, path: DatagramPath) -> bool:
-        """Return whether the path's datagrams arrive, and smaller ones would arrive in the same way."""
+        """Return whether the path delivers its datagrams and would treat smaller datagrams identically."""
         ...
 
     def lets_out(self, path: DatagramPath) -> bool:
@@ -214,7 +214,7 @@ class Sockets:
         self._full_size = host.plan.mtu - _HEADERS[wanted.version]
         self._paths: dict[tuple[Endpoint, int], DatagramPath] = {}
         self._recent: dict[tuple[int, int], DatagramPath] = {}
-        """The same paths, keyed by the endpoint's ``id``, because hashing endpoints is slow."""
+        """A cache of ``_paths`` keyed by the endpoint's ``id`` and the size. Hashing endpoints is slow."""
 
     @property
     def source_port(self) -> int:
@@ -234,7 +234,7 @@ class Sockets:
             path = self._path(to, len(payload))
             if not self._network.lets_out(path):
                 return errno.EPERM
-        else:  # one path usually serves all sizes, which saves tracing a path for each
+        else:  # reuse the full-size path if possible, to avoid tracing a path for each size
             path = self._path(to, max(len(payload), self._full_size))
             if path.size != len(payload) and not self._network.carries_smaller(path):
                 path = self._path(to, len(payload))

@@ -187,9 +187,10 @@ class Udp:
         return DatagramPath(socket, sender, to, kind, target, to_many, size)
 
     def carries_smaller(self, path: DatagramPath) -> bool:
-        """Return whether the path's datagrams arrive, and all smaller datagrams would arrive in the same way.
+        """Return whether the path delivers its datagrams and would treat smaller datagrams identically.
 
-        MTUs and link impairments never favour a larger datagram, but packet filters can.
+        An MTU or a link impairment that passes a datagram also passes smaller datagrams, but a packet filter
+        may not.
         """
         if path.to_many or self._has_filters or len(path.kind.sizes) > 1:
             return False

@@ -193,7 +193,7 @@ class Lab:
         self._flush_again()
 
     def serve_test(self, controller: Controller) -> None:
-        """Keep the network at rest, and execute the requests of a test until the test has finished."""
+        """Serve a test's requests until the test has finished, without sending the plan's traffic."""
         from multicast_harness.engine.netns.persistent._lockstep import Lockstep  # noqa: PLC0415  see build
 
         assert self._options.programs is not None

@@ -29,7 +29,7 @@ _TEARDOWN_LIMIT_S = 20.0
 
 
 def connect(backend: Backend, plan: Plan, options: Options, emit: Emit) -> LabConnection:
-    """Start to build a lab, and return the connection to it. ``options.programs`` must be set."""
+    """Start building a lab, and return the connection to it. ``options.programs`` must be set."""
     if (own := getattr(backend, "connect", None)) is not None:
         connection: LabConnection = own(plan, options, emit)
         return connection
@@ -62,7 +62,7 @@ class _ChildConnection:
         self._socket.settimeout(self._grace_s + (request.duration_s if isinstance(request, Advance) else 0))
         try:
             if request is not None:
-                with suppress(ConnectionError):  # the lab may have left its error behind
+                with suppress(ConnectionError):  # the lab may have sent an error before it exited
                     _send(self._socket, request)
             records, outcome = _receive(self._socket)
         except TimeoutError:

@@ -1,4 +1,4 @@
-"""Checks that precede a run of a scenario with the user's own programs."""
+"""Pre-run checks for scenarios that contain user programs."""
 
 from __future__ import annotations
 
@@ -24,7 +24,7 @@ def check_allowed(plan: Plan, *, allowed: bool) -> None:
 
 
 def check_program_files(plan: Plan) -> None:
-    """Raise ScenarioError if an executable or another file of a program is missing."""
+    """Raise ScenarioError if a program's executable or one of its input files is missing."""
     problems = [
         _problem(plan, program, message) for program in plan.programs for message in _missing(plan, program)
     ]

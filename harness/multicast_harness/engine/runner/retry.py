@@ -116,7 +116,8 @@ def _in_virtual_time(request: RunRequest) -> RunRequest | None:
     """Return a request to repeat a run in virtual time.
 
     Return None if the virtual backend cannot run the plan or would take too long. A lab that is to be left
-    running on failure must run in real time, and so must programs, which may never sleep.
+    running on failure must run in real time. The same applies to a plan with user programs, because a program
+    that never sleeps would stall virtual time.
     """
     plan = replace(request.plan, speed=1.0)
     if request.backend != DEFAULT or request.hold_failed or plan.programs or _is_expensive(plan):

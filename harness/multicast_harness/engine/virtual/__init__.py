@@ -124,7 +124,7 @@ class VirtualBackend:
         from multicast_harness.engine.virtual.guest_kernel import GuestKernel, run  # noqa: PLC0415
 
         kernel = self._found()
-        if plan.programs:  # a program that stalls virtual time must not take a shared kernel with it
+        if plan.programs:  # use a dedicated kernel, because a program could stall a shared kernel
             with closing(GuestKernel(kernel)) as machine:
                 run((machine,), plan, options, emit)
             return

@@ -19,7 +19,7 @@ _idle: dict[Path, list[GuestKernel]] = {}
 class GuestConnection:
     """Runs one lab in an idle guest kernel, which is booted if necessary.
 
-    The kernel is reused only if the lab ends in an orderly way.
+    The kernel is reused only if the lab shuts down cleanly.
     """
 
     def __init__(self, kernel: Path, plan: Plan, options: Options, emit: Emit) -> None:

@@ -21,7 +21,7 @@ if TYPE_CHECKING:
 
 
 class Mailbox:
-    """The numbered messages of one lab. Reply 0 announces that the lab is ready."""
+    """Exchanges numbered requests and replies with one lab. Reply 0 announces that the lab is ready."""
 
     def __init__(self, folder: Path) -> None:
         self._folder = folder
@@ -45,7 +45,7 @@ class Mailbox:
         new.rename(self._link)
 
     def take_reply(self) -> Reply | None:
-        """Return the reply to the last request on the host, or None if it has not arrived yet."""
+        """Return the reply to the last request, or None if it has not arrived yet. The host calls this."""
         file = self._folder / f"reply-{self._number}"
         if not file.exists():
             return None
@@ -75,7 +75,7 @@ class GuestController:
         self._flush = flush
 
     def exchange(self, reply: Reply, loop: Loop) -> Request:
-        """Send a reply and wait for the next request, while virtual time stands still."""
+        """Send a reply and wait for the next request. Virtual time does not advance during the wait."""
         del loop
         self._flush()
         return self._mailbox.reply_and_wait(reply)

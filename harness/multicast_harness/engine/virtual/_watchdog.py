@@ -24,7 +24,7 @@ _IDENTITY = re.compile(rb"%b=([^\0]{1,200})\0" % PROGRAM_VARIABLE.encode())
 
 
 class Watchdog:
-    """Watches the file that a lab rewrites in every second of virtual time.
+    """Monitors the heartbeat file, which a lab rewrites once per second of virtual time.
 
     ``group`` is the process group of the guest kernel.
     """
@@ -38,7 +38,7 @@ class Watchdog:
         self._stalled_s = 0.0
 
     def reset(self) -> None:
-        """Start the time limit again, after the kernel has been suspended."""
+        """Restart the stall timer after the kernel has been suspended."""
         self._last_check_s, self._stalled_s = time.monotonic(), 0.0
 
     def check(self) -> None:

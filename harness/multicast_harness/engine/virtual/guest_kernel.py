@@ -136,7 +136,7 @@ class GuestKernel:
         self.submit(plan, options, emit).wait(lambda: None)
 
     def submit(self, plan: Plan, options: Options, emit: Emit) -> RunningJob:
-        """Ask the kernel to run a lab. The caller must have taken the kernel."""
+        """Submit a lab to the kernel as a job. The caller must hold the lock that ``taken`` acquires."""
         try:
             job = Job.next_in(self._folder)
             job.write(plan, replace(options, folder=options.folder.absolute()))

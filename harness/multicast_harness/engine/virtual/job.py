@@ -52,7 +52,7 @@ class Job:
 
     @property
     def heartbeat(self) -> Path:
-        """The file that a lab with user programs rewrites in every second of virtual time."""
+        """The file that a lab with user programs rewrites once per second of virtual time."""
         return self.folder / "heartbeat"
 
     @property

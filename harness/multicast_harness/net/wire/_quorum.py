@@ -1,6 +1,7 @@
 """The messages of the built-in quorum service and quorum device.
 
-These formats carry the same facts as corosync's messages, but only the built-in programs understand them.
+These formats carry the same information as corosync's messages, but they are not wire-compatible. Only the
+built-in programs use them.
 """
 
 from __future__ import annotations
@@ -81,7 +82,7 @@ class Kind(IntEnum):
     WAIT = 10
     VOTE_REPLY = 11
     IDLE = 12
-    """The client omits its heartbeats, because the model has found that repeating them changes nothing."""
+    """The client is suspending its heartbeats, because their outcome in the simulated network is known."""
 
 
 @dataclass(frozen=True, slots=True)

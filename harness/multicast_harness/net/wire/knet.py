@@ -41,7 +41,7 @@ class Crypto:
 
     @classmethod
     def named(cls, cipher: str, hash_name: str, key_number: int = 0) -> Crypto:
-        """Look up the values of corosync's ``crypto_cipher`` and ``crypto_hash``.
+        """Create an instance from the values of corosync's ``crypto_cipher`` and ``crypto_hash``.
 
         ``key_number`` distinguishes keys. Raises ValueError for an unknown name.
         """
@@ -110,7 +110,7 @@ class _Packed(bytes):
 
 
 def pack(packet: Packet, crypto: Crypto, *, length: int = 0) -> bytes:
-    """Serialise a packet. A ping or probe is filled up to ``length`` bytes, not counting crypto overhead."""
+    """Serialise a packet. A ping or probe is padded to ``length`` bytes, not counting crypto overhead."""
     if isinstance(packet, Data):
         kind = _DATA
         body = _DATA_FIELDS.pack(packet.sequence, packet.to_all, packet.fragments, packet.fragment)
@@ -132,9 +132,9 @@ def pack(packet: Packet, crypto: Crypto, *, length: int = 0) -> bytes:
 
 
 def parse(data: bytes) -> tuple[Packet, int]:
-    """Return a packet, which must not be modified, and the identifier of its sender's crypto settings.
+    """Parse a packet, and return it with the identifier of its sender's crypto settings.
 
-    Raises Malformed if the data is not a kronosnet packet.
+    The caller must not modify the packet. Raises Malformed if the data is not a kronosnet packet.
     """
     if isinstance(data, _Packed):
         return data.parsed

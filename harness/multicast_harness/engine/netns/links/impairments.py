@@ -71,7 +71,8 @@ class ImpairedLinks:
         """Whether the kernel can hide frame drops from the programs on hosts.
 
         The built-in programs ignore send errors, so they also work on a kernel without this feature. Raises
-        HostRefusedError if the plan runs the installed kronosnet, which a send error would block.
+        HostRefusedError if the feature is missing and the plan runs the installed kronosnet, because
+        kronosnet retries a failed send indefinitely.
         """
         try:
             require_silent_drops(self._fabric.host_fd(self._plan.hosts[0].name))

@@ -84,12 +84,12 @@ class HostSpec:
     routes: tuple[IPv4Address | IPv6Address, ...] = ()
     """The destination addresses that the node routes through this interface.
 
-    Explicit routes are needed wherever the interfaces' subnets do not select the right interface.
+    An explicit route is needed if the connected subnet routes would not select this interface.
     """
     default_route: bool = False
     """Whether the node's IPv4 default route uses this interface."""
     unreachable: tuple[IPv4Address, ...] = ()
-    """The addresses in other subnets to which no router leads. Their gateway never answers."""
+    """The addresses in other subnets that no router can reach. Their routes use a nonexistent gateway."""
     strict_reverse_path: bool = False
     bridged: bool = False
     """Whether the host's interface is a bridge whose only port is the host's veth interface

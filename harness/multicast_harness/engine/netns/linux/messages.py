@@ -401,7 +401,8 @@ def neighbour(index: int, ip: Address, mac: str) -> bytes:
 def route(index: int, to: Address, *, gateway: IPv4Address | None = None) -> bytes:
     """Return the message that adds or replaces a host route through an interface.
 
-    The unspecified address gives the default route. A gateway need not be in the interface's subnet.
+    If ``to`` is the unspecified address, the message adds the default route instead. The gateway does not
+    have to be in the interface's subnet.
     """
     message = rtmsg()
     message["family"] = socket.AF_INET if to.version == 4 else socket.AF_INET6

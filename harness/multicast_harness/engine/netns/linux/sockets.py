@@ -38,7 +38,7 @@ _FAMILIES = {4: socket.AF_INET, 6: socket.AF_INET6}
 _DISCARD_PORT = 9
 _FRAGMENT_HEADER, _UDP_HEADER = 8, 8
 PORTLESS_HEADER = bytes(_UDP_HEADER)
-"""The bytes that replace the UDP header in other protocols, so that sizes and offsets stay the same."""
+"""Padding that replaces the UDP header in protocols without ports, to keep sizes and offsets the same."""
 _TAPS = {4: (ethernet.ETHERTYPE_IPV4, UDP_TO_GROUPS), 6: (ethernet.ETHERTYPE_IPV6, UDP6_TO_GROUPS)}
 
 
@@ -113,7 +113,10 @@ def _open_portless(version: int, protocol: int) -> socket.socket:
 
 
 def portless_payload(packet: bytes, version: int) -> bytes:
-    """Return the payload of a packet from a portless receiver, which includes the IP header only in IPv4."""
+    """Return the payload of a packet that was read from a socket opened by ``open_portless_receiver``.
+
+    A raw socket returns the IP header for IPv4 but not for IPv6.
+    """
     return packet[payload_at(packet, version) if version == 4 else len(PORTLESS_HEADER) :]
 
 

@@ -11,7 +11,10 @@ from multicast_harness.plan.workloads.corosync import PlanCorosync
 
 
 def refusals(plan: Plan) -> Iterator[str]:
-    """Yield a message if a firewall accepts qnetd's TCP, but drops the UDP that replaces it."""
+    """Yield a message for each cluster whose firewall rules block only the built-in quorum device.
+
+    The built-in device connects to qnetd over UDP, whereas the real device uses TCP.
+    """
     for cluster in plan.tools:
         if not isinstance(cluster, PlanCorosync) or cluster.made is Made.SYSTEM:
             continue

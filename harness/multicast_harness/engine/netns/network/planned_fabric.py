@@ -81,7 +81,10 @@ def _host_spec(host: PlanHost, plan: Plan, routes: Routes, members: int) -> Host
 
 
 def _unreachable(host: PlanHost, plan: Plan, routes: Routes) -> tuple[IPv4Address, ...]:
-    """Return the addresses that the kernel would treat as neighbours although they need a missing router."""
+    """Return the addresses that a host cannot reach because the required gateway does not exist.
+
+    Without explicit routes, the kernel would treat these addresses as directly connected.
+    """
     if host.node or not (host.prefix_length or host.lacks_default_route):
         return ()
     found = (other.address for other in plan.hosts if routes.lacks_gateway(host, other))

@@ -1,4 +1,4 @@
-"""Check whether a lab that has been built already can execute additional steps."""
+"""Check whether a running lab can execute additional steps."""
 
 from __future__ import annotations
 
@@ -10,7 +10,7 @@ from multicast_harness.plan.types.model import Plan
 def check_live_plan(built: Plan, plan: Plan, delays_hint: str) -> None:
     """Raise StepError if a lab that was built from ``built`` cannot follow ``plan``.
 
-    ``delays_hint`` tells the user how to get links that can delay frames.
+    ``delays_hint`` is the suggested fix for a step that needs a link with support for delays.
     """
     if problems := refusals(plan):
         raise StepError("\n".join(dict.fromkeys(problems)))

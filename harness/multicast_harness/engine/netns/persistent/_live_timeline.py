@@ -1,4 +1,4 @@
-"""Execute the timeline of a running lab whose plan gains steps while it runs."""
+"""Execute a timeline to which steps can be added while the lab is running."""
 
 from __future__ import annotations
 
@@ -11,14 +11,14 @@ from multicast_harness.net.sockets.loop import Loop
 from multicast_harness.plan.types.model import Action, Plan
 
 MakeExecutor = Callable[[Plan], Callable[[Action], None]]
-"""A function that returns the function that executes the actions of a plan."""
+"""A factory that takes a plan and returns a function that executes one of the plan's actions."""
 
 
 class LiveTimeline:
     """Follows a sequence of plans, each of which extends the previous plan with later steps.
 
-    ``on_error`` receives the error of a scheduled action, for which no request is waiting. ``executed`` is
-    the number of actions that the lab has executed already.
+    ``on_error`` is called if a scheduled action fails, because there is no pending request to return the
+    error to. ``executed`` is the number of actions that the lab has already executed.
     """
 
     def __init__(

@@ -47,9 +47,9 @@ class Lockstep:
         self._clock = clock
         self._emit = emit
         self._unseen: list[Record] = []
-        """The records of programs that the test has not received and that have not been examined yet.
+        """The program records that have been neither sent to the test nor checked by ``_has_happened``.
 
-        In real time, programs also print between two requests.
+        In a real-time lab, programs can also produce output between requests.
         """
         self._programs = Supervisor(plan, settings, networks, loop, clock, self._observe)
         self._timeline = LiveTimeline(self._executor_for, loop, clock, _raise)

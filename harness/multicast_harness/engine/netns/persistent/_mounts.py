@@ -35,7 +35,10 @@ class PrivateMounts:
             self._cover(directory, {path.parts[0] for path in below})
 
     def add_directory(self, directory: Path) -> None:
-        """Provide a private directory. If the sandbox already has it, its contents are kept."""
+        """Make a directory private to the sandbox, creating it if necessary.
+
+        A directory that is already private keeps its contents.
+        """
         directory = Path(os.path.realpath(directory))
         if not directory.exists():
             self._create_directory(directory)
@@ -47,7 +50,7 @@ class PrivateMounts:
             self.replace_directory(directory)
 
     def add_file(self, file: Path, content: bytes) -> None:
-        """Provide a file that only this sandbox sees."""
+        """Create a file that is visible only in this sandbox."""
         file = Path(os.path.realpath(file))
         if not file.exists():
             self._create_directory(file.parent)

@@ -23,7 +23,7 @@ class LineSplitter:
         return self._pending != self._reported
 
     def feed(self, data: bytes) -> Iterator[str]:
-        """Yield the lines that the data completes, without their line endings."""
+        """Add data to the buffer, and yield each completed line without its line ending."""
         *lines, self._pending = (self._pending + self._decoder.decode(data)).split("\n")
         if len(self._pending) > MAX_LINE_LENGTH:
             lines.append(self._pending)

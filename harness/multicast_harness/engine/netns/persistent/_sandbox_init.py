@@ -100,7 +100,7 @@ def _close_all_but(*kept: int) -> None:
 
 
 class _Init:
-    """The state of the init process. The process moves between the sandboxes as requests need it to."""
+    """The state of the init process, which enters a sandbox's namespaces when a request requires it."""
 
     def __init__(
         self, control: socket.socket, exits: socket.socket, hosts: str, settings: ProgramSettings | None
@@ -116,7 +116,7 @@ class _Init:
         self._home = _open_namespace("mnt")
 
     def serve(self) -> None:
-        """Answer each request with a number and descriptors, or with an error message."""
+        """Serve requests. Each response contains either an integer and descriptors, or an error message."""
         wakeup, writer = os.pipe2(os.O_NONBLOCK | os.O_CLOEXEC)
         signal.set_wakeup_fd(writer, warn_on_full_buffer=False)
         signal.signal(signal.SIGCHLD, lambda *_: None)

@@ -1,4 +1,4 @@
-"""Run the programs of a scenario file, as its timeline directs."""
+"""Start and stop the programs of a scenario file according to its timeline."""
 
 from __future__ import annotations
 
@@ -19,7 +19,7 @@ from multicast_harness.plan.types.model import Action, ActionKind, Plan
 _STOP_LIMIT_S = 10.0
 """The time, in seconds, that a program gets to exit after SIGTERM before it is killed."""
 _BOOT_S = 0.1
-"""The time, in seconds, between a host's boot and the start of its programs, in which its network starts."""
+"""The delay, in seconds, between a host's boot and the start of its programs, to let its network come up."""
 _SIGNALS = {
     ProgramOperation.STOP: signal.SIGTERM,
     ProgramOperation.KILL: signal.SIGKILL,
@@ -50,7 +50,7 @@ class ScheduledPrograms:
         self._programs = {(program.name, program.host): program for program in plan.programs}
         self._running: dict[_Key, ProgramStarted] = {}
         self._ending: dict[_Key, bool] = {}
-        """The programs that a step has asked to end, and whether each must start again afterwards."""
+        """The programs that are being stopped, each mapped to whether it must restart after it exits."""
         self._supervisor = Supervisor(plan, settings, networks, loop, clock, self._observe)
 
     def start(self) -> None:

@@ -33,11 +33,14 @@ from multicast_harness.plan.types.model import Action, ActionKind, Plan
 
 _READ_SIZE = 1 << 16
 _MAX_DRAIN_READS = 64
-"""The number of reads that empty a stream. The limit matters only if a process keeps writing to it."""
+"""The maximum number of reads when draining a stream. It is reached only if a process keeps writing."""
 _UNFINISHED_LINE_S = 0.5
 """The time, in seconds, after which a line without a newline is recorded as a partial line."""
 _MIN_LINE_COST = 100
-"""The number of bytes that a line counts for at least, so that the output limit also bounds the records."""
+"""The minimum number of bytes that each line counts towards the output limit.
+
+This minimum ensures that the limit also bounds the number of records.
+"""
 _SHUTDOWN_S = 1.5
 """The time, in seconds, that programs get to exit on a shutdown. The host's links stay up slightly longer."""
 _ENDING_SIGNALS = frozenset({signal.SIGTERM, signal.SIGKILL, signal.SIGINT, signal.SIGQUIT, signal.SIGABRT})
@@ -100,7 +103,7 @@ class Supervisor:
             stdin = theirs.enter_context(os.fdopen(memfd_create("stdin"), "w+b"))
             stdin.write(request.stdin)
             stdin.seek(0)
-            # The C library holds back output to a pipe, which would falsify the time of each line.
+            # The C library buffers output to a pipe, which would make the line timestamps inaccurate.
             pairs = [os.openpty()] if request.terminal else [os.pipe(), os.pipe()]
             for reader, writer in pairs:
                 ours.callback(os.close, reader)
@@ -126,9 +129,9 @@ class Supervisor:
     def signal(self, program: str, host: str, number: int) -> None:
         """Signal a program's process group, if the program is running.
 
-        After a signal that asks the program to end, its exit counts as expected.
+        If the signal is a termination signal, the program's subsequent exit is recorded as expected.
         """
-        self._record_exits()  # an earlier crash must not pass as the result of this signal
+        self._record_exits()  # an earlier crash must not be attributed to this signal
         if (process := self._running(program, host)) is None:
             return
         self._sandboxes.signal(process.group, number)
@@ -259,7 +262,7 @@ class Supervisor:
             return
         process.printed += max(len(text), _MIN_LINE_COST)
         if process.printed > self._settings.output_limit:
-            # Discarding output silently would let a check for the absence of a line pass.
+            # If output were discarded silently, a check that a line is absent could wrongly pass.
             self._sandboxes.signal(process.group, signal.SIGKILL)
             self._record_exit(process, -signal.SIGKILL, self._overflow)
             for other in tuple(process.streams):

@@ -60,7 +60,7 @@ class LabDaemon:
             clock,
             partial(
                 print, flush=True
-            ),  # into the lab's log; no client is waiting, and the lab remains usable
+            ),  # log the error, because no client is waiting for it and the lab remains usable
         )
         self._streams = LiveTraffic(plan, traffic, deliveries, devices.members_of, loop, clock)
         self._rooms = Sandboxes(hosts_file(plan))

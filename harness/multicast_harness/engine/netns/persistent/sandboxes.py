@@ -83,11 +83,14 @@ class Sandboxes:
             self._process.ask(init.KillAll(device))
 
     def exits_fileno(self) -> int:
-        """Return a descriptor that is readable when ``exits`` has something to report."""
+        """Return a file descriptor that is readable while exit reports are pending for ``exits``."""
         return self._process.exits.fileno()
 
     def exits(self) -> Iterator[tuple[int, int]]:
-        """Yield the ID and the status of each process that has exited. A signal gives a negative status."""
+        """Yield the process ID and exit status of each process that has exited.
+
+        If a signal killed the process, the status is the negated signal number.
+        """
         while True:
             try:
                 report = self._process.exits.recv(init.EXIT.size)

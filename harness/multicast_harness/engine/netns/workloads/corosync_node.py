@@ -130,8 +130,8 @@ class _Client:
 class Application(_Client):
     """Sends messages to a closed process group (libcpg) and reports the messages received from each node.
 
-    Message n is due n periods after the start of the script. While corosync does not accept messages, they
-    are queued, as in a real application.
+    Message n is due n periods after the start of the script. Like a real application, this class queues
+    messages while corosync is not accepting them.
     """
 
     def __init__(self, settings: Settings) -> None:
@@ -160,7 +160,10 @@ class Application(_Client):
         return wait_s if self._has_joined and self._sent == self._queued else min(wait_s, _RETRY_INTERVAL_S)
 
     def is_delivering(self) -> bool:
-        """Return whether a test message has just returned to this node. Otherwise, send one."""
+        """Return whether corosync has just delivered a test message back to this node.
+
+        If it has not, send a test message, unless one is already outstanding.
+        """
         if time.monotonic() - self._echoed_s < _RETRY_INTERVAL_S:
             return True
         if self._has_joined and not self._awaits_echo:
@@ -206,7 +209,7 @@ class _QuorumMonitor(_Client):
         self._is_quorate = False
         self._members = 0
         self._stable_since_s = math.inf
-        """The time at which the current ring finished synchronising, or infinity until it has."""
+        """The time at which the current ring finished synchronising, or infinity if it has not finished."""
         self._reported = ""
         self._reads_at_s = 0.0
 
@@ -217,7 +220,7 @@ class _QuorumMonitor(_Client):
 
     @property
     def stable_s(self) -> float:
-        """The time since the ring finished synchronising, which is negative until it has."""
+        """The time since the ring finished synchronising. The value is negative if it has not finished."""
         return time.monotonic() - self._stable_since_s
 
     def work(self) -> float:
@@ -304,7 +307,7 @@ class _Node:
         self._is_interrupted = True
 
     def _start(self, program: str) -> subprocess.Popen[bytes]:
-        # Without the capability, corosync cannot lift its limit and lock all of its buffers in memory.
+        # Drop CAP_SYS_RESOURCE, so that corosync cannot raise RLIMIT_MEMLOCK and lock all of its memory.
         limits = ("setpriv", "--pdeathsig", "KILL", "--bounding-set", "-sys_resource")
         self._daemons.append(subprocess.Popen((*limits, program, "-f"), stderr=subprocess.STDOUT))  # noqa: S603
         return self._daemons[-1]

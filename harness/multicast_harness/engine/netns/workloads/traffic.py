@@ -232,7 +232,7 @@ class Traffic:
             self._change_membership(node, stream, joined=False)
 
     def is_refused(self, node: str, stream: PlanStream) -> bool:
-        """Return whether the kernel rejected a node's join, as the scenario specifies."""
+        """Return whether the kernel rejected a node's join because of a condition that the scenario sets."""
         return (node, stream.number) in self._refused
 
     def _change_membership(self, node: str, stream: PlanStream, *, joined: bool) -> None:

@@ -1,4 +1,4 @@
-"""The algorithms by which qnetd decides which partition receives its vote, without heuristics."""
+"""The algorithms that qnetd uses to choose the partition that gets its vote. Heuristics are not modelled."""
 
 from __future__ import annotations
 
@@ -72,7 +72,7 @@ class FiftyFiftySplit:
                     client.send_vote(Kind.GRANT)
 
     def disconnected(self) -> None:
-        """Decide again after a client has gone."""
+        """Recalculate the votes after a client has disconnected."""
         self._decide()
 
     def _decide(self) -> None:
@@ -103,19 +103,22 @@ class LastManStanding:
         self._clients = clients
 
     def membership(self, client: Client, ring: Ring, members: tuple[int, ...], now: float) -> None:
-        """Process a client's new ring. As in qnetd, the first decision still sees the previous ring."""
+        """Process a client's new ring.
+
+        As in qnetd, the first vote is calculated before the client's stored ring and members are updated.
+        """
         self._answer(client, ring, now)
         client.ring, client.members = ring, members
 
     def review(self, client: Client, now: float) -> None:
-        """Decide again, because the client's quorum state has changed or its retry timer has expired."""
+        """Recalculate a client's vote after its quorum state has changed or its retry timer has expired."""
         self._answer(client, client.ring, now)
 
     def confirmed(self) -> None:
         """Do nothing, because lms does not wait for confirmations."""
 
     def disconnected(self) -> None:
-        """Do nothing. Waiting clients notice the change when they are next reviewed."""
+        """Do nothing. The votes of waiting clients are recalculated at the next call to ``review``."""
 
     def _answer(self, client: Client, ring: Ring, now: float) -> None:
         was_waiting = client.retry_s < math.inf and ring == client.ring

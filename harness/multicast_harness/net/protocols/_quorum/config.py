@@ -34,7 +34,7 @@ class DeviceConfig:
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class QuorumConfig:
-    """The quorum options as they are written. The properties resolve defaults and conflicts as corosync does.
+    """The quorum options as configured. The properties resolve defaults and conflicts as corosync does.
 
     ``node_ids`` and ``votes`` describe the node list. ``auto_tie_breaker`` is "lowest", "highest", a list of
     node IDs, or None if the option is off.
@@ -53,12 +53,12 @@ class QuorumConfig:
 
     @property
     def waits_for_all(self) -> bool:
-        """Whether wait_for_all is in effect. It follows two_node unless it is set."""
+        """Whether wait_for_all is in effect. It defaults to the value of two_node."""
         return self.two_node if self.wait_for_all is None else self.wait_for_all
 
     @property
     def is_two_node(self) -> bool:
-        """Whether two_node is in effect, which auto_tie_breaker prevents."""
+        """Whether two_node is in effect. Setting auto_tie_breaker disables two_node."""
         return self.two_node and self.auto_tie_breaker is None
 
     @property
@@ -68,14 +68,14 @@ class QuorumConfig:
 
     @property
     def device_votes(self) -> int:
-        """The votes of the quorum device, by default one fewer than the nodes have."""
+        """The number of votes of the quorum device. The default is the sum of the nodes' votes minus one."""
         if self.device is None:
             return 0
         return sum(self.votes) - 1 if self.device.votes is None else self.device.votes
 
     @property
     def runs_device(self) -> bool:
-        """Whether qdevice starts. With ffsplit, it requires one vote for the device and for each node."""
+        """Whether qdevice starts. With ffsplit, the device and each node must have exactly one vote."""
         device = self.device
         return device is not None and (device.algorithm != "ffsplit" or {device.votes, *self.votes} == {1})
 
@@ -83,8 +83,8 @@ class QuorumConfig:
     def initial_expected_votes(self) -> int:
         """The expected votes of a node that has just started.
 
-        A device's votes are included only if they are not configured. With allow_downscale, corosync ignores
-        the configured expected votes in favour of the node list.
+        The quorum device's votes are included only if ``device.votes`` is unset. With allow_downscale,
+        corosync ignores the configured expected votes and calculates them from the node list.
         """
         if self.expected_votes and not self.allow_downscale:
             return self.expected_votes

@@ -13,7 +13,7 @@ _MAX_RETRANSMIT_S = 120.0
 
 
 class Connection:
-    """One end of a connection. Messages are retransmitted with exponential backoff until they are confirmed.
+    """One end of a connection. Unacknowledged messages are retransmitted with exponential backoff.
 
     The owner calls ``flush`` after each input, and at ``due_s``.
     """
@@ -32,7 +32,7 @@ class Connection:
         self._unconfirmed.append(message)
 
     def receive(self, segment: Segment) -> DeviceMessage | None:
-        """Process a segment, and return its message if that is the next in order."""
+        """Process a segment. Return its message if it is the next in sequence, or None otherwise."""
         if self._confirmed < segment.received <= self._transmitted:
             del self._unconfirmed[: segment.received - self._confirmed]
             self._confirmed, self.due_s = segment.received, math.inf
@@ -43,7 +43,7 @@ class Connection:
         return segment.message
 
     def flush(self, now: float) -> list[bytes]:
-        """Return the datagrams to send now: new messages, retransmissions or a receipt."""
+        """Return the datagrams to send now: new messages, retransmissions or an acknowledgement."""
         first = self._transmitted
         if self.due_s <= now:
             first = self._confirmed

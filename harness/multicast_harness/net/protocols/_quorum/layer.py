@@ -1,4 +1,4 @@
-"""Connects the quorum service to a cluster node's Totem ring and sockets."""
+"""Connect the quorum service to a cluster node's Totem ring and sockets."""
 
 from __future__ import annotations
 
@@ -34,7 +34,7 @@ class QuorumLayer:
     def __init__(self, number: int, config: QuorumConfig, route: DeviceRoute | None = None) -> None:
         self.service = QuorumService(config.node_ids[number - 1], config)
         self.socket = 0
-        """The number of the socket that leads to qnetd, or 0 if there is none."""
+        """The number of the socket for the connection to qnetd, or 0 if the node has no quorum device."""
         self.has_left = False
         """Whether the ring has delivered this node's announcement that it is leaving."""
         self._number = number
@@ -79,7 +79,7 @@ class QuorumLayer:
     def flush(self, now: float, effects: list[Effect]) -> list[bytes]:
         """Append pending events and datagrams to ``effects``, and return the messages for the ring."""
         service, route = self.service, self._route
-        while self._is_alone and service.outbox:  # a real ring of one node needs only microseconds
+        while self._is_alone and service.outbox:  # a real single-node ring delivers within microseconds
             self.deliver(self._number, pack_node_info(service.outbox.pop(0)), now)
         effects += service.events
         if service.device is not None and route is not None:

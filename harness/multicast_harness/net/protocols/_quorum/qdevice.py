@@ -16,18 +16,19 @@ from multicast_harness.net.wire.malformed import Malformed
 _RECONNECT_SHARE = 0.45
 """The mean of qdevice's random delay before it reconnects, as a fraction of the poll interval."""
 _START_AFTER_S = 4.0
-"""The time for which an incomplete ring must be stable before the daemon starts, as in a lab."""
+"""The time for which an incomplete ring must be stable before qdevice starts. Labs use the same delay."""
 _START_UP_S = 0.8
-"""The time that the real daemon was measured to need until it connects."""
+"""The measured time between the start of the real daemon and its first connection attempt."""
 _VOTES = {Kind.GRANT: True, Kind.DENY: False, Kind.WAIT: None}
 
 
 class QDevice:
     """The client of qnetd.
 
-    ``cast`` receives each vote for the current ring, or None when the daemon stops voting until qnetd has
-    decided. The real daemon repeats its vote periodically, which only matters after a new ring. If
-    ``keeps_vote`` is true, a quorate node keeps the vote without qnetd, as lms does with wait_for_all.
+    ``cast`` is called with each vote for the current ring, or with None while the daemon is waiting for a
+    decision from qnetd. The real daemon repeats its vote periodically, but a repetition has an effect only
+    after a new ring has formed. If ``keeps_vote`` is true, a quorate node keeps the vote when it loses its
+    connection to qnetd, as it does with the lms algorithm and wait_for_all.
     """
 
     def __init__(
@@ -80,7 +81,7 @@ class QDevice:
     # --- notifications from votequorum ----------------------------------------------------------------------
 
     def ring_changed(self, ring: Ring, members: tuple[int, ...], now: float) -> None:
-        """Ask for a vote for a new ring."""
+        """Request a vote from qnetd for a new ring."""
         self._ring, self._members = ring, members
         if self._is_connected:
             self._send_membership(now)
@@ -93,7 +94,7 @@ class QDevice:
                 self._poll_s = max(self._poll_s, self._timer_s)
 
     def quorum_changed(self, now: float, *, quorate: bool) -> None:
-        """Note the node's quorum state."""
+        """Process a change in the node's quorum state."""
         self._is_quorate = quorate
         if self._is_connected:
             self._send(Kind.QUORUM)
@@ -135,9 +136,9 @@ class QDevice:
                 self._send(Kind.ECHO)
 
     def network_changed(self, now: float, *, is_repeatable: bool) -> None:
-        """Resume the omitted heartbeats in their original phase.
+        """Resume sending heartbeats on their original schedule.
 
-        On a repeatable network, heartbeats are omitted again once qnetd has answered another one.
+        If ``is_repeatable`` is true, heartbeats are suspended again after qnetd has answered a new heartbeat.
         """
         self._steady_since_s = now if is_repeatable else math.inf
         if self._is_idle:

@@ -80,7 +80,7 @@ class QNetd:
         return self._flush(now)
 
     def tick(self, now: float) -> Iterable[Effect]:
-        """Drop silent clients, review the clients that wait for a decision, and retransmit."""
+        """Drop timed-out clients, recalculate the votes of waiting clients, and send retransmissions."""
         effects: list[Effect] = []
         for client in tuple(self._clients.values()):
             if self._expiry_s(client) <= now:
@@ -138,7 +138,7 @@ class QNetd:
                 self._algorithm.confirmed()
 
     def _resume(self, now: float) -> None:
-        """Account for the heartbeats that clients have omitted."""
+        """Update each idle client's last receive time as if its omitted heartbeats had arrived."""
         for client in self._clients.values():
             if client.idle_since_s is not None:
                 client.heard_s = max(client.heard_s, now - (now - client.idle_since_s) % self._heartbeat_s)

@@ -101,7 +101,7 @@ class QuorumService:
             self._report()
 
     def leave(self) -> bool:
-        """Stop the quorum device. Return whether the node must tell the ring that it is leaving for good."""
+        """Stop the quorum device. Return whether the node must announce that it is leaving permanently."""
         if self.device is not None:
             self.device.stop()
         if self._config.allow_downscale:

@@ -34,7 +34,10 @@ class VoteQuorum:
         self._last_info: dict[int, tuple[bool, bool, bool]] = {}
         """The flags in each node's last message."""
         self._claims_quorum = False
-        """The quorum state in this node's messages. As in corosync, receiving its own message resets it."""
+        """The quorate flag that this node advertises.
+
+        As in corosync, the flag is overwritten when the node receives one of its own messages.
+        """
         self._device_votes = config.device_votes
         self._needed = 0
         self._is_waiting = config.waits_for_all
@@ -110,7 +113,7 @@ class VoteQuorum:
         self._learn_device_votes(info)
 
     def tick(self, now: float) -> None:
-        """Lower the expected votes to the members if the last_man_standing window has ended."""
+        """Lower the expected votes to the member count if the last_man_standing window has ended."""
         if self.due_s <= now:
             self.due_s = math.inf
             if self.is_quorate:
@@ -127,7 +130,7 @@ class VoteQuorum:
         return sum(member.votes for member in self._members.values())
 
     def _recount(self, *, may_decrease: bool = False, shrinks: bool = False) -> None:
-        """Update the expected and the needed votes, and decide on quorum.
+        """Recalculate the expected votes and the quorum threshold, and determine whether the node is quorate.
 
         If ``shrinks`` is true, the number of members replaces the expected votes.
         """

@@ -72,7 +72,8 @@ def problems(commands: Sequence[Command], more_protocols: tuple[int, ...] = ()) 
     """Return the problems in a host's firewall commands, as messages like ``cannot evaluate "-m u32" in
     ...``.
 
-    Rules for unusual IP protocols are checked only if ``more_protocols`` lists the protocol.
+    A rule for an IP protocol that simulated hosts do not normally send is checked only if ``more_protocols``
+    lists that protocol.
     """
     return _read(tuple(commands), more_protocols)[1] if commands else ()
 

@@ -12,7 +12,7 @@ from multicast_harness.net.wire.membership import Address
 TICK_S = 0.2
 """The period at which kronosnet examines its timers."""
 START_S = 0.5
-"""The time from the start of corosync 3.1.7 until its kronosnet links are configured, as measured."""
+"""The measured time that corosync 3.1.7 takes to configure its kronosnet links after it starts."""
 ROUNDING_S = 1e-6
 PONG_COUNT = 2
 PING_PRECISION = 2048
@@ -21,7 +21,7 @@ IP_AND_UDP = {4: 28, 6: 48}
 """The length of the IP and UDP headers for each IP version."""
 _LARGEST_PACKET = 65535
 _SMALLEST_UDP_PAYLOAD = 508
-"""The minimum IPv4 MTU less the largest headers that kronosnet supports, those of IPv6 and SCTP."""
+"""The minimum IPv4 MTU minus the size of the largest headers that kronosnet supports (IPv6 and SCTP)."""
 
 
 class LinkPolicy(Enum):
@@ -34,7 +34,7 @@ class LinkPolicy(Enum):
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class LinkConfig:
-    """One link number, with the address of every node in the order of the node list.
+    """The settings of one link. ``addresses`` contains every node's address, in node list order.
 
     ``interface_mtu`` is the MTU of the local interface. ``ping_precision`` is the number of round trips over
     which the latency is averaged.

@@ -1,4 +1,4 @@
-"""The state of one link to one peer, which pings and pongs determine.
+"""Monitor the state of one link to one peer with pings and pongs.
 
 Times are counted from the start of the transport, in seconds or in ticks.
 """
@@ -15,7 +15,7 @@ from multicast_harness.net.protocols.knet.config import (
 from multicast_harness.net.protocols.probes.program import Endpoint, Transmit
 
 _BACKOFF = 10
-"""The factor that extends the timeout at the start and after a link went down. It falls by 1 per second."""
+"""The timeout multiplier at startup and after a link goes down. It decreases by 1 per second."""
 _TICKS_PER_SECOND = 5
 _LATENCY_FACTOR = 2
 _INITIAL_TIMEOUT_S = 20.0
@@ -53,7 +53,7 @@ class Link:
         self.is_clear = False
         """Whether every ping and probe is known to be answered at once, so that it need not be sent."""
         self.is_unanswered = False
-        """Whether a ping has been lost in a network that will lose the following pings too."""
+        """Whether the last ping is unanswered on a deterministic network, which will drop later pings too."""
         self._period = max(1, first_tick_from(config.ping_interval_s))
         self._pong_s: float | None = None
         self._pongs = 0
@@ -67,7 +67,7 @@ class Link:
         return Transmit(payload=packet, to=self.endpoint, socket=self.socket)
 
     def timeout_s(self, tick: int) -> float:
-        """Return the age of the last pong at which the link goes down."""
+        """Return the time without a pong after which the link goes down."""
         seconds = tick // _TICKS_PER_SECOND - self._backoff_tick // _TICKS_PER_SECOND
         if seconds <= 0:
             return self._previous_timeout_s
@@ -107,7 +107,7 @@ class Link:
         return self.is_up
 
     def next_tick(self, tick: int) -> int:
-        """Return the first tick after ``tick`` at which the link may need attention."""
+        """Return the first tick after ``tick`` at which a ping may be due or the link may time out."""
         if self._pong_s is None:
             return tick + 1 if self.is_unanswered else self.ping_tick
         return max(tick + 1, min(self.ping_tick, first_tick_from(self._pong_s + self.config.ping_timeout_s)))

@@ -25,7 +25,10 @@ from multicast_harness.net.protocols.probes.program import Effect
 from multicast_harness.net.wire import knet
 
 _MAX_PROBES = 29
-"""The number of probes after which a search fails. Kronosnet spends one more to learn the interface's MTU."""
+"""The number of probes after which a search fails.
+
+The real kronosnet uses one additional probe to determine the interface's MTU.
+"""
 _MIN_PATIENCE, _MAX_PATIENCE = 2, 128
 
 
@@ -41,7 +44,7 @@ class _Path:
 
 @dataclass(slots=True, kw_only=True)
 class _Search:
-    """A bisection between the largest IP packet that was answered and the smallest that was not."""
+    """A binary search between the largest acknowledged and the smallest failed IP packet size."""
 
     link: Link
     good: int
@@ -76,7 +79,7 @@ class PathMtuDiscovery:
         """The links that are up and whose next search may have a different result."""
         self._is_round_requested = False
         self._resumed_s = 0.0
-        """The first tick after the latest round."""
+        """The time of the first tick after the latest round."""
         self._is_forced = False
         self._waiting: list[Link] = []
         """The links that the current round has yet to probe, in reverse order."""

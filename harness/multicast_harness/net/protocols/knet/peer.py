@@ -11,7 +11,7 @@ _REASSEMBLY_BUFFERS = 32
 
 
 class Peer:
-    """Another node. ``usable`` lists the links that carry data, and is empty if the peer is unreachable."""
+    """A remote node. ``usable`` lists the links that carry data, and is empty if the peer is unreachable."""
 
     __slots__ = ("_fragments", "_policy", "_seen", "_seen_before", "addresses", "links", "usable")
 

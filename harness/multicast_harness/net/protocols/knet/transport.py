@@ -1,9 +1,9 @@
 """The kronosnet transport of one cluster node.
 
-A simulated network announces its changes with ``NetworkChanged``. While such a network is repeatable, a link
-is idle as soon as the outcome of its further pings is known, and sends none. After the next change, the link
-accounts for the omitted pings and continues in the same phase, so it changes state at the same times. Real
-networks make no announcements, so links in a lab are never idle.
+A simulated network announces its changes with ``NetworkChanged``. While the network is deterministic
+(``is_repeatable``), a link becomes idle and stops sending pings as soon as their outcome is known. After the
+next change, the link accounts for the omitted pings and resumes its original schedule, so idling does not
+affect the times of state changes. Real networks do not announce changes, so links in a lab are never idle.
 """
 
 from __future__ import annotations
@@ -90,7 +90,7 @@ class KnetTransport:
 
     @property
     def changes(self) -> int:
-        """A counter that rises whenever the state of a link or the data MTU changes."""
+        """A counter that is incremented whenever the state of a link or the data MTU changes."""
         return self._link_changes + self._discovery.changes
 
     @property
@@ -144,7 +144,7 @@ class KnetTransport:
             )
             packet = knet.pack(data, self._crypto)
             carriers = links
-            if self._config.fixed_mtu:  # it can exceed the interface's MTU, and the kernel does not fragment
+            if self._config.fixed_mtu:  # a fixed MTU may exceed the interface's MTU; fragmentation is off
                 carriers = [link for link in links if len(packet) <= link.config.largest_udp_payload]
             effects += [link.transmit(packet) for link in carriers]
 
@@ -228,7 +228,7 @@ class KnetTransport:
         """Send the pings and probes that are due, and take down the links whose pongs are overdue."""
         due_s = min(self._heartbeat_s, self._discovery.due_s)
         if now - self._zero_s - due_s > TICK_S:
-            # All nodes of a lab stall together, so the time that was lost is no fault of the network.
+            # All nodes of a lab stall together, so the stall must not count towards link timeouts.
             self._zero_s = now - due_s
         now -= self._zero_s
         if self._discovery.due_s <= now + ROUNDING_S:
@@ -279,8 +279,8 @@ class KnetTransport:
     def _resume(self, now: float, effects: list[Effect], *, is_repeatable: bool) -> None:
         """Wake all links after a network change.
 
-        An untimed ping and its pong test each link with packets of the largest size. If they pass, so will
-        all pings and probes until the next change.
+        Each link is tested with an untimed ping and pong of the maximum size. If both arrive, all pings and
+        probes will also arrive until the next change.
         """
         self._is_repeatable, self._changed_s = is_repeatable, now
         self._discovery.network_changed(now)

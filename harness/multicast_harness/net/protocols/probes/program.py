@@ -76,7 +76,7 @@ class SocketSpec:
     buffer: int | None = None
     """The send and receive buffer size in bytes, or None for the system default."""
     by_route: bool = False
-    """Whether the routing table selects the interface for multicast, because the program names none."""
+    """Whether the program lets the routing table select the multicast interface instead of specifying it."""
     others: tuple[SocketSpec, ...] = ()
     """Additional unicast sockets, which may be bound to any address of the node.
 
@@ -110,8 +110,8 @@ class IncomingDatagram:
 class NetworkChanged(IncomingDatagram):
     """A notice from a simulated network that it may now treat unicast datagrams differently.
 
-    If ``is_repeatable``, equal datagrams are all lost or all delivered without delay until the next notice.
-    Real networks send no notices.
+    If ``is_repeatable`` is true, the network is deterministic until the next notice: identical datagrams are
+    either all dropped or all delivered without delay. Real networks do not send notices.
     """
 
     is_repeatable: bool

@@ -32,8 +32,9 @@ _ORDER_S = 1e-6
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class MessagesRepeated(Event):
-    """An event for ``count`` skipped periods, in each of which the node sent a message and received one
-    message from each of ``peers``.
+    """An event that summarises ``count`` skipped message periods.
+
+    In each period, the node sent one message and received one message from each of ``peers``.
     """
 
     peers: tuple[Address, ...]
@@ -42,7 +43,7 @@ class MessagesRepeated(Event):
 
 
 class Application:
-    """Sends a message of ``size`` bytes every ``period_s`` from node number ``own``, which starts at 1."""
+    """Sends a message of ``size`` bytes every ``period_s``. ``own`` is the node's number, counted from 1."""
 
     def __init__(
         self, nodes: tuple[Address, ...], own: int, *, cast: Cast, period_s: float, size: int

@@ -1,10 +1,11 @@
-"""The pace of the Totem token: how fast it rotates, and when an idle ring holds it.
+"""Control the rotation speed of the Totem token, and hold the token while the ring is idle.
 
-After every message, a real token makes about thirty rotations in which nothing happens, and is then held by
-the ring's representative. Corosync counts these rotations to detect an idle ring and a node that fails to
-receive, so they cannot be left out. Instead, the representative keeps the token for the duration of several
-rotations and adds them to the token's rotation counter. Every node derives the number of visits from that
-counter, so all limits keep their configured values and their real durations.
+After every message, a real token makes about thirty idle rotations and is then held by the ring's
+representative. Corosync counts these rotations to detect an idle ring and a node that fails to receive, so
+they cannot be omitted. Instead, the representative keeps the token for the duration of several rotations and
+adds them to the token's rotation counter. Each node derives the number of token visits from that counter, so
+limits that are measured in rotations keep their configured values and expire at the same times as in
+corosync.
 """
 
 from __future__ import annotations
@@ -26,7 +27,7 @@ class Pace:
         self.is_held = False
         """Whether this node believes that the representative is holding the token."""
         self.visits = 1
-        """The number of real visits that the token's latest visit stands for."""
+        """The number of token visits, including skipped rotations, that the latest visit represents."""
         self.message_s = -math.inf
         """The time at which this node last sent or received a new message."""
         self._config = config
@@ -40,11 +41,11 @@ class Pace:
         self._busy_visits = 0
 
     def is_new(self, token: Token) -> bool:
-        """Return whether the token has moved on since its last visit, and so is not a duplicate."""
+        """Return whether the token's rotation counter has advanced. Otherwise the token is a duplicate."""
         return 0 < (token.rotation - self._counter) % _MODULUS < _MODULUS // 2
 
     def arrive(self, token: Token, now: float) -> bool:
-        """Count a visit in the token, and return whether the ring has been idle since the previous visit."""
+        """Increment the token's rotation counter. Return whether the ring was idle since the last visit."""
         self.visits = max(1, (token.rotation - self._counter) % _MODULUS // self._size)
         self._counter = token.rotation
         token.rotation = (token.rotation + 1) % _MODULUS
@@ -68,7 +69,7 @@ class Pace:
         self._idle = 0
 
     def expect_work(self) -> None:
-        """Make the next few rotations individually, because the ring is forming and will then synchronise."""
+        """Disable skipping for the next few rotations, while the ring forms and synchronises."""
         self._busy_visits = _BUSY_VISITS
 
     def cancel_hold(self) -> None:
@@ -79,8 +80,8 @@ class Pace:
     def begin_pause(self, token: Token, *, is_stalled: bool) -> float:
         """Return how long the representative keeps the token to account for the following rotations.
 
-        A rotation cannot stand for several rotations if it has work to do. That is the case while the ring is
-        forming or flow control is holding messages back, unless the ring is stalled.
+        Rotations are not skipped while the ring is busy. The ring is busy while it is forming or while flow
+        control is delaying messages, unless the ring is stalled.
         """
         config = self._config
         if not self._rotation_s:
@@ -98,9 +99,9 @@ class Pace:
         return self._planned * self._rotation_s
 
     def end_pause(self, token: Token) -> None:
-        """Add the rotations that the pause stands for to the token."""
+        """Advance the token's rotation counter by the rotations that were skipped during the pause."""
         token.rotation = (token.rotation + (self._planned - 1) * self._size) % _MODULUS
 
     def shift(self, by_s: float) -> None:
-        """Move all remembered times into the future."""
+        """Advance the stored timestamp by ``by_s`` seconds."""
         self.message_s += by_s

@@ -10,9 +10,10 @@ from multicast_harness.net.wire.totem import MAX_RETRANSMITS, NO_NODE, Multicast
 
 
 class Repair:
-    """One node's part in repairing message loss in one ring.
+    """The retransmission state of one node in one ring.
 
-    The ``visits`` arguments are the number of real visits that the token's current visit stands for.
+    Each ``visits`` argument is the number of token visits, including skipped rotations, that the current
+    visit represents.
     """
 
     def __init__(self, node: int, config: TotemConfig) -> None:

@@ -1,12 +1,12 @@
-"""Skip the periods in which a cluster only repeats itself.
+"""Skip the periods in which a cluster is in a steady state.
 
 Two kinds of traffic repeat: the messages and the token of a healthy ring, and the join messages of nodes that
 wait for the consensus timeout. Once a complete repetition has had no effect, further repetitions have no
 effect either, as long as the network treats every datagram in the same way. The caller is responsible for
 that condition, and must resume the nodes as soon as anything changes.
 
-Resuming needs no knowledge of the future. Whole message periods are added to the counters and timers, and the
-rest of the time is simulated by passing messages directly between the members of the ring.
+The nodes can be resumed at any time. Whole message periods are added to the counters and timers, and the
+remaining time is simulated by passing messages directly between the members of the ring.
 """
 
 from __future__ import annotations
@@ -20,7 +20,7 @@ from multicast_harness.net.protocols.totem.node import State
 from multicast_harness.net.protocols.totem.program import ClusterNode
 
 _JOIN_ROUNDS = 2.5
-"""The number of join intervals without any reaction after which join messages are suspended."""
+"""The number of join intervals without a state change after which join messages are suspended."""
 _ROUNDING_S = 1e-7
 
 Happening = tuple[ClusterNode, Event, float]
@@ -39,7 +39,7 @@ class SteadyCluster:
         self._gathering: list[ClusterNode] = []
 
     def suspend(self, nodes: Sequence[ClusterNode], now: float) -> float:
-        """Suspend the nodes that only repeat themselves.
+        """Suspend the nodes that are in a steady state.
 
         Return the time at which to try again, or infinity if all nodes are suspended.
         """
@@ -78,7 +78,7 @@ class SteadyCluster:
         return math.inf
 
     def _has_repeated(self, node: ClusterNode, representative: ClusterNode) -> bool:
-        """Return whether a node has sent a message since the last change and has all others' messages."""
+        """Return whether a node has sent a message since the last change and has delivered all messages."""
         return (
             node.application.sent_s > self.quiet_since_s
             and node.totem.is_up_to_date
@@ -86,7 +86,7 @@ class SteadyCluster:
         )
 
     def resume(self, now: float) -> Iterator[Happening]:
-        """Bring all suspended nodes to their state just before ``now``, and yield the events on the way."""
+        """Advance all suspended nodes to just before ``now``, and yield the events of the skipped time."""
         self.quiet_since_s = now
         rings, self._rings = self._rings, []
         gathering, self._gathering = self._gathering, []

@@ -53,7 +53,7 @@ class Transport(Protocol):
 
     @property
     def changes(self) -> int:
-        """A counter that rises whenever the transport changes which messages it sends or accepts, or how."""
+        """A counter that is incremented whenever the transport changes how it sends or accepts messages."""
         ...
 
     @property

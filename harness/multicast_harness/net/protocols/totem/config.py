@@ -75,7 +75,7 @@ class TotemConfig:
     The IDs determine the order of the nodes in a ring, and therefore its representative.
     """
     every_rotation: bool = False
-    """Whether the token makes every rotation, instead of one rotation that stands for several idle rotations.
+    """Whether every token rotation is performed, instead of combining several idle rotations into one.
 
     This is necessary if the network delays the token or drops packets at random.
     """

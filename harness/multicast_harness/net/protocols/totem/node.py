@@ -135,13 +135,13 @@ class TotemNode:
         return self._take_effects(now)
 
     def send_urgent(self, data: bytes, now: float) -> list[Effect]:
-        """Queue one of corosync's own messages, which precede the application's and are never held back."""
+        """Queue an internal corosync message. It is sent before application messages, even during a pause."""
         self._urgent.append(data)
         self._cancel_hold()
         return self._take_effects(now)
 
     def resume(self, now: float) -> list[Effect]:
-        """Send the application's messages again, because the ring has been synchronised."""
+        """Resume sending application messages after the ring has been synchronised."""
         self.is_paused = False
         if self._waiting:
             self._cancel_hold()
@@ -168,7 +168,7 @@ class TotemNode:
 
     @property
     def is_up_to_date(self) -> bool:
-        """Whether the node is in a ring, has nothing to send and has delivered all messages that it knows."""
+        """Whether the node is in a ring, has nothing to send and has delivered all known messages."""
         if (
             self.state is not State.OPERATIONAL
             or self._waiting
@@ -189,7 +189,7 @@ class TotemNode:
         return _Timer.HOLD in self._timers or _Timer.PAUSE in self._timers
 
     def shift(self, by_s: float) -> None:
-        """Postpone all timers, after a period at whose end the ring was in the same state as before."""
+        """Postpone all timers by ``by_s`` seconds, to account for a skipped period of steady state."""
         self._timers = {timer: due_s + by_s for timer, due_s in self._timers.items()}
         self._pace.shift(by_s)
 
@@ -198,7 +198,7 @@ class TotemNode:
         self._suspended_join_s = self._timers.pop(_Timer.JOIN, self._suspended_join_s)
 
     def resume_joins(self, now: float) -> None:
-        """Repeat the join message again, at the times that would have applied without the suspension."""
+        """Resume sending periodic join messages on their original schedule."""
         due_s, self._suspended_join_s = self._suspended_join_s, None
         if due_s is not None and self.state is State.GATHER:
             self._timers.setdefault(_Timer.JOIN, max(due_s, now + (due_s - now) % self._config.join_s))

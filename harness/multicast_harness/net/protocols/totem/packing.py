@@ -37,10 +37,10 @@ def payload_capacity(net_mtu: int, version: int) -> int:
 
 
 class Packer:
-    """A queue that takes application messages and returns packets with room for ``size`` bytes each.
+    """A queue that packs application messages into packets with a capacity of ``size`` bytes each.
 
-    Messages that wait together share packets, so the backlog after an outage is sent in full-sized packets.
-    The length of the queue is its number of packets.
+    Queued messages are combined into shared packets, so the backlog after an outage is sent in full-sized
+    packets. The length of the queue is the number of packets.
     """
 
     def __init__(self, size: int) -> None:

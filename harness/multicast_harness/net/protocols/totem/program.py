@@ -149,7 +149,7 @@ class ClusterNode:
         self.is_suspended = False
         """Whether a simulation is skipping the node's ring, so that Totem's timers are not running."""
         self.on_change: Callable[[], None] = _ignore
-        """Called when the node does anything that is not part of a steady state.
+        """A callback that is invoked whenever the node deviates from a steady state.
 
         A simulation that has suspended nodes must resume them in this callback.
         """
