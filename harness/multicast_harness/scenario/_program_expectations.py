@@ -1,4 +1,4 @@
-"""Scenario models for expectations about the output and the exits of the user's programs."""
+"""Scenario models for expectations about the output and exit statuses of user programs."""
 
 from __future__ import annotations
 

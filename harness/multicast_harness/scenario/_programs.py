@@ -16,7 +16,7 @@ PROGRAM_ACTIONS = ("start_program", "stop_program", "kill_program", "pause_progr
 
 
 def _as_text(value: Any) -> Any:
-    """Accept a YAML number or boolean as text. The planner reads its spelling from the file."""
+    """Convert a YAML number or boolean to a string. The planner later restores the original source text."""
     return str(value) if isinstance(value, int | float) else value
 
 

@@ -1,6 +1,6 @@
 """Flatten a corosync.conf into the dotted keys that corosync uses internally (cmap), and read values from it.
 
-The functions in this module accept any input. An invalid value reads as the default, and
+The functions in this module accept any input. An invalid value is replaced with the default, and
 ``_corosync_rejections`` reports it.
 """
 
@@ -36,7 +36,7 @@ def flatten(root: Section) -> dict[str, Entry]:
 
 
 def entries(section: Section, path: str = "") -> Iterator[tuple[str, Entry]]:
-    """Yield every entry below a section with its key, including the entries that a later one overrides."""
+    """Yield (key, entry) for every entry in a section and its subsections, including overridden entries."""
     for entry in section.entries:
         yield path + entry.key, entry
     nodes = 0

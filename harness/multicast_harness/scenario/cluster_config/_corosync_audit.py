@@ -64,7 +64,7 @@ _HARMLESS = {
         "cluster_uuid",
         # All nodes of a plan are listed in the configuration.
         "block_unlisted_ips",
-        # These only tune an option that is reported itself.
+        # These only tune compression, which is reported separately.
         *("knet_compression_threshold", "knet_compression_level"),
     },
     "totem.interface": {"bindnetaddr"},

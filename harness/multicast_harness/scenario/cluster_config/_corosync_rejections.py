@@ -1,4 +1,4 @@
-"""Find the settings with which corosync refuses to start.
+"""Find the settings that prevent corosync from starting.
 
 The rules are those of corosync 3.1 (exec/coroparse.c, totemconfig.c and votequorum.c).
 ``benchmarks/config_acceptance.py`` compares them with the installed corosync.
@@ -70,7 +70,7 @@ _BITS = {
     )
     for name in _words(names)
 }
-"""The width of each setting that corosync reads as an unsigned integer."""
+"""The width in bits of each setting that corosync reads as an unsigned integer."""
 _MIN_TIMEOUT_MS = 30
 _MIN_HOLD_MS = 14
 _JOIN_MS = 50
@@ -78,7 +78,7 @@ _RETRANSMITS = 4
 _MAX_KNET_NODE_ID = 65535
 
 _Rejection = tuple[Entry | Section, str]
-"""The place in the file and the rule that it violates."""
+"""An entry or section of the file, and the rule that it violates."""
 
 
 def rejections(root: Section, cmap: Cmap, config: ClusterConfig) -> Iterator[_Rejection]:

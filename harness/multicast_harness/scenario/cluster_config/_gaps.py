@@ -31,7 +31,7 @@ class Gap:
     reason: str
     kind: AssumptionKind = AssumptionKind.NOT_MODELLED
     is_passed_on: bool = False
-    """Whether the installed corosync receives the setting, which only the built-in implementation ignores."""
+    """Whether the setting is passed to the installed corosync, so that only the built-in node ignores it."""
 
 
 @dataclass(frozen=True, slots=True)
