@@ -90,7 +90,7 @@ class DraftNode:
 
     @property
     def interfaces(self) -> tuple[DraftNode, ...]:
-        """All interfaces of the node. The first is this object, which also represents the first interface."""
+        """All interfaces of the node, starting with this object, which represents the first interface."""
         return (self, *self.nics)
 
     @property

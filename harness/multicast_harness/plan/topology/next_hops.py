@@ -92,6 +92,8 @@ class Routes:
     prefix match, as in Linux, regardless of cabling and link state. If either is in the plan's common subnet,
     no prefix identifies its network, so the interface that is cabled to the destination's network is used. If
     several interfaces qualify, the first is used. All other addresses are reached through the default route.
+
+    A router has a route to every host, so its outgoing interface is always determined by the cabling.
     """
 
     def __init__(

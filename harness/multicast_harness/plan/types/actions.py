@@ -78,7 +78,7 @@ class Action:
     - FORGE: the host ``target`` sends ``forgery``.
     - CHANGE_OVER: from now on, the bond ``target`` uses only the member links listed in ``ends``.
     - REPORT_AGAIN: the host ``target`` immediately reports all of its memberships.
-    - CONTROL_PROGRAM: the host ``target`` starts or signals one of the user's programs, as ``program`` says.
+    - CONTROL_PROGRAM: the host ``target`` starts or signals a user program, as specified by ``program``.
     - SHUTDOWN/CRASH/BOOT: the programs on the host ``target`` exit, are killed or start again.
     - POWER_OFF/ON: the switch ``target`` loses or regains power.
 

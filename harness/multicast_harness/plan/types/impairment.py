@@ -95,7 +95,7 @@ class Impairment:
 
     @property
     def is_repeatable(self) -> bool:
-        """Whether the effect is deterministic: identical frames are all dropped or all forwarded at once."""
+        """Whether identical frames are either all dropped or all forwarded without delay."""
         return self.loss in (0, 1) and not (self.delay_s or self.duplicate or self.rate_bit_s)
 
     @property
