@@ -262,7 +262,10 @@ class _Pacemaker:
         )
 
     def _requests(self, node: str) -> Iterator[_Request]:
-        """Yield a fencing request for each period in which ``node`` has quorum without a running peer."""
+        """Yield a fencing request for each period in which a running peer is missing from a quorate ring.
+
+        Only the rings of ``node`` are considered.
+        """
         observed = self._observed
         rings, quorate = observed.rings(node), observed.quorate(node)
         for target in observed.cluster.peers_of(node):
