@@ -25,6 +25,7 @@ _EXPORTED_FROM = {
     "engine.runner.predict": ("Prediction",),
     "errors": ("ArgumentError", "ExitCode", "HarnessError", "HostError", "LabError", "ScenarioError"),
     "plan.build": ("build", "build_all"),
+    "plan.live_steps": ("StepError",),
     "plan.types.model": ("Plan",),
     "scenario.loader": ("LoadedVariant", "load"),
     "workflows._audit.model": ("AuditResult",),

@@ -18,6 +18,7 @@ from multicast_harness.engine.runner.outcome import Outcome
 from multicast_harness.engine.runner.predict import Prediction
 from multicast_harness.errors import ArgumentError, ExitCode, HarnessError, HostError, LabError, ScenarioError
 from multicast_harness.plan.build import build, build_all
+from multicast_harness.plan.live_steps import StepError
 from multicast_harness.plan.types.model import Plan
 from multicast_harness.scenario.loader import LoadedVariant, load
 from multicast_harness.workflows._audit.model import AuditResult
@@ -50,6 +51,7 @@ __all__ = [
     "Program",
     "ProgramStartError",
     "ScenarioError",
+    "StepError",
     "Wiring",
     "audit",
     "build",

@@ -111,6 +111,15 @@ def test_a_crash_kills_daemons_and_the_run_folder_has_the_steps_but_no_secrets(o
     assert not any(b"hunter2" in file.read_bytes() for file in lab.folder.iterdir() if file.is_file())
 
 
+def test_neither_colours_nor_a_slow_probe_cause_a_false_pass(opened):
+    with opened("virtual") as lab:
+        n1 = lab.nodes["n1"]
+        app = n1.start("sh", "-c", r"printf '\033[31mERROR\033[0m: disk full\n'; exec sleep 600")
+        assert app.wait_for("^ERROR: disk", within=5).text == "ERROR: disk full"
+        with pytest.raises(LabFailure, match="met only after 8"):
+            lab.wait_until(lambda: n1.run("sleep", "8"), within=2)
+
+
 def test_virtual_time_stands_still_while_the_test_runs(opened):
     def records(seed, pause_s):
         with opened("virtual", seed=seed) as lab:

@@ -32,6 +32,8 @@ from multicast_harness.workflows._testing.program import Program
 from multicast_harness.workflows._testing.session import LabFailure, Session
 
 _Value = TypeVar("_Value")
+_LAST_PROBE_S = 1.0
+"""The time allowed for the probe that ``wait_until`` calls at its deadline."""
 _Path = str | os.PathLike[str]
 TESTS_FOLDER = ".tests"
 """The subdirectory for test run folders. Scenario reports skip it because its name starts with a dot."""
@@ -231,6 +233,10 @@ class Lab:
                     f"the condition was not met within {within:g} s; its last value was {result!r}"
                 )
             self.sleep(min(every, left_s))
+        if (late_s := self.now - end_s) > _LAST_PROBE_S:
+            raise LabFailure(
+                f"the condition was met only after {within + late_s:.1f} s, not within {within:g} s"
+            )
         return result
 
     def tables(self, switch: str, protocol: str = "igmp") -> Tables:

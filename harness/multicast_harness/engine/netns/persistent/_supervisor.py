@@ -11,6 +11,7 @@ from dataclasses import dataclass, field, replace
 from functools import partial
 
 from multicast_harness._secrets import redact_command
+from multicast_harness._terminal import strip_controls
 from multicast_harness.analysis.observations.model import (
     OUTPUT_LIMIT_EXCEEDED,
     ProgramExited,
@@ -64,6 +65,7 @@ class _Stream:
     process: _Process
     descriptor: int
     is_stderr: bool
+    is_terminal: bool
     lines: LineSplitter = field(default_factory=LineSplitter)
     last_read_s: float = 0.0
     is_timer_set: bool = False
@@ -118,7 +120,9 @@ class Supervisor:
         command = " ".join(redact_command(request.argv))
         self._emit(ProgramStarted(at_s=at_s, program=request.program, host=request.host, command=command))
         for number, (reader, _) in enumerate(pairs):
-            stream = _Stream(process=process, descriptor=reader, is_stderr=number == 1)
+            stream = _Stream(
+                is_terminal=request.terminal, process=process, descriptor=reader, is_stderr=number == 1
+            )
             process.streams.append(stream)
             os.set_blocking(reader, False)
             self._loop.watch(reader, partial(self._on_readable, stream))
@@ -273,7 +277,8 @@ class Supervisor:
                 at_s=self._clock.scenario(stream.last_read_s),
                 program=process.program,
                 host=process.host,
-                text=text,
+                # Colour codes would prevent a pattern from matching the text that the user sees.
+                text=strip_controls(text).replace("\n", " ") if stream.is_terminal else text,
                 partial=partial,
                 stderr=stream.is_stderr,
             )
