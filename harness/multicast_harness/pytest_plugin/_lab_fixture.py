@@ -74,7 +74,12 @@ def provide(request: pytest.FixtureRequest) -> Iterator[Lab]:
     override = config.getoption("--harness-seed")
     options = {name: marker.kwargs[name] for name in _LAB_OPTIONS if name in marker.kwargs}
     temporary = request.getfixturevalue("tmp_path_factory").getbasetemp()
-    options["shared"] = (config.rootpath, temporary, *options.get("shared", ()))
+    shared = options.get("shared", ())
+    options["shared"] = (
+        config.rootpath,
+        temporary,
+        *((shared,) if isinstance(shared, str | Path) else shared),
+    )
     with ExitStack() as stack:
         try:
             lab = stack.enter_context(

@@ -467,7 +467,7 @@ class ClusterState(Strict):
                 "or fenced"
             )
         if self.since is None and self.new_rings is not None:
-            raise ValueError('"since" and "new_rings" must be used together')
+            raise ValueError('"new_rings" requires "since", the time from which rings are counted')
         if self.since is not None and not has_window:
             raise ValueError('"since" has no effect here; add new_rings, longest_pause or fenced')
         return self

@@ -67,10 +67,11 @@ def printable(line: str) -> str:
     """Truncate a line of output for a report, and remove control characters and secrets from it."""
     from multicast_harness._secrets import redact  # noqa: PLC0415  slow to import
 
-    text = "".join(
-        character if character.isprintable() else " " for character in _ESCAPE.sub("", line[:_WIDTH])
+    # Secrets are removed first, because a truncated secret is no longer recognisable.
+    text = redact(
+        "".join(character if character.isprintable() else " " for character in _ESCAPE.sub("", line))
     )
-    return redact(text) + ("..." if len(line) > _WIDTH else "")
+    return text if len(text) <= _WIDTH else f"{text[:_WIDTH]}..."
 
 
 def format_status(status: int) -> str:

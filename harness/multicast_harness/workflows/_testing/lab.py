@@ -299,7 +299,8 @@ def open_lab(  # noqa: PLR0913  independent options
     chosen.check_host()
     chosen.check_tools(plan)
     parent = Path(folder).absolute() / TESTS_FOLDER
-    settings = default_settings(Path(directory), (parent, *map(Path, shared)))
+    paths = (shared,) if isinstance(shared, str) else shared
+    settings = default_settings(Path(directory), (parent, *map(Path, paths)))
     run_folder = claim(parent, name or name_of(plan, chosen.name))
     with closing(
         Session(live, plan, chosen, run_folder, replace(settings, output_limit=output_limit))
