@@ -139,6 +139,22 @@ variants:
     f"  <{node}variant>:\n    duration: 8s\n    expect: [{{deliver: <stream>, to: <{node}>, result: all}}]\n"
     for node in ("saved", "typed", "filtered", "closed")
 )
+PROGRAMS = """\
+scenario: <<title>>
+source: <<source>>
+duration: 1s
+network: {switches: {<switch>: {profile: class-d}}, nodes: {<sender>: {on: <switch>}}}
+programs:
+  <program>:
+    run: [sh, -c, "echo <<output>> $<variable>; exec sleep 60", <argument>]
+    on: <sender>
+    env: {<variable>: <value>}
+    files: {/run/<mounted>: <file>.scenario.yaml}
+    private: [/run/<private>]
+expect:
+  - {prints: <program>, line: <<missing>>, within: 500ms}
+  - {never_prints: <program>, line: <<forbidden>>|<<output>>}
+"""
 TOPOLOGY = """\
 topology: <<network>>
 network:
@@ -160,6 +176,8 @@ VALIDATED = """
     receivers refused_groups repair reports reports_to restart_switch ring root router router_ports server
     silence sources ssmping start_mld_querier start_querier starts static_groups stop_mld_querier
     stop_querier stops storm_control stream subnet subnet6 switch votes
+    auto_tie_breaker boot crash delay fenced longest_pause power_off power_on shutdown tie_breaker
+    exits kill_program pause_program program resume_program start_program stop_program
 """
 """Keys that take an address, a number, or a name that is defined by another key."""
 PLACEHOLDER = re.compile(r"<<(\w+)>>|<(\w+)>")
@@ -170,7 +188,7 @@ def markers(style):
     """Return a unique marker for each placeholder. "own" markers consist of words on the allowlist."""
     combinations = itertools.permutations(OWN_WORDS, 3)
     found = {}
-    for match in PLACEHOLDER.finditer(SCENARIO + TOPOLOGY + PROFILE + "<folder><file>"):
+    for match in PLACEHOLDER.finditer(SCENARIO + TOPOLOGY + PROFILE + "<folder><file>" + PROGRAMS):
         words = next(combinations)
         is_foreign = style == "foreign" or match[2] == "vlan"  # A plan does not contain the names of VLANs.
         words = ("zq" + "".join(words),) if is_foreign else words
@@ -218,8 +236,10 @@ def test_every_free_text_field_of_the_schema_has_a_marker():
         for key, value in definition.get("properties", {}).items()
         if takes_text(value, schema["$defs"])
     }
-    scenario = to_data(parse(planted(SCENARIO, markers("foreign")), Path("scenario")))
-    assert fields - set(keys_with_markers(scenario)) == set(VALIDATED.split())
+    scenarios = [
+        to_data(parse(planted(text, markers("foreign")), Path("scenario"))) for text in (SCENARIO, PROGRAMS)
+    ]
+    assert fields - set(keys_with_markers(scenarios)) == set(VALIDATED.split())
 
 
 @pytest.fixture(scope="module", params=["foreign", "own"])
@@ -281,3 +301,17 @@ def test_no_marker_reaches_a_masked_page(project, variants, reader, shown, usefu
     assert leaked(masked, found) == set()
     assert "zq" not in re.sub(r"sha256-\S+|\"details\": ?\"[^\"]+\"", "", masked.lower())
     assert useful in masked
+
+
+@pytest.mark.lab
+def test_no_marker_of_a_program_reaches_a_masked_page(tmp_path):
+    found = markers("foreign")
+    scenario = tmp_path / planted("<file>.scenario.yaml", found)
+    scenario.write_text(planted(PROGRAMS, found), encoding="utf-8")
+    runs = tmp_path / "runs"
+    code = cli.execute(["run", "--allow-programs", "--folder", str(runs), str(scenario)])
+    if code is ExitCode.HOST_CANNOT:
+        pytest.skip("this host cannot build labs; fix: follow the advice of mcast doctor")
+    assert code is ExitCode.FAILED
+    assert "<<missing>>" in leaked(text_of_report((runs, found), []), found)
+    assert leaked(text_of_report((runs, found), [], "--mask"), found) == set()
