@@ -7,7 +7,6 @@ from __future__ import annotations
 from collections import Counter
 from collections.abc import Iterator
 from dataclasses import dataclass, replace
-from ipaddress import IPv4Address, IPv6Address, ip_address
 
 from multicast_harness.assumptions import Assumption, AssumptionKind
 from multicast_harness.plan.resolve.names import Loc
@@ -17,6 +16,7 @@ from multicast_harness.plan.types.tools import Made
 from multicast_harness.plan.workloads.corosync import PlanCorosync
 from multicast_harness.scenario._cluster_options import KnetKeys
 from multicast_harness.scenario.cluster_config._audit import audit
+from multicast_harness.scenario.cluster_config._cmap import literal_address
 from multicast_harness.scenario.cluster_config._gaps import SECOND_LINK, Audit, Gap, quote
 from multicast_harness.scenario.cluster_config.keys import ONLY_KNET
 from multicast_harness.scenario.cluster_config.model import Transport
@@ -214,32 +214,25 @@ def _addresses(source: _Source, tool: PlanCorosync, plan: Plan) -> Iterator[Assu
         yield source.at_key(
             "ip_version", f"the cluster runs over IPv{tool.version}, as the scenario specifies"
         )
-    interfaces = Counter(host.node or host.name for host in plan.hosts)
+    interfaces = Counter(host.owner for host in plan.hosts)
     hosts = [plan.host(name) for name in tool.endpoints(tool.knet.links[0])]
     if (link := source.written.links.get(0)) is not None and link.on is not None:
         return
     used = {address for host in hosts for address in (host.address, host.address6)}
-    literal = {setting: parsed for setting in addresses if (parsed := _ip_address(setting.value))}
+    literal = {setting: parsed for setting in addresses if (parsed := literal_address(setting.value))}
     if not used.isdisjoint(literal.values()):
         reason = "no node has this address, so the real node would not join; the simulated node uses its own"
         for setting in (setting for setting, parsed in literal.items() if parsed not in used):
             yield source.at_gap(Gap(line=setting.line, text=quote("address", setting.value), reason=reason))
         return
     has_addresses = any(node.address for node in source.variant.scenario.network.nodes.values())
-    if all(interfaces[host.node or host.name] == 1 for host in hosts) and not (has_addresses and literal):
+    if all(interfaces[host.owner] == 1 for host in hosts) and not (has_addresses and literal):
         return
     reason = "the cluster uses the interfaces specified in the scenario, regardless of the configured address"
     for address in addresses:
         yield source.at_gap(Gap(line=address.line, text=quote("address", address.value), reason=reason))
     if not addresses and source.value("bindnetaddr") is not None:
         yield source.at_key("bindnetaddr", reason)
-
-
-def _ip_address(text: str) -> IPv4Address | IPv6Address | None:
-    try:
-        return ip_address(text)
-    except ValueError:
-        return None
 
 
 def _mismatches(common: _Source, node: _Source, tool: PlanCorosync) -> Iterator[_Found]:

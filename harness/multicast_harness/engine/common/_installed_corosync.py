@@ -11,14 +11,12 @@ from multicast_harness.analysis.observations.model import (
     ClusterFormed,
     ClusterLink,
     ClusterMtu,
-    ClusterQuorum,
 )
 from multicast_harness.engine.common._corosync_config import configuration, node_name
 from multicast_harness.engine.common.corosync_log import (
     CorosyncLines,
     LinkLogged,
     MtuLogged,
-    QuorumLogged,
     RingLogged,
 )
 from multicast_harness.engine.common.event_records import EventContext, RecordConverter
@@ -101,17 +99,6 @@ def _ring(event: RingLogged, when: EventContext) -> ClusterFormed:
     )
 
 
-def _quorum(event: QuorumLogged, when: EventContext) -> ClusterQuorum:
-    return ClusterQuorum(
-        at_s=when.at_s,
-        tool=when.tool,
-        host=when.host,
-        quorate=event.quorate,
-        votes=event.votes,
-        expected_votes=event.expected_votes,
-    )
-
-
 def _link(event: LinkLogged, when: EventContext) -> ClusterLink:
     return ClusterLink(
         at_s=when.at_s, tool=when.tool, host=when.host, peer=event.peer, link=event.link, up=event.up
@@ -124,7 +111,6 @@ def _mtu(event: MtuLogged, when: EventContext) -> ClusterMtu:
 
 LOGGED_RECORDS: Mapping[type[Event], RecordConverter] = {
     RingLogged: _ring,
-    QuorumLogged: _quorum,
     LinkLogged: _link,
     MtuLogged: _mtu,
 }

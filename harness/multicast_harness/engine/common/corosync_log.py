@@ -13,6 +13,7 @@ from ipaddress import ip_address
 
 from multicast_harness.engine.common._corosync_config import configuration as configuration  # noqa: PLC0414  re-exported
 from multicast_harness.ingest.outputs.probes.probe_lines import OmpingParser, ProbeEvent
+from multicast_harness.net.protocols._quorum.service import QuorumChanged
 from multicast_harness.net.protocols.probes.program import Event, Join, RequestSentToAll
 from multicast_harness.net.protocols.totem.effects import GatherReason
 from multicast_harness.net.protocols.totem.program import RingLost
@@ -45,15 +46,6 @@ class RingLogged(Event):
 
     ring: str
     members: tuple[str, ...]
-
-
-@dataclass(frozen=True, slots=True, kw_only=True)
-class QuorumLogged(Event):
-    """An event for a change of the state that votequorum reports."""
-
-    quorate: bool
-    votes: int
-    expected_votes: int
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -101,7 +93,7 @@ class CorosyncLines:
             self._peers = tuple(map(ip_address, found["addresses"].split()))
         if found := _QUORUM.match(line):
             votes, expected = int(found["votes"]), int(found["all"])
-            return QuorumLogged(quorate=found["quorate"] == "yes", votes=votes, expected_votes=expected)
+            return QuorumChanged(quorate=found["quorate"] == "yes", votes=votes, expected_votes=expected)
         return None
 
     def _parse_log(self, line: str) -> Event | None:

@@ -4,11 +4,11 @@ from __future__ import annotations
 
 from collections.abc import Mapping
 from dataclasses import replace
-from ipaddress import ip_address
 
 from multicast_harness.plan.types.devices import PlanHost
 from multicast_harness.plan.types.tool_use import Use
 from multicast_harness.scenario._cluster_options import ClusterLinkUse, KnetKeys
+from multicast_harness.scenario.cluster_config._cmap import literal_address
 from multicast_harness.scenario.cluster_config.model import (
     ClusterConfig,
     ClusterNode,
@@ -34,16 +34,14 @@ def find_interface(devices: tuple[PlanHost, ...], address: str) -> PlanHost | No
 
     Return None if no interface has the address, or if ``address`` is a host name.
     """
-    try:
-        parsed = ip_address(address)
-    except ValueError:
+    if (parsed := literal_address(address)) is None:
         return None
     return next((device for device in devices if parsed in (device.address, device.address6)), None)
 
 
 def _owners(use: Use[CorosyncUse]) -> dict[str, str]:
     """Map each interface to the node that it belongs to."""
-    return {device.name: device.node or device.name for device in use.devices}
+    return {device.name: device.owner for device in use.devices}
 
 
 def match_nodes(
@@ -61,7 +59,7 @@ def match_nodes(
     for by_address in (False, True):
         for index, node in enumerate(found.nodes):
             interface = find_interface(use.devices, node.address) if by_address else None
-            owner = owners[interface.name] if interface else (node.name or node.address).partition(".")[0]
+            owner = interface.owner if interface else (node.name or node.address).partition(".")[0]
             if owner in free and index not in matched.values():
                 matched[free.pop(owner)] = index
     remaining = iter(sorted(set(range(len(hosts))) - set(matched.values())))
@@ -141,7 +139,7 @@ def _named_interfaces(
     owners = _owners(use)
     interfaces: dict[str, dict[str, str]] = {}
     for device in use.devices:
-        interfaces.setdefault(owners[device.name], {})[device.interface] = device.name
+        interfaces.setdefault(device.owner, {})[device.interface] = device.name
     ends = []
     for host in hosts:
         own = interfaces.get(owners.get(host, host), {})
@@ -163,7 +161,7 @@ def _configured_interfaces(
     ends = []
     for host, node in entries.items():
         interface = find_interface(use.devices, dict(node.links).get(number, ""))
-        if interface is None or owners[interface.name] != owners.get(host):
+        if interface is None or interface.owner != owners.get(host):
             return ()
         ends.append(interface.name)
     return tuple(ends)

@@ -8,6 +8,7 @@ from __future__ import annotations
 
 import re
 from collections.abc import Iterator, Mapping
+from ipaddress import IPv4Address, IPv6Address, ip_address
 from typing import Any
 
 from multicast_harness.scenario.cluster_config import keys
@@ -65,6 +66,14 @@ def split_key(key: str) -> tuple[str, str]:
 def integer(entry: Entry | None) -> int | None:
     """Return the value of an entry as an integer, or None if the entry is missing or is not a number."""
     return int(entry.value) if entry is not None and _INTEGER.fullmatch(entry.value) else None
+
+
+def literal_address(value: str) -> IPv4Address | IPv6Address | None:
+    """Return the IP address that a value specifies, or None if the value is a host name."""
+    try:
+        return ip_address(value)
+    except ValueError:
+        return None
 
 
 def text(cmap: Cmap, key: str) -> str:

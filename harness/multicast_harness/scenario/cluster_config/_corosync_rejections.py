@@ -7,7 +7,6 @@ The rules are those of corosync 3.1 (exec/coroparse.c, totemconfig.c and votequo
 from __future__ import annotations
 
 from collections.abc import Iterator
-from ipaddress import ip_address
 
 from multicast_harness.net.protocols.totem.config import TOKEN_COEFFICIENT_S, TOKEN_S
 from multicast_harness.scenario.cluster_config import keys
@@ -16,6 +15,7 @@ from multicast_harness.scenario.cluster_config._cmap import (
     entries,
     integer,
     link_number,
+    literal_address,
     split_key,
     text,
 )
@@ -252,8 +252,8 @@ def _invalid_nodes(root: Section, config: ClusterConfig) -> Iterator[_Rejection]
             if entry.key == f"ring{number}_addr" and number.isdecimal() and int(number) >= MAX_LINKS:
                 yield entry, f"link numbers must be below {MAX_LINKS}"
         for link, address in node.links:
-            version = _ip_version(address)
-            if version and versions.setdefault(link, version) != version:
+            parsed = literal_address(address)
+            if parsed is not None and versions.setdefault(link, parsed.version) != parsed.version:
                 yield section, f"the addresses of link {link} must all have the same IP version"
         if {link for link, _ in node.links} != numbers:
             yield section, "all nodes must have the same links"
@@ -263,10 +263,3 @@ def _invalid_nodes(root: Section, config: ClusterConfig) -> Iterator[_Rejection]
             yield section, f"knet requires a nodeid from 1 to {_MAX_KNET_NODE_ID} for every node"
         if len(numbers) > 1 and not node.name:
             yield section, "every node must have a name if the cluster has several links"
-
-
-def _ip_version(address: str) -> int:
-    try:
-        return ip_address(address).version
-    except ValueError:
-        return 0

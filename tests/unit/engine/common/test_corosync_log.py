@@ -10,13 +10,13 @@ from multicast_harness.engine.common.corosync_log import (
     CorosyncLines,
     LinkLogged,
     MtuLogged,
-    QuorumLogged,
     RingLogged,
     configuration,
 )
 from multicast_harness.engine.common.probe_programs import programs_of
 from multicast_harness.engine.netns.workloads.installed_programs import scheduled_command_line
 from multicast_harness.ingest.outputs.probes.probe_lines import ParsedReply
+from multicast_harness.net.protocols._quorum.service import QuorumChanged
 from multicast_harness.net.protocols.probes.program import Join, RequestSentToAll
 from multicast_harness.net.protocols.totem.effects import GatherReason
 from multicast_harness.net.protocols.totem.program import RingLost
@@ -90,7 +90,7 @@ def test_its_output_gives_rings_quorum_links_and_messages():
         LinkLogged(peer="c", link=1, up=True),
         MtuLogged(size=1397),
         RingLogged(ring="3.1d", members=("a", "b", "c")),
-        QuorumLogged(quorate=True, votes=4, expected_votes=5),
+        QuorumChanged(quorate=True, votes=4, expected_votes=5),
         RequestSentToAll(peers=ADDRESSES[1:], sequence=7),
         LinkLogged(peer="b", link=0, up=False),
         RingLost(why=GatherReason.TOKEN_LOST),
