@@ -85,6 +85,9 @@ def test_a_fix_is_found():
     assert result.exit_code(strict=False) is mcast.ExitCode.PASSED
     assert mcast.predict(result.found.fixes[0].plan).outcome.exit_code is mcast.ExitCode.PASSED
     assert "igmp" in "\n".join(result.instructions)
+    assert set(mcast.to_networkx(result.plan)) == {"sw1", "n1", "n2"}
+    with pytest.raises(mcast.ArgumentError, match="this plan differs from"):
+        mcast.audit(result.found.fixes[0].plan)
 
 
 def test_configurations_are_imported_with_their_assumptions(tmp_path):

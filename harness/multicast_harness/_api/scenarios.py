@@ -102,10 +102,22 @@ def _plain(value: object, place: str) -> object:
 
 
 def variant_of(source: Source) -> LoadedVariant:
-    """Return the scenario variant that ``source`` refers to."""
+    """Return the scenario variant that ``source`` refers to.
+
+    The variant of a plan is loaded from the plan's file. Raises ArgumentError if the two differ.
+    """
     if isinstance(source, LoadedVariant):
         return source
-    return load_scenario(source.file, source.variant) if isinstance(source, Plan) else load_scenario(source)
+    if not isinstance(source, Plan):
+        return load_scenario(source)
+    variant = load_scenario(source.file, source.variant)
+    if build(variant) != source:
+        raise ArgumentError(
+            "scenario",
+            f"this plan differs from {source.file}::{source.variant}, and this function reads the file; "
+            "make the change in the scenario and pass the scenario instead",
+        )
+    return variant
 
 
 def plan_of(source: Source, seed: int | None = None) -> Plan:
