@@ -90,6 +90,8 @@ class DraftNode:
     is_down: bool = False
     further_interfaces: tuple[str, ...] = ()
     """The host's interface names for the node's additional links."""
+    renamed_interfaces: Mapping[str, str] = field(default_factory=dict)
+    """Maps each interface name that the importer wrote into ``firewall`` to its name on the host."""
     has_interface_patterns: bool = False
     """Whether the host's firewall uses interface wildcards, which apply only to the first interface."""
     kernel: Mapping[str, int] = field(default_factory=dict)

@@ -15,6 +15,7 @@ from multicast_harness.workflows.emit.model import Kind, Platform, Procedure
 FOLDER = Path(__file__).parent / "platforms"
 HOST = "linux-host"
 COROSYNC = "corosync"
+PACEMAKER = "pacemaker"
 LINUX_BRIDGE = "linux-bridge"
 
 
@@ -25,7 +26,7 @@ def names() -> tuple[str, ...]:
 
 def switches() -> tuple[str, ...]:
     """Return the names of the switch and bridge platforms."""
-    return tuple(name for name in names() if name not in {HOST, COROSYNC})
+    return tuple(name for name in names() if name not in {HOST, COROSYNC, PACEMAKER})
 
 
 @cache

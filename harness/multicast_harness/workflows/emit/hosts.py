@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import re
 import shlex
 from collections.abc import Iterator
 
@@ -16,6 +17,9 @@ from multicast_harness.workflows.emit.model import Kind
 from multicast_harness.workflows.emit.network import DeviceCommands, commands_for_changes, device_names
 from multicast_harness.workflows.emit.steps import Step, Steps, build_step
 from multicast_harness.workflows.emit.substitution import TemplateValues
+
+_INSERTION = re.compile(r"(?:(?P<program>ip6?tables\S*) )?(?P<table>-t \w+ )?-I (?P<rule>.*)")
+"""Matches an iptables rule that is inserted at the top of a chain, with or without the program name."""
 
 
 def commands_between(
@@ -108,11 +112,16 @@ def _of_firewall(old: Firewall | None, new: Firewall | None) -> Iterator[Step]:
     """Yield a step for each inserted firewall rule. Existing rules are not repeated."""
     if new is None or old is None:
         return
-    known = set(old.iptables or ())
-    for rule in new.iptables or ():
-        if rule not in known and rule.startswith("-I "):
-            values = {"rule": rule, "rule_undone": f"-D {rule.removeprefix('-I ')}"}
-            yield _step(data.HOST, Kind.FIREWALL, values, "firewall rule")
+    for tool in ("iptables", "ip6tables"):
+        for rule in getattr(new, tool) or ():
+            if rule not in (getattr(old, tool) or ()) and (found := _INSERTION.fullmatch(rule)):
+                table = found["table"] or ""
+                values = {
+                    "tool": f"{found['program'] or tool} {table}".strip(),
+                    "rule": f"-I {found['rule']}",
+                    "rule_undone": f"-D {found['rule']}",
+                }
+                yield _step(data.HOST, Kind.FIREWALL, values, "firewall rule")
     for rule in new.nft or ():
         if rule not in (old.nft or ()) and rule.startswith("insert rule "):
             words = rule.split()
@@ -121,12 +130,11 @@ def _of_firewall(old: Firewall | None, new: Firewall | None) -> Iterator[Step]:
 
 
 def _of_cluster(old: object, new: object) -> Iterator[Step]:
-    if (group := getattr(new, "group", None)) is not None and group != getattr(old, "group", None):
-        yield _step(
-            data.COROSYNC, Kind.MULTICAST_ADDRESS, {"group": str(group)}, f"multicast address {group}"
-        )
     if not isinstance(old, CorosyncUse) or not isinstance(new, CorosyncUse):
         return
+    if new.group is not None and new.group != old.group:
+        values = {"group": str(new.group)}
+        yield _step(data.COROSYNC, Kind.MULTICAST_ADDRESS, values, f"multicast address {new.group}")
     if new.netmtu != old.netmtu and new.netmtu is not None:
         yield _step(data.COROSYNC, Kind.NETMTU, {"mtu": str(new.netmtu)}, f"netmtu {new.netmtu}")
     if new.ttl != old.ttl and new.ttl is not None:
