@@ -6,6 +6,7 @@ import re
 from collections import Counter
 from collections.abc import Iterator, Mapping, Sequence
 
+from multicast_harness.diagnostics.diagnosis._canonical import canonical_settings
 from multicast_harness.diagnostics.diagnosis._cause_types import Site
 from multicast_harness.diagnostics.diagnosis._graded_findings import Graded, shell
 from multicast_harness.diagnostics.diagnosis._health import shows_all_members
@@ -21,7 +22,12 @@ from multicast_harness.diagnostics.diagnosis._host_state import HostState, host_
 from multicast_harness.diagnostics.diagnosis._incident_text import name_node
 from multicast_harness.diagnostics.diagnosis._log_kinds import EventKind
 from multicast_harness.diagnostics.diagnosis._rule_types import Weight
-from multicast_harness.diagnostics.diagnosis._traffic_facts import COROSYNC_PORT, QNETD_PORT, CorosyncVersion
+from multicast_harness.diagnostics.diagnosis._traffic_facts import (
+    QNETD_PORT,
+    CorosyncVersion,
+    NameAddress,
+)
+from multicast_harness.diagnostics.diagnosis.cluster_location import parse_ip_address
 from multicast_harness.diagnostics.diagnosis.fact_index import FactIndex
 from multicast_harness.diagnostics.diagnosis.facts import ClusterLink, ClusterSeen, GroupJoined
 from multicast_harness.diagnostics.diagnosis.findings import RuleFinding, join_names, make_finding
@@ -38,20 +44,20 @@ _MAX_LISTED = 3
 def _effective(case: FactIndex, config: CorosyncSettings) -> dict[str, str]:
     """Return a node's corosync settings, normalised for comparison: defaults and host names are resolved."""
     host = case.derived(host_states)[config.where]
-    values = dict(config.settings)
-    is_secured = values.pop("totem.secauth", "") == "on"
-    for key, default in zip(_CRYPTO, ("aes256", "sha256"), strict=True):
-        values.setdefault(key, default if is_secured else "none")
-    is_old = any(version.major < 3 for version in host.all(CorosyncVersion) or case.all(CorosyncVersion))
-    is_knet = values.setdefault("totem.transport", "udp" if is_old else "knet") == "knet"
-    for link in range(8):
-        defaults = {"mcastport": str(COROSYNC_PORT + (link if is_knet else 0)), "knet_transport": "udp"}
-        for name, default in defaults.items():
-            if values.get(f"totem.interface.{link}.{name}") == default:
-                del values[f"totem.interface.{link}.{name}"]
-    return {
-        key: value for key, value in values.items() if not (key.endswith(".quorum_votes") and value == "1")
-    }
+    versions = host.all(CorosyncVersion) or case.all(CorosyncVersion)
+    values = canonical_settings(dict(config.settings), min((v.major for v in versions), default=None))
+    # One table serves all nodes, because ``find_differing_names`` reports names that resolve differently.
+    addresses = case.derived(_addresses_by_name)
+    return {key: addresses.get(v, v) if key.endswith(("_addr", ".host")) else v for key, v in values.items()}
+
+
+def _addresses_by_name(case: FactIndex) -> dict[str, str]:
+    """Map each host name to its first address other than a loopback address."""
+    addresses: dict[str, str] = {}
+    for entry in case.all(NameAddress):
+        if not any(address.is_loopback for address in parse_ip_address(entry.address)):
+            addresses.setdefault(entry.name.lower(), entry.address)
+    return addresses
 
 
 def _differences(

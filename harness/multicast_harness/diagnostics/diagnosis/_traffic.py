@@ -9,6 +9,7 @@ from enum import Enum
 from ipaddress import ip_interface
 from typing import TypeVar
 
+from multicast_harness.diagnostics.diagnosis._canonical import canonical_address
 from multicast_harness.diagnostics.diagnosis._traffic_facts import (
     COROSYNC_PORT,
     QNETD_PORT,
@@ -131,7 +132,9 @@ class Traffic:
     def link_of(self, address: str) -> int | None:
         """Return the number of the link to which a ring address belongs."""
         pairs = (pair for node in self.nodes for pair in node.addresses)
-        return next((number for number, configured in pairs if configured == address), None)
+        return next(
+            (number for number, configured in pairs if configured == canonical_address(address)), None
+        )
 
     def peers(self, host: str, link: int | str) -> tuple[ConfiguredNode, ...]:
         """Return the nodes other than ``host`` that have an address on a link."""
@@ -260,8 +263,8 @@ def _resolve(name: str, names: dict[str, str]) -> str:
 
 
 def _short(name: str) -> str:
-    """Remove the domain from a host name. An address is returned unchanged."""
-    return name if name[:1].isdigit() or ":" in name else name.partition(".")[0].lower()
+    """Remove the domain from a host name. An address is returned in canonical form."""
+    return canonical_address(name) if name[:1].isdigit() or ":" in name else name.partition(".")[0].lower()
 
 
 def _bare(address: str) -> str:

@@ -11,6 +11,7 @@ import re
 from collections.abc import Iterable, Iterator
 from ipaddress import IPv4Address, IPv4Network, IPv6Address, IPv6Network, ip_address, ip_interface
 
+from multicast_harness.diagnostics.diagnosis._canonical import canonical_address
 from multicast_harness.diagnostics.diagnosis.facts import (
     ClusterSeen,
     Fact,
@@ -31,7 +32,7 @@ _TAGGED = re.compile(r"^(?:vlan|[\w-]+(?:\.|v))0*(?P<vlan>[1-9]\d{0,3})$")
 def parse_ip_address(text: str) -> tuple[Address, ...]:
     """Parse text as an IP address. Return a tuple with that address, or an empty tuple if it is invalid."""
     try:
-        return (ip_address(text),)
+        return (ip_address(canonical_address(text)),)
     except ValueError:
         return ()
 

@@ -11,6 +11,7 @@ from dataclasses import dataclass
 from functools import cached_property
 from typing import TypeVar, cast
 
+from multicast_harness.diagnostics.diagnosis._canonical import with_canonical_addresses
 from multicast_harness.diagnostics.diagnosis._incident_inputs import find_timeline
 from multicast_harness.diagnostics.diagnosis._incident_types import Timeline
 from multicast_harness.diagnostics.diagnosis._link_peers import with_link_peers
@@ -129,7 +130,7 @@ class FactIndex:
     """
 
     def __init__(self, facts: Iterable[Fact]) -> None:
-        self.facts = with_link_peers(tuple(facts))
+        self.facts = with_link_peers(tuple(map(with_canonical_addresses, facts)))
         self._cache: dict[object, object] = {}
         self.pairs = tuple(_pairs(self.all(ProbeFigures)))
         groups = [pair.multicast.group for pair in self.pairs]

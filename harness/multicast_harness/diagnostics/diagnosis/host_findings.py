@@ -207,7 +207,9 @@ def find_cluster_formation_failure(case: FactIndex) -> RuleFinding | None:
 
 def find_corosync_on_loopback(case: FactIndex) -> RuleFinding | None:
     """Detect that corosync is bound to a loopback address."""
-    links = [link for link in case.all(ClusterLink) if link.address.startswith("127.")]
+    links = [
+        link for link in case.all(ClusterLink) if link.address.startswith("127.") or link.address == "::1"
+    ]
     return make_finding("corosync is bound to a loopback address", (*_logged(case, Totem.LOOPBACK), *links))
 
 
