@@ -26,7 +26,7 @@ _EXTRA_FIELDS = {
     Kind.LAG_MODE: {"number", "mode", "mode_before"},
     Kind.ACL_ENTRY: {"acl", "match"},
     Kind.ACL_REMOVED: {"acl", "direction"},
-    Kind.FIREWALL: {"rule", "rule_undone"},
+    Kind.FIREWALL: {"tool", "rule", "rule_undone"},
     Kind.NFT_RULE: {"rule", "chain"},
     Kind.MEMBERSHIPS: {"count", "count_before"},
     Kind.NETMTU: {"mtu"},
@@ -37,6 +37,7 @@ _EXTRA_FIELDS = {
     Kind.LINK_MODE: _EDIT_FIELDS,
     Kind.QUORUM_RULES: _EDIT_FIELDS,
     Kind.QUORUM_DEVICE: _EDIT_FIELDS,
+    Kind.FENCE_DELAY: {"device", "seconds", "seconds_before"},
 }
 """The additional command template fields that are available for each kind of change."""
 _TEMPLATE_KEYS = ("lines", "clicks", "undo", "keep", "proof", "shows", "watch")

@@ -74,6 +74,7 @@ class Kind(StrEnum):
     LINK_MODE = "link mode"
     QUORUM_RULES = "quorum rules"
     QUORUM_DEVICE = "quorum device"
+    FENCE_DELAY = "fence delay"
 
 
 _PAIRS = (

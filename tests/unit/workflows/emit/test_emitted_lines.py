@@ -52,7 +52,7 @@ SUBNET = IPv4Network("10.0.44.0/24")
 FILLED = {
     *("mtu", "ttl", "mtu_before", "group", "mac", "seconds", "hundredths", "rule", "rule_undone", "chain"),
     *("count", "count_before", "vlan_before", "number", "mode", "mode_before", "acl", "match", "direction"),
-    *("edit", "edit_undone"),
+    *("edit", "edit_undone", "tool", "device", "seconds_before"),
 }
 """What a scenario always has where a line needs it."""
 
@@ -101,6 +101,7 @@ def test_every_way_is_typed_or_clicked_and_each_of_its_places_has_a_value_or_a_w
             "edit_undone",
             "mtu_before",
             "count_before",
+            "seconds_before",
             "vlan_before",
             "mode_before",
         }

@@ -22,7 +22,7 @@ changes:
     undo: ip route del 224.0.0.0/4 dev {interface}
     proof: ip route get 239.192.0.1
     shows: dev {interface}
-    watch: programs select their multicast interface at start-up, so restart corosync after this change
+    watch: programs select their multicast interface at start-up, so restart them after this change
     source: tried
     verified: true
   igmp version of host:
@@ -35,9 +35,9 @@ changes:
     source: tried
     verified: true
   firewall rule:
-    lines: iptables {rule}
-    undo: iptables {rule_undone}
-    proof: iptables -vnL
+    lines: "{tool} {rule}"
+    undo: "{tool} {rule_undone}"
+    proof: "{tool} -vnL"
     watch: the rule is lost at the next reboot, and whenever the firewall service reloads its rules
     source: tried
     verified: true
