@@ -628,6 +628,7 @@ RENAMED_SINCE_E6DBEE6: dict[str, dict[str, str]] = {
     },
     "ingest.outputs.cluster.cluster_status": {"SHAPES": "FORMATS"},
     "ingest.outputs.cluster.corosync": {"SHAPES": "FORMATS"},
+    "ingest.outputs.embedded_configs": {"SHAPES": "_formats:CONFIGURATION_FORMATS"},
     "ingest.outputs.firewall.firewall_log": {"SHAPES": "FORMATS"},
     "ingest.outputs.firewall.firewalls": {"SHAPES": "FORMATS"},
     "ingest.outputs.firewall.front_ends": {"SHAPES": "FORMATS"},

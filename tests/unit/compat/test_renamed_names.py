@@ -12,6 +12,8 @@ import multicast_harness
 import pytest
 from multicast_harness._compat import _aliases
 from multicast_harness._compat._renamed import RENAMED_SINCE_E6DBEE6
+from multicast_harness.ingest.outputs.base.output_format import Block
+from multicast_harness.ingest.outputs.base.text import Line
 
 EXAMPLE = """\
 class Timer:
@@ -99,3 +101,22 @@ def bound_names(node):
         for part in ast.walk(node)
         if isinstance(getattr(part, "ctx", None), ast.Store) and isinstance(part, ast.Name)
     }
+
+
+@pytest.mark.parametrize(
+    ("index", "text", "fact"),
+    [
+        (
+            0,
+            "iface vmbr0 inet static\n  address 10.0.0.1/24\n  bridge-ports eno1\n  bridge-mcsnoop 1",
+            "Address",
+        ),
+        (1, "no ip igmp snooping vlan 20", "Snooping"),
+    ],
+)
+def test_released_configuration_formats_still_parse_their_input(index, text, fact):
+    released = import_module("multicast_harness.parsers.configured").SHAPES[index]
+    lines = tuple(Line(number=number, text=line) for number, line in enumerate(text.splitlines(), start=5))
+    assert released.begins.search(lines[0].text)
+    (context,) = released.read(Block(lines=lines, source="pasted"), True)
+    assert any(fact in type(found).__name__ and found.at.line >= 5 for found in context.facts)

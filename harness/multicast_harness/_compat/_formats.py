@@ -1,0 +1,27 @@
+"""The output formats of ``parsers.configured`` in release e6dbee6, backed by the configuration parsers."""
+
+from __future__ import annotations
+
+from dataclasses import replace
+
+from multicast_harness.ingest.outputs.base.output_format import ParseContext, define_format
+
+
+def _parse_configuration(context: ParseContext) -> None:
+    from multicast_harness.ingest.outputs.read import read  # noqa: PLC0415  read imports the aliasing module
+
+    block = context.block
+    parsed = read("\n".join(line.text for line in block.lines), block.source, host=block.host)
+    for section in parsed.sections:
+        for fact in section.facts:
+            context.facts.append(replace(fact, at=context.at(block.lines[fact.at.line - 1])))
+
+
+CONFIGURATION_FORMATS = (
+    define_format(
+        "/etc/network/interfaces",
+        r"^iface \S+ inet6? \w+$|^(?:auto|allow-hotplug) [\w.:-]+$",
+        _parse_configuration,
+    ),
+    define_format("running-config (Cisco IOS)", r"^(?:no )?ip igmp snooping(?: \S+)*$", _parse_configuration),
+)
