@@ -53,3 +53,11 @@ def test_the_cause_lists_the_vlans_with_a_querier_and_names_the_member_port(tmp_
     verdict = failure_of(tmp_path, HEAD + OTHER_VLANS + TAIL.replace("corosync: all", "corosync: [a, b]"))
     assert "no querier in VLAN 50; core runs a querier in VLANs 10 and 100" in verdict.cause
     assert any("b as a member on port Et7," in reason for reason in verdict.explanation.stopped_at.because)
+
+
+@pytest.mark.parametrize("transport", ["udp", "udpu", "knet"])
+def test_different_port_is_named_as_the_cause_with_every_transport(tmp_path, transport):
+    network = "topology: {use: one-switch, nodes: 3, profile: class-d}\n"
+    settings = f"transport: {transport}, except: {{n3: {{port: 5407}}}}"
+    verdict = failure_of(tmp_path, HEAD + network + TAIL.replace("cluster_name: pve", settings))
+    assert "port 5407" in verdict.cause

@@ -2,10 +2,13 @@
 
 from __future__ import annotations
 
+from collections.abc import Sequence
+
 from multicast_harness.analysis.explanation.subject import TracedDatagram
 from multicast_harness.analysis.observations.phrases import count, format_time, names
 from multicast_harness.plan.types.model import Cast, PlanStream
 from multicast_harness.plan.workloads.discovery import PlanDiscovery
+from multicast_harness.plan.workloads.probe_replies import unicast_stream_number
 
 
 def explain_not_reported(case: TracedDatagram) -> str:
@@ -25,9 +28,16 @@ def explain_not_wanted(case: TracedDatagram) -> str:
 
     Return an empty string if the receiver does want the stream.
     """
+    if case.stream.cast is Cast.UNICAST:
+        return _program_mismatch(case)
     intervals = case.scene.history.members.intervals(case.stream.number, case.receiver)
     if case.is_broadcast or any(start <= case.at_s < end for start, end in intervals):
         return _join_error(case) or _program_mismatch(case)
+    return _missing_membership(case, intervals)
+
+
+def _missing_membership(case: TracedDatagram, intervals: Sequence[tuple[float, float]]) -> str:
+    """Explain why the receiver is not a member of the traced stream, given its membership intervals."""
     other = f"has not joined stream {case.stream.name}"
     if _is_joined_by_stack(case):
         return f"{other} and is a member of {case.group} only for neighbour discovery"
@@ -76,9 +86,10 @@ def _program_mismatch(case: TracedDatagram) -> str:
     """Describe the setting, if any, that prevents the receiving program from receiving the sender's
     datagrams.
     """
-    tools = case.scene.plan.tools
-    tool = next((planned_tool for planned_tool in tools if planned_tool.number == case.stream.number), None)
-    return "" if tool is None else tool.not_heard(case.sender, case.receiver)
+    for tool in case.scene.plan.tools:
+        if case.stream.number in (tool.number, unicast_stream_number(tool.number)):
+            return tool.not_heard(case.sender, case.receiver)
+    return ""
 
 
 def _is_joined_by_stack(case: TracedDatagram) -> bool:

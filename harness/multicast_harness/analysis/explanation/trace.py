@@ -59,7 +59,7 @@ def explain(history: History, stream: PlanStream, sender: str, receiver: str, at
     if number >= 0 and (cluster := _cluster_of(case)) and cluster.on(sender).transport is Transport.KNET:
         return _explain_knet(case, cluster, delivered)
     hops = _hops(case, number, delivered)
-    member = stream.cast is Cast.UNICAST or not explain_not_wanted(case)
+    member = not explain_not_wanted(case)
     if delivered is not None and delivered is not _reaches(hops, receiver_too=member):
         for like in _alternatives(case):
             other = _hops(like, number, delivered)
@@ -206,8 +206,7 @@ def _hops(case: TracedDatagram, number: int, delivered: bool | None) -> tuple[Ho
     between = _between_cluster_interfaces(case)
     hops += hops_between(between)
     reached = _reaches(tuple(hops))
-    unicast = case.stream.cast is Cast.UNICAST
-    unwanted = "" if unicast else explain_not_wanted(case)
+    unwanted = explain_not_wanted(case)
     hops.append(
         receiver_hop(networks(between)[-1][0], unwanted=unwanted, reached=reached, delivered=delivered)
     )
