@@ -33,6 +33,10 @@ _MULTICAST_LOST = (
     "corosync detects multicast loss after a number of token rotations, so the time of the split depends on "
     "the real cluster's message rate and on the speed of its hosts"
 )
+_VERSION_RACE = (
+    "a node with an older config_version is assumed to exit in the first ring that it shares; with udp and "
+    "udpu, a race at start-up can delay the comparison until the next ring"
+)
 _CONSENSUS_FACTOR = 1.2
 _ROUNDING_S = 0.0015
 """The tolerance for timeouts that were rounded to whole milliseconds."""
@@ -103,7 +107,8 @@ def cluster_assumptions(variant: LoadedVariant, plan: Plan, name: str) -> Iterat
     assert isinstance(tool, PlanCorosync)
     common = _Source(variant, ("traffic", name), written)
     nodes = {
-        host: _Source(variant, (*common.loc, "except", host), own) for host, own in written.except_.items()
+        host: _Source(variant, (*common.loc, "except", key), own)
+        for (host, _), (key, own) in zip(tool.differing, written.except_.items(), strict=True)
     }
     for source in (common, *nodes.values()):
         for gap in source.audit.gaps:
@@ -257,8 +262,10 @@ def _mismatches(common: _Source, node: _Source, tool: PlanCorosync) -> Iterator[
     if common.written.config is None:
         return
     if node.value("config_version") != common.value("config_version"):
-        reason = "a node with an older config_version than its peers exits, which is not modelled"
-        yield _unless_installed(node.at_key("config_version", reason), tool)
+        if not any(tool.on(host).config_version for host in tool.hosts):
+            yield node.at_key("config_version", "a different config_version in cluster.conf is not modelled")
+        elif tool.transport is not Transport.KNET and any(map(tool.is_outdated, tool.hosts)):
+            yield _unless_installed(node.at_key("config_version", _VERSION_RACE), tool)
     if node.audit.nodes and common.audit.nodes and node.audit.nodes != common.audit.nodes:
         reason = "this node's node list differs from the cluster's, which is not modelled"
         line = next((address.line for address in node.audit.addresses), 1)

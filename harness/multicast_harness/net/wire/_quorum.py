@@ -18,7 +18,7 @@ NO_RING: Ring = (0, 0)
 
 NODE_INFO_PREFIX = b"VQ"
 """The first bytes of a node info message. An application message starts with two zero bytes instead."""
-_NODE_INFO = struct.Struct("<2sIII????IQ")
+_NODE_INFO = struct.Struct("<2sIII????IQQ")
 _SEGMENT = struct.Struct("<2sIIIIBIQ")
 _SEGMENT_PREFIX = b"QD"
 
@@ -38,20 +38,22 @@ class NodeInfo:
     leaving: bool = False
     has_device_vote: bool = False
     synchronised: Ring = NO_RING
+    config_version: int = 0
 
 
 def pack_node_info(info: NodeInfo) -> bytes:
     """Serialise a node info message."""
     votes = (info.votes, info.expected_votes, info.device_votes)
     flags = (info.quorate, info.waiting, info.leaving, info.has_device_vote)
-    return _NODE_INFO.pack(NODE_INFO_PREFIX, *votes, *flags, *info.synchronised)
+    return _NODE_INFO.pack(NODE_INFO_PREFIX, *votes, *flags, *info.synchronised, info.config_version)
 
 
 def parse_node_info(data: bytes) -> NodeInfo:
     """Parse a node info message. Raises Malformed."""
     if len(data) != _NODE_INFO.size or not data.startswith(NODE_INFO_PREFIX):
         raise Malformed("not a node info message")
-    _, votes, expected, device, quorate, waiting, leaving, has_vote, node, sequence = _NODE_INFO.unpack(data)
+    fields = _NODE_INFO.unpack(data)[1:]
+    votes, expected, device, quorate, waiting, leaving, has_vote, node, sequence, version = fields
     return NodeInfo(
         votes=votes,
         expected_votes=expected,
@@ -61,6 +63,7 @@ def parse_node_info(data: bytes) -> NodeInfo:
         leaving=leaving,
         has_device_vote=has_vote,
         synchronised=(node, sequence),
+        config_version=version,
     )
 
 

@@ -44,6 +44,7 @@ def quorum_config(cluster: PlanCorosync, node: str) -> QuorumConfig:
         auto_tie_breaker=options.auto_tie_breaker_node if options.auto_tie_breaker else None,
         allow_downscale=options.allow_downscale,
         device=device_config(own) if cluster.qnetd_host else None,
+        config_version=own.config_version,
     )
 
 

@@ -135,6 +135,19 @@ class PlanCorosync(PlanClusterNodes):
         return dict(self.differing).get(host, self)
 
     @property
+    def config_version(self) -> int:
+        """The value of ``totem.config_version`` in the embedded corosync.conf, or 0 if it is not set."""
+        version = dict(self.verbatim).get("totem.config_version", "")
+        return int(version) if version.isdecimal() else 0
+
+    def is_outdated(self, host: str) -> bool:
+        """Return whether a node's config_version is lower than another node's.
+
+        Corosync exits with status 1 on such a node if it joins the other node when it starts.
+        """
+        return 0 < self.on(host).config_version < max(self.on(name).config_version for name in self.hosts)
+
+    @property
     def ports(self) -> tuple[tuple[str, int], ...]:
         """The (host, UDP port) pairs that corosync uses.
 

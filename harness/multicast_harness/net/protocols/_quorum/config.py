@@ -50,6 +50,8 @@ class QuorumConfig:
     auto_tie_breaker: str | tuple[int, ...] | None = None
     allow_downscale: bool = False
     device: DeviceConfig | None = None
+    config_version: int = 0
+    """The value of ``totem.config_version``, which the nodes compare when they synchronise a ring."""
 
     @property
     def waits_for_all(self) -> bool:

@@ -14,7 +14,7 @@ from multicast_harness.net.protocols.probes.program import (
     SocketSpec,
     Transmit,
 )
-from multicast_harness.net.wire._quorum import pack_node_info, parse_node_info
+from multicast_harness.net.wire._quorum import NodeInfo, pack_node_info, parse_node_info
 from multicast_harness.net.wire.malformed import Malformed
 from multicast_harness.net.wire.membership import Address
 
@@ -39,6 +39,7 @@ class QuorumLayer:
         """Whether the ring has delivered this node's announcement that it is leaving."""
         self._number = number
         self._ids = (0, *config.node_ids)
+        self._config_version = config.config_version
         self._route = route
         self._is_alone = False
 
@@ -80,13 +81,16 @@ class QuorumLayer:
         """Append pending events and datagrams to ``effects``, and return the messages for the ring."""
         service, route = self.service, self._route
         while self._is_alone and service.outbox:  # a real single-node ring delivers within microseconds
-            self.deliver(self._number, pack_node_info(service.outbox.pop(0)), now)
+            self.deliver(self._number, self._pack(service.outbox.pop(0)), now)
         effects += service.events
         if service.device is not None and route is not None:
             payloads = service.device.flush(now)
             if not route.is_blocked:
                 effects += (Transmit(payload=data, to=route.server, socket=self.socket) for data in payloads)
-        messages = [pack_node_info(info) for info in service.outbox]
+        messages = [self._pack(info) for info in service.outbox]
         service.events.clear()
         service.outbox.clear()
         return messages
+
+    def _pack(self, info: NodeInfo) -> bytes:
+        return pack_node_info(replace(info, config_version=self._config_version))

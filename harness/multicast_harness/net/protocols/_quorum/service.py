@@ -37,7 +37,12 @@ class QuorumService:
         self.outbox: list[NodeInfo] = []
         self.events: list[QuorumChanged] = []
         self.device: QDevice | None = None
+        self.is_outdated = False
+        """Whether the node must exit because it has joined a node with a higher config_version."""
         self._config = config
+        self._highest_version = config.config_version
+        self._compares_versions = config.config_version > 0
+        self._is_initial_ring = False
         self._votes = VoteQuorum(node, config)
         self._ring = NO_RING
         self._unfinished: set[int] = set()
@@ -64,6 +69,8 @@ class QuorumService:
 
     def ring_formed(self, ring: Ring, members: tuple[int, ...], now: float) -> None:
         """Begin the synchronisation of a new ring."""
+        self._is_initial_ring = self._ring == NO_RING
+        self._highest_version = self._config.config_version
         self._ring, self._unfinished = ring, set(members)
         self._is_complete = len(members) == len(self._config.node_ids)
         self._votes.begin_ring(members, now)
@@ -78,10 +85,16 @@ class QuorumService:
         """Process the node info that the ring has delivered."""
         was_quorate, was_synchronising = self._votes.is_quorate, self.is_synchronising
         self._votes.receive(sender, info)
+        self._highest_version = max(self._highest_version, info.config_version)
         if info.synchronised == self._ring:
             self._unfinished.discard(sender)
         if self.is_synchronising:
             return
+        if was_synchronising and self._compares_versions and not self._is_initial_ring:
+            # Corosync compares the versions only once, in its second ring (see cmap_sync_activate in
+            # exec/cmap.c). The first ring normally contains only the node itself.
+            self._compares_versions = False
+            self.is_outdated = self._highest_version > self._config.config_version
         if was_synchronising:
             self._votes.finish_ring()
             if self.device is not None:

@@ -265,11 +265,11 @@ class ClusterNode:
 
     # --- helpers --------------------------------------------------------------------------------------------
 
-    def _exit(self, now: float, done: list[Effect]) -> None:
+    def _exit(self, now: float, done: list[Effect], status: int = 0) -> None:
         self.on_change()
         self._ended = True
         self._apply_effects(self.totem.leave(now), now, done)
-        done += (*self.report(now), ProgramExited(status=0))
+        done += (*self.report(now), ProgramExited(status=status))
 
     def _serve_quorum(self, now: float, done: list[Effect]) -> None:
         """Carry out the requests of the quorum service."""
@@ -285,7 +285,11 @@ class ClusterNode:
             results += self.totem.resume(now)
         self._quorum_due_s = min(quorum.service.due_s, self._leaves_s)
         self._apply_effects(results, now, done)
-        if (quorum.has_left or self._leaves_s <= now) and not self._ended:
+        if self._ended:
+            return
+        if quorum.service.is_outdated:
+            self._exit(now, done, status=1)
+        elif quorum.has_left or self._leaves_s <= now:
             self._exit(now, done)
 
     def _transport_changed(self) -> None:
