@@ -38,10 +38,8 @@ class QuerierReader(Reader):
             )
             return None
         known = self.names.known("router", written.router, self.names.hosts, place, self.mistakes)
-        host = next(
-            (candidate for candidate in self.network.hosts if known and candidate.name == written.router),
-            None,
-        )
+        name = self.names.canonical(written.router)
+        host = next((candidate for candidate in self.network.hosts if known and candidate.name == name), None)
         if (
             at_s is None
             or host is None

@@ -142,6 +142,14 @@ class Names:
         """
         return self.nodes + self.routers + self.interfaces
 
+    def canonical(self, name: str) -> str:
+        """Return the plan's name for a default interface, e.g. ``n1`` for ``n1.eth0``.
+
+        Any other name is returned unchanged.
+        """
+        host = name.rpartition(".")[0]
+        return host if self.several.get(name) == (host,) else name
+
     def interfaces_of(self, host: str) -> tuple[str, ...]:
         """Return the names of a host's interfaces, starting with the interface named after the host.
 
@@ -196,8 +204,8 @@ class Names:
         return tuple(chosen)
 
     def known(self, kind: str, name: str, among: tuple[str, ...], loc: Loc, mistakes: ErrorCollector) -> bool:
-        """Return whether ``name`` is in ``among``, and report an error if it is not."""
-        if name in among:
+        """Return whether the canonical form of ``name`` is in ``among``, and report an error otherwise."""
+        if self.canonical(name) in among:
             return True
         if several := self.expanded(name, among):
             them = f"{', '.join(several[:3])}{', ...' * (len(several) > 3)}"

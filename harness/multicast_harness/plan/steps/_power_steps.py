@@ -79,7 +79,7 @@ class PowerSteps:
         if name in names.switches:
             mistakes.add(loc, f"{name} is a switch; use power_off or power_on")
             return False
-        if name in {*names.interfaces, *names.router_interfaces}:
+        if name in {*names.interfaces, *names.router_interfaces} or names.canonical(name) != name:
             mistakes.add(loc, f"{name} is an interface; specify the host, {name.rpartition('.')[0]}")
             return False
         return names.known("node", name, names.hosts, loc, mistakes)

@@ -288,7 +288,9 @@ class LinkSteps:
         """Translate a port name or member link name from the scenario file to the corresponding port name in
         the plan.
         """
-        device, _, port = name.partition(":")
+        device, separator, port = name.partition(":")
+        device = self._names.canonical(device)
+        name = f"{device}{separator}{port}"
         chassis = chassis_of(device)
         planned = self._network.wiring.port_names.get(f"{chassis}:{port}")
         if planned is not None:

@@ -192,7 +192,9 @@ class Timeline:
                 kind, targets = ActionKind.RESTART_SWITCH, domains(name, names, loc, mistakes)
             case _:
                 known = names.known("node", name, names.hosts, loc, mistakes)
-                kind, targets = ActionKind.RESTART_NODE, names.interfaces_of(name) if known else ()
+                is_default_interface = names.canonical(name) != name
+                interfaces = (names.canonical(name),) if is_default_interface else names.interfaces_of(name)
+                kind, targets = ActionKind.RESTART_NODE, interfaces if known else ()
         return tuple(Change(kind=kind, text=f"restart {target}", target=target) for target in targets)
 
     def _checked_offsets(
@@ -212,6 +214,7 @@ class Timeline:
     def _forge(self, forge: Forge, at_s: float, loc: Loc) -> Change | None:
         if not self._names.known("node", forge.node, self._names.hosts, (*loc, "node"), self._mistakes):
             return None
+        forge = forge.model_copy(update={"node": self._names.canonical(forge.node)})
         hosts = {host.name: host for host in self._network.hosts}
         devices = Devices(hosts=hosts, macs=macs(self._network.hosts, self._network.switches))
         forged = read_forge(forge, at_s, devices, self._moments, loc, self._mistakes)
@@ -228,7 +231,7 @@ class Timeline:
     def _membership(self, membership: Membership, loc: Loc, *, joins: bool) -> tuple[Change, ...]:
         """Join or leave the groups of a stream, with a separate change for each group."""
         streams = self._streams.named(membership.stream, Cast.MULTICAST, (*loc, "stream"), self._mistakes)
-        node = membership.node
+        node = self._names.canonical(membership.node)
         if not self._names.known("node", node, self._names.hosts, (*loc, "node"), self._mistakes):
             return ()
         if any(((node, stream.number) in self._members) is joins for stream in streams):

@@ -80,8 +80,8 @@ def domains(
 
     Names in ``others`` resolve to themselves. Return an empty tuple on error.
     """
-    if name in others or name in names.domains:
-        return (name,)
+    if names.canonical(name) in others or name in names.domains:
+        return (names.canonical(name),)
     if name in names.switches:
         return names.domains_of(name)
     report_unknown_switch(name, names, loc, mistakes, kind=kind, others=others)

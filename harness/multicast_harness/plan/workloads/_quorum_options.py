@@ -61,7 +61,7 @@ def _given(written: Strict, fields: Mapping[str, str]) -> dict[str, Any]:
 
 
 def _with_tie_breaker(use: Use[CorosyncUse], options: QuorumOptions, ids: Mapping[str, int]) -> QuorumOptions:
-    names = use.written.auto_tie_breaker
+    names = tuple(map(use.names.canonical, use.written.auto_tie_breaker))
     if len(names) == 1 and names[0] in _ORDERS:
         return replace(options, auto_tie_breaker=True, auto_tie_breaker_node=names[0])
     listed = tuple(ids[name] for name in names if use.node("auto_tie_breaker", name, tuple(ids)))
@@ -75,7 +75,7 @@ def _with_device_keys(
     if written.votes is None and (configured is None or configured.algorithm != device.algorithm):
         device = replace(device, votes=1 if device.algorithm == "ffsplit" else None)
     if "tie_breaker" in written.model_fields_set:
-        name = written.tie_breaker
+        name = use.names.canonical(written.tie_breaker)
         if name in _ORDERS or use.node("quorum_device", name, tuple(ids)):
             device = replace(device, tie_breaker=name if name in _ORDERS else ids[name])
     return replace(device, host=written.on or device.host)

@@ -46,6 +46,7 @@ def starts(
     node that boots late, the tool starts when the node boots.
     """
     start_s = use.common["start_s"]
+    written = {use.names.canonical(name): at_s for name, at_s in written.items()}
     for name, at_s in written.items():
         if use.node("starts", name, hosts) and at_s < start_s:
             use.mistake(

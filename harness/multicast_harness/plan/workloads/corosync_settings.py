@@ -86,7 +86,7 @@ def _node_settings(use: Use[CorosyncUse], cluster: PlanCorosync) -> Iterator[tup
             device = options.device if cluster.qnetd_host else None
             own |= {"two_node": quorum.two_node, "quorum": replace(options, device=device)}
             own["expected_votes"] = options.expected_votes or sum(cluster.votes)
-        yield name, own
+        yield use.names.canonical(name), own
 
 
 def _check_combination(
@@ -234,7 +234,7 @@ def planned_quorum(use: Use[CorosyncUse], found: ClusterConfig | None, hosts: tu
     by_host = {**dict.fromkeys(hosts, 1), **by_host}
     for name, votes in written.votes.items():
         if use.node("votes", name, hosts):
-            by_host[name] = votes
+            by_host[use.names.canonical(name)] = votes
     expected = written.expected_votes or (found.expected_votes if found else None)
     return Quorum(
         two_node=two_node, votes=tuple(by_host.values()), expected=expected or sum(by_host.values())

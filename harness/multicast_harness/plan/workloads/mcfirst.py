@@ -50,7 +50,7 @@ class PlanMcfirst(PlanTool):
             hosts=hosts,
             group=written.group,
             port=written.port,
-            source=written.source or "",
+            source=use.names.canonical(written.source or ""),
             count=1 if written.count is None and written.timeout is None else written.count,
         )
 

@@ -111,7 +111,13 @@ class PlanSsmping(SsmpingdClients):
         """Plan the tool from its scenario entry, collecting validation errors."""
         written = use.written
         hosts = _clients(use, "ssmping", written.ssmping)
-        return cls(**use.common, hosts=hosts, server=written.server, count=written.count, size=written.size)
+        return cls(
+            **use.common,
+            hosts=hosts,
+            server=use.names.canonical(written.server),
+            count=written.count,
+            size=written.size,
+        )
 
     @property
     def heard_group(self) -> Address:
@@ -139,7 +145,7 @@ class PlanAsmping(SsmpingdClients):
         return cls(
             **use.common,
             hosts=hosts,
-            server=written.server,
+            server=use.names.canonical(written.server),
             group=written.group,
             count=written.count,
             size=written.size,
@@ -163,7 +169,7 @@ class PlanAsmping(SsmpingdClients):
 
 
 def _clients(use: Use[SsmpingUse] | Use[AsmpingUse], key: str, written: tuple[str, ...]) -> tuple[str, ...]:
-    server = use.written.server
+    server = use.names.canonical(use.written.server)
     is_known = use.node("server", server, use.names.nodes)
     hosts = use.hosts(key, written, but=server, too_few="no client nodes are selected")
     if is_known and server in hosts:
