@@ -33,6 +33,8 @@ class FirewallRules(DescribedFact):
     version: int | None = None
     """The IP version that the rules filter, or None for both."""
     rules: tuple[ListedRule, ...] = field(default=(), repr=False, hash=False)
+    is_legacy: bool = field(default=False, repr=False, compare=False)
+    """Whether iptables-legacy listed the rules."""
 
     def describe(self) -> str:
         """Return a description that names the firewall tool."""

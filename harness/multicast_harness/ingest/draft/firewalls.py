@@ -16,6 +16,7 @@ from multicast_harness.ingest.draft._rule_tables import Table, tables
 from multicast_harness.ingest.draft.evidence import HostRules
 from multicast_harness.ingest.draft.model import DraftNode
 from multicast_harness.ingest.draft.names import source_device
+from multicast_harness.ingest.outputs.firewall._guest_chains import guest_chain_lines
 from multicast_harness.net.protocols.firewall.outcomes import matched_interfaces_and_sources
 from multicast_harness.net.protocols.firewall.packet import INTERFACE, Direction
 from multicast_harness.net.protocols.firewall.pasted import iptables_ruleset, nft_ruleset
@@ -143,7 +144,9 @@ def _unusable(table: Table) -> list[Assumption] | None:
         reason = (
             "link-layer filters (ebtables, arptables, and nft bridge, netdev or arp tables) are not modelled"
         )
-        return [table.assume(_NOT_MODELLED, reason, index) for index in table.matching(_LINK_LAYER_VERDICT)]
+        of_guests = guest_chain_lines(table.lines)
+        indexes = (index for index in table.matching(_LINK_LAYER_VERDICT) if index not in of_guests)
+        return [table.assume(_NOT_MODELLED, reason, index) for index in indexes]
     return None
 
 
@@ -199,6 +202,8 @@ def _with_tables(node: DraftNode, own: Sequence[Table], interface: str, result: 
     for table in own:
         names: set[str] = set()
         if text := _relevant_rules(table.tool, table.text, interface, names, node.further_interfaces):
+            if table.is_legacy:
+                text = f"# {table.tool}-legacy\n{text}"  # A fix must use the same back end.
             kept.setdefault(table.tool, []).append(text)
             result.assumptions.extend(_kept_table_assumptions(table, names, knows_interface=bool(interface)))
             open_names |= names
@@ -224,14 +229,15 @@ def _with_tables(node: DraftNode, own: Sequence[Table], interface: str, result: 
             f"replace the name of the cluster interface with {INTERFACE}"
         )
     has_patterns = any(table.matching(_INTERFACE_PATTERN) for table in own)
-    return replace(node, firewall=firewall, has_interface_patterns=has_patterns)
+    renamed = {INTERFACE: interface, _OTHER: INTERFACE} if interface not in {"", INTERFACE} else {}
+    return replace(node, firewall=firewall, renamed_interfaces=renamed, has_interface_patterns=has_patterns)
 
 
 def _with_interface(node: DraftNode, interface: str, nic: str) -> DraftNode:
     """Return a copy of a node whose firewall rules use ``nic`` as the name of an additional interface."""
     name = _OTHER if interface == INTERFACE else interface
     firewall = {tool: _replace_interface(text, name, nic) for tool, text in node.firewall.items()}
-    return replace(node, firewall=firewall)
+    return replace(node, firewall=firewall, renamed_interfaces={**node.renamed_interfaces, nic: interface})
 
 
 def _kept_table_assumptions(

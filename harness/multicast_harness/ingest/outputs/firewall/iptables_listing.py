@@ -61,6 +61,11 @@ class RuleLine:
     line: Line
 
 
+def without_padding(text: str) -> str:
+    """Return a line of ``iptables-save`` without the padding that pvereport adds to three fields."""
+    return " ".join(text.split(maxsplit=3)) if text.startswith(("#", ":", "[", "-")) else text
+
+
 def convert_listing(lines: Sequence[Line], command: str) -> tuple[list[RuleLine], bool]:
     """Convert ``iptables -L`` output to rules in ``iptables -S`` syntax.
 
@@ -156,6 +161,9 @@ def _match(words: list[str]) -> str:
         option = f"{module} {'! ' if negated else ''}{name} {words.pop(0)}"
     elif word == "multiport" and len(words) >= 2:
         option = _multiport(words)
+    elif word == "mark" and words[:1] == ["match"] and (mark := " ".join(words[1:2])).startswith("0x"):
+        del words[:2]
+        option = f"-m mark --mark {mark}"
     elif word == "ADDRTYPE" and words[:1] == ["match"]:
         option = _addrtype(words)
     elif word == "PKTTYPE" and len(words) >= 2:

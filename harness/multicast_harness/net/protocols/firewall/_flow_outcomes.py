@@ -7,7 +7,7 @@ limits and random matches are evaluated for the best case and the worst case.
 from __future__ import annotations
 
 import re
-from collections.abc import Mapping, Sequence
+from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass, field, replace
 from functools import cached_property
 from ipaddress import ip_network
@@ -105,6 +105,35 @@ def flow_outcome(ruleset: Ruleset, packet: Packet, direction: Direction, context
             if drops and result.passes:
                 result = FlowOutcome(passes=None, by=drops, chain=chain.name)
     return replace(result, translation=walk.translation, limit=walk.limit)
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class BlockingChain:
+    """A base chain that drops a packet, or may drop it. ``by`` is the responsible rule or policy."""
+
+    family: str
+    table: str
+    name: str
+    by: str
+    is_certain: bool
+
+
+def blocking_chains(
+    ruleset: Ruleset, packet: Packet, direction: Direction, context: FlowContext
+) -> Iterator[BlockingChain]:
+    """Yield each base chain that would drop a packet if the earlier chains accepted it.
+
+    Raises TooManyRulesError.
+    """
+    walk = _FlowWalk(packet, direction, context)
+    for hook in BRIDGED_HOOKS if context.is_bridged else _HOOKS[direction]:
+        for chain, chains in ruleset.base_chains(packet.version, hook):
+            passes, drops = walk.pass_base(chain, chains)
+            if drops:
+                family, table = ruleset.table_of(chains)
+                yield BlockingChain(
+                    family=family, table=table, name=chain.name, by=drops, is_certain=not passes
+                )
 
 
 class _FlowWalk(_Walk):

@@ -9,6 +9,7 @@ the packets.
 from __future__ import annotations
 
 from collections.abc import Sequence
+from itertools import takewhile
 
 from multicast_harness.net.protocols.firewall.nft_rules import Sets, read_rule
 from multicast_harness.net.protocols.firewall.nft_statements import Statement, join_tokens, statements
@@ -40,18 +41,18 @@ class Nft:
                     self.gather_set(statement)
 
     def gather_set(self, one: Statement) -> None:
-        """Collect the elements that an nft statement adds to a named set.
+        """Collect the elements that an nft statement adds to a named set or map.
 
         Raises UnsupportedRuleError if the statement is unsupported.
         """
-        if one.verb not in ("add", "create") or one.kind == "map":
+        if one.verb not in ("add", "create"):
             raise UnsupportedRuleError(f'cannot evaluate "{one.verb} {one.kind}" in "{one.text}"')
         elements = self._sets.setdefault((one.family, one.table, one.name), [])
         words = list(one.words)
-        if one.kind == "set":
+        if one.kind != "element":
             if "elements" not in words:
                 return
-            words = words[words.index("elements") + 2 :]
+            words = list(takewhile(lambda word: word != "}", words[words.index("elements") + 2 :]))
         elements.extend(word for word in words if word not in ("\n", ";", "{", "}"))
         elements.append(",")
 

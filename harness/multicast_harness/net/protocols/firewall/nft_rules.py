@@ -34,7 +34,7 @@ from multicast_harness.net.protocols.firewall.packet import ICMP, ICMPV6, IGMP, 
 from multicast_harness.net.protocols.firewall.rules import Action, FirewallRule, UnsupportedRuleError
 
 Sets = dict[tuple[str, str, str], list[str]]
-"""Maps (family, table, set name) to the elements of a named nft set, as unparsed tokens."""
+"""Maps (family, table, set name) to the elements of a named nft set or map, as unparsed tokens."""
 Range = tuple[int, int]
 
 _ALL_BITS = 0xFFFFFFFF
@@ -51,6 +51,7 @@ _HARMLESS = frozenset({"limit", "quota"})
 _OPERATORS = {"==": "==", "!=": "!=", "<": "<", ">": ">", "<=": "<=", ">=": ">="}
 _OPERATORS |= {"eq": "==", "ne": "!=", "lt": "<", "gt": ">", "le": "<=", "ge": ">="}
 _KEY_AND_VERDICT = re.compile(r"\s*:\s*(?=(?:accept|drop|return|continue|jump|goto)\b)")
+_ELEMENT_OPTION = re.compile(r' (?:counter(?: packets \d+ bytes \d+)?|comment "[^"]*")')
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -139,6 +140,8 @@ def _selectors() -> dict[str, Selector]:
         "ip6 length": replace(_numeric(Field.LENGTH, 0xFFFF, (_IPV6,)), shift=_IPV6_HEADER),
         "ct state": Selector(field=Field.STATE, names={state.value: state.value for state in State}),
         "ct status": Selector(field=Field.TRANSLATED, names={"snat": "snat", "dnat": "dnat"}),
+        # Like NAT, a helper is never attached to a simulated connection.
+        "ct helper": Selector(field=Field.TRANSLATED),
         "fib saddr type": Selector(field=Field.SOURCE_KIND, names=self_named),
         "fib daddr type": Selector(field=Field.DESTINATION_KIND, names=self_named),
     }
@@ -182,7 +185,12 @@ _STARTERS = frozenset(
 
 def read_rule(words: Sequence[str], one: Statement, sets: Sets) -> tuple[FirewallRule, ...]:
     """Parse an nft rule into firewall rules. A verdict map expands to one rule per element."""
-    return _RuleReader(words, one, sets).read()
+    tokens = list(words)
+    at = tokens.index("vmap") + 1 if "vmap" in tokens[:-1] else 0
+    key = one.family, one.table, tokens[at].removeprefix("@") if at else ""
+    if key in sets:
+        tokens[at : at + 1] = ["{", *sets[key], "}"]
+    return _RuleReader(tokens, one, sets).read()
 
 
 class _RuleReader:
@@ -257,7 +265,10 @@ class _RuleReader:
 
     def _skip(self) -> None:
         while self._words and self._words[0] not in _STARTERS:
-            if self._words.pop(0) == "{":
+            word = self._words.pop(0)
+            if word == "vmap":  # The key is unsupported, so the map may issue any verdict.
+                self._unsupported.append(word)
+            elif word == "{":
                 self._braces()
 
     def _skip_options(self, word: str) -> None:
@@ -277,6 +288,9 @@ class _RuleReader:
     def _expression(self, word: str) -> None:
         if word == "fib" and self._words[1:2] != ["type"]:
             self._route()
+            return
+        if word == "ct" and self._words[:2] == ["helper", "set"]:
+            del self._words[:3]
             return
         if word in ("meta", "mark") and "set" in self._words[:2]:
             self._set_mark(word)
@@ -378,6 +392,8 @@ class _RuleReader:
         if operator in ("<", ">", "<=", ">="):
             self._conditions.append(_comparison_condition(selectors[0], operator, self._value()))
             return
+        if selectors[0].field is Field.STATE:  # nft prints a list of states as "established | new".
+            self._words = ["," if word == "|" else word for word in self._words]
         elements = self._elements(self._value())
         if len(selectors) == 1:
             words = [" ".join(element) for element in elements]
@@ -417,10 +433,16 @@ class _RuleReader:
         if self._value() != "{":
             raise ValueError("vmap @")
         for element in _split(self._braces(), keep_dots=True):
-            key, _, verdict = _KEY_AND_VERDICT.sub("\0", " ".join(element), count=1).partition("\0")
-            if not verdict:
+            text = _ELEMENT_OPTION.sub("", " ".join(element))
+            key, _, verdict = _KEY_AND_VERDICT.sub("\0", text, count=1).partition("\0")
+            if not verdict or key == "*":
                 raise ValueError(f"vmap {key}")
-            conditions = _concatenated_conditions(selectors, [word for word in key.split() if word != "."])
+            try:
+                conditions = _concatenated_conditions(
+                    selectors, [word for word in key.split() if word != "."]
+                )
+            except ValueError:
+                raise ValueError(f"vmap {key}") from None
             name, _, target = verdict.partition(" ")
             action = _VERDICTS.get(name) or _JUMPS[name]
             self._done.append(self._build_rule(action, unquoted(target), *conditions))

@@ -110,15 +110,6 @@ class _Nft(Nft):
         super().__init__(tables)
         self._chains_by_place = tables
 
-    def gather_set(self, one: Statement) -> None:
-        """Collect the elements of an nft set.
-
-        Maps are skipped because they contain verdicts. Rules that use a map therefore have an undetermined
-        outcome.
-        """
-        if one.kind != "map":
-            super().gather_set(one)
-
     def do(self, one: Statement) -> None:
         """Execute an nft statement.
 

@@ -246,6 +246,7 @@ class Ruleset:
 
     def __init__(self, tables: Tables) -> None:
         self._bases: dict[tuple[int, str], tuple[tuple[Chain, dict[str, Chain]], ...]] = {}
+        self._table_keys = {id(chains): key for key, chains in tables.items()}
         self._uses_conntrack = {
             version: _uses_conntrack(tables, families) for version, families in _FAMILIES.items()
         }
@@ -298,6 +299,10 @@ class Ruleset:
         Each base chain is paired with all chains of its table.
         """
         return self._bases[version, hook]
+
+    def table_of(self, chains: dict[str, Chain]) -> tuple[str, str]:
+        """Return the family and name of a table whose chains ``base_chains`` returned."""
+        return self._table_keys[id(chains)]
 
     def reachable(self, more_protocols: tuple[int, ...] = ()) -> Iterator[FirewallRule]:
         """Yield each firewall rule that packets to or from a simulated host can reach.
