@@ -36,7 +36,6 @@ _FRONT_END_ONLY = (
     "the model assumes an open firewall, because it cannot import firewalld or ufw listings; "
     "only the diagnosis rules evaluate them"
 )
-_PADDING = re.compile(r"(?<=\S) {2,}")
 
 
 @dataclass(slots=True, kw_only=True)
@@ -172,8 +171,6 @@ def _add_firewall(selection: Selection, root: str, members: Sequence[Member], *,
         text = _HANDLE.sub("", member.text())
         if any("-legacy" in other.command for other in listings):
             text = _LEGACY_WARNING.sub("", text)
-        if "-save" in member.command:
-            text = _PADDING.sub(" ", text)  # pvereport aligns the rules in columns.
         if " -t security" in member.command:  # Its chains are indistinguishable from filter chains.
             if re.search(r"\b(?:DROP|REJECT)\b", text):
                 selection.assume(member.name, "the rules of the security table are not evaluated")

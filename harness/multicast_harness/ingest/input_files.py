@@ -143,7 +143,7 @@ def _skips(found: ParsedInputs, member: Member) -> bool:
     elif member.size > MAX_CONFIGURATION_BYTES:
         _assume(found, member.name, "this file is ignored, because it is too large for a configuration")
     else:
-        return member.name.endswith((SUFFIX, ".sha256", ".md5"))  # sos writes a checksum next to each report.
+        return member.name.endswith((SUFFIX, ".sha256", ".md5"))
     return True
 
 

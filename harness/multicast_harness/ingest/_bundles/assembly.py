@@ -12,6 +12,8 @@ from pathlib import Path
 
 from multicast_harness.assumptions import Assumption, AssumptionKind
 from multicast_harness.ingest._bundles import backups, collected, content, pvereport, sosreport, trees
+from multicast_harness.ingest._bundles._configuration_size import enforce_size_limit
+from multicast_harness.ingest._bundles._proxmox_firewall import check_firewall_files
 from multicast_harness.ingest._bundles.limits import InputFileError
 from multicast_harness.ingest._bundles.listing import Listing
 from multicast_harness.ingest._bundles.model import Inputs, Member, Snapshot
@@ -41,6 +43,7 @@ def open_inputs(names: Iterable[str | os.PathLike[str]]) -> Inputs:
         if gap.name in named:
             raise InputFileError(f"{gap.name}: {gap.reason}")
     parts = _newest(list(_parts(listing, set(roots.values()), named if len(named) == 1 else set())))
+    parts = [enforce_size_limit(check_firewall_files(part)) for part in parts]
     others = f" (and {len(listing.secrets) - 1} similar)" if listing.secrets[1:] else ""
     notes = (f"{name}: keys and password files are not read{others}" for name in listing.secrets[:1])
     unread = (gap for gap in listing.unread if not _is_irrelevant(gap.name, listing))
@@ -108,7 +111,7 @@ def _parts(listing: Listing, enclosing: set[str], anonymous: set[str]) -> Iterat
             yield sosreport.read_sosreport(root or ".", files, listing.sosreports[root])
         elif pvereport.is_pvereport(decode(listing.heads[root], "replace")):
             yield from pvereport.read_pvereports(files[""])
-        elif root in loose:
+        elif root in loose and not sosreport.is_companion(root):
             yield Inputs(members=(loose[root],))
 
 

@@ -39,8 +39,9 @@ _COMMANDS = (
     (
         MemberKind.LOG,
         re.compile(
-            r"dmesg|journalctl --no-pager(?: --catalog)?(?: --boot(?: -1)?| --since .*"
-            r"| --unit (?:corosync\S*|pacemaker|sbd|keepalived|pve-cluster|watchdog-mux))?"
+            r"dmesg|journalctl (?:--all --this-boot )?--no-pager"
+            r"(?: --unit (?:corosync\S*|pacemaker|sbd|keepalived|pve-cluster|watchdog-mux))?"
+            r"(?: --catalog)?(?: --all)?(?: --boot(?: -1)?)?(?: --since .*)?"
         ),
     ),
     (MemberKind.CONFIGURATION, re.compile(r"ovs-vsctl(?: -t \d+)? (?:show|list [Bb]ridge)")),
@@ -52,7 +53,7 @@ _COMMANDS = (
             r"|bridge(?: -\w+)* (?:link|vlan|mdb)(?: show)?"
             r"|(?:ip6?|eb)tables(?:-nft|-legacy)?(?:-save(?: -c)?.*|(?: -t \w+)? -[nvx]*L[nvx]*)"
             r"|nft(?: -a)? list ruleset|ipset save|firewall-cmd --list-all(?:-zones)?|ufw status.*"
-            r"|sysctl -a|netstat(?: -W)? -(?:s|agn)|ethtool(?: -[Si])? [^-\s]\S*|tc -s qdisc show"
+            r"|sysctl -a|netstat(?: -[WT])? -(?:s|agn)|ethtool(?: -[Si])? [^-\s]\S*|tc -s qdisc show"
             r"|lldpctl|lldpcli show neighbors.*"
             r"|corosync-(?:quorumtool -s|cfgtool -[sn]|cmapctl.*|qdevice-tool.*)"
             r"|pvecm (?:status|nodes)|ha-manager status|pcs (?:quorum )?status(?: --full)?|cman.tool status"

@@ -85,7 +85,7 @@ class Listing:
                 self.secrets.append(name)
             elif is_selected or self._is_wanted(name):
                 self._add_path(name, path)
-        if name in self.files:
+        if is_selected and name in self.files:
             self.files[name] = replace(self.files[name], is_named=True)
 
     def _is_wanted(self, name: str) -> bool:
@@ -101,7 +101,7 @@ class Listing:
             ):
                 self.sosreports.setdefault(root, 0)
             if root in self.sosreports:
-                if sosreport.is_wanted(item) or sosreport.is_unparsed(item):
+                if sosreport.is_wanted(item) or sosreport.is_unparsed(item) or sosreport.is_reported(item):
                     return True
                 self.sosreports[root] += 1
                 return False

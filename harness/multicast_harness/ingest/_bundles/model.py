@@ -132,7 +132,7 @@ class Inputs:
     snapshots: tuple[Snapshot, ...] = ()
     unread: tuple[Unread, ...] = ()
     guesses: tuple[Assumption, ...] = ()
-    """The assumptions about which host a file belongs to and which snapshot is used."""
+    """The assumptions about the hosts of files, the snapshots in use, and the unread parts of reports."""
     notes: tuple[str, ...] = ()
     """Summaries of the files that were skipped because they cannot affect the result."""
     unparsed: tuple[Member, ...] = ()
@@ -142,6 +142,12 @@ class Inputs:
     def assumptions(self) -> tuple[Assumption, ...]:
         """Return the guesses and one assumption for each unread file."""
         return (*self.guesses, *(gap.assumption for gap in self.unread))
+
+
+def unread_item(name: str) -> Assumption:
+    """Return the assumption for an item of a report that is neither read nor known to be irrelevant."""
+    reason = "this part of the report was not read, and is assumed to show no fault"
+    return Assumption(kind=AssumptionKind.NOT_PARSED, file=name, reason=reason)
 
 
 def parse_iso_time(text: str) -> datetime | None:

@@ -1,41 +1,75 @@
 """Splits the output of Proxmox VE's ``pvereport`` into the output of its commands.
 
 A report has sections with headings such as ``==== info about network ====``. Each command is printed as a
-comment after an empty line, and is followed by its output.
+comment after an empty line, and is followed by its output. The commands and headings are those of
+``PVE/Report.pm`` in pve-manager 4.0 to 9.2.
+
+Every item of a report is read, known to be irrelevant, or listed as an assumption.
 """
 
 from __future__ import annotations
 
 import re
+from collections import Counter
 from collections.abc import Iterator, Sequence
 from contextlib import suppress
-from dataclasses import replace
+from dataclasses import dataclass, replace
 from datetime import datetime
 from email.utils import parsedate_to_datetime
 
 from multicast_harness.ingest._bundles.catalogue import command_kind, file_kind, has_network_settings
-from multicast_harness.ingest._bundles.content import from_bytes
-from multicast_harness.ingest._bundles.model import Inputs, Member, Snapshot, Unread
+from multicast_harness.ingest._bundles.model import Inputs, Member, Snapshot, Unread, unread_item
 from multicast_harness.ingest._bundles.names import host_name
 from multicast_harness.ingest.outputs.base._log_lines import is_log_line
 from multicast_harness.ingest.outputs.base.terminal_cleanup import displayed_lines
+from multicast_harness.ingest.outputs.firewall.iptables_listing import without_padding
 
 FORMAT = "pvereport"
 _START = re.compile(
     r"^[> \t]*==== (?:general system info|info about [\w -]+) ====\s*$|^Process hostname\.\.\.", re.MULTILINE
 )
-_SECTION = re.compile(r"==== [\w -]+ ====")
-_COMMAND = re.compile(
-    r"# (?P<command>(?:cat|ls|top|head) [-/].*|(?:ip|bridge) -.*|(?:ip6?|eb)tables-save.*|nft list .*"
-    r"|hostname|date -R|lscpu"
-    r"|(?:pve[\w-]+|proxmox-[\w-]+|ha-manager|corosync-\w+|ifquery|qm|pct)(?: [a-z-].*)?)"
+_SECTION = re.compile(r"==== (?P<title>[\w ()-]+) ====")
+_FOLDER_HEADING = re.compile(r"# output '/.*' file\(s\)")
+_COMMAND = re.compile(r"# (?P<command>[a-z/].*?)(?: 2>.*| +\|.*)?")
+_STANDARD_COMMAND = re.compile(
+    r"hostname|date -R|pveversion --verbose|pvesubscription get|top -b .*|ip -details .*|iptables-save -c"
+    r"|pvecm (?:nodes|status)|ha-manager status"
+    r"|cat /etc/(?:hosts|network/interfaces(?:\.d/\S+)?"
+    r"|pve/(?:(?:corosync\.conf|datacenter\.cfg)|(?:firewall|local|sdn)/\S+))"
 )
-"""Matches the commands in and next to the relevant report sections. Other comments are file content."""
+"""Matches the commands that print, or can follow, the files that are evaluated."""
+_OUTPUT_START = re.compile(r"[A-Z*]|\d+: |table |# +(?:Generated|Warning)|==== ")
+"""Matches the first line of a command's output. The lines of the evaluated files start differently."""
+_IRRELEVANT_SECTION = re.compile(
+    r"overall system load info|info about (?:storage.*|virtual (?:guests|machines)|jobs|replication|hardware"
+    r"|bios|pci|block devices|disks|volumes)"
+)
+_IRRELEVANT_COMMAND = re.compile(
+    r"hostname|date -R|lscpu|pveversion.*|pvesubscription get|pvesh get /cluster/resources .*|top -b .*"
+    r"|apt-(?:cache|mark) .*|cat /etc/apt/.*|cat /proc/cmdline|grep .* /proc/cpuinfo"
+)
+"""Matches the general information that does not describe the network or the state of the cluster."""
 _FAILURE = re.compile(r"ERROR: |cat: .*: (?:Permission denied|Input/output error)|.*: command not found$")
 _ABSENT = re.compile(r"cat: .*: No such file or directory")
 _PROMPT = re.compile(r"\[?\w+@[\w.-]+[: ][~/]\S* ?[#$]")
 _MAX_ITEMS = 200
 _STATUS = "pvecm status"
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class _Item:
+    """A command without its redirections and filters, and the indices of the lines of its output.
+
+    The command is empty for the lines between a heading and the next command.
+    """
+
+    section: str
+    command: str
+    rows: range
+
+    @property
+    def path(self) -> str:
+        return _path(self.command)
 
 
 def is_pvereport(head: str) -> bool:
@@ -65,79 +99,94 @@ def _is_shell_prompt(line: str) -> bool:
 
 
 def _read_report(member: Member, lines: Sequence[str], span: range) -> Inputs:
-    outputs = dict(_outputs(lines, span))
-    single = {
-        command: "".join(lines[at] for at in outputs.get(command, ())) for command in ("hostname", "date -R")
-    }
-    host = host_name(single["hostname"]) or member.host
-    snapshot = Snapshot(name=member.name, format=FORMAT, host=host, collected_at=_time(single["date -R"]))
+    items = list(_items(lines, span))
+    latest = {item.command: item for item in items if item.command}
+    single = {command: "".join(lines[at] for at in item.rows) for command, item in latest.items()}
+    host = host_name(single.get("hostname", "")) or member.host
+    time = _time(single.get("date -R", ""))
+    snapshot = Snapshot(name=member.name, format=FORMAT, host=host, collected_at=time)
     members: list[Member] = []
-    unread, unparsed = list(_truncation(snapshot, list(outputs), lines[span.start : span.stop])), []
-    for command, rows in outputs.items():
-        path = command.removeprefix("cat ") if command.startswith("cat ") else ""
+    unread, unparsed, reported = list(_truncation(snapshot, items)), [], []
+    for item in items:
+        command, path, body = item.command, item.path, lines[item.rows.start : item.rows.stop]
         kind = file_kind(path) if path else command_kind(command)
-        body = lines[rows.start : rows.stop]
-        if path.endswith("/host.fw") and "nftables: 1" in body:
-            reason = "this node uses the nftables firewall, whose rules pvereport does not list"
-            unread.append(Unread(name=member.name, reason=reason, status="skipped", host=host))
-        if (path and not any(body)) or any(map(_ABSENT.match, body[:1])):
+        name = f"{member.name}[{path or command or item.section}]"
+        if (not any(body) and (path or kind is None)) or any(map(_ABSENT.match, body[:1])):
             continue
-        name = f"{member.name}[{path or command}]"
-        if kind is None:
-            if has_network_settings(path, command):
-                unparsed.append(replace(member.with_text("\n".join(body).strip()), name=name, host=host))
-            continue
-        if any(map(_FAILURE.match, body)) or len(members) >= _MAX_ITEMS:
-            reason = (
-                "the command failed on the node"
-                if len(members) < _MAX_ITEMS
-                else "the report has too many items"
-            )
-            unread.append(Unread(name=name, reason=reason, status="failed", host=host, command=command))
-            continue
-        data = ("\n" * rows.start + "\n".join(body) + "\n").encode()  # Keep the line numbers of the report.
-        members.append(
-            Member(
-                name=name,
-                opener=from_bytes(data),
-                size=len(data),
-                kind=kind,
-                host=host,
-                command=command,
-                path=path,
-                item=command,
-                snapshot=snapshot,
-            )
-        )
+        part = replace(member, name=name, host=host, command=command, path=path, item=command)
+        if kind is None and has_network_settings(path, command):
+            unparsed.append(part.with_text("\n".join(body).strip()))
+            if not path:
+                reported.append(unread_item(name))
+        elif kind is None or item is not latest[command]:
+            if not (_IRRELEVANT_SECTION.fullmatch(item.section) or _IRRELEVANT_COMMAND.fullmatch(command)):
+                reported.append(unread_item(name))
+        elif problem := _problem(body, len(members)):
+            unread.append(Unread(name=name, reason=problem, status="failed", host=host, command=command))
+        else:
+            rows = map(without_padding, body) if "tables-save" in command else body
+            text = "\n" * item.rows.start + "\n".join(rows) + "\n"  # Keep the line numbers of the report.
+            members.append(replace(part.with_text(text), kind=kind, snapshot=snapshot, is_named=False))
     return Inputs(
-        members=tuple(members), snapshots=(snapshot,), unread=tuple(unread), unparsed=tuple(unparsed)
+        members=tuple(members),
+        snapshots=(snapshot,),
+        unread=tuple(unread),
+        guesses=tuple(reported),
+        unparsed=tuple(unparsed),
     )
 
 
-def _truncation(snapshot: Snapshot, commands: Sequence[str], lines: Sequence[str]) -> Iterator[Unread]:
+def _problem(body: Sequence[str], count: int) -> str:
+    """Return why an output cannot be read after ``count`` other items, or an empty string."""
+    if count >= _MAX_ITEMS:
+        return "the report has too many items"
+    return "the command failed on the node" if any(map(_FAILURE.match, body)) else ""
+
+
+def _truncation(snapshot: Snapshot, items: Sequence[_Item]) -> Iterator[Unread]:
     """Detect a truncated report. A complete report always has further items after ``pvecm status``."""
-    if _STATUS not in commands or (commands[-1] == _STATUS and not _ends_with_section(lines)):
+    if _STATUS not in (item.command for item in items[:-1]):
         reason = f"the report is incomplete: it does not continue beyond `{_STATUS}`; create it again"
         yield Unread(
             name=snapshot.name, reason=reason, status="truncated", host=snapshot.host, command=_STATUS
         )
 
 
-def _ends_with_section(lines: Sequence[str]) -> bool:
-    """Return whether a section heading follows the last relevant command."""
-    marks = (line for line in reversed(lines) if _SECTION.fullmatch(line) or _COMMAND.fullmatch(line))
-    return next(marks, "").startswith("====")
-
-
-def _outputs(lines: Sequence[str], span: range) -> Iterator[tuple[str, range]]:
-    """Yield each command, without redirections and filters, and the indices of the lines of its output."""
-    command, first = "", span.start
+def _items(lines: Sequence[str], span: range) -> Iterator[_Item]:
+    """Split a report at its headings and commands. Every other line belongs to exactly one item."""
+    candidates = {at: match["command"] for at in span if (match := _COMMAND.fullmatch(lines[at]))}
+    remaining, seen = Counter(candidates.values()), set[str]()
+    section, command, first = "", "", span.start
     for at in span:
-        typed = _COMMAND.fullmatch(lines[at])
-        if typed or _SECTION.fullmatch(lines[at]):
-            yield command, range(first, at)
-            command, first = re.split(r" 2>| \|", typed["command"])[0].strip() if typed else "", at + 1
-    yield command, range(first, span.stop)
+        heading, candidate = _SECTION.fullmatch(lines[at]), candidates.get(at, "")
+        remaining[candidate] -= 1
+        # A report runs each command once, so a file that repeats a command only mentions it in a comment.
+        is_repeated = bool(_path(command)) and (candidate in seen or remaining[candidate] > 0)
+        is_command = bool(candidate) and not is_repeated and _is_command(candidate, _path(command), lines, at)
+        if heading or is_command or _FOLDER_HEADING.fullmatch(lines[at]):
+            yield _Item(section=section, command=command, rows=range(first, at))
+            section = heading["title"] if heading else section
+            command, first = candidate if is_command else "", at + 1
+            seen.add(command)
+    yield _Item(section=section, command=command, rows=range(first, span.stop))
+
+
+def _is_command(candidate: str, path: str, lines: Sequence[str], at: int) -> bool:
+    """Return whether the comment in line ``at`` is a command. ``path`` is the file printed before it, if any.
+
+    A report prints files unchanged, so their comments look like commands. If the file is evaluated, a comment
+    ends it only if it is a standard command, or a supported command that is followed by command output.
+    """
+    if _STANDARD_COMMAND.fullmatch(candidate):
+        return True
+    if file_kind(path) is None and not path.endswith(".fw"):
+        return not lines[at - 1] or command_kind(candidate) is not None
+    following = next(filter(None, lines[at + 1 : at + 3]), "")
+    return command_kind(candidate) is not None and _OUTPUT_START.match(following) is not None
+
+
+def _path(command: str) -> str:
+    return command.removeprefix("cat ") if command.startswith("cat ") else ""
 
 
 def _time(text: str) -> datetime | None:

@@ -2,6 +2,9 @@
 
 A report contains copies of the host's files under their own paths, and the output of each command under
 ``sos_commands/PLUGIN/``. The name of such a file is the command with underscores in place of spaces.
+
+The output of every plugin that concerns the network or the cluster is read, known to be irrelevant, or listed
+as an assumption.
 """
 
 from __future__ import annotations
@@ -20,6 +23,7 @@ from multicast_harness.ingest._bundles.model import (
     Snapshot,
     Unread,
     parse_iso_time,
+    unread_item,
 )
 from multicast_harness.ingest._bundles.names import base_name, host_name
 
@@ -42,6 +46,28 @@ _JOURNAL = "journalctl --no-pager"
 _START_TIME = re.compile(rb'"start_time": "([\d :.T+-]{19,32})"')
 _TAILED = re.compile(r"sos_strings/[^/]+/(?P<name>[^/]+)\.tailed")
 _TAILED_LOG = re.compile(r"(?P<folder>var\.log\.(?:(?:cluster|corosync|pacemaker)\.(?!log))?)(?P<name>.+)")
+_COMPANION = re.compile(
+    r"\.t(?:ar(?:\.\w+)?|[gx]z)\.(?:md5|sha\d+)$|(?:^|/)sos[\w.-]*[-_]private_map$"
+    r"|(?:^|/)(?:sos_logs/(?:sos|ui)\.log|sos_reports/manifest\.json)$"
+)
+_IN_SCOPE = re.compile(
+    rf"{MARKER}/(?:networking|firewall_tables|firewalld|ufw|teamd|corosync|pacemaker|cluster|keepalived|logs)"
+    r"/[^/]+|var/log/(?:cluster|corosync|pacemaker)/[^/]+|etc/keepalived/.+\.conf"
+)
+"""Matches the files that concern the network or the cluster, whether or not they have a parser."""
+_IRRELEVANT_COMMAND = re.compile(
+    # The outputs that are read contain the same information.
+    r"ip -o .*|ip neigh show nud noarp|ip .*route show cache|ip netns|ip vrf show|ifconfig.*|route -n"
+    r"|ifenslave.*|brctl .*|networkctl .*|nmstatectl .*|nstat .*|netstat -s -6|corosync-quorumtool -l"
+    r"|journalctl .*-o (?:verbose|export)|firewall-cmd .*|ufw app list|crm report.*"
+    # Socket and address tables, hardware details, and the cluster's applications.
+    r"|netstat .*-neopa|ss .*|bridge .* fdb show|plotnetcfg|biosdevname.*|devlink .*"
+    r"|ethtool -(?:[acdegklmPT]|-[\w-]+) .*|corosync-cpgtool|pcs stonith sbd watchdog list"
+    # Information about the logs.
+    r"|journalctl --disk-usage|ls .*|rsyslogd .*"
+)
+_UNSUPPORTED = b"RTNETLINK answers: Operation not supported"
+"""The start of the output if the kernel lacks the feature that an iproute2 command lists."""
 
 
 def is_report_name(root: str) -> bool:
@@ -54,6 +80,17 @@ def is_wanted(item: str) -> bool:
     return item in _HOST_FILES or item == _MANIFEST or _describe(item) is not None
 
 
+def is_companion(name: str) -> bool:
+    """Return whether a file is a checksum, or a log of sos itself, that sos stores next to its reports."""
+    return _COMPANION.search(name) is not None
+
+
+def is_reported(item: str) -> bool:
+    """Return whether a file of a sosreport may be relevant, but has no parser."""
+    is_known = is_wanted(item) or _IRRELEVANT_COMMAND.fullmatch(_command(item)) is not None
+    return _IN_SCOPE.fullmatch(item) is not None and not is_known
+
+
 def is_unparsed(item: str) -> bool:
     """Return whether a file of a sosreport can configure the network, but has no parser."""
     path = "" if item.startswith(f"{MARKER}/") else f"/{item}"
@@ -62,7 +99,10 @@ def is_unparsed(item: str) -> bool:
 
 def _command(item: str) -> str:
     """Return the command that printed a file. Deeper folders belong to other namespaces and containers."""
-    return item.rpartition("/")[2].replace("_", " ") if item.count("/") == 2 else ""
+    name = item.rpartition("/")[2] if item.count("/") == 2 else ""
+    if name.startswith("ethtool_"):  # The last argument is an interface name, which may contain underscores.
+        return name.replace("_", " ", 2 if name.startswith("ethtool_-") else 1)
+    return name.replace("_", " ")
 
 
 def _describe(item: str) -> tuple[MemberKind, str, str] | None:
@@ -85,12 +125,15 @@ def read_sosreport(root: str, files: Mapping[str, Member], skipped: int) -> Inpu
     """
     host, guesses = _host(root, files)
     snapshot = Snapshot(name=root, format=FORMAT, host=host, collected_at=_time(root, files))
-    members, unread = [], []
+    members, unread, reported = [], [], []
     distinct = _distinct(files)
     for item, member in files.items():
         described = _describe(item) if item in distinct else None
-        if described is None and not (member.is_named and not is_wanted(item)):
+        is_unsupported = described is not None and _is_unsupported(member)
+        if is_unsupported or (described is None and not (member.is_named and not is_wanted(item))):
             skipped += 1
+            if is_unsupported or (member.size and is_reported(item)):
+                reported.append(unread_item(member.name))
             continue
         kind, command, path = described or (member.kind, "", "")
         members.append(
@@ -104,7 +147,7 @@ def read_sosreport(root: str, files: Mapping[str, Member], skipped: int) -> Inpu
         members=tuple(members),
         snapshots=(snapshot,),
         unread=tuple(unread),
-        guesses=guesses,
+        guesses=(*guesses, *reported),
         notes=(f"{note}; the others were not read",) if skipped else (),
         unparsed=tuple(member for item, member in files.items() if is_unparsed(item) and not member.is_named),
     )
@@ -118,8 +161,13 @@ def _distinct(files: Mapping[str, Member]) -> set[str]:
     """
     described = ((item, found[1]) for item in sorted(files, key=_is_tailed) if (found := _describe(item)))
     by_command = {command: item for item, command in described}
-    has_journal = _JOURNAL in by_command
+    has_journal = any(command.partition(" --since")[0] == _JOURNAL for command in by_command)
     return {item for command, item in by_command.items() if not (has_journal and " --boot" in command)}
+
+
+def _is_unsupported(member: Member) -> bool:
+    with member.open() as stream:
+        return stream.read(len(_UNSUPPORTED)) == _UNSUPPORTED
 
 
 def _is_tailed(item: str) -> bool:
