@@ -29,7 +29,7 @@ from multicast_harness.diagnostics.diagnosis._traffic_facts import (
 )
 from multicast_harness.diagnostics.diagnosis.cluster_location import parse_ip_address
 from multicast_harness.diagnostics.diagnosis.fact_index import FactIndex
-from multicast_harness.diagnostics.diagnosis.facts import ClusterLink, ClusterSeen, GroupJoined
+from multicast_harness.diagnostics.diagnosis.facts import ClusterLink, ClusterSeen, Fact, GroupJoined
 from multicast_harness.diagnostics.diagnosis.findings import RuleFinding, join_names, make_finding
 
 _VERSION = "totem.config_version"
@@ -250,6 +250,17 @@ def find_differing_crypto(case: FactIndex) -> Iterator[Graded]:
                     ),
                 ),
             )
+
+
+def agreeing_configurations(case: FactIndex) -> tuple[Fact, ...]:
+    """Return the settings and key fingerprints of all nodes if they are known and equal, or else nothing."""
+    configs, keys = case.all(CorosyncSettings), case.all(KeyFingerprint)
+    is_complete = all(
+        set(case.traffic.nodes) <= {case.traffic.node(fact.where) for fact in facts}
+        for facts in (configs, keys)
+    )
+    is_equal = not case.derived(_differences) and len({key.digest for key in keys}) == 1
+    return (*keys, *configs) if case.traffic.nodes and is_complete and is_equal else ()
 
 
 def _was_oom_killed(case: FactIndex, host: HostState) -> bool:

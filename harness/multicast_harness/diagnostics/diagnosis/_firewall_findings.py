@@ -10,7 +10,7 @@ from dataclasses import replace
 from itertools import pairwise
 
 from multicast_harness.diagnostics.diagnosis._cause_types import Site
-from multicast_harness.diagnostics.diagnosis._firewall_facts import DropLogged, FirewallRules
+from multicast_harness.diagnostics.diagnosis._firewall_facts import DropLogged
 from multicast_harness.diagnostics.diagnosis._flows import (
     EPHEMERAL_PORT,
     Flow,
@@ -19,7 +19,7 @@ from multicast_harness.diagnostics.diagnosis._flows import (
     host_flows,
 )
 from multicast_harness.diagnostics.diagnosis._gaps import Gap, GapKind
-from multicast_harness.diagnostics.diagnosis._host_firewall import Drop, Extent, HostFirewalls
+from multicast_harness.diagnostics.diagnosis._host_firewall import Drop, Extent, HostFirewalls, host_firewalls
 from multicast_harness.diagnostics.diagnosis._host_paths import Health, cluster_paths
 from multicast_harness.diagnostics.diagnosis._rule_types import Find
 from multicast_harness.diagnostics.diagnosis._traffic_facts import COROSYNC_PORT, QNETD_PORT
@@ -39,11 +39,6 @@ _VERBS = {
 }
 _LISTINGS = {"nft": "nft list ruleset", "firewalld": "firewall-cmd --list-all", "ufw": "ufw status verbose"}
 _NFT_RULE = re.compile(r"nft (?:add rule|chain) (\w+ \S+) ")
-
-
-def _firewalls(case: FactIndex) -> dict[str, HostFirewalls]:
-    hosts = dict.fromkeys(fact.where for fact in case.all(FirewallRules))
-    return {host: HostFirewalls(case, host) for host in hosts}
 
 
 def _drops(case: FactIndex) -> list[Drop]:
@@ -66,7 +61,7 @@ def find_translated_sources(case: FactIndex) -> Iterator[RuleFinding | None]:
 
 
 def _affected_flows(case: FactIndex) -> tuple[Drop, ...]:
-    firewalls = case.derived(_firewalls)
+    firewalls = case.derived(host_firewalls)
     drops = (
         firewall.drop(flow) or _discovery_drop(firewall, flow)
         for host, firewall in firewalls.items()
@@ -241,7 +236,7 @@ def _fix(drop: Drop) -> tuple[tuple[str, ...], tuple[str, ...]]:
 def _bridged_drops(case: FactIndex) -> Iterator[tuple[KernelSetting, Drop]]:
     """Yield the firewall drops of traffic that is forwarded between the ports of a bridge."""
     for setting in case.all(KernelSetting):
-        firewall = case.derived(_firewalls).get(setting.where)
+        firewall = case.derived(host_firewalls).get(setting.where)
         if firewall is None or setting.name not in BRIDGE_FILTERS or not setting.value:
             continue
         ports = {

@@ -109,6 +109,16 @@ CAUSES: tuple[KnownCause, ...] = (
         explained_by=("host-too-busy",),
     ),
     KnownCause(
+        key="socket-discards",
+        title="a host discards datagrams at the socket for a reason other than a full receive buffer",
+        command="nstat -az | grep -E 'Udp|Xfrm'; ip xfrm policy",
+        tells=(
+            "the counter that rises shows the reason: InCsumErrors for bad checksums, MemErrors for the UDP "
+            "memory limit, or an Xfrm counter for an IPsec policy"
+        ),
+        remedy="remove the reason that the counters show; larger buffers do not help",
+    ),
+    KnownCause(
         key="interface-errors",
         title="an interface or its queue loses frames",
         command="ip -s -s link show; tc -s qdisc show",

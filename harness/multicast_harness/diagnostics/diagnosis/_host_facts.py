@@ -5,10 +5,13 @@ A field is None or empty if the output that the fact came from does not show the
 
 from __future__ import annotations
 
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 from typing import ClassVar
 
 from multicast_harness.diagnostics.diagnosis.facts import DescribedFact
+
+CAPACITY_SETTINGS = ("rmem_default", "rmem_max", "nf_conntrack_count", "nf_conntrack_max")
+"""The kernel settings that show whether a buffer or table can be too small."""
 
 _INTERFACES = "interfaces, bridges and bonds"
 _COUNTERS = "error and drop counters"
@@ -294,12 +297,17 @@ class Queue(DescribedFact):
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class UdpCounters(DescribedFact):
-    """The number of UDP datagrams delivered since boot, and the number lost to receive buffer overflows."""
+    """The number of UDP datagrams delivered since boot, and the number lost to receive buffer overflows.
+
+    ``version`` is the IP version. Unless ``is_cumulative``, the counts may start at the last run of nstat.
+    """
 
     subject: ClassVar[str] = _COUNTERS
 
     received: int | None
     overflows: int
+    version: int = field(default=4, repr=False)
+    is_cumulative: bool = field(default=True, repr=False)
 
     def describe(self) -> str:
         """Describe how many datagrams were delivered and lost."""

@@ -95,7 +95,14 @@ class HostFirewalls:
             # The front ends do not list their built-in rules for neighbour discovery.
             if flow.message_type is None or fact.tool not in FRONT_ENDS
         )
-        return min(filter(None, drops), key=lambda drop: drop.extent.value, default=None)
+        # A rule whose counter is 0 may come after a ruleset that has already dropped the packets.
+        return min(filter(None, drops), key=lambda drop: (drop.extent.value, drop.packets == 0), default=None)
+
+
+def host_firewalls(case: FactIndex) -> dict[str, HostFirewalls]:
+    """Return the rulesets of each host that has any. Use it through ``case.derived``."""
+    hosts = dict.fromkeys(fact.where for fact in case.all(FirewallRules))
+    return {host: HostFirewalls(case, host) for host in hosts}
 
 
 def _is_listed_by_kernel(fact: FirewallRules, listed: Sequence[FirewallRules]) -> bool:

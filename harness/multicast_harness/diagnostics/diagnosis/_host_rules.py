@@ -16,6 +16,7 @@ from multicast_harness.diagnostics.diagnosis._fragment_findings import (
 )
 from multicast_harness.diagnostics.diagnosis._graded_findings import Check, graded_rules
 from multicast_harness.diagnostics.diagnosis._persistence import find_absence_after_pause
+from multicast_harness.diagnostics.diagnosis._refutations import find_socket_discards
 from multicast_harness.diagnostics.diagnosis._rule_types import DiagnosisRule, Weight, rule
 
 _CHECKS: tuple[tuple[str, Check, str], ...] = (
@@ -69,6 +70,8 @@ _CHECKS: tuple[tuple[str, Check, str], ...] = (
      "the datagrams reached the host, so the network did not lose them"),
     ("receive-buffer-overflow", quality.find_backlog_drops,
      "the backlog queue is shared by all interfaces"),
+    ("socket-discards", find_socket_discards,
+     "the datagrams reached the host, and the kernel counts every overflow in RcvbufErrors"),
     ("config-mismatch", corosync.find_differing_settings,
      "all nodes must have the same configuration"),
     ("config-mismatch", corosync.find_differing_versions,
@@ -87,7 +90,7 @@ _CHECKS: tuple[tuple[str, Check, str], ...] = (
      "kronosnet monitors its links with unicast packets"),
 )  # fmt: skip
 
-_NEED_PROOF = (quality.find_high_latency, corosync.find_missing_device_votes)
+_NEED_PROOF = (quality.find_high_latency, corosync.find_missing_device_votes, find_socket_discards)
 """The checks whose weaker findings are also produced by outages, pauses and filters."""
 
 RULES: tuple[DiagnosisRule, ...] = (

@@ -46,6 +46,7 @@ _NEAR_PEAK = 0.95
 _MIN_LOST_PONGS = 5
 _PONG_LOSS = 0.1
 _AFTER_ONE_OUTAGE = 2
+_RECOMMENDED_BUFFER = 8388608
 
 
 def _counter_weight(case: FactIndex, count: int, total: int | None) -> Weight | None:
@@ -499,13 +500,29 @@ def find_buffer_overflows(case: FactIndex) -> Iterator[Graded]:
             )
 
 
+def large_buffers(host: HostState, socket: UdpSocket | None) -> tuple[Fact, ...]:
+    """Return the facts that show a receive buffer of at least the recommended size.
+
+    The socket's own size takes precedence over the kernel settings, because corosync overrides their limit.
+    """
+    for other in host.all(UdpSocket):
+        if socket and other.buffer and (other.address, other.port) == (socket.address, socket.port):
+            return (other,) if other.buffer >= _RECOMMENDED_BUFFER else ()
+    settings = [host.setting("rmem_max"), host.setting("rmem_default")]
+    large = tuple(setting for setting in settings if setting and setting.value >= _RECOMMENDED_BUFFER)
+    return large if len(large) == len(settings) else ()
+
+
 def _overflow(host: HostState, text: str, facts: tuple[Fact, ...], program: str) -> RuleFinding:
+    is_large = large_buffers(host, facts[0] if isinstance(facts[0], UdpSocket) else None)
+    remedy = f"reduce the traffic or the load on {host.label}; its buffers already have the recommended size"
     return RuleFinding(
         text=text,
         facts=facts,
         site=Site(host=host.name),
         title=f"the receive buffer of {program} on {host.label} overflows",
         at=f"on {host.label}, twice",
+        remedy=remedy if is_large else "",
     )
 
 

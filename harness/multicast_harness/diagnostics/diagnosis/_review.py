@@ -18,7 +18,7 @@ from multicast_harness.diagnostics.diagnosis._firewall_facts import FirewallRule
 from multicast_harness.diagnostics.diagnosis._firewall_findings import BRIDGE_FILTERS, firewall_gaps
 from multicast_harness.diagnostics.diagnosis._gaps import Gap, GapKind
 from multicast_harness.diagnostics.diagnosis._health import outdated_status, shows_all_members
-from multicast_harness.diagnostics.diagnosis._host_facts import Interface, QuorumDevice
+from multicast_harness.diagnostics.diagnosis._host_facts import CAPACITY_SETTINGS, Interface, QuorumDevice
 from multicast_harness.diagnostics.diagnosis._host_paths import has_known_path, ring_paths
 from multicast_harness.diagnostics.diagnosis._host_review import host_gaps
 from multicast_harness.diagnostics.diagnosis._incident_review import timeline_gaps
@@ -44,7 +44,7 @@ _QUERY_INTERVAL_S = 125.0
 """The default query interval (RFC 9776, section 8.2)."""
 _UNUSED_MULTICAST = "IGMP, MLD and multicast forwarding, which the traffic in use does not need"
 _MULTICAST_FACTS = (f.NoQuerier, f.QuerierSeen, f.Snooping, f.HostFilter, f.GroupFlooded, f.TableOverflow)
-_EVALUATED_SETTINGS = frozenset({"rp_filter", "igmp_max_memberships", *BRIDGE_FILTERS})
+_EVALUATED_SETTINGS = frozenset({"rp_filter", "igmp_max_memberships", *CAPACITY_SETTINGS, *BRIDGE_FILTERS})
 
 SUBJECTS: dict[type, str] = {
     f.ProbeFigures: "loss and duplicates in probe results",

@@ -94,6 +94,29 @@ class VrrpInUse(DescribedFact):
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
+class VrrpNoAccept(DescribedFact):
+    """A VRRP instance whose master drops the packets to its virtual ``addresses``.
+
+    ``keywords`` names the settings that turn accept mode off. ``version`` is the VRRP version.
+    """
+
+    subject: ClassVar[str] = "VRRP accept mode"
+    keywords: str
+    addresses: tuple[str, ...]
+    version: int
+    is_strict: bool
+
+    def describe(self) -> str:
+        """Describe the effect of the settings."""
+        return f"with {self.keywords}, the master drops packets sent to the virtual address"
+
+    @property
+    def is_abnormal(self) -> bool:
+        """Whether this is a side effect of strict mode, which the administrator may not expect."""
+        return "no_accept" not in self.keywords
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
 class RunningDaemons(DescribedFact):
     """The cluster and network daemons that were running on a host when ``mcast collect`` ran as root."""
 

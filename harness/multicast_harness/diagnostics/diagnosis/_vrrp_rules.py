@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterator, Mapping, Sequence
 from itertools import combinations
 
-from multicast_harness.diagnostics.diagnosis import _vrrp_errors
+from multicast_harness.diagnostics.diagnosis import _vrrp_accept, _vrrp_errors
 from multicast_harness.diagnostics.diagnosis._cause_types import KnownCause, Level, Site
 from multicast_harness.diagnostics.diagnosis._host_facts import ServiceState
 from multicast_harness.diagnostics.diagnosis._incident_text import name_nodes
@@ -31,6 +31,7 @@ _LOG = "journalctl -u keepalived -n 50; ip -br address"
 
 CAUSES: tuple[KnownCause, ...] = (
     *_vrrp_errors.CAUSES,
+    _vrrp_accept.CAUSE,
     KnownCause(
         key="vrrp-no-master",
         title="a virtual router has no VRRP master",
@@ -295,4 +296,5 @@ RULES: tuple[DiagnosisRule, ...] = (
     rule("vrrp-settings-differ", Weight.SUGGESTS, find_unmatched_instances,
          "this is an error if the routers are on the same network"),
     *_vrrp_errors.RULES,
+    *_vrrp_accept.RULES,
 )  # fmt: skip

@@ -8,9 +8,11 @@ from dataclasses import replace
 from multicast_harness.diagnostics.diagnosis._assessment import Assessment, assess
 from multicast_harness.diagnostics.diagnosis._gaps import Gap, GapKind
 from multicast_harness.diagnostics.diagnosis._leads import describe_leads, find_leads
+from multicast_harness.diagnostics.diagnosis._model_rules import ModelFinding
 from multicast_harness.diagnostics.diagnosis._persistence import find_outlasting_failure
 from multicast_harness.diagnostics.diagnosis._placeholders import with_real_names
 from multicast_harness.diagnostics.diagnosis._ranking import cited_facts, rank
+from multicast_harness.diagnostics.diagnosis._refutations import Objection, find_objection
 from multicast_harness.diagnostics.diagnosis._review import review
 from multicast_harness.diagnostics.diagnosis.causes import (
     KNOWN_CAUSES,
@@ -69,7 +71,7 @@ def _findings(rule: DiagnosisRule, case: FactIndex) -> tuple[RuleFinding, ...]:
 
 
 def _score_cause(kind: KnownCause, case: FactIndex) -> Cause | None:
-    matched = [(rule, found) for rule in RULES if rule.cause == kind.key and (found := _findings(rule, case))]
+    matched, objections = _checked_findings(kind, case)
     evidence = [_evidence(rule, found) for rule, found in matched]
     score = sum(entry.weight for entry in evidence)
     supports = tuple(entry for entry in evidence if entry.weight > 0)
@@ -80,20 +82,48 @@ def _score_cause(kind: KnownCause, case: FactIndex) -> Cause | None:
         return None
     against = tuple(entry for entry in evidence if entry.weight < 0)
     cause = _located(Cause(kind=kind, score=score, supports=supports, against=against), matched)
-    return _weakened_if_outlasted(cause, case) if kind.fault else cause
+    if kind.fault and (failure := find_outlasting_failure(case, cited_facts(cause))):
+        objections.append(Objection(text=f"{failure.text} ({_TRANSIENT})", facts=failure.facts))
+        return _weakened(cause, objections, Weight.FITS)
+    return _weakened(cause, objections, Weight.SUGGESTS) if objections else cause
 
 
-def _weakened_if_outlasted(cause: Cause, case: FactIndex) -> Cause:
-    """Downgrade the evidence for a transient cause to a weak hint if the failure outlasted the cause."""
-    failure = find_outlasting_failure(case, cited_facts(cause))
-    if failure is None:
-        return cause
-    objection = Evidence(text=f"{failure.text} ({_TRANSIENT})", facts=failure.facts, weight=Weight.AGAINST)
+def _checked_findings(
+    kind: KnownCause, case: FactIndex
+) -> tuple[list[tuple[DiagnosisRule, list[RuleFinding]]], list[Objection]]:
+    """Return the rules of a cause with their findings, except the findings that are conclusively refuted.
+
+    Also return the other objections, provided that they leave no strong finding unchallenged.
+    """
+    matched, objections, is_upheld = [], [], False
+    for rule in (rule for rule in RULES if rule.cause == kind.key):
+        kept = []
+        for finding in _findings(rule, case):
+            objection = find_objection(case, kind.key, finding) if rule.weight > 0 else None
+            if objection is not None and objection.is_conclusive:
+                continue
+            kept.append(finding)
+            if rule.weight >= Weight.POINTS and objection is not None:
+                objections.append(objection)
+            elif rule.weight >= Weight.POINTS:
+                # The model derives its findings from the same settings, and knows nothing of counters.
+                is_upheld |= not isinstance(finding.facts[0], ModelFinding)
+        if kept:
+            matched.append((rule, kept))
+    return matched, [] if is_upheld else objections
+
+
+def _weakened(cause: Cause, objections: Sequence[Objection], max_score: Weight) -> Cause:
+    """Downgrade the evidence for a cause to a weak hint, and list the objections against it."""
+    against = list(cause.against)
+    for objection in objections:
+        if not any(entry.facts == objection.facts for entry in against):
+            against.append(Evidence(text=objection.text, facts=objection.facts, weight=Weight.AGAINST))
     return replace(
         cause,
-        score=Weight.FITS,
+        score=min(cause.score, max_score),
         supports=tuple(replace(entry, weight=min(entry.weight, Weight.POINTS)) for entry in cause.supports),
-        against=(*cause.against, objection),
+        against=tuple(against),
     )
 
 

@@ -410,9 +410,13 @@ class KernelSetting(_Observation):
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class ReversePathDrops(_Observation):
-    """The number of packets that a host's reverse path filter has dropped since boot."""
+    """The number of packets that a host's reverse path filter has dropped since boot.
+
+    Unless ``is_cumulative``, the count may start at the last run of nstat.
+    """
 
     packets: int
+    is_cumulative: bool = field(default=True, repr=False, compare=False)
 
 
 class Totem(Enum):

@@ -202,7 +202,10 @@ FAULTS = {
         add(h.Queue(interface="eth2", kind="tbf", packets=90, drops=60)),
     ),
     "latency": ("high-latency", "", "", change(h.KnetLink, {"link": "0"}, mean_latency_s=1.2)),
-    "socket": ("receive-buffer-overflow", "", "", change(h.UdpSocket, {"port": 5405}, drops=500)),
+    "socket": (
+        *("receive-buffer-overflow", "", ""),
+        *(change(h.UdpSocket, {"port": 5405}, drops=500), change(h.UdpCounters, {}, overflows=500)),
+    ),
     "port": ("config-mismatch", "", "", cut("0"), setting("totem.interface.0.mcastport", "5415")),
     "old version": ("config-mismatch", "", "", stop, setting("totem.config_version", "2")),
     "cipher": ("crypto-mismatch", "", "", cut("0"), cut("1"), setting("totem.secauth", "on")),

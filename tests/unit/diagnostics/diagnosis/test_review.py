@@ -26,6 +26,7 @@ LABELS = {
     "NothingHeard.lasted_s",
     "PeerSilent.tool",
     "HostFilter.doubt",
+    "ReversePathDrops.is_cumulative",
 }
 """Fields that only identify or describe their fact in the listing. Their values cannot indicate a fault."""
 

@@ -5,11 +5,11 @@ from __future__ import annotations
 import hashlib
 import os
 import re
-from collections.abc import Iterator
+from collections.abc import Iterator, Sequence
 from dataclasses import replace
 
 from multicast_harness.diagnostics.diagnosis._gaps import GapKind
-from multicast_harness.diagnostics.diagnosis._traffic_facts import VrrpInUse
+from multicast_harness.diagnostics.diagnosis._traffic_facts import VrrpInUse, VrrpNoAccept
 from multicast_harness.diagnostics.diagnosis.cluster_location import parse_ip_address
 from multicast_harness.ingest.outputs.base.output_format import ParseContext, define_format, parse_float
 from multicast_harness.ingest.outputs.base.text import Line
@@ -48,6 +48,41 @@ def _value(text: str, keyword: str, form: str = r"[\w.:-]{1,64}") -> str:
     return match[1] if match else ""
 
 
+def _has_keyword(text: str, keyword: str) -> bool:
+    return re.search(rf"[\s{{]{keyword}(?![^\s}}])", text) is not None
+
+
+def _strict_keyword(text: str, shared: str) -> str:
+    """Return the keyword that puts an instance in strict mode, or an empty string if there is none."""
+    if _has_keyword(text, "strict_mode"):  # It means "on" without a value, and overrides vrrp_strict.
+        return "" if _value(text, "strict_mode") in {"off", "false", "no"} else "strict_mode"
+    return "vrrp_strict" if _has_keyword(shared, "vrrp_strict") else ""
+
+
+def _no_accept(instance: VrrpInUse, lines: Sequence[Line], text: str, shared: str) -> VrrpNoAccept | None:
+    """Return a fact if an instance drops the packets to its addresses. ``lines`` are searched for the cause.
+
+    The rules follow vrrp_complete_instance() in keepalived's vrrp.c.
+    """
+    strict = _strict_keyword(text, shared)
+    version = int(_settings(text, shared)["the VRRP version"])
+    keywords = ["no_accept"] if _has_keyword(text, "no_accept") else []
+    # Strict mode turns accept mode off by default, and in version 2 it also ignores the keyword accept.
+    if strict and (version == 2 or not _has_keyword(text, "accept")):
+        keywords.append(strict)
+    if not keywords or not instance.addresses or _value(text, "priority") == "255":
+        return None
+    line = next((line for line in lines if _has_keyword(f" {line.text}", keywords[0])), None)
+    return VrrpNoAccept(
+        where=instance.where,
+        at=instance.at and replace(instance.at, line=line.number if line else instance.at.line),
+        keywords=" and ".join(keywords),
+        addresses=instance.addresses,
+        version=version,
+        is_strict=bool(strict),
+    )
+
+
 def _settings(text: str, shared: str) -> dict[str, str]:
     """Return the effective settings on which the routers must agree. ``shared`` is the global section."""
     addresses = _addresses(text, "virtual_ipaddress")
@@ -64,8 +99,7 @@ def _settings(text: str, shared: str) -> dict[str, str]:
     }
     # Version 3 has no authentication and adopts the master's interval. Strict mode ignores authentication.
     if version == "2":
-        strict = _value(text, "strict_mode")
-        is_strict = strict not in {"off", "false", "no"} and bool(strict or " vrrp_strict " in shared)
+        is_strict = bool(_strict_keyword(text, shared))
         settings["advert_int"] = f"{parse_float(_value(text, 'advert_int')) or 1:g}"
         settings["auth_type"] = ("" if is_strict else _value(text, "auth_type", "PASS|AH")) or "none"
     return settings
@@ -103,11 +137,13 @@ def _parse(sheet: ParseContext) -> None:
     starts = [index for index, text in enumerate(texts) if _INSTANCE.match(text)]
     for start, end in zip(starts, [*starts[1:], len(lines)], strict=False):
         text = re.split(r" (?:virtual_server|vrrp_script) ", " ".join(filter(None, texts[start:end])))[0]
-        sheet.facts.append(_instance(sheet, lines[start], text, shared[:1000]))
-    words = {line.text: line for line in lines}
-    if "vrrp_strict" in words and not words.keys() & {"accept", "priority 255"}:
-        reason = "with vrrp_strict and without accept, the master drops packets sent to the virtual address"
-        sheet.report(words["vrrp_strict"], reason)
+        instance = _instance(sheet, lines[start], text, shared[:1000])
+        sheet.facts.append(instance)
+        if no_accept := _no_accept(instance, [*lines[start:end], *lines[: starts[0]]], text, shared[:1000]):
+            sheet.facts.append(no_accept)
+    strict = next((line for line in lines if line.text == "vrrp_strict"), None)
+    if strict is not None and not starts:  # The instances are in another file.
+        sheet.report(strict, "with vrrp_strict, a master may drop packets sent to its virtual address")
     if lines:
         sheet.report(lines[0], "VRRP priorities and tracking scripts", GapKind.NOT_CHECKED)
 

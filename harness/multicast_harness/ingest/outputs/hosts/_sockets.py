@@ -67,13 +67,25 @@ def _record(sheet: ParseContext, counts: _Counts, found: list[tuple[str, str]], 
 
 def _add_counters(sheet: ParseContext, counts: _Counts) -> None:
     where = sheet.block.host
+    # Without -a, nstat prints the increase since its last run.
+    is_nstat = "nstat" in sheet.block.command or sheet.block.lines[0].text == "#kernel"
+    is_cumulative = not is_nstat or re.search(r" -[a-z]*a| --ignore", sheet.block.command) is not None
     for name, (count, at) in counts.items():
         if name.endswith("IPReversePathFilter"):
-            sheet.facts.append(ReversePathDrops(where=where, at=at, packets=count))
+            sheet.facts.append(
+                ReversePathDrops(where=where, at=at, packets=count, is_cumulative=is_cumulative)
+            )
         elif name in {"UdpRcvbufErrors", "Udp6RcvbufErrors"}:
             received = counts.get(name.replace("RcvbufErrors", "InDatagrams"))
             sheet.facts.append(
-                UdpCounters(where=where, at=at, received=received[0] if received else None, overflows=count)
+                UdpCounters(
+                    where=where,
+                    at=at,
+                    received=received[0] if received else None,
+                    overflows=count,
+                    version=6 if "6" in name else 4,
+                    is_cumulative=is_cumulative,
+                )
             )
         elif name in {"UdpInCsumErrors", "IpReasmFails"} and count:
             reason = "checksum and reassembly errors"

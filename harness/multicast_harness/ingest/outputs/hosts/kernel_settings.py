@@ -8,6 +8,7 @@ from __future__ import annotations
 
 import re
 
+from multicast_harness.diagnostics.diagnosis._host_facts import CAPACITY_SETTINGS
 from multicast_harness.diagnostics.diagnosis.facts import Family, KernelSetting, Snooping
 from multicast_harness.ingest.outputs.base.output_format import ParseContext, define_format
 from multicast_harness.ingest.outputs.base.text import Line
@@ -18,7 +19,9 @@ _SETTING = re.compile(
 )
 _OF_INTERFACE = re.compile(r"^net\.ipv[46]\.conf\.(?P<interface>.+)\.(?P<name>[a-z_0-9]+)$")
 _RELEVANT_SETTINGS = frozenset({"rp_filter", "force_igmp_version", "force_mld_version", "mc_forwarding"})
-_GLOBAL = frozenset({"igmp_max_memberships", "bridge-nf-call-iptables", "bridge-nf-call-ip6tables"})
+_GLOBAL = frozenset(
+    {"igmp_max_memberships", "bridge-nf-call-iptables", "bridge-nf-call-ip6tables", *CAPACITY_SETTINGS}
+)
 
 
 _BRIDGE = re.compile(
