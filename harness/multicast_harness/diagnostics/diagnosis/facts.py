@@ -233,6 +233,9 @@ class PortRestriction(Enum):
     DROPS_IGMP = "drops-igmp"
     DROPS_MULTICAST = "drops-multicast"
     MAY_DROP = "may-drop"
+    LAG_NOT_FORMED = "lag-not-formed"
+    LAG_DOWN = "lag-down"
+    LAG_DEGRADED = "lag-degraded"
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
