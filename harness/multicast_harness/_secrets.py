@@ -51,6 +51,7 @@ _COMMAND_ONLY = frozenset({"message", "note", "location", "contact"})
 The same words are common in log messages, where they do not trigger redaction.
 """
 _FREE_TEXT_COMMAND = re.compile(r"\s*(?:$|(?:set|snmp\S*|lldp|system|/system)\s)")
+_TIME_OF_DAY = re.compile(r"\d:\d\d:[\d.]+ $")
 
 _POSITIONAL = re.compile(
     r"(?:\bsnmp(?:-server|-agent|v3)?\s+(?:host|target-host|targetaddress|params|trap-group|trap-receiver"
@@ -300,6 +301,8 @@ def _hide_after_keywords(line: str) -> str:
 
 
 def _is_keyword(word: re.Match[str]) -> bool:
+    if word[0] == "MSK" and _TIME_OF_DAY.search(word.string, 0, word.start()):
+        return False  # This is the Moscow time zone, not a master session key.
     if word[0].lower() in _COMMAND_ONLY:
         is_assigned = word.string.startswith("=", word.end())
         return is_assigned or _FREE_TEXT_COMMAND.match(word.string, 0, word.start()) is not None
@@ -339,14 +342,14 @@ _MAX_FILE_LINE = 4000
 _PUBLIC_SETTINGS = frozenset({"auth_type", "hairpin", "keyfile", "crypto_model", *_HARMLESS_WORDS})
 _SETTING_TYPE = re.compile(r" \((?:str|bin|[iu]\d+|flt|dbl)\)(?= =)")
 """Matches the type that corosync-cmapctl prints between a key and its value."""
-_FILE_COMMENT = re.compile(r"^[ \t]*[#!;]+|\s#+|\s!(?=\s+[A-Za-z]{4})")
-_SCRIPT = re.compile(
-    r"^\s*(?:script|notify\w*|misc_path|\w+_script|quorum_(?:up|down))\s+[\"']?[^\s{\"']++(?=\s+[^\s{])"
-    r"|\bexec_[\w.-]++(?: \(str\))?|\b(?:private|shared)(?=[\"']?:)"
+_FILE_COMMENT = re.compile(r"""^[ \t]*[#!;]+|\s#+|#++(?![^"']{0,4000}["'])|\s!(?=\s+[A-Za-z]{4})""")
+"""Matches the start of a comment. A ``#`` that follows other text directly counts unless it may be quoted."""
+_SECRET_SETTING = re.compile(
+    r"\bexec_[\w.-]++(?: \(str\))?|\b(?:private|shared)(?=[\"']?:)"
     r"|\s-[pP](?!udp|tcp|icmp|igmp|vrrp)(?=[^\s-])"
     r"|^\s*(?:wpa|wireless)[-_][\w-]++"
 )
-"""Matches a script's path if arguments follow it, or the name of a setting whose value may be a secret."""
+"""Matches the name of a setting or an option whose value may be a secret."""
 _NAMING_SETTING = re.compile(r"\s*(?:name|cluster_name|ring\d_addr|host|id|interface-name)\s*[:=]\s*\S+\s*$")
 _YAML_KEY = re.compile(r"\s*(?:- )?[a-z-]+:(?=\s|$)")
 _YAML_SECTION = re.compile(r"\s*(?:- )?[\w\"'-]+:\s*(?:[|>][\d+-]*|[\[{][^\]}]*)?\s*")
@@ -371,11 +374,6 @@ _JSON_STRING = re.compile(r'"([\w-]{1,60})": ?"(?:[^"\\]|\\.)*+"')
 _TEXT_ALIAS = re.compile(r"(?m)^(\s+alias |.*? macsec .*?\bkey ).+")
 _UFW_COMMENT = re.compile(r"(?<=[^\n] # ).+")
 _RULE_COMMENT = re.compile(r"""(\bcomment |--(?:hex-)?string )(?:"(?:[^"\\\n]|\\.)*+"|(?!--)\S+)""")
-
-
-def scrub_comments(text: str) -> str:
-    """Hide the comments in a file, because comments can contain passwords."""
-    return "\n".join(map(_hide_comment, text.split("\n")))
 
 
 def _hide_comment(line: str) -> str:
@@ -427,7 +425,7 @@ def _secret_start(line: str) -> int | None:
     line = line[:_MAX_FILE_LINE]
     if _NAMING_SETTING.match(line) and len(line) < _MAX_FILE_LINE:
         return None
-    starts = [match.end() for pattern in (_SCRIPT, _POSITIONAL) if (match := pattern.search(line))]
+    starts = [match.end() for pattern in (_SECRET_SETTING, _POSITIONAL) if (match := pattern.search(line))]
     for word in _WORD.finditer(line):
         name = word[0].rpartition(".")[2]
         if name.lower() in _PUBLIC_SETTINGS and not line[: word.start()].strip():

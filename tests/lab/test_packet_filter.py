@@ -412,6 +412,13 @@ NFT_TEXTS = [
     in_chain(
         "ip protocol vmap { igmp : jump d, udp : goto d }; drop", before="chain d { udp dport 5405 drop; }"
     ),
+    in_chain("udp dport vmap @m; ip protocol igmp drop", before="map m { type inet_service : verdict; }"),
+    in_chain(
+        "udp dport vmap @m; drop",
+        before="map m { type inet_service : verdict; elements = { 5405 : accept, 5404 : goto d }; }; "
+        "chain d { ip daddr 239.192.0.1 drop; }",
+    ),
+    in_chain('ct helper "ftp" drop; icmpv6 code no-route drop'),
     in_chain("udp dport 5405 drop") + "\nflush ruleset\n" + in_chain("udp dport 5404 drop"),
     in_chain("udp dport 5405 drop") + "\nflush table inet f",
     in_chain("udp dport 5405 drop", policy="drop") + "\nflush chain inet f c",

@@ -8,7 +8,13 @@ import shlex
 from collections.abc import Iterator
 from dataclasses import replace
 
-from multicast_harness._secrets import scrub_comments, scrub_configuration, scrub_interfaces
+from multicast_harness._secrets import scrub_configuration, scrub_interfaces
+from multicast_harness.diagnostics._collect._allowlists import (
+    scrub_firewall_file,
+    scrub_hosts,
+    scrub_interfaces_file,
+    scrub_keepalived,
+)
 from multicast_harness.diagnostics._collect.items import (
     Ask,
     Command,
@@ -26,9 +32,6 @@ _CONFIGURATIONS = (
     "/etc/corosync/corosync.conf",
     "/etc/pve/corosync.conf",
     "/etc/pve/ha/resources.cfg",
-    "/etc/pve/firewall/cluster.fw",
-    "/etc/network/interfaces",
-    "/etc/network/interfaces.d/*",
     "/etc/netplan/*.yaml",
     "/etc/systemd/network/*.network",
     "/etc/systemd/network/*.netdev",
@@ -37,8 +40,6 @@ _CONFIGURATIONS = (
     "/etc/NetworkManager/system-connections/*",
     "/etc/sysconfig/network-scripts/ifcfg-*",
     "/etc/sysconfig/network/ifcfg-*",
-    "/etc/keepalived/keepalived.conf",
-    "/etc/keepalived/conf.d/*.conf",
 )
 _KERNEL_FILES = (
     *(f"/proc/net/{name}" for name in ("igmp", "igmp6", "mcfilter", "mcfilter6", "snmp", "snmp6")),
@@ -47,7 +48,13 @@ _KERNEL_FILES = (
 )  # fmt: skip
 _FILES: dict[str, Scrubber] = {
     **dict.fromkeys(_CONFIGURATIONS, scrub_configuration),
-    "/etc/hosts": scrub_comments,
+    "/etc/pve/firewall/cluster.fw": scrub_firewall_file,
+    "/etc/pve/local/host.fw": scrub_firewall_file,
+    "/etc/network/interfaces": scrub_interfaces_file,
+    "/etc/network/interfaces.d/*": scrub_interfaces_file,
+    "/etc/keepalived/keepalived.conf": scrub_keepalived,
+    "/etc/keepalived/conf.d/*.conf": scrub_keepalived,
+    "/etc/hosts": scrub_hosts,
     **dict.fromkeys(_KERNEL_FILES, str),
 }
 _SYSCTLS = (

@@ -4,7 +4,16 @@ import json
 
 import pytest
 import yaml
-from multicast_harness._secrets import scrub_configuration, scrub_firewall, scrub_interfaces, scrub_log
+from multicast_harness._secrets import (
+    redact,
+    scrub_configuration,
+    scrub_firewall,
+    scrub_interfaces,
+    scrub_log,
+)
+from multicast_harness.diagnostics._collect.state import _FILES
+from multicast_harness.ingest.configs.base.line_coverage import LineStatus
+from multicast_harness.ingest.configs.read import read
 
 SECRET = "hunter2"
 KEY = "yAnz5TFlXXJte14tji3zlMNqhd2rYUIgJBgB3fBmk0A="
@@ -19,7 +28,7 @@ KEY = "yAnz5TFlXXJte14tji3zlMNqhd2rYUIgJBgB3fBmk0A="
         f"  exec_ping: /bin/check {SECRET}",
         f"authentication {{\n auth_type PASS\n auth_pass {SECRET}\n}}",
         f"authentication {{ auth_type PASS auth_pass {SECRET} }}",
-        f'  script "/usr/bin/redis-cli -a {SECRET} ping"',
+        f"ONBOOT=yes#{SECRET}",
         f"  ! the old one was {SECRET}",
         f"iface wlan0 inet dhcp\n  wpa-psk {SECRET}\n  wireless-key1 {SECRET}\n#{SECRET}",
         f"  post-up ip macsec add m0 tx sa 0 on key 01 {SECRET}",
@@ -144,3 +153,72 @@ def test_firewall_rules_keep_their_meaning():
         assert scrub_firewall(rule.format(comment)) == rule.format('"<hidden>"')
     assert scrub_firewall(f'udp dport 1 drop comment "{SECRET}"') == 'udp dport 1 drop comment "<hidden>"'
     assert scrub_firewall(f"22 ALLOW IN Anywhere # {SECRET}") == "22 ALLOW IN Anywhere # <hidden>"
+
+
+HOSTS, INTERFACES = "/etc/hosts", "/etc/network/interfaces"
+KEEPALIVED, FIREWALL = "/etc/keepalived/keepalived.conf", "/etc/pve/local/host.fw"
+
+
+@pytest.mark.parametrize(
+    ("path", "text", "kept"),
+    [
+        (HOSTS, "10.0.0.2 n2#login admin/{}", "10.0.0.2 n2# <hidden>"),
+        (HOSTS, "the password is {}", "<hidden>"),
+        (FIREWALL, "IN ACCEPT -p tcp#{}", "IN ACCEPT -p tcp# <hidden>"),
+        (FIREWALL, "[IPSET a]#{}", "[IPSET a]# <hidden>"),
+        (INTERFACES, " pre-up iwconfig wlan0 enc s:{}", " pre-up iwconfig <hidden>"),
+        (INTERFACES, " up echo {} | cryptsetup open --key-file - d", " up echo <hidden>"),
+        (INTERFACES, " down A={} /opt/stop", " down <hidden>"),
+        (INTERFACES, " up ip link set a up && /opt/test {}", " up ip link set a up && /opt/test <hidden>"),
+        (INTERFACES, " up ip xfrm state add enc aes {}", " up ip <hidden>"),
+        (INTERFACES, " up ip link set a $(login {})", " up ip link set a <hidden>"),
+        (INTERFACES, " up login \\\n  {}\n mtu 9000", " up login <hidden>\n\n mtu 9000"),
+        (INTERFACES, " modem-unlock {}", " modem-unlock <hidden>"),
+        (KEEPALIVED, '  script "/usr/bin/redis-cli -a {} ping"', '  script "/usr/bin/redis-cli <hidden>"'),
+        (KEEPALIVED, '@^n1 notify "/bin/mail {}"', '@^n1 notify "/bin/mail <hidden>"'),
+        (KEEPALIVED, "authentication {{ auth_pass {} }}", "authentication { auth_pass <hidden> }"),
+        (KEEPALIVED, "auth_pass {{{}}}", "auth_pass <hidden>"),
+        (KEEPALIVED, "$LOGIN={}", "$LOGIN <hidden>"),
+        (KEEPALIVED, "priority 100!{}", "priority 100! <hidden>"),
+        (KEEPALIVED, " path /health?k={}", " path <hidden>"),
+    ],
+)
+def test_only_known_syntax_is_kept_in_files_with_free_text(path, text, kept):
+    assert _FILES[path](text.format(SECRET)) == kept
+
+
+@pytest.mark.parametrize(
+    ("path", "text"),
+    [
+        (HOSTS, "10.0.0.2\tn2.example.org n2\n\nfe80::1%lo0 localhost\n"),
+        (
+            FIREWALL,
+            "[OPTIONS]\nnftables: 1\n[ALIASES]\nlan 10.0.0.0/8\n[RULES]\n|IN SSH(ACCEPT) -log nolog\n",
+        ),
+        (
+            INTERFACES,
+            "auto b\niface b inet static\n\taddress 10.0.0.1/24\n\tbridge_ports a\n\tovs_type OVSPort\n",
+        ),
+        (
+            INTERFACES,
+            " post-up ( sleep 2; echo 1 > /sys/class/net/$IFACE/bridge/multicast_querier ) || true\n",
+        ),
+        (INTERFACES, " up /sbin/ip route add 224.0.0.0/4 dev a\n up iptables -A INPUT -p udp -j DROP\n"),
+        (KEEPALIVED, "vrrp_instance V {\n@n1 priority 9\n virtual_ipaddress { 10.0.0.9/24 dev a }\n}\n"),
+        (KEEPALIVED, "track_script {\n check weight -2\n}\nnotify_master /etc/keepalived/master.sh\n"),
+    ],
+)
+def test_network_settings_are_kept_in_files_with_free_text(path, text):
+    assert _FILES[path](text) == text
+
+
+@pytest.mark.parametrize(("command", "unknown"), [("logger link is up", 0), ("logger up; /opt/reset", 1)])
+def test_a_hidden_message_is_harmless_but_a_hidden_command_is_not(command, unknown):
+    text = _FILES[INTERFACES](f"auto eth0\niface eth0 inet static\n address 10.0.0.1/24\n up {command}\n")
+    assert read(text).ledger.counts()[LineStatus.NOT_UNDERSTOOD] == unknown
+
+
+def test_the_moscow_time_zone_is_not_taken_for_a_key():
+    line = "Mon 2026-10-12 08:30:00 MSK n1 corosync[811]: link is down"
+    assert redact(line) == line
+    assert redact(f"MSK {SECRET}") == "MSK <hidden>"

@@ -6,10 +6,14 @@ import sys
 import tarfile
 
 import pytest
-from bundle_samples import COROSYNC, INTERFACES, IPTABLES, SWITCH, collected, tar, write, zipped
+from bundle_samples import COROSYNC, INTERFACES, SWITCH, collected, tar, write, zipped
 from multicast_harness.ingest._bundles import InputFileError, MemberKind, limits, open_inputs
 
 SITE = {"a/sw1.cfg": SWITCH, "corosync.conf": COROSYNC}
+PADDED_RULES = (
+    "*filter              \n:INPUT  ACCEPT [0:0] \n"
+    "[9:900] -A     INPUT -p udp -m udp --dport 5405 -j DROP\nCOMMIT               \n"
+)
 SOS = "sosreport-n1-2026-03-02-abcdefg"
 SOS_FILES = {
     f"{SOS}/etc/corosync/authkey": "secret",
@@ -178,14 +182,15 @@ def test_a_pvereport_is_split_and_keeps_its_line_numbers(tmp_path):
         "\n==== general system info ====\n\n# hostname\nn1\n\n# date -R\nMon, 02 Mar 2026 10:00:00 +0100\n"
         f"\n==== info about network ====\n\n# cat /etc/network/interfaces\n# a comment\n{INTERFACES}"
         "\n# cat /etc/pve/sdn/zones.cfg\nsimple: zone\n\n# ip -details -4 route show\n\nERROR: got timeout\n"
-        f'\n==== info about firewall ====\n\n# iptables-save -c | column -t -l4 -o" "\n{IPTABLES}'
+        f'\n==== info about firewall ====\n\n# iptables-save -c | column -t -l4 -o" "\n{PADDED_RULES}'
     )
     write(tmp_path, {"report.txt": report.replace("\n", "\r\n")})
     inputs = open_inputs(["report.txt"])
     interfaces, rules = inputs.members
     assert (interfaces.host, interfaces.text().strip()) == ("n1", f"# a comment\n{INTERFACES}".strip())
     assert (rules.command, rules.collected_at.hour) == ("iptables-save -c", 10)
-    assert rules.text().splitlines().index("COMMIT") == report.splitlines().index("COMMIT")
+    rule = rules.text().splitlines().index("[9:900] -A INPUT -p udp -m udp --dport 5405 -j DROP")
+    assert report.splitlines()[rule].startswith("[9:900]")
     assert list(reasons(inputs)) == ["report.txt", "report.txt[ip -details -4 route show]"]
     assert "incomplete" in reasons(inputs)["report.txt"]
 

@@ -12,6 +12,7 @@ import re
 from collections.abc import Callable, Sequence
 from itertools import pairwise
 
+from multicast_harness._secrets import HIDDEN
 from multicast_harness.ingest.configs.base.line_coverage import LineStatus, worst_status
 from multicast_harness.ingest.configs.base.model import Settings, StaticGroup, Tunnel, state
 from multicast_harness.ingest.configs.linux._decisions import harmless_if, used_if
@@ -43,6 +44,8 @@ _CONDITIONAL = re.compile(
 _BARE_WORDS = frozenset({"up", "down", "nomaster"})
 """The keywords of ``ip link set`` and ``ifconfig`` that take no value."""
 _QUIET = re.compile(r"[0-9&]*>{1,2} ?/dev/null|2>&1")
+_HIDDEN_MESSAGE = re.compile(rf'(echo|printf|logger) "{HIDDEN}"$')
+"""Matches a command whose message ``mcast collect`` has removed."""
 _TEE = re.compile(r"\| ?(?:sudo )?(?:/usr)?(?:/bin/)?tee (?:-a )?")
 _SEPARATOR = re.compile(r"[;&|]+")
 _KINDS = {"bridge": Kind.BRIDGE, "vlan": Kind.VLAN, "vxlan": Kind.VXLAN}
@@ -61,6 +64,7 @@ def parse_command_line(host: Host, command: str, interface: str) -> LineStatus:
     """
     if len(command) > _MAX_LENGTH:
         return _unknown(host)
+    command = _HIDDEN_MESSAGE.sub(r"\1", command)
     text = _TEE.sub("> ", _QUIET.sub("", command))
     text = text.replace("${IFACE}", interface).replace("$IFACE", interface)
     text = text.replace('"', " ").replace("'", " ")

@@ -76,6 +76,7 @@ _SENT = {
     Family.MLD: ((_MLD_REPORT, Filtered.REPORTS), (_PACKETS[Family.MLD][1][0], Filtered.SENT)),
 }
 _SAVED = re.compile(r"^(?:\*\w+|:\S+ \S+.*|COMMIT|#.*|(?:\[\d+:\d+\] )?-[APNI] \S+.*)$")
+_SAVED_COUNTER = re.compile(r"^\[\d+:\d+\] ")
 _OF_IPV6 = re.compile(r"ip6tables|icmpv6|ipv6-icmp|icmp6|::/\d|(?:^| )[0-9a-f]{0,4}::")
 _COUNTER = re.compile(
     r"(?:^\[(?=\d+:)|\bcounter packets |^ *(?:\d+ +)?(?=\d+[KMGT]? +\d+[KMGT]? +[A-Za-z]))(\d{1,20})([KMGT])?"
@@ -384,7 +385,8 @@ def _line_of(words: str, written: Sequence[RuleLine], chain: str = "INPUT") -> L
 
     If that rule is not found, return the line that sets the chain's policy.
     """
-    own = (rule.line for rule in written if rule.text.strip() and rule.text.strip() in words)
+    texts = (_SAVED_COUNTER.sub("", rule.text).strip() for rule in written)
+    own = (rule.line for rule, text in zip(written, texts, strict=True) if text and text in words)
     policy = (
         rule.line for rule in written if re.search(rf"policy drop|^-P {chain} DROP|^:{chain} DROP", rule.text)
     )

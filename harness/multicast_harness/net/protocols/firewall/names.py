@@ -86,6 +86,24 @@ ICMPV6_TYPES = {
     "ind-neighbor-advert": 142,
     "mld2-listener-report": 143,
 }
+ICMP_CODES = {
+    "net-unreachable": 0,
+    "host-unreachable": 1,
+    "prot-unreachable": 2,
+    "port-unreachable": 3,
+    "frag-needed": 4,
+    "net-prohibited": 9,
+    "host-prohibited": 10,
+    "admin-prohibited": 13,
+}
+ICMPV6_CODES = {
+    "no-route": 0,
+    "admin-prohibited": 1,
+    "addr-unreachable": 3,
+    "port-unreachable": 4,
+    "policy-fail": 5,
+    "reject-route": 6,
+}
 IGMP_TYPES = {
     "membership-query": 0x11,
     "membership-report-v1": 0x12,

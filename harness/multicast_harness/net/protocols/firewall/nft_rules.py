@@ -21,7 +21,9 @@ from multicast_harness.net.protocols.firewall.conditions import (
     exactly,
 )
 from multicast_harness.net.protocols.firewall.names import (
+    ICMP_CODES,
     ICMP_TYPES,
+    ICMPV6_CODES,
     ICMPV6_TYPES,
     IGMP_TYPES,
     PROTOCOLS,
@@ -153,7 +155,8 @@ def _selectors() -> dict[str, Selector]:
         needs = (_IPV6 if number == ICMPV6 else _IPV4, exactly(Field.PROTOCOL, number))
         found[f"{name} type"] = _numeric(Field.MESSAGE_TYPE, 255, needs, **types)
         if number != IGMP:
-            found[f"{name} code"] = _numeric(Field.MESSAGE_CODE, 255, needs)
+            codes = ICMP_CODES if number == ICMP else ICMPV6_CODES
+            found[f"{name} code"] = _numeric(Field.MESSAGE_CODE, 255, needs, **codes)
     for end, name in ((Field.SOURCE_PORT_BYTES, "sport"), (Field.DESTINATION_PORT_BYTES, "dport")):
         found[f"th {name}"] = Selector(field=end, ranges=ports, limit=0xFFFF)
         for protocol in _PORTS:
