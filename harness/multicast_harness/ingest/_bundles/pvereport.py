@@ -52,6 +52,8 @@ _IRRELEVANT_COMMAND = re.compile(
 _FAILURE = re.compile(r"ERROR: |cat: .*: (?:Permission denied|Input/output error)|.*: command not found$")
 _ABSENT = re.compile(r"cat: .*: No such file or directory")
 _PROMPT = re.compile(r"\[?\w+@[\w.-]+[: ][~/]\S* ?[#$]")
+_PROGRESS = re.compile(r"(?:Process |dir2text ').*\.\.\.")
+"""Matches the progress messages that a terminal shows before the report."""
 _MAX_ITEMS = 200
 _STATUS = "pvecm status"
 
@@ -83,14 +85,14 @@ def read_pvereports(member: Member) -> Iterator[Inputs]:
     starts = [at for at, line in enumerate(lines) if line == "==== general system info ===="]
     first = next((at for at, line in enumerate(lines) if _SECTION.fullmatch(line)), len(lines))
     starts = sorted({first, *starts})[:_MAX_ITEMS]
-    outside = list(lines)
+    outside = ["" if _PROGRESS.match(line) else line for line in lines]
     for number, (start, end) in enumerate(zip(starts, [*starts[1:], len(lines)], strict=True), start=1):
         stop = next((at for at in range(start, end) if _is_shell_prompt(lines[at])), end)
         if start < stop:
             outside[start:stop] = (line if is_log_line(line) else "" for line in lines[start:stop])
             name = member.name if len(starts) == 1 else f"{member.name}[{number}]"
             yield _read_report(replace(member, name=name), lines, range(start, stop))
-    if any(line and not line.startswith("Process ") and not _is_shell_prompt(line) for line in outside):
+    if any(line and not _is_shell_prompt(line) for line in outside):
         yield Inputs(members=(replace(member.with_text("\n".join(outside)), is_named=False),))
 
 

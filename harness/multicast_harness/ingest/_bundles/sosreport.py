@@ -46,13 +46,15 @@ _JOURNAL = "journalctl --no-pager"
 _START_TIME = re.compile(rb'"start_time": "([\d :.T+-]{19,32})"')
 _TAILED = re.compile(r"sos_strings/[^/]+/(?P<name>[^/]+)\.tailed")
 _TAILED_LOG = re.compile(r"(?P<folder>var\.log\.(?:(?:cluster|corosync|pacemaker)\.(?!log))?)(?P<name>.+)")
+_PROC_NET = re.compile(r"^/proc/\d+/net/")
+"""Matches the folder in which sos stores /proc/net, which is a symbolic link to the folder of its process."""
 _COMPANION = re.compile(
     r"\.t(?:ar(?:\.\w+)?|[gx]z)\.(?:md5|sha\d+)$|(?:^|/)sos[\w.-]*[-_]private_map$"
     r"|(?:^|/)(?:sos_logs/(?:sos|ui)\.log|sos_reports/manifest\.json)$"
 )
 _IN_SCOPE = re.compile(
-    rf"{MARKER}/(?:networking|firewall_tables|firewalld|ufw|teamd|corosync|pacemaker|cluster|keepalived|logs)"
-    r"/[^/]+|var/log/(?:cluster|corosync|pacemaker)/[^/]+|etc/keepalived/.+\.conf"
+    rf"{MARKER}/(?:networking|firewall_tables|firewalld|ufw|teamd|openvswitch|frr|corosync|pacemaker|cluster"
+    r"|keepalived|logs)/[^/]+|var/log/(?:cluster|corosync|pacemaker)/[^/]+|etc/keepalived/.+\.conf"
 )
 """Matches the files that concern the network or the cluster, whether or not they have a parser."""
 _IRRELEVANT_COMMAND = re.compile(
@@ -111,8 +113,9 @@ def _describe(item: str) -> tuple[MemberKind, str, str] | None:
         log = _TAILED_LOG.fullmatch(tailed["name"])
         item = log["folder"].replace(".", "/") + log["name"] if log else f"{MARKER}/logs/{tailed['name']}"
     if not item.startswith(f"{MARKER}/"):
-        kind = file_kind(f"/{item}")
-        return (kind, f"cat /{item}", f"/{item}") if kind else None
+        path = _PROC_NET.sub("/proc/net/", f"/{item}")
+        kind = file_kind(path)
+        return (kind, f"cat {path}", path) if kind else None
     command = _command(item)
     kind = command_kind(command)
     return (kind, command, "") if kind else None

@@ -12,7 +12,7 @@ from multicast_harness.ingest.outputs.base.text import Line
 from multicast_harness.ingest.outputs.firewall.iptables_listing import without_padding
 
 BEGINS = re.compile(
-    r"^(?:# +Generated +by +(?:x|ip6?|eb|arp)tables-(?:nft-)?save"
+    r"^(?:# +Generated +by +(?:x|ip6?|eb|arp)tables-(?:nft-)?save|# Warning: iptables-legacy tables present"
     r"|\*(?:filter|nat|mangle|raw|security)$"
     r"|table (?:ip6?|inet|arp|bridge|netdev) \S+ \{)"
 )

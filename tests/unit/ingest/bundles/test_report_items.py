@@ -75,7 +75,8 @@ def diagnosed(tmp_path, files):
 
 
 def test_a_healthy_pvereport_passes_without_unread_items(tmp_path):
-    inputs = opened(tmp_path, {"n1": pvereport()})
+    progress = "root@n1:~# pvereport\nProcess hostname...OK\ndir2text '/etc/pve/sdn/.+'...OK\n"
+    inputs = opened(tmp_path, {"n1": progress + pvereport()})
     assert [member.path or member.command for member in inputs.members] == [
         "/etc/hosts",
         "/etc/network/interfaces",
@@ -186,6 +187,15 @@ def test_each_output_of_a_sosreport_is_classified(tmp_path, item, text, status):
     inputs = opened(tmp_path, {f"{SOS}/{name}": content for name, content in files.items()})
     assert any(member.name.endswith(item) for member in inputs.members) is (status == "read")
     assert any(entry.file.endswith(item) for entry in inputs.assumptions) is (status == "reported")
+
+
+def test_the_kernel_tables_of_a_sosreport_are_read_from_the_folder_of_its_process(tmp_path):
+    files = {
+        f"{SOS}/{name}": text for name, text in (SOS_FILES | {"proc/494/net/bonding/bond0": "x"}).items()
+    }
+    links = {f"{SOS}/proc/net": "self/net", f"{SOS}/proc/self": "494"}
+    inputs = opened(tmp_path, {f"{SOS}.tar": tar(files, "", links)})
+    assert "cat /proc/net/bonding/bond0" in [member.command for member in inputs.members]
 
 
 def test_the_checksums_and_logs_of_sos_collect_are_ignored(tmp_path):
