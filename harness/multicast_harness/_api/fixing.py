@@ -6,6 +6,7 @@ from collections.abc import Callable
 from dataclasses import replace
 
 from multicast_harness._api.scenarios import Source, check_backend, plan_of, variant_of
+from multicast_harness.analysis.verdicts.model import Status
 from multicast_harness.assumptions import Assumption, AssumptionKind
 from multicast_harness.engine.batch.coordinator import Batch
 from multicast_harness.engine.runner import backends
@@ -13,12 +14,28 @@ from multicast_harness.engine.runner._cached_assumptions import cacheable_assump
 from multicast_harness.engine.runner.outcome import Outcome
 from multicast_harness.engine.runner.pool import Pool
 from multicast_harness.engine.runner.session import RunRequest
-from multicast_harness.errors import HarnessError, HostError
+from multicast_harness.errors import HostError
+from multicast_harness.plan.build import build
 from multicast_harness.plan.types.model import Plan
+from multicast_harness.scenario.loader import LoadedVariant
+from multicast_harness.scenario.model import VariantRole
 from multicast_harness.workflows.fix._result import FixResult, LabProof
 from multicast_harness.workflows.fix._side_effects import unproven_effects
-from multicast_harness.workflows.fix.search import Fix, cluster_notes, find_fixes, is_healthy
+from multicast_harness.workflows.fix.search import (
+    Fix,
+    SearchResult,
+    apply_changes,
+    cluster_notes,
+    find_fixes,
+    inconclusive_results,
+    predicted_status,
+)
 from multicast_harness.workflows.fix_commands import FixCommands
+
+_EXPECTS_FAULT = (
+    'the variant {} has the role "fault", so its expectations describe the symptom; '
+    "use --as to select a variant that expects a working network"
+)
 
 
 def find_fix(
@@ -35,35 +52,61 @@ def find_fix(
 
     ``expect`` is another variant whose expectations apply instead. ``platform`` selects the command syntax
     for switches whose profile has no command templates. ``on_progress`` receives the current set size, the
-    number of sets evaluated so far, and the total number of sets. Raises HarnessError.
+    number of sets evaluated so far, and the total number of sets.
+
+    A network that already meets the expectations gets no fix. Raises HarnessError, for example if the model
+    cannot evaluate the scenario.
     """
     variant, executor = variant_of(scenario), executor or Batch()
-    plan, goal = plan_of(variant), None if expect is None else variant_of(expect)
-    if goal is None and is_healthy(plan, executor):
-        notes = cluster_notes(plan, executor)
-        return FixResult(plan=plan, assumptions=_assumptions(executor, plan), notes=notes)
+    goal = None if expect is None else variant_of(expect)
+    plan = plan_of(variant) if goal is None else build(apply_changes(variant, (), goal))
+    before = executor.answer(predicted_status, plan)
+    unchanged = FixResult(plan=plan, assumptions=_assumptions(executor, plan))
+    reasons = _reasons_against_search(goal or variant, plan)
+    if before is Status.PASSED:
+        return replace(unchanged, notes=(*cluster_notes(plan, executor), *reasons))
+    if reasons:
+        skipped = SearchResult(fixes=(), judged=0, size=0, is_complete=True, before=before)
+        return replace(unchanged, found=skipped, notes=reasons)
+    if before is Status.INCONCLUSIVE:
+        results = "; ".join(executor.answer(inconclusive_results, plan))
+        note = f"no fix can be verified, because the run without a change is inconclusive: {results}"
+        unchanged = replace(unchanged, notes=(note,))
     commands = FixCommands(variant=variant, plan=plan, expect=goal, platform=platform, by=executor)
-    found = commands.verified_first(
-        find_fixes(
-            variant, plan, expect=goal, by=executor, within_s=within_s, told=on_progress, healed=on_fix
-        )
+    found = find_fixes(
+        variant,
+        plan,
+        expect=goal,
+        by=executor,
+        within_s=within_s,
+        told=on_progress,
+        healed=on_fix,
+        before=before,
     )
+    found = commands.verified_first(found)
     if not found.fixes:
-        return FixResult(plan=plan, assumptions=_assumptions(executor, plan), found=found)
+        return replace(unchanged, found=found)
     best = found.fixes[0]
-    assumptions = (*_assumptions(executor, plan, best.plan), *unproven_effects(variant, plan, best.plan))
+    assumptions = tuple(dict.fromkeys((*unchanged.assumptions, *_assumptions(executor, best.plan))))
+    assumptions += tuple(unproven_effects(variant, plan, best.plan))
     if best.unchecked:
         reason = f"the effect of the fix on the other VLANs could not be evaluated: {best.unchecked}"
         assumptions += (Assumption(kind=AssumptionKind.NOT_MODELLED, file=str(plan.file), reason=reason),)
-    return FixResult(
-        plan=plan, assumptions=assumptions, found=found, instructions=tuple(commands.instructions_for(best))
-    )
+    instructions = tuple(commands.instructions_for(best))
+    return replace(unchanged, assumptions=assumptions, found=found, instructions=instructions)
+
+
+def _reasons_against_search(goal: LoadedVariant, plan: Plan) -> tuple[str, ...]:
+    """Return the reasons why a change that meets the expectations of ``goal`` would not be a fix."""
+    if not plan.expectations:
+        return ("the scenario has no expectations; add an expectation that describes a working network",)
+    return (_EXPECTS_FAULT.format(goal.name),) if goal.role is VariantRole.FAULT else ()
 
 
 def verify_fix(result: FixResult, *, backend: str | None = None) -> FixResult:
     """Run the network in a lab without and with the best fix, and return the result with its ``proof``.
 
-    A result that has no fix is returned unchanged.
+    Both runs use the same expectations. A result that has no fix is returned unchanged.
     """
     if backend is not None:
         check_backend(backend)
@@ -72,14 +115,11 @@ def verify_fix(result: FixResult, *, backend: str | None = None) -> FixResult:
     return replace(result, proof=_run_before_and_after(backend, result.plan, result.found.fixes[0]))
 
 
-def _assumptions(executor: Batch, *plans: Plan) -> tuple[Assumption, ...]:
-    """Return the assumptions on which the predictions for the given plans depend."""
-    found = [assumption for plan in plans for assumption in plan.assumptions]
-    open_plans = [plan for plan in plans if plan.conditional_assumptions]
-    answers = executor.answers(cacheable_assumptions, open_plans.__getitem__, len(open_plans))
-    for plan, cached in zip(open_plans, answers, strict=True):
-        if not isinstance(cached, HarnessError):
-            found += restore_paths(cached, plan)
+def _assumptions(executor: Batch, plan: Plan) -> tuple[Assumption, ...]:
+    """Return the assumptions on which the prediction for a plan depends. Raises HarnessError."""
+    found = list(plan.assumptions)
+    if plan.conditional_assumptions:
+        found += restore_paths(executor.answer(cacheable_assumptions, plan), plan)
     return tuple(dict.fromkeys(found))
 
 

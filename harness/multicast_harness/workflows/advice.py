@@ -24,6 +24,7 @@ from multicast_harness.workflows.emit.hosts import commands_between
 from multicast_harness.workflows.emit.network import DeviceCommands
 from multicast_harness.workflows.emit.steps import Step
 from multicast_harness.workflows.emit.substitution import fill_placeholders
+from multicast_harness.workflows.fix._verification import verify
 from multicast_harness.workflows.fix.search import apply_changes, find_fixes
 from multicast_harness.workflows.rollout.formatting import format_forecast, format_transition
 from multicast_harness.workflows.rollout.transition import forecast, predict_transitions
@@ -60,6 +61,8 @@ def advice_for(outcome: Outcome) -> tuple[Advice, Plan] | None:
     """
     file = _source(outcome)
     variant = file.variant(outcome.plan.variant)
+    if variant.role is VariantRole.FIX and outcome.status is Status.PASSED:
+        return None
     remedy = _declared_fix(file, variant) or _searched_fix(file, variant)
     if remedy is None:
         return None
@@ -142,18 +145,23 @@ def _remedy_from(variant: LoadedVariant, fix: LoadedVariant) -> _Remedy | None:
     except KeyError:  # the fix has different devices, and commands cannot add a device
         return None
     plan = build(fix)
-    return _Remedy(plan=plan, parts=parts) if parts and _passes(plan) else None
-
-
-def _passes(plan: Plan) -> bool:
-    return predict(plan).outcome.status is Status.PASSED
+    if not parts or predict(plan).outcome.status is not Status.PASSED:
+        return None
+    try:
+        before = predict(build(apply_changes(variant, (), fix))).outcome.status
+    except ScenarioError:  # the expectations refer to a timeline step of the fix
+        before = None
+    return None if verify(before, Status.PASSED).is_refuted else _Remedy(plan=plan, parts=parts)
 
 
 def _searched_fix(file: LoadedFile, variant: LoadedVariant) -> _Remedy | None:
     expect = next((candidate for candidate in file.variants if candidate.role is VariantRole.FIX), None)
     if expect is None and variant.role is VariantRole.FAULT:
         return None  # the variant expects the fault itself
-    found = find_fixes(variant, build(variant), expect=expect, within_s=_SEARCH_TIMEOUT_S)
+    try:
+        found = find_fixes(variant, build(variant), expect=expect, within_s=_SEARCH_TIMEOUT_S)
+    except ScenarioError:  # the model cannot evaluate the scenario
+        return None
     for fix in found.fixes[:1]:
         after = apply_changes(variant, fix.moves, expect)
         return _Remedy(plan=fix.plan, parts=commands_between(variant.scenario, after.scenario))

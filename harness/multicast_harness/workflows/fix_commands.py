@@ -79,8 +79,10 @@ class FixCommands:
         found = tuple(predict_transitions(self.variant, fix.plan, prepared, self.by)) if _is_live(fix) else ()
         way = least_disruptive(found)
         yield ""
-        if not parts:
+        if not parts and all(place[0] == "traffic" for move in fix.moves for place, _ in move.changes):
             yield "Fix 1 changes a setting of the sending application, so there are no device commands."
+        elif not parts:
+            yield "No configuration commands are known for fix 1."
         else:
             yield "Configuration commands for fix 1:"
             if way is not None and way.first:

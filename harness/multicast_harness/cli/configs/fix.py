@@ -25,6 +25,7 @@ from multicast_harness.reporting.text._assumptions import block, counted
 from multicast_harness.scenario.loader import LoadedVariant
 from multicast_harness.workflows.emit import data
 from multicast_harness.workflows.fix._result import FixResult
+from multicast_harness.workflows.fix._verification import Verification
 from multicast_harness.workflows.fix.candidates import CandidateChange, Risk
 from multicast_harness.workflows.fix.search import Fix, SearchResult
 
@@ -38,14 +39,15 @@ _EXAMPLES = """Search for changes that fix a network that fails its expectations
 
 The input is a scenario, or the configuration files that mcast import reads. The candidates are changes that
 an administrator can make: enabling a querier or a port, correcting a VLAN or a port-channel, permitting IGMP
-in an ACL or firewall, or changing snooping, the MTU, or corosync's transport, links, timers or quorum rules.
+in an ACL or firewall, or changing snooping, the MTU, or corosync's transport, links, timers or quorum rules,
+or delaying the fencing of a node.
 The model evaluates every set of up to three changes against all of the scenario's expectations, starting with
 the smallest sets. It rejects a set that stops multicast in another VLAN, and cluster settings that only hide
 the fault or permit split brain.
 
 For the best set, mcast fix prints the configuration commands, how to undo them and what to do first. It never
-applies them to your devices. It then verifies the fix by running the network in a lab before and after the
-change.
+applies them to your devices. It then runs the network in a lab before and after the change. The fix is
+verified if, under the same expectations, the first run fails and the second passes.
 
 \b
 Examples:
@@ -56,7 +58,8 @@ Examples:
 
 The exit code is 0 if a fix was found or none is needed, and 1 if no set of these changes fixes the network.
 Each conclusion lists the assumptions that it depends on. With --strict, any such assumption changes exit code
-0 to 7. The exit code is always 7 if the input shows a fault but the network works in the model.
+0 to 7. The exit code is always 7 if the input shows a fault but the network works in the model, or if the
+lab refutes the fix.
 """
 
 
@@ -113,10 +116,12 @@ def command(  # noqa: PLR0913, PLR0917  one parameter for each option
         began_s = time.monotonic()
         with predicting.campaign() as campaign:
             result = _search(variant, expect, within_s, platform or "", campaign)
-        _print_result(result, time.monotonic() - began_s, output)
+        _print_result(result, other, time.monotonic() - began_s, output)
         if not no_lab and (proof := verify_fix(result, backend=backend).proof) is not None:
             proof = replace(proof, assumptions=_displayed(proof.assumptions))
-            output.conclusion(f"in a lab: {proof}", proof.assumptions)
+            is_open = not proof.error and proof.verification is not Verification.VERIFIED
+            remark = ", so the fix is not verified" if is_open else ""
+            output.conclusion(f"in a lab: {proof}{remark}", proof.assumptions)
             result = replace(result, proof=proof)
         results.append(result)
     if wants_json:
@@ -143,20 +148,22 @@ class _Output:
         self.lines((text, *(f"    {line}" for line in below)))
 
 
-def _print_result(result: FixResult, took_s: float, output: _Output) -> None:
+def _print_result(result: FixResult, other: str | None, took_s: float, output: _Output) -> None:
+    notes = [f"    note: {note}" for note in result.notes]
     if result.found is None:
-        conclusion = f"{result.plan.name} meets all its expectations; there is nothing to fix"
+        expectations = "all its expectations" if other is None else f"all the expectations of {other}"
+        conclusion = f"{result.plan.name} meets {expectations}; there is nothing to fix"
         if result.exit_code(strict=False) is ExitCode.UNVERIFIED:
             conclusion = (
                 f"{result.plan.name}: UNVERIFIED: the input shows a fault that the model does not reproduce; "
                 "run mcast diagnose on the collected files"
             )
         output.conclusion(conclusion, result.assumptions)
-        output.lines(tuple(f"    note: {note}" for note in result.notes))
+        output.lines(notes)
         return
     conclusion, *candidates = _result_lines(result.plan, result.found, took_s)
     output.conclusion(conclusion, result.assumptions)
-    output.lines((*candidates, *_rejected_lines(result.found), *result.instructions))
+    output.lines((*notes, *candidates, *_rejected_lines(result.found), *result.instructions))
 
 
 def _displayed(assumptions: Iterable[Assumption]) -> tuple[Assumption, ...]:
@@ -201,6 +208,9 @@ def _search(
 
 def _result_lines(plan: Plan, found: SearchResult, took_s: float) -> Iterator[str]:
     tried = f"evaluated {found.judged} candidate{'' if found.judged == 1 else 's'} in {took_s:.1f} s"
+    if not found.size:
+        yield f"{plan.name}: did not search for a fix"
+        return
     if not found.fixes:
         more = (
             ""
@@ -230,12 +240,16 @@ def _rejected_lines(found: SearchResult) -> Iterator[str]:
         if fix.objection:
             yield f"Do not {changes}: that meets the expectations, but {fix.objection}."
         else:
-            yield f"Do not only {changes}: that fixes the cluster, but stops multicast in {vlans}."
+            yield f"Do not only {changes}: that meets the expectations, but stops multicast in {vlans}."
 
 
 def _rating(fix: Fix) -> str:
-    worst = max(fix.moves, key=lambda move: move.risk)
-    return _RATINGS[worst.risk] + (f", because {worst.about}" if worst.about else "")
+    """Return the rating of the riskiest change in a fix, with the drawbacks of all its changes."""
+    rating = _RATINGS[max(move.risk for move in fix.moves)]
+    drawbacks = "; ".join(dict.fromkeys(move.about for move in fix.moves if move.about))
+    return (
+        rating + (drawbacks and f", because {drawbacks}") + (fix.cost and f"; in this scenario, {fix.cost}")
+    )
 
 
 def _change_lines(move: CandidateChange) -> Iterator[str]:

@@ -6,6 +6,8 @@ from dataclasses import replace
 
 from multicast_harness.analysis.observations.history import History
 from multicast_harness.analysis.verdicts.model import Status, Verdict
+from multicast_harness.engine.model.limits import refusals
+from multicast_harness.plan.types.model import Plan
 from multicast_harness.reporting._case import Summary
 from multicast_harness.reporting.timeline._sentences import as_sentence, join_sentences
 from multicast_harness.reporting.timeline.model import RunTimeline
@@ -37,7 +39,7 @@ def with_opening(story: RunTimeline, history: History) -> RunTimeline:
     summary = Summary(
         impact=join_sentences(impact, names),
         cause=join_sentences(cause, names),
-        action=_action(story, is_faulty=bool(outage or story.loss)),
+        action=_action(story, history.plan, is_faulty=bool(outage or story.loss)),
     )
     return replace(story, summary=summary)
 
@@ -73,11 +75,12 @@ def _impact_and_cause(
     return story.answer, "The run met all of its expectations."
 
 
-def _action(story: RunTimeline, *, is_faulty: bool) -> str:
+def _action(story: RunTimeline, plan: Plan, *, is_faulty: bool) -> str:
     if story.status is Status.INCONCLUSIVE:
         return "Remove the reason, and repeat the run."
     if story.status is Status.FAILED or story.role == "fault":
-        return FIND_FIX
+        # The search for a fix needs the model, which cannot run programs, for example.
+        return "Correct the cause and repeat the run." if refusals(plan) else FIND_FIX
     return (
         "The scenario expects this interruption, so no change is needed."
         if is_faulty

@@ -1,4 +1,4 @@
-"""Generate the corosync.conf edits that change a cluster's kronosnet, token and quorum settings."""
+"""Generate the steps that change a cluster's kronosnet, token, quorum and fencing settings."""
 
 from __future__ import annotations
 
@@ -46,6 +46,29 @@ def cluster_steps(before: Plan, after: Plan, name: str) -> Iterator[Step]:
             }
             ways = data.required_ways(data.COROSYNC, kind)
             yield build_step(data.platform(data.COROSYNC), ways, TemplateValues(values=edits), kind, what)
+
+
+def fence_delay_steps(before: Plan, after: Plan, name: str) -> Iterator[Step]:
+    """Yield a step for each node of the named cluster whose Pacemaker fencing delay changes."""
+    old, new = (_fence_delays(plan, name) for plan in (before, after))
+    for node in (node for node in {**old, **new} if old.get(node) != new.get(node)):
+        values = TemplateValues(
+            values={
+                "device": "FENCE-DEVICE",
+                "seconds": f"{new.get(node, 0):g}",
+                "seconds_before": f"{old.get(node, 0):g}",
+            },
+            meaning={"device": f"the ID of the fence device that fences {node}"},
+        )
+        ways = data.required_ways(data.PACEMAKER, Kind.FENCE_DELAY)
+        yield build_step(
+            data.platform(data.PACEMAKER), ways, values, Kind.FENCE_DELAY, f"fencing delay of {node}"
+        )
+
+
+def _fence_delays(plan: Plan, name: str) -> dict[str, float]:
+    tool = next((tool for tool in plan.tools if tool.name == name), None)
+    return dict(tool.fencing.delays) if isinstance(tool, PlanCorosync) and tool.fencing is not None else {}
 
 
 def _format(

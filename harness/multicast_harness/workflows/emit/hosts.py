@@ -12,7 +12,7 @@ from multicast_harness.scenario.model import Scenario
 from multicast_harness.scenario.network import Firewall, Network, Nodes
 from multicast_harness.scenario.tools import CorosyncUse
 from multicast_harness.workflows.emit import data
-from multicast_harness.workflows.emit._cluster_steps import cluster_steps
+from multicast_harness.workflows.emit._cluster_steps import cluster_steps, fence_delay_steps
 from multicast_harness.workflows.emit.model import Kind
 from multicast_harness.workflows.emit.network import DeviceCommands, commands_for_changes, device_names
 from multicast_harness.workflows.emit.steps import Step, Steps, build_step
@@ -32,14 +32,13 @@ def commands_between(
     """
     return (
         *commands_for_changes(before.network, after.network, other),
-        *_changed_hosts(before, after, plans),
+        *_changed_hosts(before, after),
+        *_changed_clusters(before, after, plans),
     )
 
 
-def _changed_hosts(
-    before: Scenario, after: Scenario, plans: tuple[Plan, Plan] | None
-) -> Iterator[DeviceCommands]:
-    """Yield the commands for the nodes and clusters that differ, grouping nodes with identical steps."""
+def _changed_hosts(before: Scenario, after: Scenario) -> Iterator[DeviceCommands]:
+    """Yield the commands for the nodes that differ, grouping nodes with identical steps."""
     alike: list[tuple[tuple[Step, ...], list[str]]] = []
     for name, nodes in after.network.nodes.items():
         steps = tuple(_of_nodes(before.network, after.network, before.network.nodes[name], nodes))
@@ -63,10 +62,18 @@ def _changed_hosts(
         if nodes.address is not None and nodes.address != before.network.nodes[name].address:
             where = f"set the address {nodes.address} in the host's network configuration"
             yield _part((name,), data.HOST, (), (where,))
+
+
+def _changed_clusters(
+    before: Scenario, after: Scenario, plans: tuple[Plan, Plan] | None
+) -> Iterator[DeviceCommands]:
+    """Yield the corosync and Pacemaker commands for the clusters that differ."""
     for name, use in after.traffic.items():
         steps = (*_of_cluster(before.traffic[name], use), *(cluster_steps(*plans, name) if plans else ()))
         if steps:
             yield _part((f"the cluster {name}",), data.COROSYNC, steps)
+        if plans and (steps := tuple(fence_delay_steps(*plans, name))):
+            yield _part((f"the cluster {name}",), data.PACEMAKER, steps)
 
 
 def _part(

@@ -1,4 +1,4 @@
-"""Candidate changes to the kronosnet, token and quorum settings of a cluster.
+"""Candidate changes to the kronosnet, token, quorum and fencing settings of a cluster.
 
 No candidate lets two parts of a cluster have quorum at once. In particular, none enables ``two_node``, lowers
 the expected votes, or disables ``wait_for_all`` where another option depends on it.
@@ -11,13 +11,16 @@ from dataclasses import dataclass, replace
 from typing import Any
 
 from multicast_harness.net.protocols.totem.config import TOKEN_COEFFICIENT_S, TOKEN_S
-from multicast_harness.plan.types._fencing import FencingKind
+from multicast_harness.plan.types._fencing import STARTUP_GRACE_S, FencingKind
 from multicast_harness.plan.types.model import Plan
 from multicast_harness.plan.workloads.corosync import PlanCorosync
 from multicast_harness.scenario.cluster_config.model import MAX_LINKS, KnetLink, LinkMode, Transport
 from multicast_harness.workflows.fix.model import CandidateChange, Risk
 
 _LONGER_TOKENS_S = (5.0, 10.0)
+_FENCING_TOKENS_S = (*_LONGER_TOKENS_S, 20.0, 30.0)
+"""The token timeouts to propose if a node that leaves the ring is fenced."""
+_FENCE_DELAY_S = 15.0
 _SHORT_COEFFICIENT_S = 0.125
 """The token coefficient that current releases of Proxmox VE give to new clusters."""
 _CONSENSUS_FACTOR = 1.2
@@ -45,6 +48,7 @@ def setting_changes(plan: Plan) -> Iterator[CandidateChange]:
         if plan.actions or plan.impaired or tool.starts:
             yield from cluster.timers()
             yield from cluster.quorum_rules()
+            yield from cluster.fence_delays()
             if tool.transport is Transport.KNET:
                 yield from cluster.link_choices()
 
@@ -137,7 +141,7 @@ class _Cluster:
                 yield self._change(text, Risk.SOME, {"knet_mtu": str(mtu)}, about)
 
     def timers(self) -> Iterator[CandidateChange]:
-        """Propose a shorter token timeout for a slow cluster, and a longer one for a unicast cluster."""
+        """Propose a shorter token timeout for a slow cluster, and a longer one to tolerate an outage."""
         tool, times = self.tool, self.tool.times
         token_s = TOKEN_S if times.token_s is None else times.token_s
         step_s = TOKEN_COEFFICIENT_S if times.token_coefficient_s is None else times.token_coefficient_s
@@ -151,12 +155,42 @@ class _Cluster:
         if token_s < TOKEN_S and not tool.transport.needs_multicast:
             text = f"use the default token timeout of {TOKEN_S:g} s for {tool.name}"
             yield self._change(text, Risk.NONE, self._timers(TOKEN_S, step_s))
-        for longer_s in () if tool.transport.needs_multicast else _LONGER_TOKENS_S:
+        yield from self._longer_tokens(token_s, step_s)
+
+    def _longer_tokens(self, token_s: float, step_s: float) -> Iterator[CandidateChange]:
+        tool, fencing = self.tool, self.tool.fencing
+        if fencing is None and tool.transport.needs_multicast:
+            return
+        for longer_s in _LONGER_TOKENS_S if fencing is None else _FENCING_TOKENS_S:
+            total_s = (1 + _CONSENSUS_FACTOR) * self._total_s(longer_s, step_s)
+            # The Proxmox watchdog is not fed during a stall, so one failed node could reset all the others.
+            if fencing is not None and fencing.kind is FencingKind.PROXMOX and total_s >= fencing.safe_s:
+                return
             if longer_s > token_s:
-                total_s = (1 + _CONSENSUS_FACTOR) * self._total_s(longer_s, step_s)
                 about = f"the fault remains, and a failed node then stalls the cluster for {total_s:.0f} s"
                 text = f"raise the token timeout of {tool.name} to {longer_s:g} s"
                 yield self._change(text, Risk.SOME, self._timers(longer_s, step_s), about)
+
+    def fence_delays(self) -> Iterator[CandidateChange]:
+        """Propose a delay that lets one node of a two-node Pacemaker cluster win the fencing race."""
+        tool, fencing = self.tool, self.tool.fencing
+        if fencing is None or fencing.kind is not FencingKind.PACEMAKER or len(tool.hosts) != 2:
+            return
+        delays, grace_s = dict(fencing.delays), fencing.startup_grace_s
+        for node, peer in (tool.hosts, tool.hosts[::-1]):
+            delay_s = delays.get(peer, 0.0) + _FENCE_DELAY_S
+            if delay_s <= delays.get(node, 0.0):
+                continue
+            keys = {
+                "policy": fencing.kind.value,
+                "delay": _mapping({name: f"{own_s:g}s" for name, own_s in {**delays, node: delay_s}.items()}),
+                "startup_grace": None if grace_s == STARTUP_GRACE_S else f"{grace_s:g}s",
+            }
+            text = f"delay the fencing of {node} by {delay_s:g} s (pcmk_delay_base)"
+            about = (
+                f"{peer} then loses every fencing race, and takes over {delay_s:g} s later if {node} fails"
+            )
+            yield self._change(text, Risk.SOME, {"fencing": _mapping(keys)}, about)
 
     def _total_s(self, token_s: float, step_s: float) -> float:
         return token_s + max(0, len(self.tool.hosts) - 2) * step_s

@@ -2,12 +2,12 @@
 
 A longer timeout, for example, only delays the removal of an unreachable node from the ring. The changed
 scenario is therefore extended until every timeout has expired, and is compared with the unchanged scenario.
+A longer stall is accepted as the cost of a change only if the change prevents fencing.
 """
 
 from __future__ import annotations
 
-from dataclasses import dataclass, replace
-from functools import cached_property
+from dataclasses import dataclass, field, replace
 
 from multicast_harness.analysis.observations.history import History
 from multicast_harness.analysis.verdicts._availability import Availability
@@ -32,17 +32,30 @@ class Health:
     is_passed: bool
     longest_pause_s: float
     has_split_brain: bool
+    """Whether two parts have quorum at the same time, and fencing does not select a survivor."""
+    endangered: frozenset[str]
+    """The nodes that are fenced or may be fenced."""
 
 
 def measure_health(found: Prediction) -> Health:
     """Return the health of the clusters in a prediction."""
     plan = found.outcome.plan
     history = History(found.records, plan)
-    pauses = [pause for tool in _clusters(plan) for pause in assess_cluster(history, tool).pauses]
+    longest_pause_s, has_split_brain = 0.0, False
+    endangered: set[str] = set()
+    for tool in _clusters(plan):
+        assessment = assess_cluster(history, tool)
+        longest_pause_s = max([longest_pause_s, *(pause.length_s for pause in assessment.pauses)])
+        endangered.update(assessment.fenced, assessment.at_risk)
+        # With two_node, both nodes keep quorum by design, and the winner of the fencing race survives.
+        has_winner = len(tool.hosts) == 2 and len(assessment.fenced) == 1 and not assessment.at_risk
+        if Availability(history, tool).has_split_brain() and not has_winner:
+            has_split_brain = True
     return Health(
         is_passed=found.outcome.status is Status.PASSED,
-        longest_pause_s=max((pause.length_s for pause in pauses), default=0.0),
-        has_split_brain=any(Availability(history, tool).has_split_brain() for tool in _clusters(plan)),
+        longest_pause_s=longest_pause_s,
+        has_split_brain=has_split_brain,
+        endangered=frozenset(endangered),
     )
 
 
@@ -52,30 +65,40 @@ class ClusterGuard:
 
     before: Plan
     batch: Batch
+    _measured: list[tuple[Plan, Health]] = field(default_factory=list, init=False)
 
     def objection(self, after: Plan) -> str:
         """Return the reason for rejecting a fix, or an empty string. Raises HarnessError."""
         is_random = any(0 < item.loss < 1 for end in after.impaired_ever for item in end.impairments)
         for offset in range(_RANDOM_SEEDS if is_random else 1):
-            health = self.batch.answer(measure_health, _extended(replace(after, seed=after.seed + offset)))
+            seeded = replace(after, seed=after.seed + offset)
+            health = self._health(seeded)
             if health.has_split_brain:
                 return "two parts of the cluster have quorum at the same time"
             if not health.is_passed:
                 return "only by chance" if offset else "the failure is only postponed"
-            if self._has_longer_token(after) and health.longest_pause_s > self._pause_s + _TOLERANCE_S:
-                return (
-                    f"the cluster stalls for {format_length(health.longest_pause_s)} "
-                    f"instead of {format_length(self._pause_s)}"
-                )
+            if (cost := self.cost(seeded)) and not health.endangered < self._health(self.before).endangered:
+                return cost
         return ""
 
-    def _has_longer_token(self, after: Plan) -> bool:
+    def cost(self, after: Plan) -> str:
+        """Describe the longer stall that a fix causes, or return an empty string. Raises HarnessError."""
         pairs = zip(_clusters(self.before), _clusters(after), strict=True)
-        return any(new.token_s > old.token_s for old, new in pairs)
+        if not any(new.token_s > old.token_s for old, new in pairs):
+            return ""
+        old_s, new_s = (self._health(plan).longest_pause_s for plan in (self.before, after))
+        if new_s <= old_s + _TOLERANCE_S:
+            return ""
+        return f"the cluster stalls for {format_length(new_s)} instead of {format_length(old_s)}"
 
-    @cached_property
-    def _pause_s(self) -> float:
-        return self.batch.answer(measure_health, _extended(self.before)).longest_pause_s
+    def _health(self, plan: Plan) -> Health:
+        """Return the health after an extended run, predicting each plan only once."""
+        for known, health in self._measured:
+            if known == plan:
+                return health
+        health = self.batch.answer(measure_health, _extended(plan))
+        self._measured.append((plan, health))
+        return health
 
 
 def _clusters(plan: Plan) -> list[PlanCorosync]:

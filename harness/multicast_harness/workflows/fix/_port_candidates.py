@@ -194,7 +194,8 @@ def _permits(ports: tuple[int, ...]) -> Iterator[tuple[str, dict[str, str], Risk
     wanted = _USUAL_PORTS if all(port in _USUAL_PORTS for port in ports) else ports
     span = "-".join(map(str, dict.fromkeys((wanted[0], wanted[-1]))))
     yield "IGMP", {"protocol": "igmp"}, Risk.NONE
-    yield "corosync's UDP ports", {"protocol": "udp", "destination_ports": span}, Risk.NONE
+    traffic = "corosync's UDP ports" if ports else f"UDP ports {span}"
+    yield traffic, {"protocol": "udp", "destination_ports": span}, Risk.NONE
     yield "all multicast", {"destination": "224.0.0.0/4"}, Risk.SOME
 
 

@@ -9,6 +9,7 @@ from multicast_harness.analysis.verdicts.model import Status
 from multicast_harness.assumptions import Assumption, AssumptionKind
 from multicast_harness.errors import ExitCode
 from multicast_harness.plan.types.model import Plan
+from multicast_harness.workflows.fix._verification import Verification, verify
 from multicast_harness.workflows.fix.search import SearchResult
 
 
@@ -23,6 +24,12 @@ class LabProof:
     after: str = ""
     error: str = ""
     assumptions: tuple[Assumption, ...] = ()
+
+    @property
+    def verification(self) -> Verification:
+        """The conclusion about the fix from the two runs."""
+        statuses = {status.value: status for status in Status}
+        return verify(statuses.get(self.before), statuses.get(self.after))
 
     def __str__(self) -> str:
         if self.error:
@@ -42,8 +49,9 @@ def _outcome(status: str) -> str:
 class FixResult:
     """The result of ``mcast fix`` for one scenario variant.
 
-    ``found`` is None if the network needs no fix, and ``proof`` is None if no lab run was requested.
-    ``notes`` holds the remarks on a network that needs no fix, such as a link that is down.
+    ``plan`` is the unchanged network, with the expectations that a fix must meet. ``found`` is None if the
+    network needs no fix, and ``proof`` is None if no lab run was requested. ``notes`` holds the remarks on
+    the unchanged network, such as a link that is down.
     """
 
     plan: Plan
@@ -59,6 +67,12 @@ class FixResult:
         return tuple(dict.fromkeys((*self.assumptions, *(self.proof.assumptions if self.proof else ()))))
 
     @property
+    def is_verified(self) -> bool:
+        """Whether the model verified the best fix, and the lab did too if a lab run was requested."""
+        runs = (self.found,) if self.proof is None else (self.found, self.proof)
+        return all(run is not None and run.verification is Verification.VERIFIED for run in runs)
+
+    @property
     def _misses_fault(self) -> bool:
         """Whether the network works in the model although the input shows a fault."""
         kinds = {assumption.kind for assumption in self.assumptions}
@@ -67,14 +81,14 @@ class FixResult:
     def exit_code(self, *, strict: bool) -> ExitCode:
         """Return the exit code of ``mcast fix``.
 
-        The result is unverified if the model does not reproduce a fault in the input. In strict mode,
-        it is also unverified if a lab run does not confirm the fix.
+        The result is unverified if the model does not reproduce a fault in the input, or if the lab refutes
+        the fix. In strict mode, it is also unverified if the fix is not verified for any other reason.
         """
         if self.found is not None and not self.found.fixes:
             return ExitCode.FAILED
-        if self._misses_fault:
+        if self._misses_fault or (self.proof is not None and self.proof.verification.is_refuted):
             return ExitCode.UNVERIFIED
-        is_unconfirmed = self.proof is not None and self.proof.after != Status.PASSED.value
+        is_unconfirmed = self.found is not None and not self.is_verified
         return ExitCode.UNVERIFIED if strict and (self.all_assumptions or is_unconfirmed) else ExitCode.PASSED
 
     def as_data(self) -> dict[str, Any]:
@@ -87,6 +101,7 @@ class FixResult:
             "variant": self.plan.variant,
             "status": without_fix if found is None else "fix-found" if found.fixes else "no-fix-found",
             "unverified": self.exit_code(strict=True) is ExitCode.UNVERIFIED,
+            "verified": self.is_verified,
             "evaluated": 0 if found is None else found.judged,
             "complete": found is None or found.is_complete,
             "fixes": [
@@ -94,6 +109,7 @@ class FixResult:
                     {
                         "text": move.text,
                         "risk": move.risk.name.lower(),
+                        "cost": "; ".join(filter(None, (move.about, fix.cost if move.tunes_cluster else ""))),
                         "changes": {".".join(map(str, place)): value for place, value in move.changes},
                     }
                     for move in fix.moves

@@ -1,5 +1,7 @@
 """Search for combinations of configuration changes that fix a network, smallest combinations first.
 
+A network that already meets the expectations gets no fix.
+
 Combinations of equal size are evaluated in order of risk. After a working combination is found, the remaining
 combinations of that size are also evaluated, so that the user has a choice. If all working combinations have
 a high risk, the next size is evaluated too. A combination that harms another VLAN is rejected, and so is
@@ -25,6 +27,7 @@ from multicast_harness.scenario.loader import LoadedVariant, revise_variant
 from multicast_harness.scenario.source import Mapping, parse, put
 from multicast_harness.workflows.fix._cluster_guard import ClusterGuard
 from multicast_harness.workflows.fix._other_vlans import OtherVlans
+from multicast_harness.workflows.fix._verification import Verification, verify
 from multicast_harness.workflows.fix.candidates import CandidateChange, Change, Risk, candidate_changes
 
 MAX_CHANGES = 3
@@ -46,6 +49,8 @@ class Fix:
     """The error that prevented checking this fix for side effects on other VLANs, or an empty string."""
     objection: str = ""
     """The reason why the fix's cluster settings must not be used, or an empty string."""
+    cost: str = ""
+    """A drawback that the model measured in this scenario, or an empty string."""
 
     @property
     def risk(self) -> int:
@@ -68,9 +73,16 @@ class SearchResult:
     first_s: float | None = None
     rejected: tuple[Fix, ...] = ()
     """The combinations that meet the expectations but harm another VLAN or only hide the fault."""
+    before: Status | None = Status.FAILED
+    """The status of the unchanged network under the expectations that the fixes meet."""
+
+    @property
+    def verification(self) -> Verification:
+        """The conclusion about the fixes from the runs in the model."""
+        return verify(self.before, Status.PASSED if self.fixes else Status.FAILED)
 
 
-def find_fixes(
+def find_fixes(  # noqa: PLR0913  the options are keyword-only
     variant: LoadedVariant,
     plan: Plan,
     *,
@@ -80,6 +92,7 @@ def find_fixes(
     told: Callable[[int, int, int], None] = lambda *_: None,
     healed: Callable[[Fix], None] = lambda _: None,
     candidates: Sequence[CandidateChange] | None = None,
+    before: Status | None = None,
 ) -> SearchResult:
     """Return the smallest combinations of changes that make a variant meet its expectations.
 
@@ -87,13 +100,20 @@ def find_fixes(
     run locally. ``told`` is called with the current combination size, the number of combinations of that size
     evaluated so far, and their total number. ``healed`` is called with each fix. The search stops after
     ``within_s`` seconds. ``candidates`` restricts the changes, and orders those of equal risk.
+
+    ``before`` is the predicted status of the unchanged network, if the caller already knows it. Raises
+    HarnessError if the model cannot evaluate the unchanged network.
     """
     campaign = by or Batch()
+    plan = plan if expect is None else build(apply_changes(variant, (), expect))
+    before = before or campaign.answer(predicted_status, plan)
+    result = SearchResult(fixes=(), judged=0, size=0, is_complete=True, before=before)
+    if result.verification is Verification.NOT_NEEDED:
+        return result
     possible = candidate_changes(variant, plan) if candidates is None else candidates
     others = OtherVlans(variant=variant, plan=plan, batch=campaign, apply=apply_changes)
     guard = ClusterGuard(plan, campaign)
     began_s = time.monotonic()
-    result = SearchResult(fixes=(), judged=0, size=0, is_complete=True)
     while _needs_more_changes(result):
         result = replace(result, size=result.size + 1)
         usable = [move for move in possible if not result.fixes or move.risk < Risk.MUCH]
@@ -116,7 +136,7 @@ def find_fixes(
                     continue
                 fix = _checked(Fix(moves=chosen, plan=build(apply_changes(variant, chosen, expect))), others)
                 if any(move.tunes_cluster for move in chosen):
-                    fix = replace(fix, objection=guard.objection(fix.plan))
+                    fix = replace(fix, objection=guard.objection(fix.plan), cost=guard.cost(fix.plan))
                 if fix.harmed_vlans or fix.objection:
                     result = replace(result, rejected=(*result.rejected, fix))
                 else:
@@ -183,6 +203,16 @@ def _evaluate(
     with closing(by.answers(meets_expectations, plan, len(sets))) as found:
         for answer in found:
             yield answer is True  # an invalid scenario is not a fix
+
+
+def predicted_status(found: Prediction) -> Status | None:
+    """Return the status of a prediction."""
+    return found.outcome.status
+
+
+def inconclusive_results(found: Prediction) -> tuple[str, ...]:
+    """Return the results of the expectations that a prediction leaves undecided."""
+    return tuple(verdict.got for verdict in found.outcome.verdicts if verdict.status is Status.INCONCLUSIVE)
 
 
 def meets_expectations(found: Prediction) -> bool:

@@ -1,4 +1,4 @@
-"""Candidate changes to a cluster's traffic: its groups, packet sizes and transport."""
+"""Candidate changes to a scenario's traffic: its groups, packet sizes and transport."""
 
 from __future__ import annotations
 
@@ -14,6 +14,23 @@ from multicast_harness.workflows.fix.model import CandidateChange, Risk
 
 _IPV4 = 4
 _ORGANISATION = IPv4Network("239.192.0.0/14")
+_FIXED_GROUPS = tuple(
+    IPv4Network(groups)
+    for groups in (
+        "224.0.0.0/27",  # all hosts, all routers, OSPF, RIP, PIM, VRRP, IGMP and other control protocols
+        "224.0.0.102/32",  # HSRP version 2 and GLBP
+        "224.0.0.107/32",  # PTP peer delay
+        "224.0.0.251/32",  # mDNS
+        "224.0.0.252/32",  # LLMNR
+        "224.0.1.129/32",  # PTP
+        "224.0.1.130/31",  # PTP, alternative domains
+        "224.0.1.132/32",
+        "224.2.127.254/32",  # SAP
+        "239.255.255.250/32",  # SSDP and WS-Discovery
+        "239.255.255.253/32",  # SLP
+    )
+)
+"""The groups that a protocol specifies, so that its users cannot choose a different group."""
 _FIRST_GROUP = 0x4D00
 _DEFAULT_MTU = 1500
 _SMALLER_MTU = 1000
@@ -31,9 +48,14 @@ def group_changes(variant: LoadedVariant, plan: Plan) -> Iterator[CandidateChang
         tool.name: tool.heard_group for tool in plan.tools
     }
     shared = {group for group, count in Counter(groups.values()).items() if count > 1}
-    for number, name in enumerate(variant.scenario.traffic, 1):
+    for number, (name, traffic) in enumerate(variant.scenario.traffic.items(), 1):
         group = groups.get(name)
-        if group is not None and group.version == _IPV4 and (group not in _ORGANISATION or group in shared):
+        if group is None or group.version != _IPV4:
+            continue
+        # Corosync can leave any group, even one that belongs to another protocol.
+        if not isinstance(traffic, CorosyncUse) and any(group in fixed for fixed in _FIXED_GROUPS):
+            continue
+        if group not in _ORGANISATION or group in shared:
             own = _ORGANISATION[_FIRST_GROUP + number]
             change = (("traffic", name, "group"), str(own))
             yield CandidateChange(

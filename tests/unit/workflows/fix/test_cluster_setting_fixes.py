@@ -31,11 +31,12 @@ def variant_of(folder, count=3, keys=""):
     return load(path).variants[0]
 
 
-def test_a_second_link_is_offered_with_its_edits_and_a_longer_token_is_not():
+def test_a_second_link_is_offered_with_its_edits_before_a_longer_token():
     fault, fixed = load(SCENARIOS / "short-outage-with-pacemaker.scenario.yaml").variants
     found = find_fixes(fault, build(fault), expect=fixed, within_s=600)
     assert [move.text for move in found.fixes[0].moves] == ["add link 1 on eth1 to ring"]
-    assert not any("token" in move.text for fix in found.fixes for move in fix.moves)
+    tokens = [fix for fix in found.fixes if "token" in fix.moves[0].text]
+    assert tokens and all(fix.risk > found.fixes[0].risk and "stalls" in fix.cost for fix in tokens)
     (step,) = cluster_steps(build(fault), found.fixes[0].plan, "ring")
     assert "ring1_addr: 10.77.1.3" in map(str.strip, step.lines)
     assert "# remove ring1_addr" in map(str.strip, step.undo)
