@@ -144,7 +144,10 @@ def test_a_different_failure_is_not_a_reproduction(tmp_path):
     assert "n1 is alone" in reproduction.observed
     assert "n3 is alone" in reproduction.predicted
     assert not any(finding.is_confirmed for finding in case.simulation.findings)
-    assert "predicted, but not confirmed" in case.as_scenario()
+    assert not case.report.fix.is_verified
+    assert any("no shutdown" in line for step in case.report.fix.steps for line in step.commands)
+    with pytest.raises(mcast.HarnessError, match="does not reproduce"):
+        case.as_scenario()
 
 
 def test_a_working_configuration_reproduces_nothing_and_writes_no_scenario(tmp_path, capsys):
@@ -266,3 +269,51 @@ def test_a_capture_is_read_and_its_truncation_is_reported(tmp_path, capsys):
     data = json.loads(capsys.readouterr().out)
     assert data["files"][0]["sections"][0]["lines"] == [1, 2]
     assert "only the first 2 frames" in data["unexplained"][0]["reason"]
+
+
+DROPS_UDP = "*filter\n:INPUT ACCEPT [0:0]\n-A INPUT -i ens19 -p udp -j DROP\nCOMMIT\n"
+
+
+def n3_with_firewall(flags: list[str], state: str) -> dict[str, tuple[str, str]]:
+    link = {"ifindex": 2, "ifname": "ens19", "flags": flags, "mtu": 1500, "operstate": state}
+    address = {"family": "inet", "local": "10.7.40.13", "prefixlen": 24, "scope": "global"}
+    return {
+        "commands/ip-link.json": ("ip -j -d -s -s link show", json.dumps([link])),
+        "commands/ip-address.json": ("ip -j address show", json.dumps([link | {"addr_info": [address]}])),
+        "commands/iptables-save.txt": ("iptables-save -c", DROPS_UDP),
+    }
+
+
+def test_the_explanation_quotes_a_rule_with_the_interface_name_of_the_host(tmp_path):
+    on_n3 = n3_with_firewall(["BROADCAST", "UP", "LOWER_UP"], "UP")
+    report = mcast.diagnose_case(site(tmp_path, WITHOUT_N3, switch(), on_n3=on_n3)).report
+    assert "-A INPUT -i ens19 -p udp -j DROP" in report.reproduction.explanation[0]
+    assert (report.fix.is_verified, report.fix.remaining) == (True, ())
+
+
+def test_a_verified_fix_names_the_fault_that_it_does_not_cover(tmp_path, capsys):
+    files = site(tmp_path, WITHOUT_N3, switch(), on_n3=n3_with_firewall(["BROADCAST"], "DOWN"))
+    case = mcast.diagnose_case(files)
+    commands = [line for step in case.report.fix.steps for line in step.commands]
+    assert case.report.causes[0].key == "host-firewall-cluster-port"
+    assert case.report.fix.is_verified
+    assert all(line.startswith("iptables") for line in commands)
+    (remaining,) = case.as_data()["fix"]["remaining"]
+    assert "ip link set ens19 up" in remaining
+    assert "does not cover every fault" in case.report.summary.action
+    assert "Not covered by this fix:</strong> ens19 on n3 is down" in case.as_html()
+    execute(["diagnose", *files])
+    assert "not covered: ens19 on n3 is down" in capsys.readouterr().out
+
+
+def test_an_unverified_fix_has_the_commands_for_both_faults(tmp_path):
+    views = {"n1": ("n1",), "n2": ("n2",), "n3": ("n3",)}
+    case = mcast.diagnose_case(site(tmp_path, views, switch(), on_n3=n3_with_firewall(["BROADCAST"], "DOWN")))
+    fix = case.report.fix
+    commands = [line for step in fix.steps for line in step.commands]
+    assert "ip link set ens19 up" in commands
+    assert any(line.startswith("iptables -I INPUT") for line in commands)
+    assert (fix.is_verified, fix.remaining) == (False, ())
+    assert case.report.reproduction.replayed
+    with pytest.raises(mcast.HarnessError, match="does not reproduce"):
+        case.as_scenario()

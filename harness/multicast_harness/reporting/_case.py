@@ -148,12 +148,17 @@ class FixStep:
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class CaseFix:
-    """The recommended fix. ``is_verified`` is True only if the fix removes the symptom in the model."""
+    """The recommended fix.
+
+    ``is_verified`` is True only if the model reproduces the symptom without the fix and passes with it.
+    ``remaining`` names the diagnosed faults that the fix does not cover.
+    """
 
     text: str
     is_verified: bool
     steps: tuple[FixStep, ...] = ()
     notes: tuple[str, ...] = ()
+    remaining: tuple[str, ...] = ()
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)

@@ -144,6 +144,8 @@ def _listed(trials: list[Trial]) -> str:
 
 
 def _remedy_state(finding: Finding) -> str:
+    if remaining := finding.remedy.remaining:
+        return f"confirmed by simulation, except for: {'; '.join(failure.text for failure in remaining)}"
     return "confirmed by simulation" if finding.remedy.is_simulated else "not confirmed"
 
 
@@ -175,6 +177,7 @@ def format_data(report: Report) -> dict[str, Any]:
                 "effect": finding.effect,
                 "remedy": finding.remedy.text,
                 "remedy_simulated": finding.remedy.is_simulated,
+                "remedy_remaining": [failure.name for failure in finding.remedy.remaining],
                 "command": command,
             }
             for rank, (finding, command) in enumerate(report.rows, 1)

@@ -163,6 +163,8 @@ def _fix(report: CaseReport, wants_all: bool) -> Iterator[str]:
         yield from _step(step, "" if step.text == fix.text else step.text)
     if count < len(fix.steps):
         yield f"  and {len(fix.steps) - count} more steps; {_USE_ALL}"
+    for fault in fix.remaining:
+        yield from wrap("  not covered: ", fault)
     for note in fix.notes:
         yield from wrap("  note: ", note)
 

@@ -5,6 +5,7 @@ from __future__ import annotations
 from dataclasses import dataclass
 from enum import IntEnum, StrEnum
 
+from multicast_harness.analysis.verdicts.model import Status
 from multicast_harness.assumptions import Assumption
 from multicast_harness.errors import ExitCode
 from multicast_harness.scenario.source import Data
@@ -128,13 +129,25 @@ class Trial:
     severity: Severity = Severity.NONE
     doubt: str = ""
 
+    @property
+    def status(self) -> Status:
+        """Whether the cluster survived the failure without harm."""
+        if self.severity:
+            return Status.FAILED
+        return Status.INCONCLUSIVE if self.doubt else Status.PASSED
+
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class Remedy:
-    """A recommended change. ``is_simulated`` is true if the change made the failure harmless in the model."""
+    """A recommended change.
+
+    ``is_simulated`` is true if the change is a verified fix for the finding's first failure. ``remaining``
+    then lists the finding's other failures for which the change is not verified.
+    """
 
     text: str
     is_simulated: bool = False
+    remaining: tuple[Failure, ...] = ()
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)

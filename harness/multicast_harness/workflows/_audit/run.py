@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Callable, Iterator, Sequence
 from contextlib import closing
-from dataclasses import dataclass, replace
+from dataclasses import dataclass, field, replace
 
 from multicast_harness.assumptions import Assumption
 from multicast_harness.engine.batch.coordinator import Batch, PlanFactory
@@ -16,9 +16,10 @@ from multicast_harness.scenario.loader import LoadedVariant
 from multicast_harness.workflows._audit import coverage, reproduction
 from multicast_harness.workflows._audit.failures import Inventory, pairs_of
 from multicast_harness.workflows._audit.impact import Observation, describe, observe
-from multicast_harness.workflows._audit.model import AuditResult, Failure, Finding, Remedy, Severity, Trial
+from multicast_harness.workflows._audit.model import AuditResult, Failure, Finding, Remedy, Trial
 from multicast_harness.workflows._audit.remedies import Adviser, Candidate
 from multicast_harness.workflows._audit.site import GENERATED, Site, read_site
+from multicast_harness.workflows.fix._verification import Verification, verify
 
 OnProgress = Callable[[int, int, str], None]
 """A function that receives the number of finished predictions, their current total, and a description."""
@@ -55,6 +56,8 @@ class _Group:
     trials: list[Trial]
     candidates: tuple[Candidate, ...]
     remedy: Candidate | None = None
+    fixed: list[Trial] = field(default_factory=list)
+    """The trials for which the remedy is verified."""
 
 
 class _Audit:
@@ -156,34 +159,44 @@ class _Audit:
         return list(groups.values())
 
     def _find_remedies(self, groups: Sequence[_Group]) -> None:
-        """Simulate each group's candidate remedies in order, until the group's worst failure is harmless."""
+        """Try each group's candidate remedies on its worst failure, and the first that works on the rest."""
         for turn in range(max((len(group.candidates) for group in groups), default=0)):
             tests = [
-                (group, candidate)
+                (group, candidate, group.trials[0])
                 for group in groups
                 for candidate in group.candidates[turn : turn + 1]
                 if group.remedy is None and candidate.edits
             ]
+            self._verify(tests)
+        self._verify(
+            [(group, group.remedy, trial) for group in groups if group.remedy for trial in group.trials[1:]]
+        )
 
-            def plan_of(index: int, tests: Sequence[tuple[_Group, Candidate]] = tests) -> Plan:
-                group, candidate = tests[index]
-                return self._site.revised(candidate.edits).plan_for(group.trials[0].failure)
+    def _verify(self, tests: Sequence[tuple[_Group, Candidate, Trial]]) -> None:
+        """Repeat each trial with a candidate remedy, and record the remedies that are verified."""
 
-            texts = [f"remedy for {group.trials[0].failure.name}" for group, _ in tests]
-            for (group, candidate), answer in zip(tests, self._predict(plan_of, texts), strict=True):
-                is_valid = isinstance(answer, Observation) and not answer.problems
-                if is_valid and answer.impact.severity(self._max_pause_s) is Severity.NONE:  # type: ignore[union-attr]
-                    group.remedy = candidate
+        def plan_of(index: int) -> Plan:
+            _, candidate, trial = tests[index]
+            return self._site.revised(candidate.edits).plan_for(trial.failure)
+
+        texts = [f"remedy for {trial.failure.name}" for _, _, trial in tests]
+        for (group, candidate, before), answer in zip(tests, self._predict(plan_of, texts), strict=True):
+            is_valid = isinstance(answer, Observation) and not answer.problems
+            after = self._trial(before.failure, answer).status if is_valid else None
+            if verify(before.status, after) is Verification.VERIFIED:
+                group.remedy = candidate
+                group.fixed.append(before)
 
     def _finding(self, group: _Group) -> Finding:
         worst, remedy = group.trials[0], group.remedy
         assert worst.impact is not None
         text = (remedy or group.candidates[-1]).text
         repaired = None if remedy is None else self._site.revised(remedy.edits)
+        remaining = tuple(trial.failure for trial in group.trials if remedy and trial not in group.fixed)
         return Finding(
             trials=tuple(group.trials),
             effect=describe(worst.impact),
-            remedy=Remedy(text=text, is_simulated=remedy is not None),
+            remedy=Remedy(text=text, is_simulated=remedy is not None, remaining=remaining),
             scenario=reproduction.scenario_text(self._site, worst, self._max_pause_s, text, repaired),
         )
 

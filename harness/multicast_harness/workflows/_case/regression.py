@@ -46,7 +46,7 @@ def regression_text(simulation: Simulation, report: CaseReport) -> str:
     Raises NoScenarioError unless the model has reproduced the fault and verified the fix.
     """
     failing, repair, reproduction = simulation.forecast, simulation.repair, simulation.reproduction
-    if failing is None or not simulation.findings:
+    if failing is None or reproduction.status is not ReproductionStatus.REPRODUCED:
         raise NoScenarioError(f"the model does not reproduce a fault. {reproduction.text}")
     if repair is None or report.fix is None or not report.fix.is_verified:
         raise NoScenarioError(
@@ -55,16 +55,14 @@ def regression_text(simulation: Simulation, report: CaseReport) -> str:
         )
     base, fixed_s = scenario_sections(failing.variant), build(repair.variant).duration_s
     fault: Data = {"role": FAULT, "about": f"{failing.describe()}.", "expect": [_symptom(failing)]}
-    fix: dict[str, Data] = {"role": FIX, "about": f"{repair.fix.text}.", "duration": duration(fixed_s)}
+    about = " ".join((f"{repair.fix.text}.", *(f"Not covered: {other}." for other in report.fix.remaining)))
+    fix: dict[str, Data] = {"role": FIX, "about": about, "duration": duration(fixed_s)}
     fix |= variant_changes(base, scenario_sections(repair.variant))
     fix["expect"] = healthy_expectations(failing.plan, fixed_s - 1)
-    seen = (
-        "observed" if reproduction.status is ReproductionStatus.REPRODUCED else "predicted, but not confirmed"
-    )
     for speed in _LAB_SPEEDS:
         header: dict[str, Data] = {
             "scenario": f"Regression test: {report.causes[0].title}",
-            "source": f"mcast diagnose; the symptom was {seen}",
+            "source": "mcast diagnose; the symptom was observed",
         }
         header |= {"speed": speed, "duration": duration(failing.plan.duration_s)}
         text = f"{MARK}\n{dump_scenario({**header, **base, 'variants': {FAULT: fault, FIX: fix}})}"

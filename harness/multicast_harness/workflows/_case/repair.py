@@ -8,6 +8,7 @@ from contextlib import suppress
 from dataclasses import dataclass, replace
 from itertools import groupby
 
+from multicast_harness.analysis.verdicts.model import Status
 from multicast_harness.diagnostics.diagnosis._cause_types import Site
 from multicast_harness.diagnostics.diagnosis.causes import CAUSES_BY_KEY
 from multicast_harness.plan.build import build
@@ -27,6 +28,7 @@ from multicast_harness.workflows.emit.network import DeviceCommands
 from multicast_harness.workflows.emit.steps import Step
 from multicast_harness.workflows.emit.substitution import fill_placeholders
 from multicast_harness.workflows.fix._side_effects import unproven_effects
+from multicast_harness.workflows.fix._verification import Verification, verify
 from multicast_harness.workflows.fix.candidates import CandidateChange, candidate_changes
 from multicast_harness.workflows.fix.search import Fix, apply_changes, find_fixes, is_healthy
 
@@ -48,17 +50,22 @@ def find_repair(failing: Forecast, suspects: Sequence[str], batch: TimedBatch) -
     variant, plan = failing.variant, failing.plan
     batch.activity = "searching for a fix"
     candidates = _candidates(failing, suspects)
-    fix = _first_fix(variant, plan, candidates, batch)
+    fix = _first_fix(variant, plan, candidates, batch, _status(failing))
     if fix is not None and depends_on_snooping(plan) and plan.duration_s < LONG_S:
         # The failure showed early, but the repaired network must also outlast the snooping timers.
         variant = until(variant, plan, LONG_S)
         if not is_healthy(build(apply_changes(variant, fix.moves)), batch):
-            fix = _first_fix(variant, build(variant), candidates, batch)
+            fix = _first_fix(variant, build(variant), candidates, batch, None)
     if fix is None:
         return None
     fixed = apply_changes(variant, fix.moves)
     causes = ((removed_causes(move, plan), tuple(dict.fromkeys(changed_sites(move)))) for move in fix.moves)
     return Repair(fix=_instructions(failing, fixed, fix), variant=fixed, causes=tuple(causes))
+
+
+def _status(failing: Forecast) -> Status | None:
+    """Return the status of the unchanged network, or None if the forecast has no failed expectation."""
+    return None if failing.failure is None else failing.failure.status
 
 
 def _candidates(failing: Forecast, suspects: Sequence[str]) -> list[CandidateChange]:
@@ -78,7 +85,11 @@ def _candidates(failing: Forecast, suspects: Sequence[str]) -> list[CandidateCha
 
 
 def _first_fix(
-    variant: LoadedVariant, plan: Plan, candidates: Sequence[CandidateChange], batch: TimedBatch
+    variant: LoadedVariant,
+    plan: Plan,
+    candidates: Sequence[CandidateChange],
+    batch: TimedBatch,
+    before: Status | None,
 ) -> Fix | None:
     found: list[Fix] = []
 
@@ -87,7 +98,9 @@ def _first_fix(
         raise _FoundError
 
     with suppress(_FoundError):
-        find_fixes(variant, plan, by=batch, within_s=math.inf, healed=stop, candidates=candidates)
+        find_fixes(
+            variant, plan, by=batch, within_s=math.inf, healed=stop, candidates=candidates, before=before
+        )
     return next(iter(found), None)
 
 
@@ -106,7 +119,7 @@ def _instructions(failing: Forecast, fixed: LoadedVariant, fix: Fix) -> CaseFix:
         notes.append("the change can briefly interrupt multicast; mcast fix predicts for how long")
     return CaseFix(
         text=", and ".join(move.text for move in fix.moves),
-        is_verified=True,
+        is_verified=verify(_status(failing), Status.PASSED) is Verification.VERIFIED,
         steps=tuple(_merged(_step(part, step) for part in parts for step in part.steps.steps)),
         notes=tuple(notes),
     )

@@ -20,7 +20,6 @@ from multicast_harness.reporting._case import (
     CaseReport,
     CaseSource,
     Check,
-    FixStep,
     MembershipSpan,
     Reproduction,
 )
@@ -38,12 +37,11 @@ _SAME_TIME_S = 5.0
 def build_report(
     reading: Reading, timeline: Timeline, observed: Symptom, reproduction: Reproduction, fix: CaseFix | None
 ) -> CaseReport:
-    """Return the report. ``fix`` is the fix that the model verified for the first cause, if there is one."""
+    """Return the report, with the recommended ``fix``."""
     evidence = (entry for cause in reading.causes for entry in (*cause.supports, *cause.against))
     quoter = Quoter(reading.material, evidence)
     events = list(_events(timeline))
     step, faults = reading.assessment.next_step, reading.faults
-    fix = fix or (_remedy(faults[0]) if faults else None)
     hosts = [snapshot.host for snapshot in reading.material.inputs.snapshots]
     return CaseReport(
         title=f"Diagnosis of the cluster of {len(hosts)} nodes" if len(hosts) > 1 else "Diagnosis",
@@ -107,20 +105,6 @@ def _grouped(timeline: Timeline) -> Iterator[Assumption]:
         first = next(iter(entries.values()))
         reason = key.replace("\0", f" each of {join_names(entries)}")
         yield replace(first, file="logs", line=0, reason=reason) if len(entries) > 1 else first
-
-
-def _remedy(cause: Cause) -> CaseFix:
-    """Return the general remedy of a cause, with the commands that its rule supplies."""
-    device = next(iter(cause.devices), "")
-    step = FixStep(device=device, text=cause.kind.remedy, commands=cause.commands, undo=cause.undo)
-    others = dict.fromkeys(site.host for site in cause.sites if site.host not in {"", device})
-    is_partial = bool(cause.commands and others) and cause.key.startswith("host-firewall")
-    return CaseFix(
-        text=cause.kind.remedy,
-        is_verified=False,
-        steps=(step,) if cause.commands else (),
-        notes=(f"The firewall must also be changed on {join_names(others)}.",) if is_partial else (),
-    )
 
 
 def _events(timeline: Timeline) -> Iterable[CaseEvent]:

@@ -14,6 +14,7 @@ from multicast_harness.ingest._bundles import Inputs
 from multicast_harness.reporting._case import CaseFix, CaseReport
 from multicast_harness.reporting.diagram.model import GUESSED_PROFILE
 from multicast_harness.scenario.cluster_config._corosync_rejections import REJECTED
+from multicast_harness.workflows._case._recommendation import recommend_fix
 from multicast_harness.workflows._case.forecast import OnProgress, TimedBatch
 from multicast_harness.workflows._case.inputs import parse_members
 from multicast_harness.workflows._case.reading import Reading, apply_rules, require_health
@@ -84,7 +85,7 @@ def diagnose_inputs(inputs: Inputs, importer: Importer, *, within_s: float, on_p
     if simulation.findings or simulation.doubts:
         reading = apply_rules(material, predicted=simulation.findings, doubts=simulation.doubts)
     reading = require_health(reading)
-    fix = _verified_fix(reading, simulation)
+    fix = recommend_fix(reading, simulation)
     report = build_report(reading, index.timeline, observed, simulation.reproduction, fix)
     assumptions = tuple(dict.fromkeys((*report.assumptions, *simulation.assumptions)))
     return Case(
@@ -147,17 +148,15 @@ def _describes_network(valid: ValidDraft) -> bool:
     )
 
 
-def _verified_fix(reading: Reading, simulation: Simulation) -> CaseFix | None:
-    """Return the model's fix if it removes the cause that ranks first."""
-    repair = simulation.repair
-    if repair is None or not reading.faults:
-        return None
-    return repair.fix if any(reading.faults[0].key in keys for keys, _ in repair.causes) else None
-
-
 def _fix_data(fix: CaseFix) -> dict[str, Any]:
     steps = [_plain(asdict(step)) for step in fix.steps]
-    return {"text": fix.text, "verified": fix.is_verified, "steps": steps, "notes": list(fix.notes)}
+    return {
+        "text": fix.text,
+        "verified": fix.is_verified,
+        "steps": steps,
+        "notes": list(fix.notes),
+        "remaining": list(fix.remaining),
+    }
 
 
 def _plain(data: dict[str, Any]) -> dict[str, Any]:

@@ -2,7 +2,8 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Iterator, Sequence
+import re
+from collections.abc import Iterable, Iterator, Mapping, Sequence
 from contextlib import suppress
 from dataclasses import dataclass, replace
 
@@ -76,11 +77,32 @@ def simulate(valid: ValidDraft, reading: Reading, observed: Symptom, batch: Time
     with load_draft(valid) as variant:
         needs_probe = not valid.draft.cluster or not all(observed.probes.values())
         result = _simulate(with_probe(variant) if needs_probe else variant, reading, observed, batch)
-    is_open = observed.has_cluster_fault and result.forecast is not None and result.forecast.failure is None
-    if is_open and any(nic.is_down for nic in valid.draft.interfaces):
+    result = _with_host_interfaces(result, {node.name: node.renamed_interfaces for node in valid.draft.nodes})
+    is_open = observed.has_cluster_fault and result.reproduction.status is not Status.REPRODUCED
+    if is_open and result.forecast is not None and any(nic.is_down for nic in valid.draft.interfaces):
         with suppress(TimeLimitError):
-            return replace(result, reproduction=_replay(valid, reading, observed, batch))
+            return replace(result, reproduction=_replay(valid, result, reading, observed, batch))
     return _demote_transient_match(result, observed)
+
+
+def _with_host_interfaces(result: Simulation, renamed: Mapping[str, Mapping[str, str]]) -> Simulation:
+    """Restore the hosts' own interface names in the firewall rules that the model's explanation quotes."""
+
+    def restore(text: str) -> str:
+        sentences = []
+        for sentence in text.split(". "):
+            # A sentence that quotes a rule names the rule's host before any other host.
+            parts = re.split(r'([\s"(),{}]+)', sentence)
+            names = next((renamed[part] for part in parts if part in renamed), {})
+            sentences.append("".join(names.get(part, part) for part in parts))
+        return ". ".join(sentences)
+
+    explanation = tuple(map(restore, result.reproduction.explanation))
+    return replace(
+        result,
+        reproduction=replace(result.reproduction, explanation=explanation),
+        findings=tuple(replace(finding, text=restore(finding.text)) for finding in result.findings),
+    )
 
 
 def _demote_transient_match(result: Simulation, observed: Symptom) -> Simulation:
@@ -95,25 +117,30 @@ def _demote_transient_match(result: Simulation, observed: Symptom) -> Simulation
     return replace(result, reproduction=partial)
 
 
-def _replay(valid: ValidDraft, reading: Reading, observed: Symptom, batch: TimedBatch) -> Reproduction:
+def _replay(
+    valid: ValidDraft, configured: Simulation, reading: Reading, observed: Symptom, batch: TimedBatch
+) -> Reproduction:
     """Check whether the interfaces that were observed to be down account for the whole symptom."""
     with load_draft(valid, replays=True) as variant:
         predicted = _predict(variant, build(variant), reading, observed, batch)
     differences = " and in ".join(predicted.differences(observed))
     outcome = (
-        f"differs in {differences}, so there may be a second fault"
+        f"differs in {differences}, so there may be a further fault"
         if differences
         else "is the observed symptom, so no further fault is needed to explain it"
     )
+    lead = "The configuration works in the model, which cannot explain why an interface is unusable."
+    status = Status.NOT_ATTEMPTED
+    if configured.forecast is not None and configured.forecast.failure is not None:
+        lead = "The configuration alone causes a different failure in the model. An interface was unusable."
+        status = configured.reproduction.status
     down = [nic.name for nic in valid.draft.interfaces if nic.is_down]
     return Reproduction(
-        status=Status.NOT_ATTEMPTED,
-        text=(
-            "The configuration works in the model, which cannot explain why an interface is unusable. When "
-            f"that observed state is replayed, the result {outcome}."
-        ),
+        status=status,
+        text=f"{lead} When that observed state is replayed, the result {outcome}.",
         observed=observed.describe(),
         predicted=predicted.describe(),
+        explanation=configured.reproduction.explanation,
         replayed=(f"a cluster interface of {listed(down)} is down, blocked or without its address",),
     )
 

@@ -30,6 +30,7 @@ _SERVICE_IMPACTS = {
     "pacemaker-failed": "Pacemaker failed on a node, so resources may have been left unprotected.",
     "vrrp-two-masters": "A virtual router has several masters, so its clients can reach different hosts.",
     "vrrp-no-master": "No router in the input serves a virtual address, so its clients may have no service.",
+    "vrrp-no-accept": "The master drops the packets to a virtual address, so its clients have no service.",
     "vrrp-flapping": "A virtual address keeps moving between routers, which interrupts its connections.",
     "vrrp-router-down": "A VRRP router is out of service, so it cannot take over a virtual address.",
 }
@@ -196,7 +197,8 @@ def _action(reading: Reading, fix: CaseFix | None) -> str:
         return f"Before you change anything, run {run}." if reading.faults else f"Run {run}."
     if fix is not None:
         proof = "this fix works in the model" if fix.is_verified else "this fix has not been verified"
-        return f"To fix it, {fix.text} ({proof})."
+        rest = "; it does not cover every fault that was found" if fix.remaining else ""
+        return f"To fix it, {fix.text} ({proof}{rest})."
     if reading.exit_code is ExitCode.UNVERIFIED and can_collect:
         return f"Run {_COLLECT}, because the input that is listed under the assumptions could hide a fault."
     if reading.exit_code is ExitCode.UNVERIFIED:
