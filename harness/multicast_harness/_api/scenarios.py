@@ -155,12 +155,16 @@ def run_scenario(
     folder: FilePath = DEFAULT_PARENT,
     listen: Listener = ignore,
     allow_programs: bool = False,
+    allow_host_control: bool = False,
+    retry: bool = True,
 ) -> Outcome:
     """Run a scenario in a lab and evaluate its expectations.
 
     The default backend is netns, or virtual if this host cannot create namespaces. The run folder is created
     inside ``folder``. A failed expectation is not an error. Raises HarnessError if the lab cannot run.
-    A scenario with a ``programs`` section runs only if ``allow_programs`` is true.
+    A scenario with a ``programs`` section runs only if ``allow_programs`` is true. Programs can set this
+    host's clock or reboot it only if ``allow_host_control`` is true. If ``retry`` is false, a run that this
+    host disturbed is not retried.
     """
     from multicast_harness.engine.runner.dispatch import Runs  # noqa: PLC0415  predictions need no lab code
     from multicast_harness.engine.runner.session import RunRequest  # noqa: PLC0415
@@ -168,11 +172,16 @@ def run_scenario(
     plan = plan_of(scenario, seed)
     backend = backend or backends.first_available()
     check_backend(backend)
+    request = RunRequest(
+        plan=plan,
+        backend=backend,
+        parent=Path(folder),
+        allow_programs=allow_programs,
+        allow_host_control=allow_host_control,
+        retry=retry,
+    )
     with Runs(listen=listen) as runs:
-        runs.submit(
-            plan.name,
-            RunRequest(plan=plan, backend=backend, parent=Path(folder), allow_programs=allow_programs),
-        )
+        runs.submit(plan.name, request)
         outcome = runs.wait(plan.name)
     if outcome.error is not None:
         raise outcome.error

@@ -19,6 +19,7 @@ from multicast_harness.pytest_plugin._shared import (
     ASSUMPTIONS,
     FIXTURE,
     REMARK,
+    RETRIES,
     RUNNER_KEY,
     START_KEY,
     SUFFIX,
@@ -63,6 +64,16 @@ def pytest_addoption(parser: pytest.Parser) -> None:
     allow = "run the programs that scenario files list, with your permissions"
     group.addoption("--harness-allow-programs", action="store_true", help=allow)
     parser.addini("harness_allow_programs", allow, type="bool", default=False)
+    group.addoption(
+        "--harness-allow-host-control",
+        action="store_true",
+        help="let programs in labs set this host's clock, reboot it, load modules and use its watchdog",
+    )
+    group.addoption(
+        "--harness-no-retry",
+        action="store_true",
+        help="do not retry a scenario run that delays on this host have disturbed",
+    )
     group.addoption("--harness-jobs", type=int, metavar="N", help="run at most N labs in parallel")
     group.addoption(
         "--harness-folder",
@@ -269,11 +280,23 @@ def pytest_terminal_summary(
 
         here = config.invocation_params.dir
         found[describe_skipped_files(relative_path(file, here) for file in others)] = None
+    if retries := _count_retries(terminalreporter):
+        found[f"{retries} {'retry' if retries == 1 else 'retries'} in total"] = None
     if found:
         terminalreporter.section("scenarios")
         for text in found:
             terminalreporter.line(text)
     _summarize_assumptions(terminalreporter, show_all=config.getoption("--harness-assumptions"))
+
+
+def _count_retries(terminalreporter: pytest.TerminalReporter) -> int:
+    """Return the number of retries in a session, including those in xdist workers."""
+    retries = 0
+    for reports in terminalreporter.stats.values():
+        for report in reports:
+            if getattr(report, "when", "") == "call":  # the teardown report repeats the properties
+                retries += dict(report.user_properties).get(RETRIES, 0)
+    return retries
 
 
 def _summarize_assumptions(terminalreporter: pytest.TerminalReporter, *, show_all: bool) -> None:

@@ -26,6 +26,7 @@ _LAB_KEY: pytest.StashKey[Lab] = pytest.StashKey()
 _LAB_OPTIONS = ("delays", "shared", "output_limit")
 _OPTIONS = ("backend", "seeds", *_LAB_OPTIONS)
 _USAGE = f'@pytest.mark.{FIXTURE}("FILE::VARIANT")'
+_HOST_CONTROL = "--harness-allow-host-control"
 _MAX_NAME_LENGTH = 100
 
 
@@ -91,6 +92,7 @@ def provide(request: pytest.FixtureRequest) -> Iterator[Lab]:
                     directory=item.path.parent,
                     folder=runs_folder(config),
                     name=_folder_name(item),
+                    allow_host_control=config.getoption(_HOST_CONTROL),
                     **options,
                 )
             )
@@ -177,5 +179,7 @@ def _replay(item: pytest.Item, lab: Lab) -> str:
     names = config.getoption("--harness-backend") or [lab.backend]
     date = [f"{DATE_VARIABLE}={lab.start_date}"] if lab.backend.startswith(backends.VIRTUAL) else []
     options = [*(f"--harness-backend={name}" for name in names), f"--harness-seed={lab.seed}"]
+    if config.getoption(_HOST_CONTROL):
+        options.append(_HOST_CONTROL)
     test = f"{relative_path(item.path, config.invocation_params.dir)}::{_test_id(item).partition('::')[2]}"
     return shlex.join((*date, "pytest", test, *options))

@@ -17,6 +17,8 @@ if TYPE_CHECKING:
 SUFFIX = ".scenario.yaml"
 REMARK = "remark"
 """The name of the pytest user property that holds a remark about a run, shown in the terminal summary."""
+RETRIES = "retries"
+"""The name of the pytest user property that holds the number of retries of a run, if it was retried."""
 FIXTURE = "mcast_lab"
 """The name of the fixture that provides a lab, and of the marker that describes the lab."""
 ASSUMPTIONS = "harness_assumptions"

@@ -22,7 +22,7 @@ from multicast_harness.engine.runner.session import RunRequest, order_backends
 from multicast_harness.errors import ExitCode, HarnessError, HostError, LabError, ScenarioError
 from multicast_harness.plan.build import build_all
 from multicast_harness.plan.types.model import Plan
-from multicast_harness.pytest_plugin._shared import REMARK, RUNNER_KEY, START_KEY
+from multicast_harness.pytest_plugin._shared import REMARK, RETRIES, RUNNER_KEY, START_KEY
 from multicast_harness.pytest_plugin.runner import Runner
 from multicast_harness.reporting.text import comparison, outcomes
 from multicast_harness.reporting.text._assumptions import counted
@@ -42,14 +42,12 @@ class DeliveryFailedError(Exception):
 
 
 class InconclusiveError(Exception):
-    """Raised when host load invalidated a run and both of its retries, so that there is no verdict.
-
-    Each retry runs while no other lab is running.
-    """
+    """Raised when there is no verdict, because a tool crashed or host load invalidated every attempt."""
 
     def __init__(self, outcome: Outcome) -> None:
         self.outcome = outcome
-        super().__init__(f"inconclusive: {outcome.impairments or 'the run produced too few observations'}")
+        reason = outcome.fault or outcome.impairments or "the run produced too few observations"
+        super().__init__(f"inconclusive: {reason}")
 
 
 class BackendMismatchError(Exception):
@@ -109,6 +107,8 @@ class ScenarioFile(pytest.File):
             backend=lab,
             parent=parent,
             hold_failed=self.config.getoption("--harness-hold"),
+            allow_host_control=self.config.getoption("--harness-allow-host-control"),
+            retry=not self.config.getoption("--harness-no-retry"),
             compare=other,
             compare_leads=leads,
             allow_programs=self.config.getoption("--harness-allow-programs")
@@ -124,7 +124,7 @@ class ScenarioFile(pytest.File):
         return tuple(plan if seed is None else replace(plan, seed=seed) for plan in build_all(file))
 
 
-_PROPERTIES = ("backend", "seed", "kernel", "run_folder", REMARK, "compared", "assumption")
+_PROPERTIES = ("backend", "seed", "kernel", "run_folder", REMARK, RETRIES, "compared", "assumption")
 """The names of the user properties that an item sets."""
 
 
@@ -159,6 +159,7 @@ class ScenarioItem(pytest.Item):
             ("kernel", outcome.kernel),
             ("run_folder", str(outcome.folder or "")),
             *((REMARK, remark) for remark in outcome.remarks),
+            *([(RETRIES, outcome.retries)] if outcome.retries else []),
             *self._compared(outcome),
             *(("assumption", str(assumption)) for assumption in outcome.assumptions),
         ]

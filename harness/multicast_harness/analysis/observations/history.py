@@ -30,6 +30,8 @@ from multicast_harness.analysis.observations.model import (
     Started,
     StepExecuted,
     TableUpdate,
+    ToolCrashed,
+    ToolEnded,
     ToolRecord,
 )
 from multicast_harness.analysis.observations.probe_log import ToolLog
@@ -144,6 +146,7 @@ class History:
         self.steps = tuple(steps)
         self.tools = ToolLog(continue_numbers(tools, self.plan))
         self.clusters = ClusterLog(tools, self.plan)
+        self.tool_exits = tuple(record for record in tools if isinstance(record, ToolEnded | ToolCrashed))
         self._take_tools()
         self.impairments = tuple(impairments)
         self.members = MembershipLog(self.plan, self._streams.values(), members, self.guard_s)

@@ -287,6 +287,16 @@ class ToolEnded(ToolRecord):
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
+class ToolCrashed(ToolRecord):
+    """An installed tool ended, and neither a step nor the tool's documented behaviour explains the exit.
+
+    The record accompanies the tool's ``ToolEnded`` record and has the same time and ``status``.
+    """
+
+    status: int
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
 class ClusterFormed(ToolRecord):
     """A record that a cluster node joined a new corosync ring.
 

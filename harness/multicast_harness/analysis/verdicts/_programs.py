@@ -18,6 +18,8 @@ from multicast_harness.plan.types.model import ExpectProgram
 
 _Result = tuple[Status, str]
 """The status for one host, and a verb phrase whose subject is the program."""
+_ENDED_BY_STEP = (-9, -15)
+"""The exit statuses for SIGKILL and SIGTERM, the only fatal signals that timeline steps send."""
 
 
 def evaluate_program(history: History, expectation: ExpectProgram, slack_s: float = 0.0) -> Finding:
@@ -40,6 +42,30 @@ def evaluate_program(history: History, expectation: ExpectProgram, slack_s: floa
     got = f"{expectation.program} on {hosts[0]} {results[hosts[0]][1]}"
     also = f" (also {status.value} on {names(hosts[1:])})" if hosts[1:] else ""
     return Finding(status=status, expected=expected, got=f"{got}{also}", conclusion=f"The program {got}.")
+
+
+def describe_misbehaviour(history: History) -> str:
+    """Describe the first unexpected exit or forbidden line of a run, or return an empty string.
+
+    Unlike a missing or late line, such an event counts even if the host was overloaded or the run is
+    incomplete.
+    """
+    for run in history.programs.executions:
+        if run.exited is not None and _is_unexpected(history, run.exited):
+            return f"{run.exited.program} on {run.exited.host} {_exited(run.exited)}"
+    for expectation in history.plan.expectations:
+        if isinstance(expectation, ExpectProgram) and expectation.check is ProgramCheck.NEVER_PRINTS:
+            finding = evaluate_program(history, expectation)
+            if finding.status is Status.FAILED:
+                return finding.got
+    return ""
+
+
+def _is_unexpected(history: History, exited: ProgramExited) -> bool:
+    """Return whether an exit is a crash, or has a status that the scenario neither expects nor permits."""
+    if (expectation := _expectation_for(history, exited)) is not None:
+        return exited.status != expectation.status
+    return bool(exited.problem) or (exited.status < 0 and exited.status not in _ENDED_BY_STEP)
 
 
 def _describe(expectation: ExpectProgram) -> str:
@@ -119,13 +145,13 @@ def _keeps_running(history: History, _: ExpectProgram, runs: list[Execution]) ->
         exited = run.exited
         if exited is not None and exited.exceeded_limit:
             return Status.FAILED, f"{exited.problem} at {format_time(exited.at_s)} and was killed"
-        if exited is not None and exited.problem and not _is_awaited(history, exited):
+        if exited is not None and exited.problem and _expectation_for(history, exited) is None:
             return Status.FAILED, f"{_exited(exited)}; {_last_line([run], math.inf)}"
     return Status.PASSED, "did not exit unexpectedly"
 
 
-def _is_awaited(history: History, exited: ProgramExited) -> bool:
-    """Return whether an exit is evaluated by an ``exits`` expectation."""
+def _expectation_for(history: History, exited: ProgramExited) -> ExpectProgram | None:
+    """Return the ``exits`` expectation that evaluates an exit, or None if there is none."""
     for other in history.plan.expectations:
         if (
             isinstance(other, ExpectProgram)
@@ -134,8 +160,8 @@ def _is_awaited(history: History, exited: ProgramExited) -> bool:
         ):
             exits = (run.exited for run in _executions(history, exited.program, exited.host))
             if next((record for record in exits if record and record.at_s >= other.from_s), None) is exited:
-                return True
-    return False
+                return other
+    return None
 
 
 _EVALUATORS: dict[ProgramCheck, Callable[[History, ExpectProgram, list[Execution]], _Result]] = {

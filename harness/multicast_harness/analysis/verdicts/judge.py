@@ -1,8 +1,8 @@
 """Compute verdicts from a plan and the records of its run, without I/O, clocks or randomness.
 
 Evaluation checks that the run lasted long enough, that the observed datagrams meet the expectation, and that
-drops or delays on the test host did not influence the result. An unreliable result is always inconclusive and
-never a pass.
+neither drops or delays on the test host nor the crash of an installed tool influenced the result. An
+unreliable result is always inconclusive and never a pass.
 """
 
 from __future__ import annotations
@@ -15,6 +15,7 @@ from multicast_harness.analysis.explanation import Explanation
 from multicast_harness.analysis.observations.history import History
 from multicast_harness.analysis.observations.model import Record, TableUpdate
 from multicast_harness.analysis.verdicts import phrases
+from multicast_harness.analysis.verdicts._crashes import describe_crashes
 from multicast_harness.analysis.verdicts.delivery import evaluate_delivery, evaluate_matrix
 from multicast_harness.analysis.verdicts.finding import Finding, Violation
 from multicast_harness.analysis.verdicts.host_load import (
@@ -105,7 +106,8 @@ def _verdict(history: History, expectation: Expectation) -> Verdict:
         )
     status, machine = finding.status, ""
     aborts = _describe_aborts(history.impaired_until(end_time_s(expectation)))
-    if doubt := aborts or _host_interference(history, expectation, finding):
+    crashes = "" if status is Status.FAILED else describe_crashes(history, end_time_s(expectation))
+    if doubt := crashes or aborts or _host_interference(history, expectation, finding):
         status, machine = Status.INCONCLUSIVE, f"{doubt}, so the result is inconclusive"
     first, cause = finding.first, finding.cause
     explanation: Explanation | None = None

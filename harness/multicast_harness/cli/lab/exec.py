@@ -4,8 +4,8 @@ from __future__ import annotations
 
 import click
 
-from multicast_harness.cli.shared.lab_options import environment, lab_option, select_lab
-from multicast_harness.engine.control import client, local_exec
+from multicast_harness.cli.shared.lab_options import environment, lab_option, run_program, select_lab
+from multicast_harness.engine.control import client
 
 _EXAMPLES = """Run a program on a node, or in a switch's network namespace.
 
@@ -31,5 +31,5 @@ def command(lab: str | None, node: str, argv: tuple[str, ...]) -> None:
         raise click.UsageError(
             f"no command given; specify the program to run, for example: mcast exec {node} -- ip addr"
         )
-    _, namespaces = client.enter(select_lab(lab), node)
-    raise SystemExit(local_exec.run(namespaces, local_exec.program(argv, environment())))
+    entered = client.send_request(select_lab(lab), "enter", device=node)
+    raise SystemExit(run_program(entered, argv, environment()))

@@ -8,8 +8,8 @@ from pathlib import Path
 
 import click
 
-from multicast_harness.cli.shared.lab_options import environment, lab_option, select_lab
-from multicast_harness.engine.control import client, local_exec
+from multicast_harness.cli.shared.lab_options import environment, lab_option, run_program, select_lab
+from multicast_harness.engine.control import client
 
 
 @click.command(name="shell")
@@ -17,9 +17,9 @@ from multicast_harness.engine.control import client, local_exec
 @click.argument("node")
 def command(lab: str | None, node: str) -> None:
     """Open a shell on a node, or in a switch's network namespace. All mcast commands work in the shell."""
-    device, namespaces = client.enter(select_lab(lab), node)
+    entered = client.send_request(select_lab(lab), "enter", device=node)
     shell = os.environ.get("SHELL") or shutil.which("bash") or "/bin/sh"
-    raise SystemExit(local_exec.run(namespaces, local_exec.program((shell,), _environment(shell, device))))
+    raise SystemExit(run_program(entered, (shell,), _environment(shell, entered.said["device"])))
 
 
 def _environment(shell: str, device: str) -> dict[str, str]:

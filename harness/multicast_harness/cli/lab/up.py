@@ -8,6 +8,7 @@ from dataclasses import replace
 
 import click
 
+from multicast_harness.cli.shared._host_control_option import host_control_option
 from multicast_harness.cli.shared.lab_options import usage_hints
 from multicast_harness.cli.shared.progress import ProgressLine
 from multicast_harness.cli.shared.selection import check_backend, variants
@@ -48,8 +49,15 @@ Examples:
     is_flag=True,
     help="Stay in the foreground, and stop the lab on Ctrl-C or when the terminal closes.",
 )
+@host_control_option
 def command(
-    file: str, name: str | None, speed: float | None, delays: bool, backend: str, attached: bool
+    file: str,
+    name: str | None,
+    speed: float | None,
+    delays: bool,
+    backend: str,
+    attached: bool,
+    allow_host_control: bool = False,
 ) -> ExitCode:
     """Build a lab and print usage hints."""
     check_backend(backend)
@@ -76,6 +84,7 @@ def command(
         name=name or name_of(plan),
         named=name is not None,
         attached=attached,
+        allow_host_control=allow_host_control,
     )
     line = ProgressLine(sys.stderr, 1)
     try:

@@ -10,6 +10,7 @@ import click
 
 from multicast_harness.cli.scenarios.run_records import RunBookkeeper, parse_shard_option
 from multicast_harness.cli.shared._assumption_options import all_assumptions_option, strict_option
+from multicast_harness.cli.shared._host_control_option import host_control_option
 from multicast_harness.cli.shared.progress import ProgressLine
 from multicast_harness.cli.shared.results import Results
 from multicast_harness.cli.shared.selection import Overrides, capture, plans, resolve_captures, variants, warn
@@ -113,6 +114,8 @@ def _check_junit_option(_context: click.Context, _option: click.Parameter, file:
     is_flag=True,
     help="Run the programs that the scenario files list, with your permissions.",
 )
+@host_control_option
+@click.option("--no-retry", is_flag=True, help="Do not retry a run that delays on this host have disturbed.")
 @strict_option
 @all_assumptions_option
 def command(  # noqa: PLR0913, PLR0917  one parameter for each option
@@ -136,6 +139,8 @@ def command(  # noqa: PLR0913, PLR0917  one parameter for each option
     all_assumptions: bool = False,
     junit: Path | None = None,
     allow_programs: bool = False,
+    allow_host_control: bool = False,
+    no_retry: bool = False,
 ) -> ExitCode:
     """Run the selected variants."""
     if kernel is not None:
@@ -159,7 +164,9 @@ def command(  # noqa: PLR0913, PLR0917  one parameter for each option
     results = Results(
         wants_json=wants_json,
         quiet=quiet,
-        given=_replay_options(ports, folder),
+        given=_replay_options(
+            ports, folder, {"--no-retry": no_retry, "--allow-host-control": allow_host_control}
+        ),
         compare=other,
         strict=strict,
         all_assumptions=all_assumptions,
@@ -180,6 +187,8 @@ def command(  # noqa: PLR0913, PLR0917  one parameter for each option
             compare=other,
             compare_leads=leads,
             allow_programs=allow_programs,
+            allow_host_control=allow_host_control,
+            retry=not no_retry,
         )
         for key, plan in chosen.items()
     }
@@ -219,9 +228,10 @@ def _kernel_backend(backend: str, kernel: str) -> str:
     return f"{backends.VIRTUAL}:{kernel}"
 
 
-def _replay_options(ports: tuple[str, ...], folder: Path) -> tuple[str, ...]:
-    """Return the extra ``--pcap`` and ``--folder`` options that a command needs to reproduce a run."""
+def _replay_options(ports: tuple[str, ...], folder: Path, flags: dict[str, bool]) -> tuple[str, ...]:
+    """Return the extra options that a command needs to reproduce a run, including the flags that are set."""
     found = tuple(word for port in ports for word in ("--pcap", port))
+    found += tuple(flag for flag, is_set in flags.items() if is_set)
     return found if folder == DEFAULT_PARENT else (*found, "--folder", str(folder))
 
 

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import os
-from collections.abc import Callable
+from collections.abc import Callable, Mapping, Sequence
 from typing import TypeVar
 
 import click
@@ -35,6 +35,14 @@ def environment(**more: str) -> dict[str, str]:
     paths = os.environ.get("PATH", os.defpath).split(os.pathsep)
     paths += [path for path in _ADMIN_PATHS if path not in paths]
     return {**os.environ, "PATH": os.pathsep.join(paths), **more}
+
+
+def run_program(entered: client.Response, argv: Sequence[str], variables: Mapping[str, str]) -> int:
+    """Run a program on the device that an ``enter`` request has selected, and return its exit status."""
+    from multicast_harness.engine.control import local_exec  # noqa: PLC0415  most commands run no programs
+
+    allowed = entered.said.get("allow_host_control", False)
+    return local_exec.run(entered.namespaces, local_exec.program(argv, variables, allow_host_control=allowed))
 
 
 def usage_hints(lab: str, nodes: tuple[str, ...]) -> str:

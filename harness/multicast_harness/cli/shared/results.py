@@ -125,18 +125,15 @@ class Results:
 
     def finish(self) -> ExitCode:
         """Print the remaining output and return the overall exit code."""
+        retries = sum(outcome.retries for outcome in self._outcomes)
         if self._wants_json:
             documents = [outcomes.data(outcome) for outcome in self._outcomes]
             click.echo(json.dumps(documents[0] if len(documents) == 1 else documents, indent=2))
-        elif len(self._outcomes) > 1:
-            took_s = time.monotonic() - self._began_s
-            click.echo(
-                (
-                    f"{format_counts(outcome.exit_code for outcome in self._outcomes)} "
-                    f"in {format_elapsed(took_s)}"
-                ),
-                err=True,
-            )
+        elif len(self._outcomes) > 1 or retries:
+            counts = format_counts(outcome.exit_code for outcome in self._outcomes)
+            if retries:
+                counts += f" ({retries} {'retry' if retries == 1 else 'retries'})"
+            click.echo(f"{counts} in {format_elapsed(time.monotonic() - self._began_s)}", err=True)
         if self.quiet and not self._wants_json:
             self._print_hidden_assumptions()
         return most_severe(outcome.exit_code for outcome in self._outcomes)

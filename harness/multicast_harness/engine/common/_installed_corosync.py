@@ -132,5 +132,6 @@ INSTALLED_COROSYNC = InstalledProgram(
     tcp_port=_server_port,
     version=("corosync", "-v"),
     lacks=_lacks,
+    deliberate_exits=("is different than my config version",),  # cmap_sync_activate in exec/cmap.c
     keeps_answers=False,
 )

@@ -62,6 +62,8 @@ class Options:
     """
     programs: ProgramSettings | None = None
     """The settings for user programs, or None if the user has not allowed programs to run."""
+    allow_host_control: bool = False
+    """Whether programs keep the privileges to set the host's clock, reboot it and load kernel modules."""
     controller: Controller | None = None
     """The connection to a test that controls the lab. If it is set, the plan's traffic is not sent."""
 

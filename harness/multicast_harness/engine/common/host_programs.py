@@ -124,6 +124,8 @@ class InstalledProgram:
 
     The function returns an empty string if nothing is missing.
     """
+    deliberate_exits: tuple[str, ...] = ()
+    """The log messages with which a daemon announces an exit that is its documented response to a fault."""
     needs_terminal: bool = False
     """Whether the program must run on a terminal, because it buffers its output when writing to a pipe."""
     keeps_answers: bool = True

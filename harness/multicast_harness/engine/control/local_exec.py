@@ -16,6 +16,7 @@ from contextlib import contextmanager, suppress
 from functools import partial
 from typing import NoReturn
 
+from multicast_harness.engine.control._host_protection import drop_host_capabilities
 from multicast_harness.engine.control._signals import HANDED_ON as HANDED_ON  # noqa: PLC0414  re-exported
 from multicast_harness.engine.control._signals import available_signals
 from multicast_harness.engine.control.messages import KERNEL
@@ -73,12 +74,16 @@ def run(
             signal.pthread_sigmask(signal.SIG_SETMASK, before)
 
 
-def program(argv: Sequence[str], environment: Mapping[str, str]) -> Callable[[], int]:
+def program(
+    argv: Sequence[str], environment: Mapping[str, str], *, allow_host_control: bool = False
+) -> Callable[[], int]:
     """Return a function that executes a program, searching PATH as a shell does."""
-    return partial(_execute, tuple(argv), dict(environment))
+    return partial(_execute, tuple(argv), dict(environment), allow_host_control)
 
 
-def _execute(argv: tuple[str, ...], environment: dict[str, str]) -> int:
+def _execute(argv: tuple[str, ...], environment: dict[str, str], allow_host_control: bool) -> int:
+    if not allow_host_control:  # the program does not descend from the lab's process
+        drop_host_capabilities()
     for number in (signal.SIGPIPE, signal.SIGXFSZ):  # Python ignores these, but programs expect the default
         signal.signal(number, signal.SIG_DFL)
     try:

@@ -8,6 +8,7 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING
 
+from multicast_harness.analysis.observations.model import Remark
 from multicast_harness.engine.common.base import Emit, Options
 from multicast_harness.engine.netns.linux import lazy_pyroute2
 from multicast_harness.plan.types.model import Plan
@@ -64,6 +65,7 @@ class NetnsBackend:
         The process is left in a separate network namespace. Raises HostRefusedError with a suggested fix if
         the kernel rejects an operation.
         """
+        from multicast_harness.engine.control._host_protection import protect_host  # noqa: PLC0415
         from multicast_harness.engine.netns.lab import Lab  # noqa: PLC0415  pyroute2 takes 0.3 s to import
         from multicast_harness.engine.netns.links.veth_wiring import VethWiring  # noqa: PLC0415
         from multicast_harness.engine.netns.linux.error_hints import refused  # noqa: PLC0415
@@ -71,6 +73,8 @@ class NetnsBackend:
 
         isolate()
         try:
+            if not options.allow_host_control and (warning := protect_host()):
+                emit(Remark(at_s=0.0, text=warning))
             with Lab(plan, options, emit, self._wiring or VethWiring) as lab:
                 lab.build()
                 lab.settle()

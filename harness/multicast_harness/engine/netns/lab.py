@@ -217,7 +217,8 @@ class Lab:
             from multicast_harness.engine.netns.persistent.daemon import LabDaemon  # noqa: PLC0415  see build
 
             parts = self._devices, self._traffic, self._deliveries, self._loop, self._clock
-            held = LabDaemon(keep, self._plan, *parts, self._emit)
+            allowed = self._options.allow_host_control
+            held = LabDaemon(keep, self._plan, *parts, self._emit, allow_host_control=allowed)
             self._stack.callback(held.close)
             held.open()
         self._phase("hold", self._devices.nsenter_commands())

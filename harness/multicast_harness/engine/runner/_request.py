@@ -34,6 +34,10 @@ class RunRequest:
     compare_leads: bool = False
     allow_programs: bool = False
     """Whether the user trusts the scenario file enough to run its programs."""
+    allow_host_control: bool = False
+    """Whether programs keep the privileges to set the host's clock, reboot it and load kernel modules."""
+    retry: bool = True
+    """Whether the run is retried if the test host disturbed it."""
     max_delay_s: float | None = None
     """The maximum acceptable scheduling delay for a run without expectations, in scenario seconds.
 

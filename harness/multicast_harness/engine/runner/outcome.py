@@ -50,6 +50,12 @@ class Outcome:
     """Whether the test host dropped frames during the run, which is more serious than a scheduling delay."""
     delay_s: float = 0.0
     """The longest scheduling delay that the test host caused, in scenario seconds."""
+    suspended_s: float = 0.0
+    """The wall-clock time for which the test host or the lab's process was suspended during the run."""
+    fault: str = ""
+    """A description of a crash, an unexpected exit or forbidden output, which a retry must not cancel."""
+    retries: int = 0
+    """The number of earlier attempts that were discarded because the test host disturbed them."""
     remarks: tuple[str, ...] = ()
     other: Outcome | None = None
     comparison: Comparison | None = None

@@ -46,6 +46,7 @@ class LabRequest:
     A name that the user chose is never replaced, even if it is already in use.
     """
     attached: bool = False
+    allow_host_control: bool = False
 
 
 class RunningLab:
@@ -87,7 +88,7 @@ def start_lab(request: LabRequest, listen: Listener) -> RunningLab:
     backends.preload(request.backend)
     log = memfd_create("mcast-lab")
     try:
-        lab = _lab(plan, backend, keep, attached=request.attached)
+        lab = _lab(request, backend, keep)
         worker = Worker(lab, Path(f"/proc/self/fd/{log}"), plan, name, needs=(address.fileno(),))
         address.close()
         _wait_until_ready(worker, plan, listen, log)
@@ -97,8 +98,10 @@ def start_lab(request: LabRequest, listen: Listener) -> RunningLab:
     return RunningLab(name, worker, log)
 
 
-def _lab(plan: Plan, backend: Backend, keep: PersistentLabSettings, *, attached: bool) -> Lab:
+def _lab(request: LabRequest, backend: Backend, keep: PersistentLabSettings) -> Lab:
     """Return the main function of the lab process, which reports its phases, readiness and outcome."""
+    plan = request.plan
+    options = Options(folder=Path(), hold=True, keep=keep, allow_host_control=request.allow_host_control)
 
     def run(tell: Listener) -> None:
         outcome = Outcome(plan=plan, backend=backend.name)
@@ -109,12 +112,12 @@ def _lab(plan: Plan, backend: Backend, keep: PersistentLabSettings, *, attached:
             if record.name != HOLD_PHASE:
                 tell(PhaseEntered(key=keep.name, phase=record.name, real_s=record.real_s))
                 return
-            if not attached:
+            if not request.attached:
                 outlive_parent()
             tell(LabLeftRunning(key=keep.name, doors=record.detail, outcome=outcome, lab=keep.name))
 
         try:
-            backend.run(plan, Options(folder=Path(), hold=True, keep=keep), emit)
+            backend.run(plan, options, emit)
         except KeyboardInterrupt:
             outcome = replace(outcome, interrupted=True)
         except HarnessError as error:

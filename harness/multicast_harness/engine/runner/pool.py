@@ -26,8 +26,8 @@ from multicast_harness.engine.runner.events import (
 )
 from multicast_harness.engine.runner.folder import RunFolder
 from multicast_harness.engine.runner.outcome import Outcome
-from multicast_harness.engine.runner.recorder import HOLD_PHASE
-from multicast_harness.engine.runner.retry import plan_retry, remark
+from multicast_harness.engine.runner.recorder import HOLD_PHASE, runs_real_programs
+from multicast_harness.engine.runner.retry import MIN_SUSPENSION_S, explain_no_retry, plan_retry, remark
 from multicast_harness.engine.runner.session import JUDGE_PHASE, RunRequest, preload, prepare_run
 from multicast_harness.engine.runner.workers import Worker, check_host, lab_of
 from multicast_harness.errors import HarnessError, HostError, LabError
@@ -75,6 +75,8 @@ class _Running:
     began_s: float
     heard_s: float
     """The time at which the pool last received an event from the lab's worker process."""
+    suspended_s: float = 0.0
+    """The total time for which the host or the lab's worker process was suspended."""
     interrupted_s: float | None = None
     reason: str = ""
     phase: str = "start"
@@ -286,7 +288,9 @@ class Pool:
     def _pump(self, timeout_s: float = _IDLE_POLL_S) -> None:
         """Wait briefly for events from the worker processes, and handle the events."""
         timeout_s = min(_POLL_S, timeout_s) if self._queue else timeout_s
+        began_s = time.monotonic()
         ready = {key.data.job.key: key.data for key, _ in self._selector.select(timeout_s)}
+        self._count_suspensions(time.monotonic() - began_s, timeout_s)
         for running in ready.values():
             with signals_blocked():
                 self._read(running)
@@ -295,6 +299,22 @@ class Pool:
                     self._reap(running)
         for running in self._running.values():
             self._enforce_timeouts(running)
+
+    def _count_suspensions(self, waited_s: float, timeout_s: float) -> None:
+        """Add the part of the last wait in which a lab could not run to the lab's suspended time.
+
+        A wait that lasts much longer than its timeout shows that the whole host was suspended, as a paused
+        virtual machine or container is.
+        """
+        host_was_suspended = waited_s - timeout_s >= MIN_SUSPENSION_S
+        for running in self._running.values():
+            if host_was_suspended or running.worker.is_stopped():
+                running.suspended_s += waited_s
+            if host_was_suspended:
+                # Virtual time and the teardown are unaffected, so their time limits are extended.
+                running.heard_s += waited_s
+                if running.interrupted_s is not None:
+                    running.interrupted_s += waited_s
 
     def _read(self, running: _Running) -> None:
         for event in running.worker.events():
@@ -342,9 +362,11 @@ class Pool:
         outcome = running.outcome
         if outcome is None:
             outcome = _crash_outcome(running, ending)
+            if runs_real_programs(outcome.plan):
+                outcome = replace(outcome, fault="the lab did not report whether its programs had crashed")
         if running.reason:
             outcome = replace(outcome, error=LabError(running.reason), interrupted=False, status=None)
-        self._finish_or_retry(running.job, outcome)
+        self._finish_or_retry(running.job, replace(outcome, suspended_s=running.suspended_s))
 
     def _enforce_timeouts(self, running: _Running) -> None:
         """Interrupt a lab that has timed out, or kill the lab if its teardown has timed out.
@@ -378,7 +400,7 @@ class Pool:
         if running.interrupted_s is None:
             running.interrupted_s = time.monotonic()
             running.reason = reason
-            running.worker.interrupt()
+            running.worker.interrupt(reason)
 
     # --- ending -------------------------------------------------------------------------------------------
 
@@ -389,11 +411,14 @@ class Pool:
         if request is not None:
             self._enqueue(job.key, request, alone=True, spoilt=(*job.spoilt, outcome), remarks=job.remarks)
             return
-        if job.spoilt:
-            outcome = replace(outcome, remarks=(*outcome.remarks, remark(job.spoilt, outcome)))
+        if explanation := explain_no_retry(job.request, outcome):
+            outcome = replace(outcome, remarks=(*outcome.remarks, explanation))
         self._finish(job, outcome)
 
     def _finish(self, job: _Job, outcome: Outcome) -> None:
+        if job.spoilt:
+            remarks = (*outcome.remarks, remark(job.spoilt, outcome))
+            outcome = replace(outcome, remarks=remarks, retries=len(job.spoilt))
         if job.remarks:
             outcome = replace(outcome, remarks=(*job.remarks, *outcome.remarks))
         self._finished[job.key] = outcome

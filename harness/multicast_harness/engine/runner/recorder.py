@@ -17,6 +17,7 @@ from pathlib import Path
 from typing import Protocol
 
 import multicast_harness
+from multicast_harness.analysis.observations.history import History
 from multicast_harness.analysis.observations.model import (
     Ended,
     HostDisturbance,
@@ -25,14 +26,16 @@ from multicast_harness.analysis.observations.model import (
     Remark,
     Started,
 )
+from multicast_harness.analysis.verdicts._crashes import describe_crashes
 from multicast_harness.analysis.verdicts.host_load import _describe_aborts
-from multicast_harness.analysis.verdicts.judge import Verdict, judge, overall
+from multicast_harness.analysis.verdicts.judge import Verdict, judge_history, overall
 from multicast_harness.engine.common.base import Backend, Options, is_cpu_bound
 from multicast_harness.engine.runner.events import LabLeftRunning, Listener, PhaseEntered, Progress
 from multicast_harness.engine.runner.outcome import Outcome
-from multicast_harness.errors import HarnessError, HostError
+from multicast_harness.errors import HarnessError, HostError, LabError
 from multicast_harness.plan.serialize.text import digest
 from multicast_harness.plan.types.model import Plan
+from multicast_harness.plan.types.tools import Made
 from multicast_harness.scenario.source.duration import format_elapsed
 
 HOLD_PHASE = "hold"
@@ -41,6 +44,13 @@ HOLD_PHASE = "hold"
 The detail field of the phase record explains how to enter the lab.
 """
 _PROGRESS_EVERY_S = 0.2
+
+
+class LabAborted(KeyboardInterrupt):
+    """Raised in a lab's process when the harness stops the lab. The argument is the reason.
+
+    The lab is torn down as it is after Ctrl-C, but the run is recorded as an error.
+    """
 
 
 class RecordStore(Protocol):
@@ -108,6 +118,9 @@ class RunMonitor:
             self.start()
             self._backend.run(self._plan, options, self.emit)
             self.end("complete")
+        except LabAborted as aborted:
+            self.end("broken", str(aborted))
+            return LabError(str(aborted))
         except KeyboardInterrupt:
             self.end("interrupted", "stopped by the user")
         except HarnessError as error:
@@ -172,8 +185,11 @@ class RunMonitor:
         plan, virtual = self._plan, self._backend.virtual
         interrupted = self._status == "interrupted"
         verdicts: tuple[Verdict, ...] = ()
-        if error is None and not interrupted:
-            verdicts = judge(plan, self._kept())
+        fault = ""
+        if not interrupted and (error is None or runs_real_programs(plan)):
+            history = History(self._kept(), plan)
+            verdicts = judge_history(history, plan.expectations) if error is None else ()
+            fault = _describe_fault(history)
         return Outcome(
             plan=plan,
             backend=self._backend.name,
@@ -188,6 +204,7 @@ class RunMonitor:
             impairments=impairments(self._impaired, plan.speed),
             lost=any(record.count for record in self._impaired),
             delay_s=max((record.late_s for record in self._impaired), default=0.0),
+            fault=fault,
             remarks=tuple(self._remarks),
         )
 
@@ -216,6 +233,21 @@ def impairments(records: Iterable[HostDisturbance], speed: float) -> str:
         words.append(f"had scheduling delays of up to {format_elapsed(late_s)}")
     load = f"this host {' and '.join(words)}" if words else ""
     return ", and ".join(filter(None, (_describe_aborts(records), load)))
+
+
+def runs_real_programs(plan: Plan) -> bool:
+    """Return whether a plan runs user programs or installed tools, which can crash."""
+    return bool(plan.programs) or any(tool.made is Made.SYSTEM for tool in plan.tools)
+
+
+def _describe_fault(history: History) -> str:
+    """Describe a crash, an unexpected exit or forbidden output, or return an empty string."""
+    if history.plan.programs:
+        from multicast_harness.analysis.verdicts._programs import describe_misbehaviour  # noqa: PLC0415  most plans have no programs
+
+        if misbehaviour := describe_misbehaviour(history):
+            return misbehaviour
+    return describe_crashes(history)
 
 
 def _kernel(backend: Backend) -> str:

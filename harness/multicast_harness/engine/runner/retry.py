@@ -2,6 +2,10 @@
 
 A run is retried if the test host disturbed it (see ``HostDisturbance``), and the result was not as expected.
 A run without expectations is retried if frames were dropped or a delay exceeded the request's limit.
+A lab that ends with an error, such as a timeout, is retried only if the host was suspended.
+
+A run with a crash, an unexpected exit or forbidden output (``Outcome.fault``) is never retried. Such events
+are often rare races, which a second attempt would hide.
 
 If a suitable kernel is available, the retry uses virtual time, which has no scheduling delays.
 Otherwise the retry runs with no other lab on the host and at a lower speed, so that the same delay amounts to
@@ -19,16 +23,19 @@ from multicast_harness.engine.runner import load
 from multicast_harness.engine.runner._request import RunRequest
 from multicast_harness.engine.runner.backends import DEFAULT, VIRTUAL, create
 from multicast_harness.engine.runner.outcome import Outcome
-from multicast_harness.errors import ExitCode, HarnessError
+from multicast_harness.errors import ExitCode, HarnessError, LabError
 from multicast_harness.plan.types.model import Plan
 from multicast_harness.plan.types.tools import Made
 from multicast_harness.plan.workloads.corosync import PlanCorosync
+from multicast_harness.scenario.source.duration import format_elapsed
 
 MAX_RETRIES = 2
 """The maximum number of times that a run is retried in real time.
 
 In virtual time, a single retry is conclusive.
 """
+MIN_SUSPENSION_S = 2.0
+"""The shortest stall, in seconds of wall-clock time, that counts as a suspension rather than as a delay."""
 SLOWDOWN_FACTOR = 4.0
 """The factor by which each retry runs more slowly than the previous attempt.
 
@@ -49,7 +56,7 @@ def plan_retry(request: RunRequest, outcome: Outcome, earlier: Sequence[Outcome]
     Return None if the outcome is final.
     """
     if request.backend.partition(":")[0] == VIRTUAL:
-        if not earlier or outcome.error is None or outcome.interrupted:
+        if not earlier or outcome.error is None or outcome.interrupted or _describe_fault(outcome):
             return None
         first = earlier[0]  # the virtual kernel does not work here; fall back to real time
         return _exclusive_retry(replace(request, plan=first.plan, backend=first.backend, suffix=""), 0)
@@ -86,36 +93,66 @@ def remark(spoilt: Sequence[Outcome], last: Outcome) -> str:
     )
 
 
+def explain_no_retry(request: RunRequest, outcome: Outcome) -> str:
+    """Return a message for the report of a run that the host disturbed and that must not be retried.
+
+    Return an empty string for any other run.
+    """
+    disturbance = describe_disturbance(outcome)
+    if not disturbance or outcome.interrupted or not _may_depend_on_load(request, outcome):
+        return ""
+    if fault := _describe_fault(outcome):
+        return f"not retried although {disturbance}, because {fault}"
+    return "" if request.retry else f"not retried although {disturbance}, because retries are disabled"
+
+
 def describe_disturbance(outcome: Outcome) -> str:
     """Describe the delays, frame drops and crashes that the test host caused in a run or its comparison run.
 
     Return an empty string if there were none.
     """
+    if suspended_s := _suspension_s(outcome):
+        return f"this host was suspended or stalled for {format_elapsed(suspended_s)}"
     return outcome.impairments or (outcome.other.impairments if outcome.other is not None else "")
 
 
+def _suspension_s(outcome: Outcome) -> float:
+    """Return the duration of the suspension that may have caused a lab's error, or 0 if there was none.
+
+    The pool sees a suspension only while it is waiting for labs, so the lab's own longest delay counts too.
+    """
+    if type(outcome.error) is not LabError:  # the subclasses report a rejection, not a timeout
+        return 0.0
+    suspended_s = max(outcome.suspended_s, outcome.delay_s / outcome.plan.speed)
+    return suspended_s if suspended_s >= MIN_SUSPENSION_S else 0.0
+
+
+def _describe_fault(outcome: Outcome) -> str:
+    return outcome.fault or (outcome.other.fault if outcome.other is not None else "")
+
+
 def _should_retry(request: RunRequest, outcome: Outcome, earlier: int) -> bool:
-    if earlier >= MAX_RETRIES or request.hold or outcome.interrupted:
+    if not request.retry or earlier >= MAX_RETRIES or request.hold or outcome.interrupted:
         return False
-    if not _may_depend_on_load(request, outcome):
+    if _describe_fault(outcome) or not _may_depend_on_load(request, outcome):
         return False
     return not earlier or bool(describe_disturbance(outcome))  # otherwise the host is not the cause
 
 
 def _may_depend_on_load(request: RunRequest, outcome: Outcome) -> bool:
     """Return whether host load may have determined the result of a run."""
+    if outcome.error is not None:
+        return bool(_suspension_s(outcome))
     comparison = outcome.comparison
     if comparison is not None and comparison.agreement is Agreement.INCONCLUSIVE:
         return True
-    if outcome.error is None and not outcome.verdicts:
+    if not outcome.verdicts:
         # The run has no expectations. Delays are visible in the records, so they cause a retry only if they
         # exceed the request's ``max_delay_s``.
         return outcome.lost or (request.max_delay_s is not None and outcome.delay_s > request.max_delay_s)
     if outcome.status is Status.INCONCLUSIVE:
         return True
-    return (
-        outcome.error is None and outcome.exit_code is ExitCode.FAILED and bool(describe_disturbance(outcome))
-    )
+    return outcome.exit_code is ExitCode.FAILED and bool(describe_disturbance(outcome))
 
 
 def _in_virtual_time(request: RunRequest) -> RunRequest | None:

@@ -135,7 +135,12 @@ def _compared(request: RunRequest, outcome: Outcome, records: Sequence[Record]) 
 def _carry_out(request: RunRequest, backend: Backend, folder: RunFolder, listen: Listener, key: str) -> _Run:
     began_s = time.monotonic()
     plan = request.plan
-    options = Options(folder=folder.path, captures=request.captures, hold=request.hold or request.hold_failed)
+    options = Options(
+        folder=folder.path,
+        captures=request.captures,
+        hold=request.hold or request.hold_failed,
+        allow_host_control=request.allow_host_control,
+    )
     try:
         with Recorder(folder.records) as recorder, Transcripts(recorder, folder.path, plan) as keeper:
             # The records file exists first, so reports notice this run even if its plan cannot be written.

@@ -13,6 +13,7 @@ from __future__ import annotations
 import faulthandler
 import gc
 import io
+import mmap
 import os
 import pickle
 import signal
@@ -30,6 +31,7 @@ from multicast_harness.engine.common.base import Backend
 from multicast_harness.engine.runner._detach import outlive_parent as outlive_parent  # noqa: PLC0414  re-exported
 from multicast_harness.engine.runner.events import Event, Finished, Listener, Progress
 from multicast_harness.engine.runner.folder import RunFolder
+from multicast_harness.engine.runner.recorder import LabAborted
 from multicast_harness.engine.runner.session import RunRequest, execute_run
 from multicast_harness.errors import HostError
 from multicast_harness.net.sockets._platform import require_linux
@@ -50,6 +52,7 @@ _CRASHED = 70
 The traceback is in the lab's log.
 """
 _READ_SIZE = 1 << 16
+_MAX_REASON_BYTES = 1024
 _FULL_GC_THRESHOLD = 1000
 """The garbage collector's threshold for full collections in a lab process. Python's default is 10.
 
@@ -128,11 +131,14 @@ class Worker:
     ) -> None:
         reader, writer = os.pipe()
         parent = os.getpid()
+        self._reason = mmap.mmap(-1, _MAX_REASON_BYTES)
+        """Memory that is shared with the child, because a signal cannot carry the reason for an interrupt."""
         sys.stdout.flush()
         sys.stderr.flush()
         with signals_blocked() as mask:
             pid = _fork()
             if pid == 0:
+                signal.signal(signal.SIGINT, self._raise_interrupt)
                 kept = None if needs is None else (*needs, writer)
                 _child(lambda: lab(lambda event: _send(writer, event, plan)), log, parent, mask, kept)
         os.close(writer)
@@ -160,9 +166,24 @@ class Worker:
             found.append(_Unpickler(data, self._plan).load())
         return found
 
-    def interrupt(self) -> None:
-        """Send SIGINT, as Ctrl-C would, so that the lab tears down and exits."""
+    def interrupt(self, reason: str = "") -> None:
+        """Send SIGINT, as Ctrl-C would, so that the lab tears down and exits.
+
+        If there is a ``reason``, the lab records it as an error instead of an interruption by the user.
+        """
+        self._reason[:] = reason.encode()[:_MAX_REASON_BYTES].ljust(_MAX_REASON_BYTES, b"\0")
         self._signal(signal.SIGINT)
+        self._signal(signal.SIGCONT)  # a stopped process cannot tear its lab down
+
+    def _raise_interrupt(self, *_: object) -> NoReturn:
+        """Handle SIGINT in the child."""
+        reason = self._reason[:].rstrip(b"\0").decode(errors="replace")
+        raise LabAborted(reason) if reason else KeyboardInterrupt
+
+    def is_stopped(self) -> bool:
+        """Return whether the child is suspended by a signal such as SIGSTOP."""
+        state = os.waitid(P_PIDFD, self.pidfd, os.WEXITED | os.WSTOPPED | os.WNOHANG | os.WNOWAIT)
+        return state is not None and state.si_code == os.CLD_STOPPED
 
     def kill(self) -> None:
         """Kill the lab process immediately. The kernel releases its resources."""
@@ -257,7 +278,6 @@ def _child(
         _redirect(log)
         if kept is not None:
             _release_descriptors(kept)
-        signal.signal(signal.SIGINT, signal.default_int_handler)
         signal.signal(signal.SIGTERM, signal.default_int_handler)
         signal.pthread_sigmask(signal.SIG_SETMASK, mask - TERMINATION_SIGNALS)
         run()

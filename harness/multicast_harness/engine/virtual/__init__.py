@@ -112,7 +112,8 @@ class VirtualBackend:
         if keep.wanted():
             from multicast_harness.engine.virtual.persistent_labs import hold, limit_speed  # noqa: PLC0415  rarely needed
 
-            hold(self._found(), limit_speed(plan, keep), keep, emit)
+            allowed = options.allow_host_control
+            hold(self._found(), limit_speed(plan, keep), keep, emit, allow_host_control=allowed)
 
     def connect(self, plan: Plan, options: Options, emit: Emit) -> LabConnection:
         """Start a lab that a test controls, in a kernel that this process reuses for later tests."""

@@ -45,7 +45,8 @@ def serve(folder: Path) -> None:
     mount("proc", "/proc", "proc")
     mount("sysfs", "/sys", "sysfs")
     mount_devices()
-    plan, scenario, name, home = pickle.loads((folder / "wanted").read_bytes())  # noqa: S301  written by our parent
+    wanted = (folder / "wanted").read_bytes()
+    plan, scenario, name, home, allow_host_control = pickle.loads(wanted)  # noqa: S301  written by our parent
     import_module("multicast_harness.engine.netns.lab")  # reads /proc
     os.chdir(home)
     gc.freeze()
@@ -53,7 +54,7 @@ def serve(folder: Path) -> None:
     notes_reader, notes_writer = socket.socketpair(socket.AF_UNIX, socket.SOCK_SEQPACKET)
     if not os.fork():
         notes_reader.close()
-        _run_lab(plan, scenario, name, notes_writer)
+        _run_lab(plan, scenario, name, notes_writer, allow_host_control)
     notes_writer.close()
     line = os.open(LINE, os.O_RDWR | os.O_NOCTTY | os.O_NONBLOCK)
     tty.setraw(line)
@@ -80,7 +81,9 @@ def serve(folder: Path) -> None:
         junction.turn({}, None)
 
 
-def _run_lab(plan: Plan, scenario: LiveScenario, name: str, notes: socket.socket) -> NoReturn:
+def _run_lab(
+    plan: Plan, scenario: LiveScenario, name: str, notes: socket.socket, allow_host_control: bool
+) -> NoReturn:
     """Run the lab, and send its phases and errors to the ``notes`` socket.
 
     An empty message signals that the lab has exited.
@@ -96,8 +99,9 @@ def _run_lab(plan: Plan, scenario: LiveScenario, name: str, notes: socket.socket
                 notes.send(pickle.dumps(record))
 
         keep = PersistentLabSettings(name=name, address=addresses.bind(name), scenario=scenario)
+        options = Options(folder=Path(), hold=True, keep=keep, allow_host_control=allow_host_control)
         try:
-            NetnsBackend().run(plan, Options(folder=Path(), hold=True, keep=keep), emit)
+            NetnsBackend().run(plan, options, emit)
         except HarnessError as error:
             notes.send(pickle.dumps(error))
         except KeyboardInterrupt:

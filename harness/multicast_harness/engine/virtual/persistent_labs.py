@@ -49,7 +49,9 @@ def limit_speed(plan: Plan, keep: PersistentLabSettings) -> Plan:
     return plan
 
 
-def hold(kernel: Path, plan: Plan, keep: PersistentLabSettings, emit: Emit) -> None:
+def hold(
+    kernel: Path, plan: Plan, keep: PersistentLabSettings, emit: Emit, *, allow_host_control: bool = False
+) -> None:
     """Build a persistent lab and keep it running until a user shuts it down.
 
     The scenario is run first, unless ``at_rest`` is set. The lab's phases are passed to ``emit``. Raises
@@ -59,7 +61,7 @@ def hold(kernel: Path, plan: Plan, keep: PersistentLabSettings, emit: Emit) -> N
     with suppress(OSError):  # not permitted for unprivileged users
         os.setpriority(os.PRIO_PROCESS, 0, _NICE)
     here, there = socket.socketpair()
-    wanted = pickle.dumps((plan, keep.scenario, keep.name, Path.cwd()))
+    wanted = pickle.dumps((plan, keep.scenario, keep.name, Path.cwd(), allow_host_control))
     with closing(here), closing(GuestKernel(kernel, line=there.fileno(), wanted=wanted)) as machine:
         there.close()
         here.setblocking(False)

@@ -11,6 +11,7 @@ from __future__ import annotations
 import ctypes
 import os
 import signal
+from collections.abc import Iterable
 from functools import cache
 
 CLONE_NEWNS = 0x00020000
@@ -19,6 +20,8 @@ CLONE_NEWUSER = 0x10000000
 CLONE_NEWPID = 0x20000000
 CLONE_NEWNET = 0x40000000
 
+MS_RDONLY, MS_NOSUID, MS_NODEV, MS_NOEXEC = 0x1, 0x2, 0x4, 0x8
+MS_REMOUNT = 0x20
 MS_REC = 0x4000
 MS_BIND = 0x1000
 MS_SLAVE = 0x80000
@@ -34,7 +37,10 @@ The numbers are the same on every architecture except Alpha and MIPS.
 """
 _FSCONFIG_CMD_CREATE = 6
 _CLOEXEC = 1
-_PR_SET_PDEATHSIG = 1
+_PR_SET_PDEATHSIG, _PR_CAPBSET_READ, _PR_CAPBSET_DROP, _PR_SET_NO_NEW_PRIVS = 1, 23, 24, 38
+_CAPABILITY_VERSION_3 = 0x20080522
+_CAPABILITY_SETS = 3
+"""The number of words that capget(2) returns per 32 capabilities: effective, permitted and inheritable."""
 _MNT_DETACH = 2
 _CLOCK_MONOTONIC, _TIMER_ABSTIME = 1, 1
 
@@ -121,7 +127,29 @@ def set_parent_death_signal(number: int) -> None:
 
     Signal number 0 cancels the request.
     """
-    _check(_libc().prctl(ctypes.c_int(_PR_SET_PDEATHSIG), ctypes.c_ulong(number)))
+    _check(_prctl(_PR_SET_PDEATHSIG, number))
+
+
+def drop_capabilities(numbers: Iterable[int]) -> None:
+    """Remove capabilities from all sets, so that execve(2) cannot restore them (capabilities(7)).
+
+    The kernel removes a capability from the ambient set when it leaves the permitted set.
+    """
+    header = (ctypes.c_uint32 * 2)(_CAPABILITY_VERSION_3, 0)
+    sets = (ctypes.c_uint32 * _CAPABILITY_SETS * 2)()
+    _check(_libc().capget(header, sets))
+    for number in numbers:
+        if _prctl(_PR_CAPBSET_READ, number) == 1 and _prctl(_PR_CAPBSET_DROP, number):
+            # The bounding set is read-only without CAP_SETPCAP. This flag also keeps execve from granting it.
+            _check(_prctl(_PR_SET_NO_NEW_PRIVS, 1))
+        word, bit = divmod(number, 32)
+        for index in range(_CAPABILITY_SETS):
+            sets[word][index] &= ~(1 << bit)
+    _check(_libc().capset(header, sets))
+
+
+def _prctl(option: int, value: int) -> int:
+    return int(_libc().prctl(ctypes.c_int(option), *map(ctypes.c_ulong, (value, 0, 0, 0))))
 
 
 def current_processor() -> int:

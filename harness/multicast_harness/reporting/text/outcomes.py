@@ -86,6 +86,7 @@ def data(outcome: Outcome) -> dict[str, Any]:
         "error": str(outcome.error) if outcome.error else None,
         "impairments": outcome.impairments,
         "remarks": list(outcome.remarks),
+        "retries": outcome.retries,
         "assumptions": [assumption.as_data() for assumption in outcome.assumptions],
         "unverified": outcome.is_unverified,
         "replay": outcome.replay,

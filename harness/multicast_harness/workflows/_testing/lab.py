@@ -276,13 +276,15 @@ def open_lab(  # noqa: PLR0913  independent options
     output_limit: int = OUTPUT_LIMIT,
     folder: _Path = DEFAULT_PARENT,
     name: str = "",
+    allow_host_control: bool = False,
 ) -> Iterator[Lab]:
     """Build the network of ``FILE[::VARIANT]``, and tear it down at the end of the ``with`` block.
 
     The default backend is ``virtual`` if a kernel has been built, and otherwise ``netns``. ``delays`` builds
     links that can delay frames. ``directory`` is the programs' working directory and the base of a relative
     scenario path. ``shared`` lists further paths that stay visible inside the nodes' private directories. The
-    run folder is ``folder/.tests/name``, with a default name derived from the scenario.
+    run folder is ``folder/.tests/name``, with a default name derived from the scenario. Programs can set this
+    host's clock, reboot it or load kernel modules only if ``allow_host_control`` is true.
 
     Raises ScenarioError for an invalid file, and HostError if this host cannot run the lab. If the block
     raises an exception, the lab's state is added to the exception as a note.
@@ -303,9 +305,9 @@ def open_lab(  # noqa: PLR0913  independent options
     paths = (shared,) if isinstance(shared, str) else shared
     settings = default_settings(Path(directory), (parent, *map(Path, paths)))
     run_folder = claim(parent, name or name_of(plan, chosen.name))
-    with closing(
-        Session(live, plan, chosen, run_folder, replace(settings, output_limit=output_limit))
-    ) as session:
+    settings = replace(settings, output_limit=output_limit)
+    session = Session(live, plan, chosen, run_folder, settings, allow_host_control=allow_host_control)
+    with closing(session):
         lab = Lab(session, variant)
         try:
             yield lab

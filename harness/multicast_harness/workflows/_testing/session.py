@@ -46,6 +46,8 @@ class Session:
         backend: Backend,
         folder: RunFolder,
         settings: ProgramSettings,
+        *,
+        allow_host_control: bool = False,
     ) -> None:
         from multicast_harness.engine.runner._lockstep import connect  # noqa: PLC0415  needs Linux
 
@@ -78,7 +80,7 @@ class Session:
             self._monitor.start()
             stack.callback(self._save_result)
             self._status = "broken"
-            options = Options(folder=folder.path, programs=settings)
+            options = Options(folder=folder.path, programs=settings, allow_host_control=allow_host_control)
             self._connection = connect(backend, plan, options, self._record)
             stack.callback(self._connection.close)
             self.request(None)

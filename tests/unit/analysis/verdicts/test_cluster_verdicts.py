@@ -2,7 +2,12 @@
 
 import pytest
 from factory import run
-from multicast_harness.analysis.observations.model import ClusterFormed, HostDisturbance, ToolEnded
+from multicast_harness.analysis.observations.model import (
+    ClusterFormed,
+    HostDisturbance,
+    ToolCrashed,
+    ToolEnded,
+)
 from multicast_harness.analysis.verdicts.judge import Status, judge
 from multicast_harness.plan.build import build
 from multicast_harness.scenario.loader import load
@@ -68,7 +73,46 @@ def test_an_exit_before_a_reboot_is_not_a_cause(tmp_path):
 def test_a_start_up_race_gives_neither_a_failure_nor_a_pass(tmp_path, ring):
     scenario = SCENARIO.replace("ring: whole", f"ring: {ring}")
     abort = HostDisturbance(at_s=0.4, what="aborted", host="n2")
-    assert evaluate(tmp_path, WITHOUT_N2, EXIT, scenario=scenario).status is not Status.INCONCLUSIVE
+    assert evaluate(tmp_path, WITHOUT_N2, scenario=scenario).status is not Status.INCONCLUSIVE
     verdict = evaluate(tmp_path, WITHOUT_N2, abort, EXIT, scenario=scenario)
     assert verdict.status is Status.INCONCLUSIVE
     assert verdict.machine.startswith("corosync on n2 crashed in a known start-up race")
+
+
+SPLIT = SCENARIO.replace("ring: whole", "ring: split")
+
+
+def crash(status, at_s=4.0, host="n2"):
+    return [kind(at_s=at_s, tool=1, host=host, status=status) for kind in (ToolEnded, ToolCrashed)]
+
+
+@pytest.mark.parametrize(
+    ("records", "how"),
+    [
+        (crash(134), "signal SIGABRT at 4.0 s"),
+        (crash(-9), "signal SIGKILL at 4.0 s"),
+        (crash(8), "status 8 at 4.0 s"),
+        (crash(139, at_s=11.0), "signal SIGSEGV at 11.0 s"),
+        ([EXIT], "signal SIGABRT at 0.4 s"),
+    ],
+    ids=["abort", "killed", "rejected-configuration", "recorded-late", "earlier-release"],
+)
+def test_a_crash_cannot_satisfy_an_expectation(tmp_path, records, how):
+    verdict = evaluate(tmp_path, WITHOUT_N2, *records, scenario=SPLIT)
+    assert verdict.status is Status.INCONCLUSIVE
+    assert verdict.machine == f"corosync on n2 exited unexpectedly with {how}, so the result is inconclusive"
+
+
+@pytest.mark.parametrize(
+    "records",
+    [[ToolEnded(at_s=4.0, tool=1, host="n2", status=status)] for status in (1, -9)] + [crash(134, at_s=15.0)],
+    ids=["deliberate-exit", "killed-by-a-step", "later-crash"],
+)
+def test_an_explained_or_later_exit_does_not_prevent_a_pass(tmp_path, records):
+    assert evaluate(tmp_path, WITHOUT_N2, *records, scenario=SPLIT).status is Status.PASSED
+
+
+def test_a_start_up_race_does_not_excuse_another_crash(tmp_path):
+    abort = HostDisturbance(at_s=0.4, what="aborted", host="n2")
+    verdict = evaluate(tmp_path, WITHOUT_N2, abort, *crash(134, 0.4), *crash(139, host="n3"), scenario=SPLIT)
+    assert verdict.machine.startswith("corosync on n3 exited unexpectedly with signal SIGSEGV")

@@ -212,6 +212,20 @@ def test_ctrl_c_tears_down_tells_and_exits_2(
     assert "replay: mcast run" in result.out
 
 
+def test_the_summary_counts_retries_even_in_quiet_mode(mcast: Mcast, scenario: Scenario) -> None:
+    result = mcast(*FAKE, "--quiet", str(scenario("a", "late")))
+
+    assert "1 passed (1 retry) in " in result.err
+
+
+def test_no_retry_keeps_the_first_result(mcast: Mcast, scenario: Scenario) -> None:
+    result = mcast(*FAKE, "--no-retry", str(scenario("a", "late")))
+
+    assert result.code is ExitCode.FAILED
+    assert "INCONCLUSIVE" in result.out
+    assert "--no-retry" in result.out.splitlines()[-1]
+
+
 def test_a_repetition_is_never_hidden(mcast: Mcast, scenario: Scenario) -> None:
     result = mcast(*FAKE, str(scenario("a", "late")))
 

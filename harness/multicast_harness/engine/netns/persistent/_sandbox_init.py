@@ -21,6 +21,7 @@ from pathlib import Path
 from typing import NoReturn
 
 from multicast_harness.engine.common._programs import ProgramSettings, StartProgram
+from multicast_harness.engine.control._host_protection import keeping_files_hidden
 from multicast_harness.engine.netns.persistent._mounts import OWN_FILES, PrivateMounts
 from multicast_harness.net.sockets import system_calls as kernel
 
@@ -180,9 +181,10 @@ class _Init:
         kernel.setns(network, kernel.CLONE_NEWNET)
         kernel.unshare(kernel.CLONE_NEWNS | kernel.CLONE_NEWUTS)
         socket.sethostname(device[:_MAX_HOSTNAME_LENGTH])
-        for kind, folder in (("proc", "/proc"), ("sysfs", "/sys")):
-            with suppress(OSError):  # not allowed in a container that masks parts of them
-                kernel.mount(kind, folder, kind)
+        with keeping_files_hidden():
+            for kind, folder in (("proc", "/proc"), ("sysfs", "/sys")):
+                with suppress(OSError):  # not allowed in a container that masks parts of them
+                    kernel.mount(kind, folder, kind)
         mounts = PrivateMounts(() if self._settings is None else self._settings.shared)
         for folder in (*_PRIVATE, *(_PERSISTENT_LAB_STATE if self._settings is None else _HOST_STATE)):
             mounts.replace_directory(Path(folder))

@@ -37,7 +37,7 @@ from multicast_harness.plan.types.model import Plan
 class LabDaemon:
     """Serves user requests for a running lab. ``close`` terminates the programs that users run in the lab."""
 
-    def __init__(
+    def __init__(  # noqa: PLR0913  the parts of a lab
         self,
         keep: PersistentLabSettings,
         plan: Plan,
@@ -47,7 +47,10 @@ class LabDaemon:
         loop: Loop,
         clock: Clock,
         emit: Emit,
+        *,
+        allow_host_control: bool = False,
     ) -> None:
+        self._allow_host_control = allow_host_control
         self._keep = keep
         self._built = self._plan = plan
         self._devices = devices
@@ -125,7 +128,8 @@ class LabDaemon:
             self._entered.add(device)
             with inside(network), suppress(addresses.NameTakenError):
                 self._visitors.listen(addresses.bind(self._keep.name))
-        return {"device": device, "kinds": list(kinds)}, tuple(kinds.values())
+        response = {"device": device, "kinds": list(kinds), "allow_host_control": self._allow_host_control}
+        return response, tuple(kinds.values())
 
     def _capture_point(self, request: Message) -> Answer:
         """Return the namespaces and the port name that a client needs for a packet capture.

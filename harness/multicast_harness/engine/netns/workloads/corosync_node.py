@@ -277,8 +277,8 @@ class _Node:
     def run(self) -> int:
         """Run until interrupted, and return 0.
 
-        If corosync exits by itself, return its status, or 1 if that status is 0. If a signal kills corosync,
-        return 128 plus the signal number, as a shell does.
+        If corosync exits by itself, return its status, or 1 if that status is 0. If a signal kills corosync
+        or corosync-qdevice, return 128 plus the signal number, as a shell does.
         """
         settings = self._settings
         signals, wakeup = os.pipe2(os.O_NONBLOCK | os.O_CLOEXEC)
@@ -291,7 +291,7 @@ class _Node:
         state.write_bytes(struct.pack("=Q", settings.ring_number))
         corosync = self._start("corosync")
         application, monitor = Application(settings), _QuorumMonitor(settings)
-        while not self._is_interrupted and corosync.poll() is None:
+        while not self._is_interrupted and corosync.poll() is None and not self._fatal_signal():
             wait_s = min(application.work(), monitor.work())
             if settings.has_device and len(self._daemons) == 1 and _is_ring_stable(application, monitor):
                 self._start("corosync-qdevice")
@@ -303,9 +303,18 @@ class _Node:
                 else:
                     clients[descriptor].dispatch()
         status = 0 if self._is_interrupted else corosync.returncode or 1
+        if number := self._fatal_signal():
+            status = 128 + number
         application.report()
         self._stop()
-        return status if status >= 0 else 128 - status
+        return status
+
+    def _fatal_signal(self) -> int:
+        """Return the number of the signal that has killed a daemon, or 0 if there is none."""
+        for daemon in self._daemons:
+            if (status := daemon.poll()) is not None and status < 0:
+                return -status
+        return 0
 
     def _interrupt(self, *_: object) -> None:
         self._is_interrupted = True

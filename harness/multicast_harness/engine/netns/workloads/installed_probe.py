@@ -7,9 +7,11 @@ exit.
 
 from __future__ import annotations
 
+import signal
 from pathlib import Path
 
-from multicast_harness.analysis.observations.model import Remark
+from multicast_harness.analysis.observations._program_log import format_status
+from multicast_harness.analysis.observations.model import Remark, ToolCrashed
 from multicast_harness.engine.common.base import Emit
 from multicast_harness.engine.common.host_programs import ProgramRole, ScheduledProgram
 from multicast_harness.engine.common.priority import run_below_lab
@@ -59,6 +61,9 @@ class InstalledProbe:
         self._emit = emit
         self._process: ToolProcess | None = None
         self._is_interrupted = False
+        self._deliberate_exits = installed_program(account.tool).deliberate_exits
+        self._is_exit_explained = False
+        """Whether the lab has killed the program, or the program has announced a deliberate exit."""
 
     @property
     def has_ended(self) -> bool:
@@ -91,6 +96,7 @@ class InstalledProbe:
     def kill(self) -> None:
         """End the program without letting it send or print anything."""
         if self._process is not None:
+            self._is_exit_explained = True
             self._process.kill()
 
     def end(self) -> None:
@@ -130,6 +136,8 @@ class InstalledProbe:
 
     def _on_line(self, line: str, error: bool) -> None:
         at_s = self._clock.now()
+        if any(message in line for message in self._deliberate_exits):
+            self._is_exit_explained = True
         if error or not self._reads:
             self._account(OutputLine(text=line, error=error), at_s)
             return
@@ -142,12 +150,22 @@ class InstalledProbe:
             self._account(event, at_s)
         self._account(ProgramExited(status=status), at_s)
         tool, host = self._account.tool, self._hosted.host
-        if status > 0 and not self._is_interrupted and self._is_service:
+        is_crash = self._is_crash(status)
+        if is_crash:
+            self._emit(ToolCrashed(at_s=at_s, tool=tool.number, host=host, status=status))
+        if is_crash or (status > 0 and not self._is_interrupted and self._is_service):
             text = (
-                f"{self._name} on {host} exited with status {status} at {at_s:.1f} s; "
+                f"{self._name} on {host} exited with {format_status(status)} at {at_s:.1f} s; "
                 f"see {tool.name}-{host}.txt in the run folder"
             )
             self._emit(Remark(at_s=at_s, text=text))
+
+    def _is_crash(self, status: int) -> bool:
+        """Return whether an exit was neither requested by the lab nor part of the program's behaviour."""
+        if self._is_interrupted or self._is_exit_explained:
+            return status < 0 and -status not in {signal.SIGINT, signal.SIGKILL}
+        # A daemon runs until it is stopped. A probe client ends by itself, and its status is its result.
+        return self._is_service or self._hosted.role is ProgramRole.SERVER or status < 0
 
     @staticmethod
     def newly_dropped() -> int:

@@ -1,0 +1,21 @@
+"""The number of retries in pytest's summary, and the option that disables retries."""
+
+import pytest
+
+pytest_plugins = ("pytester",)
+
+
+@pytest.mark.parametrize("options", [(), ("-n", "2")], ids=["one-process", "xdist"])
+def test_pytest_counts_retries(pytester, mixed, options):
+    mixed("good", "late", "restless")
+    result = pytester.runpytest("--harness-backend", "fake", *options)
+    result.assert_outcomes(passed=2, failed=1)
+    assert "3 retries in total" in result.outlines
+
+
+def test_pytest_can_disable_retries(pytester, mixed):
+    mixed("good", "late")
+    result = pytester.runpytest("--harness-backend", "fake", "--harness-no-retry")
+    result.assert_outcomes(passed=1, failed=1)
+    result.stdout.fnmatch_lines(["*late*not retried although * because retries are disabled"])
+    result.stdout.no_fnmatch_line("* in total")
