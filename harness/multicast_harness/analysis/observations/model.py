@@ -288,11 +288,12 @@ class ToolEnded(ToolRecord):
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class ToolCrashed(ToolRecord):
-    """An installed tool ended, and neither a step nor the tool's documented behaviour explains the exit.
+    """A program of an installed tool exited, and neither a step nor its documented behaviour explains that.
 
-    The record accompanies the tool's ``ToolEnded`` record and has the same time and ``status``.
+    ``status`` has the same meaning as in ``ToolEnded``.
     """
 
+    program: str
     status: int
 
 

@@ -10,7 +10,7 @@ import math
 
 from multicast_harness.analysis.observations._program_log import format_status
 from multicast_harness.analysis.observations.history import History
-from multicast_harness.analysis.observations.model import ToolCrashed, ToolEnded
+from multicast_harness.analysis.observations.model import ToolCrashed
 from multicast_harness.analysis.observations.phrases import format_time
 
 _KILLED_BY_SIGNAL = 128
@@ -24,26 +24,29 @@ def describe_crashes(history: History, until_s: float = math.inf) -> str:
 
     The known start-up race of corosync is omitted, because it counts as a disturbance by the test host.
     """
-    tools = {tool.number: tool for tool in history.plan.tools}
     raced = {record.host for record in history.impairments if record.what == "aborted"}
     described = []
     for crash in _crashes(history):
         if crash.host in raced:
             raced.remove(crash.host)
-        elif crash.at_s <= until_s + _RECORDED_WITHIN_S and crash.tool in tools:
+        elif crash.at_s <= until_s + _RECORDED_WITHIN_S:
             status = _KILLED_BY_SIGNAL - crash.status if crash.status > _KILLED_BY_SIGNAL else crash.status
             described.append(
-                f"{tools[crash.tool].program} on {crash.host} exited unexpectedly with "
+                f"{crash.program} on {crash.host} exited unexpectedly with "
                 f"{format_status(status)} at {format_time(crash.at_s)}"
             )
     return ", and ".join(described)
 
 
-def _crashes(history: History) -> list[ToolCrashed | ToolEnded]:
+def _crashes(history: History) -> list[ToolCrashed]:
     """Return one record for each crash, in chronological order."""
     crashes = {}
     for record in history.tool_exits:
-        # The run folders of earlier releases have no crash records, but the status shows a fatal signal.
-        if isinstance(record, ToolCrashed) or record.status > _KILLED_BY_SIGNAL:
-            crashes[record.tool, record.host, record.at_s] = record
+        key = record.tool, record.host, record.at_s
+        if isinstance(record, ToolCrashed):
+            crashes[key] = record
+        elif record.status > _KILLED_BY_SIGNAL:  # the run folders of earlier releases have no crash records
+            crashes[key] = ToolCrashed(
+                at_s=record.at_s, tool=record.tool, host=record.host, program="corosync", status=record.status
+            )
     return list(crashes.values())

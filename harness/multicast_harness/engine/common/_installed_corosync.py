@@ -12,6 +12,7 @@ from multicast_harness.analysis.observations.model import (
     ClusterLink,
     ClusterMtu,
     HostDisturbance,
+    ToolCrashed,
 )
 from multicast_harness.engine.common._corosync_config import configuration, node_name
 from multicast_harness.engine.common.corosync_log import (
@@ -19,6 +20,7 @@ from multicast_harness.engine.common.corosync_log import (
     LinkLogged,
     MtuLogged,
     RingLogged,
+    _DeviceExited,
     _StartAborted,
 )
 from multicast_harness.engine.common.event_records import EventContext, RecordConverter
@@ -116,11 +118,18 @@ def _aborted(event: _StartAborted, when: EventContext) -> HostDisturbance:
     return HostDisturbance(at_s=when.at_s, what="aborted", host=when.host)
 
 
+def _device_exited(event: _DeviceExited, when: EventContext) -> ToolCrashed:
+    return ToolCrashed(
+        at_s=when.at_s, tool=when.tool, host=when.host, program="corosync-qdevice", status=event.status
+    )
+
+
 LOGGED_RECORDS: Mapping[type[Event], RecordConverter] = {
     RingLogged: _ring,
     LinkLogged: _link,
     MtuLogged: _mtu,
     _StartAborted: _aborted,
+    _DeviceExited: _device_exited,
 }
 INSTALLED_COROSYNC = InstalledProgram(
     command_lines=_command_lines,

@@ -30,6 +30,7 @@ _LINK = re.compile(r"\[KNET *\] \w+: host: (?P<node>\d+) link: (?P<link>\d) is (
 _MTU = re.compile(r"\[KNET *\] pmtud: Global data MTU changed to: (?P<size>\d+)")
 _PEERS = re.compile(r"^application: peers (?P<addresses>[0-9a-f.: ]+)$")
 _SENDING = re.compile(r"^application: sending seq=(?P<number>\d+)$")
+_DEVICE_EXITED = re.compile(r"^qdevice: exited status=(?P<status>-?\d+)$")
 _BOUND = re.compile(r"\[TOTEM *\] The network interface \[.*\] is now up")
 _RACE = re.compile(r"\borf_token_rtr: Assertion `range < QUEUE_RTR_ITEMS_SIZE_MAX' failed")
 """The failed assertion that results from a race in corosync's udp transport.
@@ -78,6 +79,13 @@ class _StartAborted(Event):
     """An event for a corosync daemon that aborted because of a race, before it had joined a complete ring."""
 
 
+@dataclass(frozen=True, slots=True, kw_only=True)
+class _DeviceExited(Event):
+    """An event for a corosync-qdevice daemon that exited while corosync kept running."""
+
+    status: int
+
+
 class CorosyncLines:
     """Parses the output of one node."""
 
@@ -107,6 +115,8 @@ class CorosyncLines:
             return RequestSentToAll(peers=self._peers, sequence=int(found["number"]))
         if found := _PEERS.match(line):
             self._peers = tuple(map(ip_address, found["addresses"].split()))
+        if found := _DEVICE_EXITED.match(line):
+            return _DeviceExited(status=int(found["status"]))
         if found := _QUORUM.match(line):
             votes, expected = int(found["votes"]), int(found["all"])
             return QuorumChanged(quorate=found["quorate"] == "yes", votes=votes, expected_votes=expected)

@@ -83,7 +83,8 @@ SPLIT = SCENARIO.replace("ring: whole", "ring: split")
 
 
 def crash(status, at_s=4.0, host="n2"):
-    return [kind(at_s=at_s, tool=1, host=host, status=status) for kind in (ToolEnded, ToolCrashed)]
+    fields = {"at_s": at_s, "tool": 1, "host": host, "status": status}
+    return [ToolEnded(**fields), ToolCrashed(program="corosync", **fields)]
 
 
 @pytest.mark.parametrize(

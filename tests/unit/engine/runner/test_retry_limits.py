@@ -48,6 +48,7 @@ EXITS = "  - {exits: job, within: 5s}\n"
 CLUSTER = "traffic: {ring: {corosync: all, cluster_name: pve, tool: system}}\n"
 DELAY = HostDisturbance(at_s=0.5, what="late", late_s=1.0)
 RACE = HostDisturbance(at_s=0.4, what="aborted", host="n2")
+CRASH = ToolCrashed(at_s=0.4, tool=1, host="n2", program="corosync", status=134)
 
 
 def printed(text: str, at_s: float) -> ProgramOutput:
@@ -102,7 +103,7 @@ def finish(request: RunRequest) -> Outcome:
         ([READY, printed("PANIC", 4.5)], NEVER, 'app on n1 printed "PANIC"'),
         ([READY, printed("PANIC", 3.1)], NEVER, 'app on n1 printed "PANIC"'),
         ([READY, RACE, exited("app", -6)], CLUSTER, "app on n1 exited with signal SIGABRT"),
-        ([READY, ToolCrashed(at_s=1.0, tool=1, host="n2", status=134)], CLUSTER, "corosync on n2 exited"),
+        ([READY, CRASH], CLUSTER, "corosync on n2 exited"),
         ([replace(DELAY, late_s=90.0), exited("app", -11), LabError("timed out")], "", "app on n1 exited"),
     ],
     ids=["crash", "exit", "may-exit", "status", "output", "output-near-edge", "race", "tool", "suspended"],
@@ -122,7 +123,7 @@ def test_a_retry_does_not_cancel_a_crash_or_forbidden_output(attempt, first, ext
         ([READY_LATE, exited("job", 1)], ""),
         ([READY_LATE, printed("PANIC", 8.0)], NEVER),
         ([READY, exited("job", 0, at_s=5.5)], EXITS),
-        ([READY, RACE, ToolCrashed(at_s=0.4, tool=1, host="n2", status=134)], CLUSTER),
+        ([READY, RACE, CRASH], CLUSTER),
         ([replace(DELAY, late_s=90.0), LabError("timed out")], ""),
     ],
     ids=["late-line", "permitted-exit", "permitted-output", "late-exit", "start-up-race", "suspended"],

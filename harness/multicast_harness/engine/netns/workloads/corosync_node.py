@@ -39,6 +39,8 @@ _VOTES_INTERVAL_S = 0.5
 """The interval for reading the votes. Votequorum sends no notification if only the votes change."""
 _SETTLED_S = 4.0
 """How long an incomplete ring must remain unchanged before corosync-qdevice is started."""
+_SHUTDOWN_S = 0.5
+"""How long corosync may keep running after its own shutdown has made corosync-qdevice exit."""
 _PRIVATE = ("/run", "/dev/shm", "/var/lib/corosync", "/etc/corosync")  # noqa: S108  replaced by private mounts
 _NICE = -20
 _NUMBER_BYTES = 4
@@ -273,12 +275,14 @@ class _Node:
         self._settings = settings
         self._daemons: list[subprocess.Popen[bytes]] = []
         self._is_interrupted = False
+        self._device_exited_s: float | None = None
+        """The time at which corosync-qdevice was found to have exited, or infinity once that is reported."""
 
     def run(self) -> int:
         """Run until interrupted, and return 0.
 
-        If corosync exits by itself, return its status, or 1 if that status is 0. If a signal kills corosync
-        or corosync-qdevice, return 128 plus the signal number, as a shell does.
+        If corosync exits by itself, return its status, or 1 if that status is 0. If a signal kills corosync,
+        return 128 plus the signal number, as a shell does.
         """
         settings = self._settings
         signals, wakeup = os.pipe2(os.O_NONBLOCK | os.O_CLOEXEC)
@@ -291,10 +295,11 @@ class _Node:
         state.write_bytes(struct.pack("=Q", settings.ring_number))
         corosync = self._start("corosync")
         application, monitor = Application(settings), _QuorumMonitor(settings)
-        while not self._is_interrupted and corosync.poll() is None and not self._fatal_signal():
+        while not self._is_interrupted and corosync.poll() is None:
             wait_s = min(application.work(), monitor.work())
             if settings.has_device and len(self._daemons) == 1 and _is_ring_stable(application, monitor):
                 self._start("corosync-qdevice")
+            self._watch_device()
             clients = {client.descriptor(): client for client in (application, monitor)}
             descriptors = [descriptor for descriptor in clients if descriptor is not None]
             for descriptor in select.select([signals, *descriptors], [], [], wait_s)[0]:
@@ -303,18 +308,19 @@ class _Node:
                 else:
                     clients[descriptor].dispatch()
         status = 0 if self._is_interrupted else corosync.returncode or 1
-        if number := self._fatal_signal():
-            status = 128 + number
         application.report()
         self._stop()
-        return status
+        return status if status >= 0 else 128 - status
 
-    def _fatal_signal(self) -> int:
-        """Return the number of the signal that has killed a daemon, or 0 if there is none."""
-        for daemon in self._daemons:
-            if (status := daemon.poll()) is not None and status < 0:
-                return -status
-        return 0
+    def _watch_device(self) -> None:
+        """Report once that corosync-qdevice has exited although corosync keeps running."""
+        if len(self._daemons) == 1 or (status := self._daemons[1].poll()) is None:
+            return
+        if self._device_exited_s is None:
+            self._device_exited_s = time.monotonic()
+        elif time.monotonic() > self._device_exited_s + _SHUTDOWN_S:
+            self._device_exited_s = math.inf
+            _print(f"qdevice: exited status={status}")
 
     def _interrupt(self, *_: object) -> None:
         self._is_interrupted = True

@@ -45,7 +45,9 @@ class InstalledProbe:
         emit: Emit,
     ) -> None:
         self._argv = argv
-        self._name = account.tool.program if argv[0] == "unshare" else argv[0]
+        self._name = argv[0]
+        if argv[0] == "unshare":  # the script that runs the corosync daemons
+            self._name = "corosync-qnetd" if hosted.role is ProgramRole.SERVER else account.tool.program
         self._hosted = hosted
         self._account = account
         self._output = ToolOutput(account.tool)
@@ -152,7 +154,7 @@ class InstalledProbe:
         tool, host = self._account.tool, self._hosted.host
         is_crash = self._is_crash(status)
         if is_crash:
-            self._emit(ToolCrashed(at_s=at_s, tool=tool.number, host=host, status=status))
+            self._emit(ToolCrashed(at_s=at_s, tool=tool.number, host=host, program=self._name, status=status))
         if is_crash or (status > 0 and not self._is_interrupted and self._is_service):
             text = (
                 f"{self._name} on {host} exited with {format_status(status)} at {at_s:.1f} s; "

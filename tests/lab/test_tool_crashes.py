@@ -1,0 +1,91 @@
+"""Exits of the installed corosync daemons, with and without a cause in the scenario."""
+
+import os
+import shutil
+import signal
+from contextlib import suppress
+from pathlib import Path
+
+import pytest
+from multicast_harness import run_scenario
+from multicast_harness.analysis.observations.model import ClusterQuorum, ToolCrashed, ToolEnded
+from multicast_harness.analysis.observations.record import Reader, read
+from multicast_harness.analysis.verdicts.judge import Status
+from multicast_harness.engine.netns.linux.userns import has_capabilities
+from multicast_harness.engine.runner.pool import Pool
+from multicast_harness.engine.runner.session import RunRequest
+from multicast_harness.plan.build import build_all
+
+pytestmark = [
+    pytest.mark.lab,
+    pytest.mark.skipif(not has_capabilities(), reason="needs CAP_SYS_ADMIN; fix: run as root"),
+    pytest.mark.skipif(
+        not all(map(shutil.which, ("corosync", "corosync-qdevice", "corosync-qnetd"))),
+        reason="corosync is not installed; fix: apt-get install corosync corosync-qdevice corosync-qnetd",
+    ),
+]
+NETWORK = """\
+scenario: Two nodes and a quorum device
+source: a test
+duration: 12s
+network:
+  switches: {sw1: {profile: class-d}}
+  nodes: {n: {count: 2, on: sw1}, arbiter: {on: sw1}}
+"""
+WITH_DEVICE = """\
+traffic: {ring: {corosync: n, transport: udpu, token: 1s, quorum_device: arbiter, tool: system}}
+expect: [{cluster: ring, at: 11s, ring: whole}]
+"""
+OUTDATED = """\
+traffic:
+  ring:
+    corosync: n
+    tool: system
+    starts: {n2: 2s}
+    config: "totem {\\nversion: 2\\ncluster_name: a\\ntransport: udpu\\nconfig_version: 8\\n}"
+    except:
+      n2: {config: "totem {\\nversion: 2\\ncluster_name: a\\ntransport: udpu\\nconfig_version: 7\\n}"}
+timeline: [{at: 11.5s, crash: n1}]
+expect: [{cluster: ring, at: 11s, ring: split}]
+"""
+
+
+def descendants(process: int, name: str) -> list[int]:
+    """Return the topmost processes with this name below ``process``."""
+    found = []
+    with suppress(OSError):
+        if Path(f"/proc/{process}/comm").read_text().strip() == name[:15]:
+            return [process]
+        for child in Path(f"/proc/{process}/task/{process}/children").read_text().split():
+            found += descendants(int(child), name)
+    return found
+
+
+def test_killed_daemons_are_recorded_and_prevent_a_pass(tmp_path):
+    file = tmp_path / "a.scenario.yaml"
+    file.write_text(NETWORK + WITH_DEVICE)
+    with Pool() as pool:
+        pool.submit("a", RunRequest(plan=build_all(file)[0], backend="netns", parent=tmp_path, retry=False))
+        running = pool._running["a"]
+        reader = Reader(running.folder.records)
+        while not any(isinstance(record, ClusterQuorum) and record.votes == 3 for record in reader.new()):
+            assert pool.poll("a", 0.1) is None
+        for name in ("corosync-qdevice", "corosync-qnetd"):
+            os.kill(descendants(running.worker.pid, name)[0], signal.SIGKILL)
+        outcome = pool.wait("a")
+    crashes = [record for record in read(running.folder.path) if isinstance(record, ToolCrashed)]
+    assert {(crash.program, crash.status) for crash in crashes} == {
+        ("corosync-qdevice", -signal.SIGKILL),
+        ("corosync-qnetd", -signal.SIGKILL),
+    }
+    assert outcome.status is not Status.PASSED
+    assert "corosync-qnetd on arbiter exited unexpectedly with signal SIGKILL" in outcome.fault
+
+
+def test_exits_that_the_scenario_causes_are_not_crashes(tmp_path):
+    file = tmp_path / "a.scenario.yaml"
+    file.write_text(NETWORK + OUTDATED)
+    outcome = run_scenario(file, backend="netns", folder=tmp_path)
+    ends = {record.host: record.status for record in read(outcome.folder) if isinstance(record, ToolEnded)}
+    assert ends == {"n1": -signal.SIGKILL, "n2": 1}
+    assert (outcome.status, outcome.fault) == (Status.PASSED, "")
