@@ -14,6 +14,7 @@ from multicast_harness.diagnostics.diagnosis._gaps import Gap, GapKind
 from multicast_harness.diagnostics.diagnosis.facts import Place
 from multicast_harness.ingest.configs._unsupported import OPENWRT, UCI_SECTION
 from multicast_harness.ingest.configs.base.line_coverage import LineCoverage
+from multicast_harness.ingest.configs.base.model import State
 from multicast_harness.ingest.configs.base.platform import Platform
 from multicast_harness.ingest.configs.facts import _JUNOS_FRAGMENT, _MIN_USED, _merge, _spanned, _used
 from multicast_harness.ingest.configs.linux.file_splitting import split_host_files
@@ -30,6 +31,13 @@ _SWITCH_SETTING = re.compile(
 """Matches a line that occurs only in switch configurations, never in command output or prose."""
 _SNOOPING = re.compile(r"\b(?:igmp|mld)[ -]?snooping\b")
 _SHOW = re.compile(r"(?:sh(?:ow?)?|dis(?:play)?|more|cat) ")
+_MULTICAST_SETTING = re.compile(r"igmp|multicast|\bpim\b", re.IGNORECASE)
+_SHOWS_CONFIGURATION = re.compile(
+    r"(?:sh|dis)\w* (?:run|derived|cu)\S*(?: all)?(?P<filter> (?:int|vlan)| ?\| ?(?:s|i|b))?"
+)
+"""Matches a command that prints a switch's configuration, or the part of it that ``filter`` selects."""
+_SECTION = re.compile(r"\s*(?:interface|vlan) ")
+_DEVICE_LINE = re.compile(r"\s*(?:hostname|sysname|version|ver) ")
 _HEADING = re.compile(r"[=*-]{2,} .* [=*-]{2,}$")
 _LAST_CHARACTER = {"corosync": "}", "cman": ">"}
 _ONE_FILE_PER_INTERFACE = frozenset({"systemd-networkd", "networkmanager", "ifcfg"})
@@ -69,8 +77,28 @@ def add_configurations(reading: ParsedOutput, lines: Sequence[Line], blocks: Seq
             is_whole = is_enough and (has_settings or bool(configuration.device.ports))
             if configuration.platform.profile and (is_enough or _SNOOPING.search(_text(used))):
                 configuration.device.host = configuration.device.host or host or _host_of(session, blocks)
+                if _omits_snooping_settings(session, used):
+                    configuration.device.snooping.state = State.UNKNOWN
                 found.append((configuration, session, not is_whole))
     return _merge(reading, found)
+
+
+def _omits_snooping_settings(session: Sequence[Line], used: Sequence[Line]) -> bool:
+    """Return whether a switch configuration is an excerpt that has no multicast settings.
+
+    The platform's snooping defaults apply only if the whole configuration lacks such settings. An excerpt is
+    recognised by the filter in its command, or by starting with an interface or VLAN and containing
+    neither the host name nor the software version.
+    """
+    if _MULTICAST_SETTING.search(_text(used)):
+        return False
+    prompts = filter(None, (parse_prompt(line.text) for line in session))
+    commands = [match for prompt in prompts if (match := _SHOWS_CONFIGURATION.match(prompt.command))]
+    if commands:
+        return all(command["filter"] for command in commands)
+    return _SECTION.match(used[0].text) is not None and not any(
+        _DEVICE_LINE.match(line.text) for line in session
+    )
 
 
 def _with_unsupported(reading: ParsedOutput, lines: Sequence[Line]) -> ParsedOutput:
