@@ -12,6 +12,7 @@ from ipaddress import IPv4Network
 from multicast_harness.diagnostics.diagnosis._cabling import Cabling, cite, in_vlan_list, may_carry_cluster
 from multicast_harness.diagnostics.diagnosis._cause_types import Site
 from multicast_harness.diagnostics.diagnosis._gaps import Gap, GapKind
+from multicast_harness.diagnostics.diagnosis._port_table import PortTable, match_port_name
 from multicast_harness.diagnostics.diagnosis.cluster_location import parse_ip_address
 from multicast_harness.diagnostics.diagnosis.fact_index import FactIndex
 from multicast_harness.diagnostics.diagnosis.facts import (
@@ -32,6 +33,9 @@ _DERIVED_GROUPS = "239.192.0.0/16"
 """The address range from which corosync derives its multicast group if no group is configured."""
 _FILTERS = frozenset({PortRestriction.DROPS_IGMP, PortRestriction.DROPS_MULTICAST, PortRestriction.MAY_DROP})
 _NO_LINK = frozenset({PortRestriction.SHUT_DOWN, PortRestriction.NOT_SWITCHING})
+_LAG_STATES = frozenset(
+    {PortRestriction.LAG_NOT_FORMED, PortRestriction.LAG_DOWN, PortRestriction.LAG_DEGRADED}
+)
 
 
 def _is_only_path(cabling: Cabling, problem: PortProblem, impaired: set[tuple[str, str]]) -> Site | None:
@@ -178,6 +182,8 @@ def find_trunks_of_unlocated_nodes(case: FactIndex) -> RuleFinding | None:
 def is_irrelevant(case: FactIndex, fact: PortProblem | TrunkLacks) -> bool:
     """Return whether a port setting is known not to affect the cluster."""
     cabling = case.derived(Cabling)
+    if isinstance(fact, PortProblem) and fact.restriction in _LAG_STATES:
+        return _is_irrelevant_lag(case, fact)
     if case.is_healthy and (
         case.traffic.is_unicast or isinstance(fact, TrunkLacks) or fact.restriction not in _FILTERS
     ):
@@ -189,9 +195,90 @@ def is_irrelevant(case: FactIndex, fact: PortProblem | TrunkLacks) -> bool:
         return bool(vlans) and set(vlans).isdisjoint(fact.vlans)
     if fact.restriction is PortRestriction.MAY_DROP and case.traffic.is_unicast and "VLAN" not in fact.detail:
         return True  # access lists were evaluated for the flows, and storm control concerns multicast
+    is_used = (fact.where, fact.port) in _used_ports(cabling)
+    return not is_used and not (fact.port.startswith("VLAN ") and fact.vlans in vlans)
+
+
+def _used_ports(cabling: Cabling) -> set[tuple[str, str]]:
+    """Return the switch and port names of the ports that lead to cluster nodes or to other switches."""
     used = {(name, port.port) for entry in cabling.attachments for name, port in entry.ends}
-    used |= {(name, port.port) for (name, _), ports in cabling.uplinks.items() for port in ports}
-    return (fact.where, fact.port) not in used and not (fact.port.startswith("VLAN ") and fact.vlans in vlans)
+    return used | {(name, port.port) for (name, _), ports in cabling.uplinks.items() for port in ports}
+
+
+def _as_configured(case: FactIndex, lag: PortProblem) -> PortProblem | None:
+    """Give a LAG from status output the name and VLANs that it has in the switch's configuration.
+
+    Return None if the input does not contain the configuration of the LAG.
+    """
+    ports = {
+        port.port: port for table in case.all(PortTable) if table.where == lag.where for port in table.ports
+    }
+    name = match_port_name(lag.port, ports)
+    return replace(lag, port=name, vlans=ports[name].vlans) if name else None
+
+
+def _is_irrelevant_lag(case: FactIndex, lag: PortProblem) -> bool:
+    """Return whether a failed LAG is known not to affect the cluster.
+
+    Working unicast shows that the cluster does not depend on a LAG that is down. It does not show this for a
+    degraded LAG, which still forwards.
+    """
+    cabling, configured = case.derived(Cabling), _as_configured(case, lag)
+    if configured is not None:
+        if not may_carry_cluster(case, configured.vlans):
+            return True
+        if (configured.where, configured.port) in _used_ports(cabling):
+            return False
+        # If the nodes are on several switches, the LAG may be an uplink whose description names no switch.
+        switches = {name for entry in cabling.attachments for name, _ in entry.ends}
+        if len(switches) == 1 and all(entry.is_exact for entry in cabling.attachments):
+            return True
+    all_reply = bool(case.pairs) and all(pair.unicast_good for pair in case.pairs)
+    unicast_works = case.is_healthy or (all_reply and not case.unresponsive_peers)
+    return unicast_works and lag.restriction is not PortRestriction.LAG_DEGRADED
+
+
+def _failed_lags(case: FactIndex, restriction: PortRestriction) -> list[PortProblem]:
+    found = (fact for fact in case.all(PortProblem) if fact.restriction is restriction)
+    return [lag for lag in found if not _is_irrelevant_lag(case, lag)]
+
+
+def _lag_finding(lag: PortProblem, site: Site | None, *, remedy: str) -> RuleFinding:
+    text = f"{lag.port} on {lag.where or 'the switch'} {lag.detail}"
+    return RuleFinding(
+        text=text,
+        facts=(lag,),
+        site=site or Site(switch=lag.where, port=lag.port),
+        title=text,
+        command="show lacp neighbor",
+        at=f"on {lag.where or 'the switch'}, or the equivalent on other platforms",
+        tells="with LACP, every member must have a link and the same partner",
+        remedy=remedy,
+    )
+
+
+def find_unformed_lags(case: FactIndex, *, is_only_path: bool) -> Iterator[RuleFinding]:
+    """Find the LAGs that are down although a member has a link.
+
+    ``is_only_path`` selects the LAGs that are known to be the only path to a node or switch, or the others.
+    """
+    lags = {
+        lag: _as_configured(case, lag) or lag for lag in _failed_lags(case, PortRestriction.LAG_NOT_FORMED)
+    }
+    impaired = {(configured.where, configured.port) for configured in lags.values()}
+    for lag, configured in lags.items():
+        site = None if _is_working(case) else _is_only_path(case.derived(Cabling), configured, impaired)
+        if (site is not None) == is_only_path:
+            remedy = "use LACP in active mode at both ends, and give all members the same speed and VLANs"
+            yield _lag_finding(lag, site, remedy=remedy)
+
+
+def find_degraded_lags(case: FactIndex) -> Iterator[RuleFinding]:
+    """Find the LAGs that a switch reports as up although some members are not bundled."""
+    for lag in _failed_lags(case, PortRestriction.LAG_DEGRADED):
+        yield _lag_finding(
+            lag, None, remedy="restore the member's link, and put both of its ends into the LAG"
+        )
 
 
 def misplaced_nodes(case: FactIndex) -> Iterator[Gap]:

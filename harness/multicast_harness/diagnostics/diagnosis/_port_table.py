@@ -6,6 +6,7 @@ import re
 from collections.abc import Collection
 from dataclasses import dataclass, field
 from ipaddress import ip_address, ip_network
+from typing import ClassVar
 
 from multicast_harness.diagnostics.diagnosis._flows import Flow
 from multicast_harness.diagnostics.diagnosis.facts import DescribedFact, DescribedPort
@@ -90,6 +91,20 @@ class PortTable(DescribedFact):
     def describe(self) -> str:
         """Describe the table by its number of ports."""
         return f"{len(self.ports)} {'port is' if len(self.ports) == 1 else 'ports are'} configured"
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class ActiveLag(DescribedFact):
+    """A LAG that a switch reports as up, and its bundled members. A ``PortProblem`` lists failed members."""
+
+    subject: ClassVar[str] = "the state of port channels"
+
+    port: str
+    members: tuple[str, ...]
+
+    def describe(self) -> str:
+        """List the bundled members."""
+        return f"{self.port} is up with {', '.join(self.members)}"
 
 
 def match_port_name(text: str, names: Collection[str]) -> str:

@@ -7,6 +7,8 @@ matching rules. The only tuning parameters are the six weights and the threshold
 
 from __future__ import annotations
 
+from functools import partial
+
 from multicast_harness.diagnostics.diagnosis import (
     _consistency_rules,
     _host_rules,
@@ -300,6 +302,12 @@ RULES: tuple[DiagnosisRule, ...] = (
           "this matters if the cluster is in one of these VLANs"),
     _rule("lag-mode-mismatch", W.PROVES, ports.find_lag_mismatch,
           "a LAG needs either two static ends, or LACP at both ends with at least one active"),
+    _rule("lag-mode-mismatch", W.POINTS, partial(ports.find_unformed_lags, is_only_path=True),
+          "no other port in the input leads to that device"),
+    _rule("lag-mode-mismatch", W.SUGGESTS, partial(ports.find_unformed_lags, is_only_path=False),
+          "this matters if the cluster depends on the LAG", is_ambiguous=True),
+    _rule("bond-degraded", W.SUGGESTS, ports.find_degraded_lags,
+          "the LAG has less redundancy than it was configured with", is_ambiguous=True),
     _rule("port-filters-igmp", W.PROVES, ports.find_filtered_igmp,
           "a snooping switch learns group members from their membership reports"),
     _rule("port-filters-multicast", W.PROVES, ports.find_filtered_multicast,

@@ -18,6 +18,8 @@ CONFIG_START = re.compile(
     r"|\s*<(?:cluster|cman)\b|(?:no )?ip igmp snooping\b|(?:hostname|sysname) \S+$"
 )
 """Matches a line that starts a configuration and therefore ends any preceding command output."""
+NEIGHBOURS_START = re.compile(r"Capability [Cc]odes:|Device[ -]ID[: ]|Local Intf: |Chassis id: ")
+"""Matches the first line of the LLDP or CDP output of a Cisco switch."""
 _NEIGHBOURS = re.compile(r"Neighbor|neighbor|Chassis|Device[ -]ID|Local ?(?:Intf|Interface|Port)|LOCAL-PORT")
 
 

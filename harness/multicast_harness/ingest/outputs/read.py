@@ -1,8 +1,9 @@
 """Parse pasted text into sections, facts and unrecognised lines.
 
 The text may contain several outputs from several hosts, with or without prompts or headings between them. A
-section starts at a line that matches the start of a known format, and ends at the next section or prompt. No
-input causes an error. Unrecognised lines are kept with their line numbers.
+section starts at a line that matches the start of a known format, and ends at the next section or prompt. If
+other commands print the same line, the command or the following lines must also identify the format. No input
+causes an error. Unrecognised lines are kept with their line numbers.
 """
 
 from __future__ import annotations
@@ -61,6 +62,7 @@ from multicast_harness.ingest.outputs.hosts import (
 from multicast_harness.ingest.outputs.probes import listen_summary, ping, probe_reports, tcpdump
 from multicast_harness.ingest.outputs.routing import daemons, frr, router_groups, router_interfaces
 from multicast_harness.ingest.outputs.switching import (
+    _port_channels,
     catalyst_hardware,
     cisco,
     fastpath,
@@ -107,6 +109,7 @@ FORMATS: tuple[OutputFormat, ...] = (
     *switches.FORMATS,
     *small_switches.FORMATS,
     *fastpath.FORMATS,
+    *_port_channels.FORMATS,
     *ping.FORMATS,
 )
 _MAY_BEGIN = build_prefilter(FORMATS)
@@ -126,6 +129,8 @@ _MAX_JSON_ATTEMPTS = 50
 """The maximum number of failed attempts to parse JSON in one input. After that, JSON is no longer tried."""
 _MAX_LINE_LENGTH = 4000
 """The maximum line length, in characters, of any supported output format other than JSON."""
+_SIGNATURE_LINES = 40
+"""The number of lines, from the first line of an output, in which the signature of its format must appear."""
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -325,7 +330,8 @@ def _parts(lines: Sequence[Line], host: str, command: str) -> list[_Part]:
         if (before := _HOST_BEFORE.match(line.text)) is not None:
             rest = replace(line, text=line.text[before.end() :])
             if before["host"] not in of_hosts:
-                part = _Part(shape=_begins(rest.text), host=before["host"], command="", lines=[])
+                shape = _identified_format((rest,), 0, "", None)
+                part = _Part(shape=shape, host=before["host"], command="", lines=[])
                 of_hosts[before["host"]] = part
                 parts.append(part)
             of_hosts[before["host"]].lines.append(rest)
@@ -335,7 +341,7 @@ def _parts(lines: Sequence[Line], host: str, command: str) -> list[_Part]:
             host, command, open_part = parsed_prompt.host or host, parsed_prompt.command, None
             open_part = _selected(host, normalise_command(command), parts)
             continue
-        if _NOISE.match(line.text) and _begins(line.text) is None:
+        if _NOISE.match(line.text) and not _candidates(line.text):
             continue
         if tries and _JSON.match(line.text) and (after := _json_end(lines, at)):
             parts.append(
@@ -344,7 +350,7 @@ def _parts(lines: Sequence[Line], host: str, command: str) -> list[_Part]:
             skip_to, open_part = after, None
             continue
         tries -= tries > 0 and _JSON.match(line.text) is not None
-        begun = _begins(line.text, open_part.shape if open_part is not None else None)
+        begun = _identified_format(lines, at, command, open_part.shape if open_part is not None else None)
         if begun is not None and (open_part is None or begun is not open_part.shape):
             open_part = _Part(shape=begun, host=host, command=command, lines=[])
             parts.append(open_part)
@@ -409,24 +415,45 @@ def _dedent(lines: Sequence[Line]) -> tuple[Line, ...]:
         if not text:
             inside = False
         elif not margin and not inside:
-            inside = _starts_section(text[indent:])
+            bare = text[indent:]
+            inside = _starts_section(bare) or embedded_configs.NEIGHBOURS_START.match(bare) is not None
             margin = indent if inside else 0
         found.append(replace(line, text=text[margin:]) if margin else line)
     return tuple(found)
 
 
-def _begins(text: str, first: OutputFormat | None = None) -> OutputFormat | None:
-    """Return the output format whose first line matches ``text``, or None if no format matches.
+def _candidates(text: str) -> list[OutputFormat]:
+    """Return the output formats that can start with the given line."""
+    if not text or len(text) > _MAX_LINE_LENGTH or not _MAY_BEGIN(text):
+        return []
+    return [shape for shape in FORMATS if shape.begins.search(text)]
 
-    The format ``first`` is tried before the others.
+
+def _identified_format(
+    lines: Sequence[Line], at: int, command: str, current: OutputFormat | None
+) -> OutputFormat | None:
+    """Return the format of the output that starts at line ``at``, or None if no output starts there.
+
+    ``current`` is the format of the preceding lines. It is returned if the line can continue that output.
     """
+    text = lines[at].text
     if not text or len(text) > _MAX_LINE_LENGTH:
         return None
-    if first is not None and (first.begins.search(text) or (first.keeps and first.keeps.match(text))):
-        return first
-    if not _MAY_BEGIN(text):
-        return None
-    return next((shape for shape in FORMATS if shape.begins.search(text)), None)
+    if current is not None and (current.begins.search(text) or (current.keeps and current.keeps.match(text))):
+        return current
+    for shape in _candidates(text):
+        if shape.signature is None or any(map(shape.signature.search, _context(lines, at, command))):
+            return shape
+    return None
+
+
+def _context(lines: Sequence[Line], at: int, command: str) -> Iterator[str]:
+    """Yield the command and the first lines of the output that starts at line ``at``."""
+    yield command
+    for line in lines[at : at + _SIGNATURE_LINES]:
+        if parse_prompt(line.text) is not None:
+            return
+        yield line.text[:_MAX_LINE_LENGTH]
 
 
 def _heading(lines: Sequence[Line], at: int) -> str:
@@ -450,7 +477,7 @@ def _starts_section(text: str) -> bool:
 
 
 def _starts_output(text: str) -> bool:
-    return _begins(text) is not None or embedded_configs.CONFIG_START.match(text) is not None
+    return bool(_candidates(text)) or embedded_configs.CONFIG_START.match(text) is not None
 
 
 def _json_end(lines: Sequence[Line], at: int) -> int:

@@ -13,6 +13,8 @@ from multicast_harness.ingest.outputs.base.text import Line
 
 NEVER = r"(?!)"
 """The start pattern of a format that is recognised only by its command."""
+IGMP_COMMAND = r"(?i:^(?:do )?(?:sh|dis)\w* [^|]*\b(?:ig(?:mp?)?|igmpsnooping|mld)\b)"
+"""Matches a switch command that shows IGMP or MLD state, for use in the signature of a format."""
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -80,6 +82,11 @@ class OutputFormat:
     """Matches the commands whose output always has this format, regardless of the first line."""
     keeps: re.Pattern[str] | None = None
     """Matches lines that continue an output in this format even though they could start another format."""
+    signature: re.Pattern[str] | None = None
+    """Identifies the format if its first line also occurs in the output of other commands.
+
+    A line starts the format only if the signature matches the command, the line or one of the next lines.
+    """
 
 
 def define_format(  # noqa: PLR0913  the options are independent keywords
@@ -94,6 +101,7 @@ def define_format(  # noqa: PLR0913  the options are independent keywords
     command: str = "",
     once: Callable[[str], str] | None = None,
     keeps: str = "",
+    signature: str = "",
 ) -> OutputFormat:
     """Create an output format whose parser populates one ``ParseContext`` per block of input.
 
@@ -124,6 +132,7 @@ def define_format(  # noqa: PLR0913  the options are independent keywords
         holds=holds,
         command=re.compile(command) if command else None,
         keeps=re.compile(keeps) if keeps else None,
+        signature=re.compile(signature) if signature else None,
     )
 
 
@@ -179,6 +188,8 @@ def build_prefilter(shapes: Iterable[OutputFormat]) -> Callable[[str], bool]:
 
 ADDRESS = r"(?=[^\s,]{0,80}[.:])[^\s,]{2,80}"
 """Matches an address in a table column, including addresses that the user has masked."""
+MULTICAST_GROUP = r"(?:2(?:2[4-9]|3\d)\.\w|[Ff]{2}[0-9A-Fa-f]{2}:)"
+"""Matches the start of an IPv4 or IPv6 multicast address."""
 
 
 def vlan_of(interface: str) -> str:

@@ -170,6 +170,7 @@ FORMATS = (
         r"^[\w-]+ \((?:default|active|, )+\)$|^  target: \S+$",
         _zones,
         command=r"firewall-cmd --list-all-zones$",  # The first zone is usually inactive and has a bare name.
+        signature=r"\bfirewall-cmd\b|^\s*(?:target|interfaces|sources|services|ports|rich rules):",
     ),
     define_format("ufw status", _UFW, _ufw),
 )

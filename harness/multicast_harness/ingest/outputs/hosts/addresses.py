@@ -19,7 +19,8 @@ from multicast_harness.ingest.outputs.hosts._links import add_links, counters_fa
 
 _INET = re.compile(r"\binet6? (?P<address>[0-9a-fA-F.:]+/\d{1,3})\b")
 _BRIEF = re.compile(
-    r"^(?P<name>[\w.:-]+)(?:@\S+)? +(?P<state>UP|DOWN|UNKNOWN|LOWERLAYERDOWN) +(?P<rest>[0-9a-fA-F.:]+/\d.*)$"
+    r"^(?P<name>[\w.:-]+)(?:@\S+)? +(?P<state>UP|DOWN|UNKNOWN|LOWERLAYERDOWN) +"
+    r"(?P<rest>[0-9a-fA-F]*[.:][0-9a-fA-F.:]+/\d.*)$"
 )
 _BRIEF_LINK = re.compile(
     r"^(?P<name>[\w.:-]+)(?:@\S+)? +[A-Z]+ +(?:(?P<mac>[0-9a-f:]{17}) )?<(?P<flags>[A-Z_,-]+)>$"

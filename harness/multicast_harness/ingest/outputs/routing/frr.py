@@ -9,6 +9,7 @@ import re
 
 from multicast_harness.ingest.outputs.base.output_format import (
     ADDRESS,
+    IGMP_COMMAND,
     ParseContext,
     define_format,
     parse_int,
@@ -119,7 +120,12 @@ def _groups(sheet: ParseContext) -> None:
 
 FORMATS = (
     define_format("show ip igmp interface (FRRouting)", _HEAD, _interfaces),
-    define_format("show ip igmp interface detail (FRRouting)", _DETAIL_START, _detail),
+    define_format(
+        "show ip igmp interface detail (FRRouting)",
+        _DETAIL_START,
+        _detail,
+        signature=rf"{IGMP_COMMAND}|^\s*Querier(?:Ip)? *:|: MLD running$",
+    ),
     define_format("show ip igmp statistics (FRRouting)", _STATISTICS, _statistics),
     define_format(
         "show ip igmp groups (FRRouting)",

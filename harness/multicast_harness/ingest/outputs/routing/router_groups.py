@@ -9,7 +9,14 @@ from __future__ import annotations
 import re
 
 from multicast_harness.diagnostics.diagnosis.facts import GroupJoined, GroupReported, Members
-from multicast_harness.ingest.outputs.base.output_format import ADDRESS, ParseContext, define_format, vlan_of
+from multicast_harness.ingest.outputs.base.output_format import (
+    ADDRESS,
+    IGMP_COMMAND,
+    MULTICAST_GROUP,
+    ParseContext,
+    define_format,
+    vlan_of,
+)
 from multicast_harness.ingest.outputs.base.text import Line
 
 _TITLE = r"^\s*(?:IGMP|MLD) Connected Group Membership"
@@ -152,7 +159,12 @@ def _membership(sheet: ParseContext) -> None:
 
 FORMATS = (
     define_format("show ip igmp groups", _TITLE, _groups),
-    define_format("show ip igmp groups detail", _DETAIL, _detail),
+    define_format(
+        "show ip igmp groups detail",
+        _DETAIL,
+        _detail,
+        signature=rf"{IGMP_COMMAND}|^\s*Group:\s+{MULTICAST_GROUP}|^\s*Last reporter:",
+    ),
     define_format("show ip igmp local-groups", _LOCAL, _local),
     define_format("show ip igmp membership", rf"{_MEMBERSHIP_TITLE}|^Flags: A +- aggregate", _membership),
 )

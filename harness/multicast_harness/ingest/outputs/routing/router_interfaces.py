@@ -12,6 +12,7 @@ from dataclasses import dataclass
 from multicast_harness.diagnostics.diagnosis.facts import Family, GroupJoined, QuerierSeen, Snooping
 from multicast_harness.ingest.outputs.base.output_format import (
     ADDRESS,
+    IGMP_COMMAND,
     ParseContext,
     define_format,
     parse_float,
@@ -152,5 +153,11 @@ def add_querier(sheet: ParseContext, line: Line, told: tuple[str, str, str], *, 
 
 
 FORMATS = (
-    define_format("show ip igmp interface", rf"{_BEGUN.pattern}|{_TITLE}|^\s*IGMP snooping is ", _interfaces),
+    define_format(
+        "show ip igmp interface",
+        rf"{_BEGUN.pattern}|{_TITLE}|^\s*IGMP snooping is ",
+        _interfaces,
+        signature=rf"{IGMP_COMMAND}|{_TITLE}|{_QUERIER.pattern}"
+        r"|^\s*(?:Current )?(?:IGMP|MLD) (?:is|query\w*|snooping|\w* ?version)\b",
+    ),
 )

@@ -10,7 +10,12 @@ import re
 from dataclasses import dataclass, field
 
 from multicast_harness.diagnostics.diagnosis.facts import Family, Members, RouterPorts, Snooping
-from multicast_harness.ingest.outputs.base.output_format import ParseContext, define_format
+from multicast_harness.ingest.outputs.base.output_format import (
+    IGMP_COMMAND,
+    MULTICAST_GROUP,
+    ParseContext,
+    define_format,
+)
 from multicast_harness.ingest.outputs.base.text import Line
 
 _BEGINS = (
@@ -23,6 +28,7 @@ _PORT = re.compile(r"^\s*(?:port:)?(?P<port>[A-Za-z][\w./-]*\d)(?:\s*\(.*)?$")
 _STATES = ("Snoop State", "IGMPSN Enabled", "MLDSN  Enabled", "MLDSN Enabled")
 _ROUTERS = ("Mrouter ports", "Mrouter PortQ")
 _MEMBERS = "Member ports"
+_SIGNATURE = rf"^\s*(?:{'|'.join((*_STATES, *_ROUTERS))})\s*:|\bVlan: ?\d+(?:, | Group:){MULTICAST_GROUP}"
 
 
 @dataclass(slots=True, kw_only=True)
@@ -84,4 +90,8 @@ def _add(sheet: ParseContext, entry: _Entry) -> None:
             sheet.facts.append(RouterPorts(where=where, at=at, ports=ports, family=family, vlan=entry.vlan))
 
 
-FORMATS = (define_format("show platform software fed (Cisco)", _BEGINS, _hardware),)
+FORMATS = (
+    define_format(
+        "show platform software fed (Cisco)", _BEGINS, _hardware, signature=rf"{IGMP_COMMAND}|{_SIGNATURE}"
+    ),
+)

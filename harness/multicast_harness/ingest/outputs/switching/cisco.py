@@ -23,7 +23,13 @@ from multicast_harness.diagnostics.diagnosis.facts import (
     RouterPorts,
     Snooping,
 )
-from multicast_harness.ingest.outputs.base.output_format import ADDRESS, ParseContext, define_format
+from multicast_harness.ingest.outputs.base.output_format import (
+    ADDRESS,
+    IGMP_COMMAND,
+    MULTICAST_GROUP,
+    ParseContext,
+    define_format,
+)
 from multicast_harness.ingest.outputs.base.text import Line
 
 _PAIR = re.compile(r"^\s*(?P<key>[A-Za-z][\w /()=.,-]*?)\s*:\s*(?P<value>.*)$")
@@ -253,16 +259,20 @@ FORMATS = (
         "show ip igmp snooping (Cisco IOS)",
         rf"{_IOS_HEAD}|^\s*IGMP snooping (?:is globally |[\w -]{{4,60}} this Vlan$)|^vlan \d{{1,4}}$",
         _ios,
+        signature=r"^\s*(?:Global )?(?:IGMP|MLD) [Ss]nooping\b",
     ),
     define_format("show ip igmp snooping querier (Cisco)", _QUERIER_HEAD, _ios_querier),
     define_format(
         "show ip igmp snooping groups (Cisco)",
         rf"{_GROUP_HEAD}|{_HOST_GROUP.pattern}|^Type: S - Static, D - Dynamic, R - Router",
         _groups,
+        signature=rf"{IGMP_COMMAND}|{_GROUP_HEAD}.*\b(?:Type|Ver|Version|Ports?)\b|{_HOST_GROUP.pattern}"
+        rf"|^Type: S - Static|^\s*\d{{1,4}}\s+{MULTICAST_GROUP}",
     ),
     define_format(
         "show ip igmp snooping mrouter (Cisco)",
         rf"{_MROUTER_HEAD}|^Type: S - Static, D - Dynamic, V - vPC",
         _mrouter,
+        signature=rf"{IGMP_COMMAND}|{_MROUTER_HEAD}\s*$|\bRouter-port\b|\((?:dynamic|static)\)",
     ),
 )

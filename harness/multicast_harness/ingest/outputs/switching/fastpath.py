@@ -11,6 +11,7 @@ import re
 
 from multicast_harness.diagnostics.diagnosis.facts import Family, NoQuerier, QuerierSeen, Snooping
 from multicast_harness.ingest.outputs.base.output_format import (
+    IGMP_COMMAND,
     ParseContext,
     define_format,
     parse_float,
@@ -143,5 +144,10 @@ def _own_querier(sheet: ParseContext, values: dict[str, tuple[str, Line]]) -> No
 
 FORMATS = (
     define_format("show ip igmp snooping querier (Dell N-series, NETGEAR, UniFi)", _TITLE, _queriers),
-    define_format("show igmpsnooping (NETGEAR, UniFi, EdgeSwitch)", _SETTINGS, _settings),
+    define_format(
+        "show igmpsnooping (NETGEAR, UniFi, EdgeSwitch)",
+        _SETTINGS,
+        _settings,
+        signature=rf"{IGMP_COMMAND}|\bIGMP [Ss]nooping\b|^Querier Address\.\.",
+    ),
 )

@@ -20,6 +20,7 @@ from multicast_harness.diagnostics.diagnosis.facts import (
     Snooping,
 )
 from multicast_harness.ingest.outputs.base.output_format import (
+    IGMP_COMMAND,
     ParseContext,
     define_format,
     parse_duration_s,
@@ -257,6 +258,7 @@ FORMATS = (
         "show ip igmp (ProCurve, ArubaOS-Switch, AOS-CX)",
         r"^\s*IGMP (?:(?:Snooping|Service) Protocol Info|Service VLAN Config)$|^\s*VLAN ID\s*:\s*\d",
         _procurve,
+        signature=rf"{IGMP_COMMAND}|^\s*(?:IGMP |Querier (?:Address|Allowed)|Active Group Address)",
     ),
     define_format("display igmp-snooping (Comware)", r"^\s*(?:IGMP|MLD) snooping information: ", _comware),
 )

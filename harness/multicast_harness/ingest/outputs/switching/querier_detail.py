@@ -12,6 +12,7 @@ import re
 from multicast_harness.diagnostics.diagnosis.facts import Family, NoQuerier, QuerierSeen, Snooping
 from multicast_harness.ingest.outputs.base.output_format import (
     ADDRESS,
+    IGMP_COMMAND,
     ParseContext,
     define_format,
     parse_float,
@@ -132,4 +133,11 @@ def _querier(sheet: ParseContext, line: Line, family: Family, details: tuple[str
     )
 
 
-FORMATS = (define_format("show ip igmp snooping querier detail (Cisco)", rf"{_TITLE}|{_FIRST}", _detail),)
+FORMATS = (
+    define_format(
+        "show ip igmp snooping querier detail (Cisco)",
+        rf"{_TITLE}|{_FIRST}",
+        _detail,
+        signature=rf"{IGMP_COMMAND}|{_TITLE}|^(?:IGMP|MLD) [Vv]ersion *:|^Max response time *:",
+    ),
+)

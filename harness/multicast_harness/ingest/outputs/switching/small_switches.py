@@ -14,7 +14,12 @@ from multicast_harness.diagnostics.diagnosis.facts import (
     RouterPorts,
     Snooping,
 )
-from multicast_harness.ingest.outputs.base.output_format import ParseContext, define_format, parse_float
+from multicast_harness.ingest.outputs.base.output_format import (
+    IGMP_COMMAND,
+    ParseContext,
+    define_format,
+    parse_float,
+)
 from multicast_harness.ingest.outputs.base.text import Line
 
 _ADDRESS = r"\d{1,3}(?:\.\d{1,3}){3}"
@@ -80,6 +85,7 @@ def _netgear(sheet: ParseContext) -> None:
 
 
 _SONIC = r"^Vlan ID: \d{1,4}$"
+_SONIC_KEY = r"^(?:Multicast Router ports|Querier|IGMP Operation mode|Query interval)\b"
 _SONIC_PAIR = re.compile(r"^(?P<key>[A-Z][\w -]+): (?P<value>\S.*)$")
 
 
@@ -122,5 +128,7 @@ FORMATS = (
         _aos_cx_groups,
     ),
     define_format("show ip igmp snooping vlan (NETGEAR)", _NETGEAR, _netgear),
-    define_format("show ip igmp snooping vlan (SONiC)", _SONIC, _sonic),
+    define_format(
+        "show ip igmp snooping vlan (SONiC)", _SONIC, _sonic, signature=rf"{IGMP_COMMAND}|{_SONIC_KEY}"
+    ),
 )

@@ -19,7 +19,13 @@ from multicast_harness.diagnostics.diagnosis.facts import (
     RouterPorts,
     Snooping,
 )
-from multicast_harness.ingest.outputs.base.output_format import ParseContext, define_format, parse_float
+from multicast_harness.ingest.outputs.base.output_format import (
+    IGMP_COMMAND,
+    MULTICAST_GROUP,
+    ParseContext,
+    define_format,
+    parse_float,
+)
 from multicast_harness.ingest.outputs.base.text import Line
 
 _JUNOS_HEAD = r"^\s*VLAN\s+Interfaces\s+Groups\s+MRouters\b"
@@ -246,11 +252,15 @@ FORMATS = (
         "show igmp snooping membership (Junos)",
         r"^Instance: \S+\s*$|^\s*Vlan: \S+\s*$",
         _junos_membership,
+        signature=rf"{IGMP_COMMAND}|^\s*Interface: \S+, Groups: \d|^\s*Group: {MULTICAST_GROUP}"
+        r"|^\s*Group mode: ",
     ),
     define_format(
         "show protocols igmp-snooping (Junos)",
         r"^vlan (?:all|[\w.-]+)(?:;| \{)\s*$|^\s*igmp-snooping \{",
         _junos_config,
+        signature=r"\bigmp-snooping\b|^vlan all\b|^\s*(?:disable|immediate-leave|multicast-router-interface);"
+        r"|^\s*(?:l2-querier|proxy|query-interval|robust-count|version [23];)",
     ),
     define_format(
         "show ip multicast (FastIron)",

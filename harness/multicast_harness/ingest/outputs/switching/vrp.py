@@ -20,6 +20,8 @@ from multicast_harness.diagnostics.diagnosis.facts import (
 )
 from multicast_harness.ingest.outputs.base.output_format import (
     ADDRESS,
+    IGMP_COMMAND,
+    MULTICAST_GROUP,
     ParseContext,
     define_format,
     parse_float,
@@ -119,11 +121,11 @@ def _queriers(sheet: ParseContext) -> None:
 
 # --- tables of ports -------------------------------------------------------------------------------------
 
-_PORTS = (
+_PORTS_TITLE = (
     r"^\s*Port Name\s+UpTime\s+Expires\s+Flags|^\s*(?:VLAN|VSI) \S+, \d+ (?:router-port|Entry)\(s\)$"
-    r"|^\s*Flag: S:Static +D:Dynamic|^\s*\(Source, Group\)\s+Port\s+Flag|^\s*Vlan\(id\): ?\d{1,4}\.?$"
-    r"|^\s*Total \d+ IP Group\(s\)\.$|^\s*VLAN \d{1,4}:(?: Total \d+ entries\.)?$"
+    r"|^\s*Flag: S:Static +D:Dynamic|^\s*\(Source, Group\)\s+Port\s+Flag|^\s*Total \d+ IP Group\(s\)\.$"
 )
+_PORTS = rf"{_PORTS_TITLE}|^\s*Vlan\(id\): ?\d{{1,4}}\.?$|^\s*VLAN \d{{1,4}}:(?: Total \d+ entries\.)?$"
 _PLACE = re.compile(r"^\s*(?:VLAN|VSI|Vlan\(id\)):? ?(?P<vlan>[\w-]+)(?:,|:|\.|$)")
 _GROUP = re.compile(
     rf"^\s*\((?P<source>[^\s,]{{1,60}}), ?(?P<group>{ADDRESS})\):?(?:\s+(?P<port>[A-Z1]\S*)\s.*|\s+P--)?$"
@@ -257,6 +259,17 @@ def _interfaces(sheet: ParseContext) -> None:
 FORMATS = (
     define_format("display igmp snooping (Huawei)", _SETTINGS, _settings),
     define_format("display igmp snooping querier (Huawei)", _QUERIERS, _queriers),
-    define_format("display igmp snooping router-port, group (Huawei, H3C)", _PORTS, _ports),
-    define_format("display igmp interface (Huawei, H3C)", _INTERFACES, _interfaces),
+    define_format(
+        "display igmp snooping router-port, group (Huawei, H3C)",
+        _PORTS,
+        _ports,
+        signature=rf"{IGMP_COMMAND}|{_PORTS_TITLE}|^\s*(?:Router|Host) ports?\b"
+        rf"|^\s*\(\S+, ?{MULTICAST_GROUP}",
+    ),
+    define_format(
+        "display igmp interface (Huawei, H3C)",
+        _INTERFACES,
+        _interfaces,
+        signature=rf"{IGMP_COMMAND}|\b(?:IGMP|MLD)\b",
+    ),
 )
