@@ -12,13 +12,21 @@ from statistics import median_low
 from multicast_harness.assumptions import Assumption, AssumptionKind
 from multicast_harness.diagnostics.diagnosis._incident_text import format_duration, name_node
 from multicast_harness.diagnostics.diagnosis._log_facts import EventKind, LogEvent, NodeLog
-from multicast_harness.diagnostics.diagnosis._log_kinds import VRRP_EVENTS
+from multicast_harness.diagnostics.diagnosis._log_kinds import VRRP_EVENTS, LineOrder
 
 K = EventKind
 _MIN_SKEW_S = 2.0
 """The smallest clock difference that is corrected. Nodes log the same membership up to a second apart."""
 _YEAR_S = 365.25 * 86400
 _COROSYNC_KINDS = frozenset({K.STARTED, K.MEMBERSHIP, K.LINK_UP, K.LINK_DOWN, K.TOKEN_LOST, K.RETRANSMIT})
+_REORDERED = {
+    LineOrder.NEWEST_FIRST: "the log lists its newest lines first, and was read in reverse",
+    LineOrder.MIXED: "the lines were sorted by their timestamps, which is wrong if the clock was set back",
+}
+_UNREADABLE = (
+    "the timestamp is in an unknown format or language, so such lines are evaluated in order, without times; "
+    "use journalctl -o short-iso"
+)
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -80,7 +88,9 @@ def merge_logs(logs: Sequence[NodeLog], node_list: Mapping[str, str]) -> MergedL
         for log, owner in zip(logs, owners, strict=True)
         if log.collected_s
     ]
-    peers = dict.fromkeys(node for e in events for node in (e.peer, *(e.members or ()), *e.left) if node)
+    # A node also resets the MTU of the link to itself.
+    naming = (event for event in events if event.kind is not K.MTU_RESET)
+    peers = dict.fromkeys(node for e in naming for node in (e.peer, *(e.members or ()), *e.left) if node)
     has_ids = any(name.isdigit() for name in node_list)
     coverage = _coverage(logs, owners, shifts)
     return MergedLogs(
@@ -340,7 +350,11 @@ def _assumptions(
             yield _guess(log, "the log has no time zone; the time zone of the other logs is assumed")
         if log.events and log.last_s is not None and has_year and not log.has_year:
             yield _guess(log, "the log has no year; the year of the other logs is assumed")
-        if timed and any(event.time_s is None for event in log.events):
+        if log.order in _REORDERED:
+            yield _guess(log, _REORDERED[log.order])
+        if line := log.unreadable_line:
+            yield Assumption(kind=AssumptionKind.NOT_PARSED, file=_source(log), line=line, reason=_UNREADABLE)
+        elif timed and any(event.time_s is None for event in log.events):
             yield _guess(log, "some lines have no date, so their events cannot be placed on the timeline")
         if log.omitted:
             reason = f"only the latest events were evaluated; {log.omitted} older events were skipped"

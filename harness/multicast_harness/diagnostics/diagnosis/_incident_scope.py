@@ -144,9 +144,11 @@ def _summarise(incident: Incident, pairs: Sequence[_Pair], logs: MergedLogs) -> 
     failed = "failed" if has_worked else "did not come up"
     others = [name for name in logs.nodes if name not in incident.nodes and any(name in p for p in pairs)]
     peers = name_nodes(others) if len(others) == 1 else f"{len(others)} other nodes"
+    # Without a logged exit, the process may only be suspended.
+    has_exited = any(event.kind in {K.EXITED, K.PANIC} for event in incident.events)
     texts = {
         Scope.PAUSE: f"corosync on {nodes} was not scheduled",
-        Scope.CRASH: f"corosync on {nodes} stopped without a shutdown",
+        Scope.CRASH: f"corosync on {nodes} stopped {'without a shutdown' if has_exited else 'responding'}",
         Scope.NODE: f"{link} between {nodes} and {peers} {failed}",
         Scope.PAIR: f"{link} between {nodes} {failed}",
         Scope.LINK: f"{link} {failed} between all of {nodes}",
@@ -169,6 +171,8 @@ def _summarise(incident: Incident, pairs: Sequence[_Pair], logs: MergedLogs) -> 
 
 def _describe_trigger(event: LogEvent) -> str:
     """Describe an event as a clause that names the node, if the node is known."""
+    if event.kind is K.RING_REFORMED:
+        return "the ring was re-forming repeatedly"
     text = describe_event(replace(event, count=1))
     if not event.where:
         return text

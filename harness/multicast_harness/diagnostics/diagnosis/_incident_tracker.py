@@ -6,6 +6,7 @@ from bisect import bisect_left
 from collections.abc import Callable, Sequence
 from dataclasses import dataclass, field, replace
 from enum import Enum, auto
+from itertools import chain
 
 from multicast_harness.diagnostics.diagnosis._incident_merge import MergedLogs
 from multicast_harness.diagnostics.diagnosis._incident_types import LinkOutage, NodeState
@@ -36,6 +37,13 @@ _SHUTDOWN_S = 1800.0
 _CONNECT_S = 60.0
 """The maximum expected time for a link between two running nodes to come up."""
 
+_REFORMING_S = 2.0
+"""The period within which several new rings count as one re-formation."""
+_MIN_REFORMATIONS = 3
+REFORMATION_WINDOW_S = 86400.0
+"""The period within which ``_MIN_REFORMATIONS`` re-formations show that the ring is unstable."""
+
+_DISRUPTIONS = frozenset({K.LINK_DOWN, K.PAUSE})
 _TRANSIENT = frozenset({K.TOKEN_DELAYED, K.TOKEN_LOST, K.RETRANSMIT, K.CONSENSUS_TIMEOUT})
 _NEEDS_COROSYNC = frozenset(
     {K.LINK_UP, K.LINK_DOWN, K.MEMBERSHIP, K.TOKEN_LOST, K.TOKEN_DELAYED, K.RETRANSMIT, K.PAUSE}
@@ -72,6 +80,8 @@ class _Node:
     shutdowns: list[float] = field(default_factory=list)
     quorum_gains: list[float] = field(default_factory=list)
     outages: dict[str, dict[int | None, TrackedOutage]] = field(default_factory=dict)
+    reformations: list[tuple[float, int]] = field(default_factory=list)
+    """The time and event index of each unplanned ring that had the same members as its predecessor."""
 
 
 @dataclass(slots=True, kw_only=True)
@@ -107,6 +117,7 @@ class Tracker:
             K.LINK_CONFIGURED: self._link_configured,
             K.NO_LINKS: self._no_links,
             K.LINK_UP: self._link_up,
+            K.MTU_RESET: self._mtu_reset,
             K.MEMBERSHIP: self._membership,
             K.MEMBER_FAILED: self._member_failed,
             K.QUORUM_LOST: self._quorum,
@@ -130,6 +141,13 @@ class Tracker:
         for event, time_s in zip(events, times, strict=True):
             self._now = time_s
             self._process(event)
+        self._mark_reformations(
+            [
+                time_s
+                for event, time_s in zip(events, times, strict=True)
+                if event.kind in _DISRUPTIONS or event.joined or event.left
+            ]
+        )
         self._finish(logs.end_s if events and events[0].time_s is not None else None)
 
     def to_outage(self, outage: TrackedOutage) -> LinkOutage:
@@ -305,6 +323,17 @@ class Tracker:
         is_planned = all(outage.planned for outage in closed) if closed else any(is_restart)
         self._close(closed, self._keep(event, planned=is_planned))
 
+    def _mtu_reset(self, event: LogEvent, node: _Node) -> None:
+        """Treat an MTU reset as the recovery of a link that is not up.
+
+        Since kronosnet 1.27, received data can bring up a link without the message "is up". The reset is
+        always logged, but it also follows that message, and occurs when a working link is disabled.
+        """
+        waiting = node.outages.get(event.peer, {})
+        is_further_link = event.link not in node.connected.get(event.peer, {event.link})
+        if event.link in waiting or None in waiting or is_further_link:
+            self._link_up(replace(event, kind=K.LINK_UP), node)
+
     def _close(self, outages: Sequence[TrackedOutage], index: int) -> None:
         for outage in outages:
             outage.end, outage.ended = index, True
@@ -329,6 +358,8 @@ class Tracker:
         else:
             is_planned = any(is_restart) or node.phase is _Phase.STARTING
         index = self._keep(event, planned=is_planned)
+        if event.detail and not (event.joined or event.left or is_planned):
+            node.reformations.append((self._now, index))
         for name in event.members or event.joined:
             waiting = node.outages.get(name, {}).pop(None, None)
             self._close([waiting] if waiting else [], index)
@@ -336,6 +367,27 @@ class Tracker:
         if node.running:
             self._end_state(event.where, node, event.time_s)
             node.members = event.members
+
+    def _mark_reformations(self, disruptions: Sequence[float]) -> None:
+        """Turn the rings without a change of members into faults if they recur.
+
+        A ring does not count if it is close to one of the ``disruptions``: a node joined, left or paused,
+        or a link failed. Healthy clusters form additional rings while nodes start and stop.
+        """
+        for node in self._nodes.values():
+            episodes: list[tuple[float, list[int]]] = []
+            for time_s, index in node.reformations:
+                nearest = bisect_left(disruptions, time_s - _SETTLING_S)
+                if nearest < len(disruptions) and disruptions[nearest] <= time_s + _REFORMING_S:
+                    continue
+                if not episodes or time_s - episodes[-1][0] >= _REFORMING_S:
+                    episodes.append((time_s, []))
+                episodes[-1][1].append(index)
+            for first in range(len(episodes) - _MIN_REFORMATIONS + 1):
+                series = episodes[first : first + _MIN_REFORMATIONS]
+                if series[-1][0] - series[0][0] <= REFORMATION_WINDOW_S:
+                    for index in chain.from_iterable(indexes for _, indexes in series):
+                        self.events[index] = replace(self.events[index], kind=K.RING_REFORMED)
 
     def _is_repeated(self, event: LogEvent) -> bool:
         """Return whether a membership event is a duplicate, as when corosync logs to the journal twice."""

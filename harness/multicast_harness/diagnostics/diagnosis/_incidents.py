@@ -256,9 +256,9 @@ def _to_incident(group: _Group, logs: MergedLogs) -> Incident:
     ends = [event.last_s for event in events if event.last_s is not None]
     ends += [outage.end_s for outage in group.outages if outage.end_s is not None]
     is_repeating = any(
-        event.kind in _REPEATING and (logs.end_s or 0) - (event.last_s or 0) <= _STILL_REPEATING_S
+        (logs.end_s or 0) - (event.last_s or 0) <= _STILL_REPEATING_S
         for event in faults
-        if event.count > 1
+        if (event.kind in _REPEATING and event.count > 1) or (event.kind is K.RING_REFORMED and event.time_s)
     )
     return Incident(
         trigger=faults[0],

@@ -94,11 +94,42 @@ CAUSES: tuple[KnownCause, ...] = (
     KnownCause(
         key="node-crashed",
         title="a node or its corosync process stopped without a shutdown",
-        command="systemctl status corosync; coredumpctl list corosync; last -x | head",
+        command=(
+            "ps -C corosync -o pid,stat,comm; systemctl status corosync; coredumpctl list corosync; "
+            "last -x | head"
+        ),
         at="on the affected node",
-        tells="the output shows whether the process was killed or crashed, or whether the host was reset",
-        remedy="start corosync; if the host was reset, check its power supply and its hardware event log",
+        tells="the output shows whether corosync is suspended (state T), has exited, or the host was reset",
+        remedy="start or resume corosync; if the host was reset, check its power supply and hardware log",
         explained_by=("corosync-stopped",),
+    ),
+    KnownCause(
+        key="corosync-suspended",
+        title="corosync is suspended: its process exists but does not run",
+        command="ps -C corosync -o pid,stat,wchan:20,comm",
+        at="on the affected node",
+        tells=(
+            "the state T means stopped by a signal, t means stopped by a debugger, and a freezer function "
+            "means a frozen cgroup or container"
+        ),
+        remedy="find out what suspended corosync, and resume it; systemctl start has no effect",
+        explains=("node-crashed", "node-absent", "node-deaf", "node-mute", "receive-buffer-overflow"),
+    ),
+    KnownCause(
+        key="ring-unstable",
+        title="the ring is unstable and keeps re-forming with the same members",
+        command="tcpdump -ni any -c 200 udp portrange 5404-5412",
+        at="on any node",
+        tells=(
+            "a sender that is not in the node list belongs to another cluster or is a removed node; if there "
+            "is none, the token is lost or delayed between the members"
+        ),
+        remedy=(
+            "stop corosync on the other sender, or give each cluster its own key, port and multicast group; "
+            "otherwise find the packet loss with omping"
+        ),
+        level=Level.SYMPTOM,
+        explained_by=("link-flapping", "path-loses"),
     ),
     KnownCause(
         key="link-flapping",

@@ -7,10 +7,10 @@ from dataclasses import dataclass, field, replace
 from typing import ClassVar
 
 from multicast_harness.diagnostics.diagnosis._incident_text import describe_event
-from multicast_harness.diagnostics.diagnosis._log_kinds import EventKind
+from multicast_harness.diagnostics.diagnosis._log_kinds import EventKind, LineOrder
 from multicast_harness.diagnostics.diagnosis.facts import DescribedFact, Totem, TotemLogged
 
-__all__ = ["EventKind", "LogEvent", "NodeLog", "VrrpMasters", "summarise_totem"]
+__all__ = ["EventKind", "LogEvent", "NodeLog", "SuspendedCorosync", "VrrpMasters", "summarise_totem"]
 
 _TOTEM = {
     EventKind.RETRANSMIT: Totem.RETRANSMITS,
@@ -61,7 +61,7 @@ class LogEvent(DescribedFact):
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class NodeLog(DescribedFact):
-    """The events that one input contains for the node ``where``, in the order of their lines.
+    """The events that one input contains for the node ``where``, in chronological order.
 
     The lines cover the period from ``first_s`` to ``last_s``. ``collected_s`` is the time at which the log
     was collected, if it is known. ``utc_offset_s`` is None if the time zone is unknown; times then represent
@@ -69,6 +69,8 @@ class NodeLog(DescribedFact):
 
     ``is_whole`` is False for an excerpt, in which the absence of a line proves nothing and every line is
     presumed to be relevant. ``omitted`` counts the older events that were dropped to limit memory use.
+    ``order`` is the original order of the lines, and ``unreadable_line`` is the number of the first line
+    whose timestamp could not be read.
     """
 
     subject: ClassVar[str] = "failures of links, members and quorum in the logs"
@@ -81,11 +83,34 @@ class NodeLog(DescribedFact):
     has_year: bool = True
     is_whole: bool = False
     omitted: int = 0
+    order: LineOrder = LineOrder.OLDEST_FIRST
+    unreadable_line: int | None = None
 
     def describe(self) -> str:
         """Describe the log by its number of events."""
         count = sum(event.count for event in self.events) + self.omitted
         return f"{count} event{'' if count == 1 else 's'} for the timeline"
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class SuspendedCorosync(DescribedFact):
+    """A corosync process that exists but cannot run. ``how`` is one of the constants of this class."""
+
+    subject: ClassVar[str] = "whether corosync is running"
+    SIGNALLED: ClassVar[str] = "stopped by a signal"
+    TRACED: ClassVar[str] = "stopped by a debugger"
+    FROZEN: ClassVar[str] = "in a frozen cgroup"
+
+    how: str
+
+    def describe(self) -> str:
+        """Describe how the process is suspended."""
+        return f"the corosync process is {self.how}"
+
+    @property
+    def is_abnormal(self) -> bool:
+        """Always True, because a suspended process cannot forward the token."""
+        return True
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)

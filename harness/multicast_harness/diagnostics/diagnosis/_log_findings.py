@@ -11,7 +11,7 @@ from multicast_harness.diagnostics.diagnosis._cause_types import Site
 from multicast_harness.diagnostics.diagnosis._host_paths import ring_paths
 from multicast_harness.diagnostics.diagnosis._incident_scope import pause_duration_s
 from multicast_harness.diagnostics.diagnosis._incident_text import format_duration, name_node, name_nodes
-from multicast_harness.diagnostics.diagnosis._incident_tracker import HOST_RESET
+from multicast_harness.diagnostics.diagnosis._incident_tracker import HOST_RESET, REFORMATION_WINDOW_S
 from multicast_harness.diagnostics.diagnosis._incident_types import Incident, LinkOutage, Scope, Timeline
 from multicast_harness.diagnostics.diagnosis._incidents import FLAP_WINDOW_S
 from multicast_harness.diagnostics.diagnosis._log_facts import EventKind, LogEvent
@@ -22,6 +22,7 @@ from multicast_harness.diagnostics.diagnosis._log_kinds import (
     UNRESOLVED_ADDRESS,
 )
 from multicast_harness.diagnostics.diagnosis._rule_types import Find
+from multicast_harness.diagnostics.diagnosis._traffic_facts import RunningDaemons
 from multicast_harness.diagnostics.diagnosis.fact_index import FactIndex
 from multicast_harness.diagnostics.diagnosis.facts import HostAddress
 from multicast_harness.diagnostics.diagnosis.findings import RuleFinding, make_finding
@@ -33,6 +34,8 @@ _MAX_CITED = 12
 _FLAP_S = 120.0
 """The longest typical outage of a link that is described as flapping."""
 _CONNECT_S = 30.0
+_SUSPENDED_S = 10.0
+"""The length from which a pause suggests a suspended process or host, rather than a busy one."""
 _STAYS_DOWN_FACTOR = 3
 _MIN_CARRIER_CHANGES = 4
 _HOST_FAULTS = frozenset({Scope.CRASH, Scope.PAUSE})
@@ -237,6 +240,27 @@ def find_heavy_retransmits(case: FactIndex) -> Findings:
             )
 
 
+def find_reformations(case: FactIndex) -> RuleFinding | None:
+    """Find a ring that keeps re-forming with the same members."""
+    timeline = case.timeline
+    current = [event for event in timeline.faults if event.kind is K.RING_REFORMED]
+    if not current:
+        return None
+    last = current[-1]
+    since_s = (last.time_s or 0) - REFORMATION_WINDOW_S
+    rings = [
+        event
+        for event in timeline.events
+        if (event.kind, event.where) == (K.RING_REFORMED, last.where) and (event.time_s or 0) >= since_s
+    ]
+    lasted_s = (last.time_s or 0) - (rings[0].time_s or 0)
+    period = f" in {format_duration(lasted_s)}, most recently{when(timeline, last)}" if lasted_s else ""
+    return make_finding(
+        f"{name_nodes([last.where])} formed {len(rings)} new rings with the same members{period}",
+        cite([*reversed(current)]),
+    )
+
+
 def find_mtu_problems(kind: EventKind, *, link_failed: bool) -> Find:
     """Return a check that finds paths that drop large packets or whose MTU decreased.
 
@@ -404,6 +428,8 @@ def find_crashes(*, is_logged: bool) -> Find:
             if incident.scope is not Scope.CRASH or bool(exits) != is_logged:
                 continue
             nodes = name_nodes(incident.nodes)
+            if not exits and existing_processes(case, incident):
+                continue
             if killed := [event for event in exits if event.detail == "out of memory"]:
                 yield _out_of_memory(case.timeline, killed[0], exits)
                 continue
@@ -419,6 +445,15 @@ def find_crashes(*, is_logged: bool) -> Find:
             )
 
     return find
+
+
+def existing_processes(case: FactIndex, incident: Incident) -> list[RunningDaemons]:
+    """Return the process lists which show that corosync still exists on the nodes of an incident."""
+    return [
+        daemons
+        for daemons in case.all(RunningDaemons)
+        if "corosync" in daemons.names and case.traffic.name_of(daemons.where) in incident.nodes
+    ]
 
 
 def _out_of_memory(timeline: Timeline, kill: LogEvent, exits: Sequence[LogEvent]) -> RuleFinding | None:
@@ -449,11 +484,27 @@ def find_pauses(*, is_decisive: bool) -> Find:
             for node in incident.nodes if is_decisive else dict.fromkeys(event.where for event in pauses):
                 own = [event for event in pauses if event.where == node]
                 longest = max(own, key=pause_duration_s)
-                yield make_finding(
+                finding = make_finding(
                     describe(case.timeline, longest), cite(own), site=Site(host=name_node(node))
                 )
+                is_long = pause_duration_s(longest) >= _SUSPENDED_S
+                yield _as_suspension(finding, longest) if finding and is_long else finding
 
     return find
+
+
+def _as_suspension(finding: RuleFinding, pause: LogEvent) -> RuleFinding:
+    """Adapt the advice to a pause that is too long to be covered by a longer token timeout."""
+    node = name_nodes([pause.where])
+    return replace(
+        finding,
+        title=f"corosync on {node} was suspended or starved for {format_duration(pause_duration_s(pause))}, "
+        "and then resumed",
+        command="journalctl -u corosync | grep -i schedul; vmstat 1",
+        tells="compare the time with snapshots, backups and migrations, and look for swapping",
+        remedy=f"find out what paused {node} or its corosync: a snapshot, backup or migration of a virtual "
+        "machine, a signal, a frozen cgroup or swapping; stop the cluster services before a planned pause",
+    )
 
 
 def find_expired_watchdogs(case: FactIndex) -> Findings:

@@ -11,12 +11,18 @@ from multicast_harness.diagnostics.diagnosis._host_paths import stopped_hosts
 from multicast_harness.diagnostics.diagnosis._incident_alarms import subject_of
 from multicast_harness.diagnostics.diagnosis._incident_text import classify_event, name_node, name_nodes
 from multicast_harness.diagnostics.diagnosis._incident_types import Incident, Scope
-from multicast_harness.diagnostics.diagnosis._log_facts import EventKind, LogEvent, VrrpMasters
+from multicast_harness.diagnostics.diagnosis._log_facts import (
+    EventKind,
+    LogEvent,
+    SuspendedCorosync,
+    VrrpMasters,
+)
 from multicast_harness.diagnostics.diagnosis._log_findings import (
     Findings,
     cite,
     describe,
     events_of,
+    existing_processes,
     when,
     with_name_advice,
 )
@@ -25,9 +31,15 @@ from multicast_harness.diagnostics.diagnosis._rule_types import Find
 from multicast_harness.diagnostics.diagnosis._traffic_facts import NameAddress
 from multicast_harness.diagnostics.diagnosis._vrrp_outages import notable_failures
 from multicast_harness.diagnostics.diagnosis.fact_index import FactIndex
+from multicast_harness.diagnostics.diagnosis.facts import ClusterSeen
 from multicast_harness.diagnostics.diagnosis.findings import RuleFinding, make_finding
 
 K = EventKind
+_RESUME = {
+    SuspendedCorosync.SIGNALLED: "run `pkill -CONT -x corosync`",
+    SuspendedCorosync.TRACED: "detach the debugger",
+    SuspendedCorosync.FROZEN: "run `systemctl thaw corosync` or resume the container",
+}
 _MIN_BACKGROUND = 3
 """A kernel message that occurs at least this often outside any incident is background noise."""
 _BACKGROUND_S = 3600.0
@@ -192,6 +204,39 @@ def find_loopback_ring_addresses(case: FactIndex) -> Findings:
                 title = f"the node list may use the name {entry.name}, which resolves to {entry.address}"
                 finding = make_finding(f"{text}, and {entry.describe()}", (event, entry), site=site)
                 yield with_name_advice(finding, title)
+
+
+def find_suspended_daemons(case: FactIndex) -> Findings:
+    """Find corosync processes that are stopped or frozen."""
+    for process in case.all(SuspendedCorosync):
+        name = case.traffic.name_of(process.where)
+        node = name_nodes([name])
+        yield make_finding(
+            f"on {node}, {process.describe()}",
+            (process,),
+            site=Site(host=name),
+            title=f"corosync on {node} is suspended: its process is {process.how}",
+            at=f"on {node}",
+            remedy=f"{_RESUME[process.how]} on {node}, and find out what suspended corosync",
+        )
+
+
+def find_unresponsive_daemons(case: FactIndex) -> Findings:
+    """Find corosync processes that still exist, although their log ends when their peers lost them."""
+    has_answered = {case.traffic.name_of(view.where) for view in case.all(ClusterSeen)}
+    for incident in case.timeline.current:
+        is_silent = incident.scope is Scope.CRASH and has_answered.isdisjoint(incident.nodes)
+        if is_silent and not events_of(incident, K.EXITED, K.PANIC):
+            for daemons in existing_processes(case, incident):
+                name = case.traffic.name_of(daemons.where)
+                yield make_finding(
+                    f"the other nodes lost {name}{when(case.timeline, incident.trigger)}, and its corosync "
+                    "process still exists but logged nothing",
+                    (*cite([event for event in incident.events if event.left]), daemons),
+                    site=Site(host=name),
+                    title=f"corosync on {name} is suspended or hangs",
+                    at=f"on {name}",
+                )
 
 
 def find_log_warnings(case: FactIndex) -> Findings:

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from enum import Enum, StrEnum
+from enum import Enum, StrEnum, auto
 
 
 class EventKind(Enum):
@@ -18,6 +18,7 @@ class EventKind(Enum):
     MTU_BLACK_HOLE = "mtu-black-hole"
     MTU_REDUCED = "mtu-reduced"
     MTU_RAISED = "mtu-raised"
+    MTU_RESET = "mtu-reset"
     CRYPTO_ERROR = "crypto-error"
     PACKET_REJECTED = "packet-rejected"
     FOREIGN_PACKET = "foreign-packet"
@@ -34,6 +35,7 @@ class EventKind(Enum):
     NOT_JOINED = "not-joined"
     LOOPBACK = "loopback"
     MEMBERSHIP = "membership"
+    RING_REFORMED = "ring-reformed"
     MEMBER_FAILED = "member-failed"
     QUORUM_LOST = "quorum-lost"
     QUORUM_GAINED = "quorum-gained"
@@ -84,6 +86,14 @@ class EventKind(Enum):
     PANIC = "panic"
     # A warning or error of the kernel or of a cluster service that no rule evaluates.
     WARNING = "warning"
+
+
+class LineOrder(Enum):
+    """The order of the lines in a log."""
+
+    OLDEST_FIRST = auto()
+    NEWEST_FIRST = auto()
+    MIXED = auto()
 
 
 HOST_EVENTS = frozenset(

@@ -4,6 +4,7 @@ The files in recorded_logs/ were written by corosync 3.1.7 in three network name
 injected on n3, except that "switch" took down the bridge of link 1, and "pair" cut the path from n1 to n3.
 """
 
+import re
 from datetime import UTC, datetime, timedelta
 from io import BytesIO
 from pathlib import Path
@@ -13,7 +14,11 @@ from multicast_harness.diagnostics.diagnosis import diagnose
 from multicast_harness.diagnostics.diagnosis._host_facts import Interface
 from multicast_harness.diagnostics.diagnosis._incident_types import Scope
 from multicast_harness.diagnostics.diagnosis._review import review
-from multicast_harness.diagnostics.diagnosis._traffic_facts import ClusterLayout, ConfiguredNode
+from multicast_harness.diagnostics.diagnosis._traffic_facts import (
+    ClusterLayout,
+    ConfiguredNode,
+    RunningDaemons,
+)
 from multicast_harness.diagnostics.diagnosis.fact_index import FactIndex
 from multicast_harness.diagnostics.diagnosis.facts import HostAddress
 from multicast_harness.ingest.outputs._log_stream import read_log
@@ -41,10 +46,11 @@ class Case:
         self.unexplained = review(known, causes, gaps).unexplained
 
 
-def recorded(name, nodes=("n1", "n2", "n3")):
+def recorded(name, nodes=("n1", "n2", "n3"), edit=list):
     texts = {node: (RECORDED / name / f"{node}.txt").read_bytes() for node in nodes}
     last = max(text.splitlines()[-1][:15] for text in texts.values()).decode()
     end = datetime.strptime(f"2026 {last}", "%Y %b %d %H:%M:%S").replace(tzinfo=UTC) + timedelta(seconds=8)
+    texts = {node: b"\n".join(edit(text.splitlines())) for node, text in texts.items()}
     return Case([read_log(BytesIO(text), node, host=node, collected_at=end) for node, text in texts.items()])
 
 
@@ -82,6 +88,24 @@ def formed(second, ring, change, members):
     if change.startswith("left"):
         entries.append((second, f"[TOTEM ] Failed to receive the leave message. failed{change[4:]}"))
     return [*entries, (second, f"[QUORUM] Members[{len(members.split())}]: {members}")]
+
+
+def paused(second, duration_ms):
+    return second, (
+        f"[MAIN  ] Corosync main process was not scheduled (@1741003200000) for {duration_ms}.1000 ms "
+        "(threshold is 2920.0000 ms). Consider token timeout increase."
+    )
+
+
+def mtu_reset(second, peer, link=0):
+    return second, f"[KNET  ] link: Resetting MTU for link {link} because host {peer} joined"
+
+
+def reformed(*seconds):
+    entries = formed(0, 5, "joined: 2 3", "1 2 3")
+    for number, second in enumerate(seconds):
+        entries += formed(second, f"{9 + 4 * number:x}", "", "1 2 3")
+    return entries
 
 
 NO_QUORUM = "[QUORUM] This node is within the non-primary component and will NOT provide any services."
@@ -145,7 +169,7 @@ def test_the_same_lines_in_two_files_count_once():
 
 
 def test_only_the_latest_incident_is_diagnosed():
-    old = [(0, "[MAIN  ] Corosync main process was not scheduled for 9000.1 ms"), down(0, 2), up(30, 2)]
+    old = [paused(0, 9000), down(0, 2), up(30, 2)]
     case = collected(n1=[*old, down(400_000, 3, link=1)], days=6)
     assert (case.keys, "other-incidents" in case.notes) == (["link-down"], True)
     assert case.faults[0].location == "n1 and n3, link 1"
@@ -178,7 +202,8 @@ def test_one_brief_outage_is_a_note_but_repeated_ones_are_a_fault():
 
 def test_a_redundant_link_that_never_came_up_is_found():
     configured = [
-        (0, f"[TOTEM ] Configured link number {link}: local addr: 10.{link}.0.1") for link in (0, 1)
+        (0, f"[TOTEM ] Configured link number {link}: local addr: 10.{link}.0.1, port=5405")
+        for link in (0, 1)
     ]
     case = collected(n1=[(0, STARTED), *configured, up(3, 2), up(3, 2, 1), up(3, 3)])
     assert [(outage.peer, outage.link) for outage in case.timeline.outages] == [("n3", 1)]
@@ -253,3 +278,93 @@ def test_a_node_that_requests_retransmissions_until_it_is_dropped_has_not_crashe
     case = collected(n1=[*retransmits, *formed(107, 9, "left: 3", "1 2")], n3=retransmits)
     assert case.keys
     assert "node-crashed" not in case.keys
+
+
+def newest_first(lines):
+    return lines[::-1]
+
+
+def newest_file_first(lines):
+    rotation = next(at for at in range(len(lines) // 2, 0, -1) if lines[at][:15] != lines[at - 1][:15])
+    return lines[rotation:] + lines[:rotation]
+
+
+def without_link_up(lines):
+    reset = rb"link: Resetting MTU for link \2 because host \1 joined"
+    return [re.sub(rb"rx: host: (\d) link: (\d) is up", reset, line) for line in lines]
+
+
+@pytest.mark.parametrize("edit", [newest_first, newest_file_first, without_link_up])
+@pytest.mark.parametrize("name", ["isolate", "crash", "pause", "switch", "pair", "key", "restart"])
+def test_incidents_do_not_depend_on_line_order_or_on_the_link_up_message(name, edit):
+    def outcome(case):
+        incidents = [(item.summary, item.impact, item.ongoing) for item in case.timeline.incidents]
+        return case.keys, incidents
+
+    assert outcome(recorded(name, edit=edit)) == outcome(recorded(name))
+
+
+def test_reversed_log_is_listed_as_an_assumption():
+    def count(case):
+        return sum("in reverse" in assumption.reason for assumption in case.timeline.assumptions)
+
+    assert (count(recorded("isolate", edit=newest_first)), count(recorded("isolate"))) == (3, 0)
+
+
+def test_unknown_month_is_listed_as_an_assumption_and_keeps_the_cause():
+    case = recorded("isolate", edit=lambda lines: [b"ruj" + line[3:] for line in lines])
+    assert case.keys == ["link-down"]
+    assert sum("unknown format or language" in item.reason for item in case.timeline.assumptions) == 3
+
+
+@pytest.mark.parametrize(("seconds", "keys"), [([100], []), ([100, 150, 200, 250], ["link-flapping"])])
+def test_mtu_reset_ends_a_link_outage(seconds, keys):
+    entries = [entry for second in seconds for entry in (down(second, 3), mtu_reset(second + 1, 3))]
+    assert collected(n1=entries).keys == keys
+
+
+def test_mtu_reset_of_another_link_or_of_the_node_itself_is_not_a_recovery():
+    case = collected(n1=[down(100, 3), mtu_reset(101, 3, link=1), mtu_reset(101, 1)])
+    assert [incident.ongoing for incident in case.timeline.current] == [True]
+
+
+@pytest.mark.parametrize("interval_s", [3, 60, 3600])
+def test_repeated_ring_formation_with_the_same_members_is_a_fault(interval_s):
+    case = collected(n1=reformed(*(100 + interval_s * number for number in range(4))))
+    assert (case.keys, case.faults[0].certainty, case.unexplained) == (["ring-unstable"], "probable", ())
+
+
+def test_ring_formation_until_the_collection_is_ongoing():
+    entries = reformed(*range(86370, 86400, 3))
+    assert [incident.ongoing for incident in collected(n1=entries).timeline.current] == [True]
+    assert [incident.ongoing for incident in collected(n1=entries, days=2).timeline.current] == [False]
+
+
+@pytest.mark.parametrize(
+    "seconds",
+    [(100,), (100, 5000), (100, 100, 101), (2, 5, 8), (100, 90000, 180000)],
+    ids=["once", "twice", "one burst", "after a join", "once a day"],
+)
+def test_occasional_ring_formation_is_not_a_fault(seconds):
+    case = collected(n1=reformed(*seconds), days=3)
+    assert (case.keys, case.unexplained) == ([], ())
+
+
+def test_ring_formation_after_each_pause_is_attributed_to_the_pauses():
+    seconds = range(100, 200, 20)
+    case = collected(n1=[*(paused(second, 4500) for second in seconds), *reformed(*seconds)])
+    assert case.keys == ["host-too-busy"]
+
+
+@pytest.mark.parametrize(("duration_ms", "is_suspension"), [(4500, False), (40000, True)])
+def test_only_a_short_pause_gets_the_advice_to_raise_the_token_timeout(duration_ms, is_suspension):
+    (cause,) = pasted(paused(0, duration_ms)[1]).faults
+    assert ("suspended" in cause.title, "token timeout" not in cause.kind.remedy) == (is_suspension,) * 2
+
+
+@pytest.mark.parametrize(("names", "key"), [(("corosync",), "corosync-suspended"), ((), "node-crashed")])
+def test_process_list_distinguishes_a_suspended_daemon_from_one_that_exited(names, key):
+    joined = formed(0, 5, "joined: 1 2 3", "1 2 3")
+    lost = [*joined, down(100, 3), *formed(107, 9, "left: 3", "1 2")]
+    case = collected(RunningDaemons(where="n3", names=names), n1=lost, n2=lost, n3=joined)
+    assert {"corosync-suspended", "node-crashed"}.intersection(case.keys) == {key}

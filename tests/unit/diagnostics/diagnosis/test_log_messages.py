@@ -56,13 +56,22 @@ service-failed - pve-ha-lrm[9]: node need to be fenced - releasing agent_lock
 service-failed - watchdog-mux[9]: exit watchdog-mux with active connections
 service-failed - pacemaker-controld[9]:  crit: Lost connection to cluster layer, shutting down
 service-failed - pacemaker-schedulerd[9]:  warning: Cluster node n2 is unclean: peer is no longer part
-service-failed - sbd[9]:  warning: inquisitor_child: Latency: No liveness for 4s exceeds watchdog warning
+service-failed - sbd[9]:  warning: inquisitor_child: Latency: No liveness for 4s exceeds watchdog warning \
+timeout of 3s (healthy servants: 0)
+service-failed - sbd[9]:    error: inquisitor_child: No devices were available at start-up within 120 seconds.
+service-failed - sbd[9]:    error: watchdog_init_fd: Cannot open watchdog device '/dev/watchdog': \
+No such file or directory (2)
+watchdog-expired - sbd[9]:   notice: do_exit: Initiating kdump
+fencing n2 sbd[9]: /dev/sdb:     info: slot_msg: Writing reset to node slot n2
+config-error - corosync[7]:   [KNET  ] link: Source address family does not match destination address family
+config-error - corosync[7]:   [KNET  ] opensslcrypto: unknown crypto cipher type requested
 service-failed - dlm_controld[9]: 812 daemon node 2 stateful merge
 fencing n2 pve-ha-crm[9]: fencing: acknowledged - got agent lock for node 'n2'
 fencing n2 pacemaker-fenced[9]:  notice: Requesting peer fencing (reboot) targeting n2
 fencing n2 pengine[9]:  warning: stage6: Scheduling Node n2 for STONITH
 fencing - crmd[9]:     crit: We were allegedly just fenced by n2 for n2!
-fencing - sbd[9]: /dev/disk/by-id/scsi-{"3" * 33}:   notice: servant_md: Received command reset from n2
+fencing - sbd[9]: /dev/disk/by-id/scsi-{"3" * 33}:   notice: servant_md: Received command reset from n2 \
+on disk /dev/disk/by-id/scsi-{"3" * 33}
 fencing 2 dlm_controld[9]: 812 fence request 2 pid 77 nodedown time 1741000000 fence_all dlm_stonith
 quorum-lost - crmd:  warning: pcmk_quorum_notification:\tQuorum lost | membership=12 members=1
 vrrp-fault - Keepalived_vrrp[9]: VRRP_Instance(VI_1) Now in FAULT state
@@ -91,6 +100,10 @@ pve-ha-lrm[9]: missing resource configuration for 'vm:100'
 pacemaker-controld[9]:  notice: High CPU load detected: 31.000000
 pacemaker-execd[9]:  warning: db_monitor_10000[77] timed out after 20000ms
 sbd[9]: /dev/sdb:    error: header_get: Unable to read header from device 4
+sbd[9]: /dev/sdb:     info: sector_io: Cancelling IO request due to timeout (rw=0, r=0)
+corosync[7]:   [KNET  ] udp: Received packet on i/f eno2 when expected i/f eno1
+corosync[7]:   [KNET  ] rx: Invalid link_id in packet (unconfigured): 3
+corosync[7]:   [TOTEM ] Received orf_token message is too long...  ignoring.
 corosync-qdevice[9]: Lost connection with heuristics worker
 Keepalived_vrrp[9]: Netlink reports eth0 down
 """

@@ -132,7 +132,8 @@ def test_a_missing_node_takes_precedence_over_its_resources(diagnose):
 
 def test_the_oom_killer_explains_a_stopped_corosync(diagnose):
     case = diagnose(
-        "root@b:~# journalctl\nMar  3 09:00:00 b corosync[7]:   [MAIN  ] Completed service synchronization\n"
+        "root@b:~# journalctl\nMar  3 09:00:00 b corosync[7]:   "
+        "[MAIN  ] Completed service synchronization, ready to provide service.\n"
         "Mar  3 10:00:00 b kernel: Out of memory: Killed process 7 (corosync)\n"
         "root@b:~# corosync-cmapctl\nFailed to initialize the cmap API. Error CS_ERR_LIBRARY\n"
     )

@@ -37,7 +37,12 @@ def test_nodes_that_report_each_other_as_offline_are_both_running(diagnose):
 
 
 def test_a_cluster_that_cannot_form_has_several_candidates(diagnose):
-    report = diagnose(log("corosync[7]:   [MAIN  ] Totem is unable to form a cluster because of a fault."))
+    message = (
+        "Totem is unable to form a cluster because of an operating system or network fault (reason: totem is "
+        "continuously in gather state). The most common cause of this message is that the local firewall is "
+        "configured improperly."
+    )
+    report = diagnose(log(f"corosync[7]:   [MAIN  ] {message}"))
     assert set(keys(report.causes[:3])) == {"host-firewall-cluster-port", "interface-down", "address-missing"}
     assert {cause.certainty for cause in report.causes} == {"possible"}
 
@@ -46,7 +51,13 @@ def test_a_cluster_that_cannot_form_has_several_candidates(diagnose):
     ("messages", "key"),
     [
         (
-            ("corosync[7]:   [CMAP  ] Received config version (9) is different than mine (8)", UNLOADING),
+            (
+                (
+                    "corosync[7]:   [CMAP  ] Received config version (9) is different than my config "
+                    "version (8)! Exiting"
+                ),
+                UNLOADING,
+            ),
             "config-mismatch",
         ),
         (("corosync[7]:   [TOTEM ] The network interface is down.", UNLOADING), "on-loopback"),
@@ -90,7 +101,11 @@ def test_an_overlay_that_captures_an_outside_address_is_a_candidate(diagnose, ro
     [
         ("Keepalived_vrrp: receive a 1 auth, expecting 0!", "vrrp-settings-differ", "tcpdump"),
         ("Keepalived_vrrp[8]: (web) received an invalid passwd!", "vrrp-settings-differ", "tcpdump"),
-        ("corosync[7]:   [TOTEM ] Received message has invalid digest", "crypto-mismatch", "tcpdump"),
+        (
+            "corosync[7]:   [TOTEM ] Received message has invalid digest... ignoring.",
+            "crypto-mismatch",
+            "tcpdump",
+        ),
         ("pmxcfs[9]: [main] crit: Unable to resolve node name 'oak'", "node-name-unresolved", "/etc/hosts"),
         ("watchdog-mux[5]: client watchdog expired", "self-fenced", "journalctl"),
     ],

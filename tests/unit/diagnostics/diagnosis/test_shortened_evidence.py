@@ -48,7 +48,8 @@ DEAD_LINK = (
     "3: {}: <NO-CARRIER,BROADCAST,MULTICAST,UP> mtu 1500 state DOWN\n    inet 10.4.0.1/24 scope global\n"
 )
 PAUSE = (
-    "corosync[7]:   [MAIN  ] Corosync main process was not scheduled for 9100.0 ms (threshold is 800.0 ms)."
+    "corosync[7]:   [MAIN  ] Corosync main process was not scheduled for 9100.0000 ms "
+    "(threshold is 800.0000 ms). Consider token timeout increase."
 )
 TOKEN_LOST = "corosync[7]:   [TOTEM ] A processor failed, forming new configuration."
 MEMBERSHIP = "corosync[7]:   [TOTEM ] A new membership (1.30) was formed. Members {}: 3"

@@ -5,9 +5,11 @@ from io import BytesIO
 
 import pytest
 from multicast_harness.diagnostics.diagnosis._log_facts import EventKind, NodeLog
+from multicast_harness.diagnostics.diagnosis._log_kinds import LineOrder
 from multicast_harness.diagnostics.diagnosis.facts import HostFilter
 from multicast_harness.ingest.outputs import _log_stream
 from multicast_harness.ingest.outputs._log_stream import read_log
+from multicast_harness.ingest.outputs.cluster._logs import recorder
 from multicast_harness.ingest.outputs.cluster._logs.recorder import MAX_STATE_EVENTS
 from multicast_harness.ingest.outputs.read import read
 
@@ -36,6 +38,11 @@ def events(reading):
         "Mar  9 03:00:10 oak.example.com corosync[7]: ",
         "Mar 09 03:00:10.000123 oak corosync[7]:   ",
         "Mär 09 03:00:10 oak corosync[7]:   ",
+        *(f"{month} 09 03:00:10 oak corosync[7]:   " for month in ("мар", "bře", "maalis", " 3月", "3월")),
+        "Sun 2025-03-09 05:00:10 MSK oak corosync[7]:   ",
+        "Sat 2025-03-08 23:00:10 -03 oak corosync[7]:   ",
+        "Sun 2025-03-09 07:45:10 +0545 oak corosync[7]:   ",
+        "Sun 2025-03-09 03:00:10 WAT oak corosync[7]:   ",
         "2025-03-09T03:00:10+0100 oak corosync[7]:   ",
         "2025-03-08T21:00:10.000123-05:00 oak corosync[7]:   ",
         "Sun 2025-03-09 02:00:10 UTC oak corosync[7]:   ",
@@ -94,6 +101,7 @@ def test_a_line_without_a_date_has_no_time(prefix):
         "Mar  9 03:00:10 oak kernel: [ 12.500000] ",
         "2025-03-09T02:00:10,000000+00:00 ",
         "[Sun Mar  9 03:00:10 2025] ",
+        "[So Mär  9 03:00:10 2025] ",
     ],
 )
 def test_kernel_messages(prefix, message, kind, interface):
@@ -150,3 +158,66 @@ def test_firewall_entries_reach_their_own_parser():
 def test_an_unsupported_format_and_secrets_are_handled():
     assert "not supported" in stream('{"MESSAGE": "a"}\n{"MESSAGE": "b"}\n').gaps[-1].reason
     assert "MARKER" not in stream(f"{PREFIX}[MAIN  ] odd password=MARKER\n").quotes[1]
+
+
+@pytest.mark.parametrize("stamp", ["ruj 09 03:00:10", "09.03.2025 03:00:10", "3/9/2025 3:00:10 AM"])
+def test_unreadable_timestamp_is_reported_and_keeps_the_host(stamp):
+    reading = read(f"{stamp} oak corosync[7]:   {DOWN}")
+    assert [(event.where, event.time_s) for event in events(reading)] == [("oak", None)]
+    assert [log.unreadable_line for log in logs(reading)] == [1]
+    assert ["unreadable timestamp" in gap.reason for gap in reading.gaps] == [True]
+
+
+def test_named_zones_account_for_the_end_of_daylight_saving_time():
+    stamps = ("02:59:59 CEST", "02:00:01 CET")
+    reading = stream("".join(f"Sun 2024-10-27 {stamp} oak corosync[7]: {DOWN}\n" for stamp in stamps))
+    first, second = events(reading)
+    assert (first.at.line, second.time_s - first.time_s) == (1, 2)
+
+
+@pytest.mark.parametrize(
+    ("line", "kind"),
+    [
+        ("e1000e 0000:00:19.0 eno1: Detected Hardware Unit Hang:", EventKind.ADAPTER_HANG),
+        ("kern  :err   : [  81.000123] igb 0000:01:00.0 eno1: Detected Tx Unit Hang", EventKind.ADAPTER_HANG),
+        ("[  +0.000123] igb 0000:01:00.0 eno1: Detected Tx Unit Hang", EventKind.ADAPTER_HANG),
+        ("bond0: (slave eno1): link status definitely down, disabling slave", EventKind.CARRIER_LOST),
+        ("nf_conntrack: nf_conntrack: table full, dropping packet", EventKind.CONNTRACK_FULL),
+        ("corosync.service: Main process exited, code=killed, status=9/KILL", EventKind.EXITED),
+        ("[status] notice: node lost quorum", EventKind.QUORUM_LOST),
+        ("client watchdog expired - disable watchdog updates", EventKind.WATCHDOG_EXPIRED),
+    ],
+)
+def test_message_without_a_program_prefix_is_recognised(line, kind):
+    assert [event.kind for event in events(read(line))] == [kind]
+    assert [event.kind for event in events(stream(line))] == [kind]
+
+
+def test_other_text_in_a_log_is_not_taken_for_a_message_without_a_prefix():
+    reading = read(f"{PREFIX}{DOWN}\nthe backup failed at that time\n")
+    assert (len(events(reading)), [line.number for line in reading.unknown]) == (1, [2])
+
+
+def test_ring_numbers_show_that_a_log_without_timestamps_is_reversed():
+    rings = ["1.9", "1.d", "1.11"]
+    lines = [f"[TOTEM ] A new membership ({ring}) was formed. Members" for ring in rings]
+    assert [event.detail for event in events(read("\n".join(lines[::-1])))] == rings
+
+
+def test_two_excerpts_with_the_later_one_first_are_not_reversed():
+    text = ""
+    for stamp, ring, members in (("04:00:00", "1.d", "[2]: 1 2"), ("03:00:00", "1.9", "[1]: 1")):
+        prefix = f"Mar 09 {stamp} oak corosync[7]:   "
+        text += f"{prefix}[TOTEM ] A new membership ({ring}) was formed. Members\n"
+        text += f"{prefix}[QUORUM] Members{members}\n"
+    (log,) = logs(read(text))
+    assert [(event.detail, event.members) for event in log.events] == [("1.9", ("1",)), ("1.d", ("1", "2"))]
+    assert log.order is LineOrder.MIXED
+
+
+def test_long_reversed_log_keeps_its_newest_events(monkeypatch):
+    monkeypatch.setattr(recorder, "MAX_PENDING", 100)
+    times = [LOGGED_S + second for second in range(MAX_STATE_EVENTS + 200)]
+    (log,) = logs(stream("".join(f"{time_s:.1f} oak corosync[7]: {DOWN}\n" for time_s in reversed(times))))
+    assert [event.time_s for event in log.events] == times[200:]
+    assert (log.omitted, log.first_s, log.last_s) == (200, times[0], times[-1])

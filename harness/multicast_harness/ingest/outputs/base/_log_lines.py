@@ -7,6 +7,8 @@ from __future__ import annotations
 
 import re
 
+from multicast_harness.ingest.outputs.base._calendar import ANY_TIMESTAMP
+
 _TIME = r"\d\d:\d\d:\d\d(?:[.,]\d+)?"
 _LOG_LINE = re.compile(
     rf"^\s*(?:\S+:)?(?:<\d+>)?(?:\w{{3,4}}\.? +\d{{1,2}}(?: \d{{4}})? {_TIME}"  # syslog and the journal
@@ -14,6 +16,7 @@ _LOG_LINE = re.compile(
     rf"|\[ *\d+\.\d+\] |\[\w{{3}} \w{{3}} +\d+ {_TIME} \d{{4}}\] "  # dmesg
     rf"|\w{{3}} \w{{3}} +\d+ {_TIME} \d{{4}}: "  # keepalived's console
     r"|[\w.-]+\[\d+\]: |kernel: )"
+    rf"|^{ANY_TIMESTAMP}[\w.-]+ (?:[\w./-]+\[\d+\]|kernel): "  # other formats and languages
     r"|^.{0,60}%[A-Z][A-Z0-9_]+-(?:[A-Z0-9_]+-)?[0-7]-[A-Z0-9_]+:"  # Cisco and Arista
 )
 _PROGRAM = re.compile(r"(?:^|\s)(?P<name>[A-Za-z][\w./-]*)(?:\[\d+\]|(?<=kernel)): +(?P<message>.*)$")
@@ -44,6 +47,9 @@ _ROUTINE = {
         rf"\S+: port \d+\({_GUEST}\) entered \w+ state",
         rf"(?:IPv6: ADDRCONF\(\w+\): )?{_GUEST}(?: \(unregistering\))?: .*",
         rf"\S+: renamed from {_GUEST}",
+        # The register dump that follows an adapter hang.
+        r"\s*(?:(?:TD[HT]|next_to_|time_stamp|jiffies|Tx Queue|MAC Status|PHY |PCI Status|desc\.)"
+        r"[\w. ,-]* <[0-9a-f]+>|buffer_info\[next_to_clean\]:?)",
         r"(?:perf|hrtimer): interrupt took .*",
         r"Memory cgroup out of memory: Killed process \d+ \((?!corosync|pmxcfs|pacemaker|keepalived|sbd).*",
         r"(?:EXT4-fs|XFS) \(\S+\): (?i:(?:un|re-)?mount(?:ed|ing) |ending clean mount).*",

@@ -11,6 +11,7 @@ from multicast_harness.diagnostics.diagnosis._host_facts import ServiceState
 from multicast_harness.ingest.outputs.base._commands import normalise_command
 from multicast_harness.ingest.outputs.base.output_format import NEVER, ParseContext, define_format
 from multicast_harness.ingest.outputs.base.text import Line
+from multicast_harness.ingest.outputs.cluster import _processes
 
 _UNITS = (
     r"corosync(?:-qdevice|-qnetd)?|pacemaker|pcsd|pve-cluster|pve-ha-[lc]rm|watchdog-mux|sbd|dlm|cman"
@@ -122,4 +123,5 @@ def _answers(sheet: ParseContext) -> None:
 FORMATS = (
     define_format("systemctl status", re.sub(r"\?P<\w+>", "?:", _BEGINS), _parse),
     define_format("systemctl is-active", NEVER, _answers, command=_QUERY, keeps=_ANSWER),
+    *_processes.FORMATS,
 )

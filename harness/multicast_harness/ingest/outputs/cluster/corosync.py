@@ -30,6 +30,7 @@ _MESSAGES = (
     *("with own address as source address", "table full, dropping packet", "table overflow", "soft lockup"),
     *("Link is Down", ": Link Down", "link status definitely down", "TX timeout", "tx_timeout", "Tx hang"),
     *("Stopping Corosync", "Stopping corosync.service", "corosync.service: Main process exited"),
+    *("] notice: node lost quorum", "] notice: node has quorum", "client watchdog expired"),
     *("corosync.service: Failed with result", "No 802.3ad response", "without any active interface"),
     *(
         "Link is down",

@@ -8,8 +8,8 @@ from multicast_harness.diagnostics.diagnosis._log_facts import EventKind
 from multicast_harness.ingest.outputs.cluster._logs import corosync_messages, kernel_messages
 from multicast_harness.ingest.outputs.cluster._logs.headers import split_subsystem
 from multicast_harness.ingest.outputs.cluster._logs.host_messages import PROGRAMS, WITH_LEVEL
-from multicast_harness.ingest.outputs.cluster._logs.recorder import UNMERGED, Message
-from multicast_harness.ingest.outputs.cluster._logs.rules import Handling, MessageRule
+from multicast_harness.ingest.outputs.cluster._logs.recorder import UNMERGED
+from multicast_harness.ingest.outputs.cluster._logs.rules import Handling, Message, MessageRule
 
 COROSYNC = "corosync"
 ROUTINE = Message(Handling.ROUTINE)

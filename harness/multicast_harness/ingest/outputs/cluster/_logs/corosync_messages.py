@@ -1,4 +1,4 @@
-"""The classification of the messages of corosync 1.4 to 3.1 and of kronosnet 1.
+"""The classification of the messages of corosync 1.4 to 3.1 and of kronosnet 1.0 to 1.35.
 
 The table was compiled from the logging calls in their source code. The patterns apply to the text after the
 subsystem. The journal shows no severity, so every message that is not listed here is reported as unexplained.
@@ -15,7 +15,7 @@ from multicast_harness.diagnostics.diagnosis._log_kinds import (
     UNLOADING,
     UNRESOLVED_ADDRESS,
 )
-from multicast_harness.ingest.outputs.cluster._logs.rules import BANNER, Handling, routine, rule
+from multicast_harness.ingest.outputs.cluster._logs.rules import BANNER, Handling, routine, rule, warning
 
 _PEER_LINK = r"host: (?P<peer>\d{1,10}) link: (?P<link>\d)"
 _ADDRESS = r"(?P<address>[0-9A-Fa-f.:]{3,45})"
@@ -28,6 +28,7 @@ _IDS = r"(?: \d{1,10})+"
 _LINKS = (
     *rule(K.LINK_DOWN, rf"\w+: {_PEER_LINK} is down", r"Marking (?:seqid \d+ )?ringid (?P<link>\d) .*FAULTY"),
     *rule(K.LINK_UP, rf"\w+: {_PEER_LINK} is up", r"Automatically recovered ring (?P<link>\d)"),
+    *rule(K.MTU_RESET, r"link: Resetting MTU for link (?P<link>\d) because host (?P<peer>\d{1,10}) joined"),
     *rule(K.LINK_CONFIGURED, r"Configured link number (?P<link>\d)(?!: local addr: (?:127\.|::1,))"),
     *rule(K.NO_LINKS, r"host: host: (?P<peer>\d{1,10}) has (?:no|0) active links"),
     *rule(
@@ -43,6 +44,10 @@ _LINKS = (
         rf"pmtud: PMTUD link change for {_PEER_LINK} from (?P<old>\d{{1,6}}) to (?P<new>\d{{1,6}})",
         detail="from {old} to {new}",
     ),
+    # Neither message shows that traffic was lost. Since kronosnet 1.31, the second is only a trace message.
+    *warning(
+        "kronosnet", r"pmtud: Aborting PMTUD process: Too many", r"udp: Received packet .* when expected "
+    ),
 )
 
 _PACKETS = (
@@ -54,6 +59,7 @@ _PACKETS = (
         r"PK11_(?:CipherOp|DigestFinal) \(decrypt\) failed|rx: Unable to decrypt",
         r"Received message has invalid digest|Invalid packet data",
         r"Incoming packet has different (?:crypto|hash) type",
+        r"rx: This node has received more than \d+ packets that have failed basic sanity checks",
     ),
     *rule(
         K.PACKET_REJECTED,
@@ -71,6 +77,9 @@ _PACKETS = (
         K.FOREIGN_PACKET,
         r"Unsupported incoming packet|Incoming packet appears to have features|Type of received message is",
         r"Received (?:\w+ )?message (?:is too short|corrupted)|Received too big message",
+        r"Received \w+ message (?:is too long|\w+ is corrupted|\w+ exceeds)|Message \(totempg_mcast",
+        r"rx: (?:Invalid (?:fragment|link_id) |Received packet version \d+ from node)",
+        r"\w+: (?i:parsing|processing) \w+ onwire version \d+ not supported",
     ),
     *rule(
         K.SEND_FAILED,
@@ -140,6 +149,15 @@ _CONFIGURATION = (
         detail=NO_USABLE_NODE,
     ),
     *rule(K.CONFIG_ERROR, r".{0,40}Nodeid \d+.* appears twice", detail="duplicate node ID"),
+    *rule(K.CONFIG_ERROR, r"link: Failed to configure host .* Conflicts with", detail="duplicate address"),
+    *rule(K.CONFIG_ERROR, r"link: Source address family does not match", detail="a link mixes IPv4 and IPv6"),
+    *rule(
+        K.CONFIG_ERROR,
+        r"\w*crypto: (?:unknown (?:or unsupported )?crypto|requested crypto \w+ type not|Unsupported cipher)",
+        r"\w*crypto: (?:model \S+ not supported|this version of libknet was built without)",
+        r"\w*crypto: (?:crypto communication requires hash|Test of (?:de)?crypt operation failed)",
+        detail="unsupported crypto settings",
+    ),
     *rule(
         K.CONFIG_ERROR, r"Could (?:not open|not read|only read) .*(?:key|bits)", detail="unusable key file"
     ),
@@ -205,7 +223,7 @@ _ROUTINE = routine(
     r"\w+: Failed to set socket buffer via (?:force )?option|Could not set (?:traffic priority|IP_TOS)",
     r"interface section bindnetaddr is used together|Please migrate config file|member section is ",
     r"nodeid (?:appears both in|in totem section is)|Warning: the \w+ config param|WARNING SCTP transport",
-    r"Modified entry '\S+' in corosync.conf cannot be changed at run-time",
+    r"Modified entry '\S+' in corosync.conf cannot be changed at run-time|Ignoring 'ip_dscp' option",
     r"Watchdog (?:not enabled|disabled) by configuration|No [Ww]atchdog.* try modprobe|no resources config",
     r"resource \w+ missing a (?:recovery|state) key|Watchdog (?:\S+ )?is now be\w+ tickled|magically closing",
     r"Could not change the Watchdog timeout|Watchdog \S+ exists but couldn't be opened",
@@ -222,8 +240,9 @@ _ROUTINE = routine(
     r"common: \S+ (?:has been loaded from|is a symlink to)|handle: Default onwire version",
     r"\w+: host: \d+ link: \d+ new connection established",
     r"host: host: \d+ (?:\(passive\) best link|has [1-9]\d* active links)",
-    r"link: Resetting MTU for link|pmtud: (?:Global data MTU changed|MTU manually set) to",
+    r"pmtud: (?:Global data MTU changed|MTU manually set) to",
     r"pmtud: This can be caused by this node interface MTU|\w+: Unable to notify PMTUd to reschedule",
+    r"rx: It is highly recommended to check|opensslcrypto: additional error: ",
 )
 
 RULES = (*_LINKS, *_PACKETS, *_SOCKETS, *_TOTEM, *_CONFIGURATION, *_PROCESS, *_ROUTINE)

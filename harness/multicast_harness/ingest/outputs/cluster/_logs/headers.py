@@ -7,6 +7,8 @@ from calendar import timegm
 from datetime import UTC, date, datetime
 from typing import TypeAlias
 
+from multicast_harness.ingest.outputs.base._calendar import ANY_TIMESTAMP, MONTH, parse_month, parse_zone_s
+
 Header: TypeAlias = tuple[str | None, str | None, str | None, str | None, str | None, str | None, str]
 """The timestamp up to the minute, the seconds, the zone, the host, the program, the level and the message.
 
@@ -33,39 +35,32 @@ COMMON = re.compile(
 )
 """Matches the most common formats. Its groups form a ``Header``."""
 
-_MONTH = r"[^\W\d_]{3,5}\.?"
 _STAMP = re.compile(
-    r"\s*(?:[\w./-]+:(?:\d+:)?(?=\S))??(?:<\d+>(?:1 )?)?\[?(?:[A-Z][a-z]{2} (?=\d{4}-|[A-Z][a-z]{2} ))?"
-    rf"(?P<minute>{_MONTH} +\d{{1,2}}(?: \d{{4}})? \d\d:\d\d|\d{{4}}[-/]\d\d[-/]\d\d[T ]\d\d:\d\d)"
-    r":(?P<second>\d\d(?:[.,]\d+)?)(?P<zone>Z|[+-]\d\d:?\d\d| UTC| GMT)?(?: (?P<year>\d{4})(?=[\] ]))?"
-    r"(?: [A-Z]{2,4}T(?= \S+ \S+: ))?(?P<bracket>\])? +"
+    r"\s*(?:[\w./-]+:(?:\d+:)?(?=\S))??(?:<\d+>(?:1 )?)?\[?"
+    rf"(?:[^\W\d_]{{1,4}}\.? +(?=\d{{4}}-|{MONTH}\s))?"  # the day of the week
+    rf"(?P<minute>{MONTH}\s+\d{{1,2}}(?: \d{{4}})? \d\d:\d\d|\d{{4}}[-/]\d\d[-/]\d\d[T ]\d\d:\d\d)"
+    r":(?P<second>\d\d(?:[.,]\d+)?)"
+    # Any other zone name is followed by a host and a program, which distinguishes it from a host name.
+    r"(?P<zone>Z|[+-]\d\d:?\d\d| UTC| GMT| [+-]\d\d(?::?\d\d)?| [A-Z]{3,5}(?= [\w.-]+ \S+: ))?"
+    r"(?: (?P<year>\d{4})(?=[\] ]))?(?P<bracket>\])? +"
 )
+_OTHER_STAMP = re.compile(rf"{ANY_TIMESTAMP}(?=[\w.-]+ (?:[\w./-]+\[\d+\]|kernel): )")
+_UNREADABLE = "unknown 00:00"
+"""The minute in the header of a line whose timestamp has an unknown format. ``Clock`` rejects it."""
 _CONSOLE = re.compile(
     r"(?:[\w.:+-]+ +(?:\| +)?)?\s*"
     r"[A-Z][a-z]{2} ([A-Z][a-z]{2} +\d\d? \d\d:\d\d):(\d\d(?:\.\d+)?)( \d{4}): (.*)"
 )
 """Matches keepalived's console output and log file, optionally after the prefix of a container runtime."""
 _EPOCH = re.compile(r"(\d{10})(\.\d+) +")
-_UPTIME = re.compile(r"\s*(?:<\d+>)?\[ *\d+\.\d+\] +")
+_UPTIME = re.compile(r"\s*(?:<\d+>|kern +:\w+ *: )?\[(?:[ +]*\d+\.\d+|\w{3} ?\d\d? \d\d:\d\d)\] +")
+"""Matches the prefixes of dmesg that have no complete date, including those of ``-x`` and ``-H``."""
 _SUBSYSTEM = re.compile(rf"(?:\b({_LEVEL}) +)?(\[(?:[A-Z]{{2,6}}|pcmk) *\] .*)")
 _OWN_HOST = re.compile(r"(?:\[\d+\] )?(?:([\w.-]+) )?corosync\b")
 _SYSLOG = re.compile(r"(?:\[\d+\] )?(?:([\w.-]++) ++)??(?:\w++\.[a-z]++ )?([\w./@()-]++)(?:\[\d+\])?: +(.*)")
 _RFC_5424 = re.compile(r"([\w.-]+) ([\w./-]+) (?:\d+|-) \S+ (?:-|(?:\[[^\]]*\])+) +\ufeff?(.*)")
 _PACEMAKER = re.compile(r"([\w.-]+) (pacemaker[\w-]*) *\[\d+\] \(\S+\)\s+(.*)")
 _REPEAT = re.compile(r"(?:([\w.-]+) )?(last message repeated .*)")
-_MONTHS = {
-    name: number
-    for number, names in enumerate(
-        (
-            *("jan jän ene gen", "feb fév fev", "mar mär mrz mrt", "apr avr abr", "may mai mag mei"),
-            *("jun juin giu", "jul juil lug", "aug aoû ago", "sep set", "oct okt ott out", "nov"),
-            "dec dez déc dic",
-        ),
-        start=1,
-    )
-    for name in names.split()
-}
-"""Month abbreviations in English and in the western European locales, which journalctl uses."""
 _NUMBERS = re.compile(r"\d+")
 _YEAR = re.compile(r"\d{4}")
 _FUTURE_S = 2 * 86400
@@ -92,6 +87,8 @@ def split_line(text: str) -> Header:
         )
     elif stamp := _UPTIME.match(text):
         text, is_dmesg = text[stamp.end() :], True
+    elif stamp := _OTHER_STAMP.match(text):
+        minute, second, text = _UNREADABLE, "0", text[stamp.end() :]
     host, program, level, message = _split_origin(text.lstrip())
     if is_dmesg and program != "kernel" and (host is None or "]: " not in text[:80]):
         return minute, second, zone, None, "kernel", None, text
@@ -169,18 +166,17 @@ class Clock:
         return None if self._hour_s is None else self._hour_s + 60 * int(text[colon + 1 : colon + 3])
 
     def _parse(self, text: str, zone: str | None) -> float | None:
-        if zone is not None:
-            digits = zone.replace(":", "")
-            size = int(digits[1:3]) * 3600 + int(digits[3:]) * 60 if digits[-1].isdigit() else 0
-            self.utc_offset_s = -size if zone[0] == "-" else size
-        if text[0].isdigit():
+        if zone is not None and (offset_s := parse_zone_s(zone.strip())) is not None:
+            self.utc_offset_s = offset_s
+        if _YEAR.match(text):
             year, month, day, hour, minute = map(int, _NUMBERS.findall(text))
         else:
-            name = text.lower()
-            month = _MONTHS.get(name[:4]) or _MONTHS.get(name[:3], 0)
-            written = _YEAR.search(text)
+            name, rest = text.split(maxsplit=1)
+            if not (month := parse_month(name) or 0):
+                return None
+            written = _YEAR.search(rest)
             year = int(written[0]) if written else 0
-            day, hour, minute = map(int, _NUMBERS.findall(_YEAR.sub("", text)))
+            day, hour, minute = map(int, _NUMBERS.findall(_YEAR.sub("", rest)))
         self.has_year |= bool(year)
         self._year = year or self._infer_year(month, day)
         try:
@@ -196,6 +192,6 @@ class Clock:
         if (collected_s := self.collected_s) is not None:
             latest = datetime.fromtimestamp(collected_s + _FUTURE_S, UTC)
             return latest.year - ((month, day) > (latest.month, latest.day))
-        if not self._month or not month or abs(month - self._month) <= _HALF_YEAR:
+        if not self._month or abs(month - self._month) <= _HALF_YEAR:
             return self._year
         return self._year + (1 if month < self._month else -1)

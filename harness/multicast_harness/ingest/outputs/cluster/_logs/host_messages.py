@@ -189,12 +189,17 @@ _PACEMAKER = (
 )
 
 _SBD = (
-    *rule(K.WATCHDOG_EXPIRED, rf"{_LEVEL}(?:Rebooting system: |Quorum lost: Self-fence)"),
+    *rule(K.WATCHDOG_EXPIRED, rf"{_LEVEL}(?:Rebooting system: |Quorum lost: Self-fence|Initiating kdump$)"),
+    *rule(K.FENCING, rf"{_LEVEL}Writing (?:reset|off|crashdump) to node slot {_PEER}"),
     *rule(K.FENCING, rf"{_LEVEL}(?:Received command (?:reset|off|crashdump) from|\S+ requested a )"),
     *rule(
         K.SERVICE_FAILED,
         rf"{_SEVERE}|{_LEVEL}(?:Latency: No liveness|Node state: UNCLEAN|Majority of devices lost"
         r"|Found fencing message|SBD: |Watchdog write failure)",
+        # After these messages, the node cannot fence or be fenced.
+        rf"{_LEVEL}(?:No devices were available|No slot allocated|Max retry count|Message is not delivered"
+        r"|Cannot open watchdog device|Seems as if \S+ isn't a valid watchdog|WDIOC_SETTIMEOUT"
+        r"|DEBUG MODE \d IS ACTIVE|\S+ could not start daemon)",
         detail="sbd",
     ),
     *rule(
@@ -203,6 +208,7 @@ _SBD = (
         r"|Connected to \S+ but |Cluster connection terminated)",
         detail="sbd",
     ),
+    *warning("sbd", r"info: Cancelling IO request due to timeout"),
     *routine(r"(?:notice|info|debug): |warning: Node state: (?:pending|shutting down)"),
     *warning("sbd", r"(?:error|warning): "),
 )

@@ -6,16 +6,19 @@ import re
 from collections import defaultdict, deque
 from collections.abc import Iterator
 from dataclasses import dataclass
-from typing import NamedTuple
 
 from multicast_harness.diagnostics.diagnosis._log_facts import EventKind, LogEvent
+from multicast_harness.diagnostics.diagnosis._log_kinds import LineOrder
 from multicast_harness.diagnostics.diagnosis._observation import Place
-from multicast_harness.ingest.outputs.cluster._logs.rules import BANNER, Handling
+from multicast_harness.ingest.outputs.cluster._logs.ordering import sort_entries
+from multicast_harness.ingest.outputs.cluster._logs.rules import BANNER, Entry, Handling, Message
 
 K = EventKind
 MAX_STATE_EVENTS = 500
 """The maximum number of link events, and separately of membership events, kept per host and input file."""
 _MAX_OTHER_EVENTS = 60
+MAX_PENDING = 20000
+"""The number of entries of one host that are sorted together."""
 _MERGE_S = 60.0
 """The longest gap between repetitions of a message that still form one event."""
 _START_S = 10.0
@@ -36,33 +39,16 @@ _TRANSITIONS = (
     *(K.VRRP_STARTED, K.VRRP_STOPPED, K.VRRP_RESIGNED, K.VRRP_FAULT, K.CONFIG_ERROR),
     *(K.VRRP_INTERFACE_DOWN, K.VRRP_INTERFACE_UP, K.VRRP_CHECK_FAILED, K.VRRP_CHECK_PASSED),
 )
-UNMERGED = frozenset({*_LINK_STATE, *_NODE_STATE, *_TRANSITIONS})
+UNMERGED = frozenset({*_LINK_STATE, *_NODE_STATE, *_TRANSITIONS, K.MTU_RESET})
 """The event kinds that represent a state change. Their repetitions are never merged."""
-
-
-class Message(NamedTuple):
-    """The classification of a log message, and the fields extracted from the message.
-
-    ``name`` is the value of an event kind, which is faster to look up than the enum member.
-    """
-
-    meaning: EventKind | Handling
-    name: str = ""
-    is_merged: bool = False
-    peer: str = ""
-    link: int | None = None
-    interface: str = ""
-    detail: str = ""
-    members: tuple[str, ...] | None = None
-    joined: tuple[str, ...] = ()
-    left: tuple[str, ...] = ()
 
 
 @dataclass(slots=True)
 class Record:
     """An event that is still being accumulated.
 
-    ``is_clean`` means that the departed nodes sent a leave message.
+    ``is_clean`` means that the departed nodes sent a leave message. ``position`` orders the records
+    that have the same time.
     """
 
     message: Message
@@ -73,6 +59,7 @@ class Record:
     count: int
     members: tuple[str, ...] | None = None
     is_clean: bool = False
+    position: int = 0
     oldest_missing: int = -1
     recoveries: int = 0
 
@@ -92,6 +79,8 @@ class Recorder:
 
     def __init__(self, number: int, text: str, time_s: float | None) -> None:
         self.first = (number, text)
+        self.order = LineOrder.OLDEST_FIRST
+        self.unreadable_line: int | None = None
         self.first_s = time_s
         self.last_s = time_s
         self.omitted = 0
@@ -99,19 +88,44 @@ class Recorder:
         self.traits: dict[str, tuple[int, str]] = {}
         """The first line that shows each property of the host, such as its transport."""
         self._queues: dict[str, deque[Record]] = defaultdict(lambda: deque(maxlen=_MAX_OTHER_EVENTS))
-        for family in (_LINK_STATE, _NODE_STATE):
+        for family in (_LINK_STATE, _NODE_STATE, (K.MTU_RESET,)):
             queue: deque[Record] = deque(maxlen=MAX_STATE_EVENTS)
             self._queues.update((kind.value, queue) for kind in family)
+        self._pending: list[Entry] = []
+        self._recorded_s = 0.0
+        self._position = 0
+        self._kinds: set[str] = set()
         self._open: dict[Message, Record] = {}
         self._banner: Record | None = None
         self._membership: Record | None = None
         self._members: tuple[str, ...] | None = None
         self._next_members: tuple[str, ...] | None = None
 
-    def add(self, message: Message, number: int, text: str, time_s: float | None, count: int) -> None:
-        """Record ``count`` occurrences of an event."""
+    def add(self, entry: Entry) -> None:
+        """Accept an event or a list of members. The entries need not be in chronological order."""
+        self._pending.append(entry)
+        self._kinds.add(entry[0].name)
+        if len(self._pending) >= MAX_PENDING:
+            self._flush()
+
+    def _flush(self) -> None:
+        """Record the pending entries in chronological order."""
+        entries, order = sort_entries(self._pending, self._recorded_s)
+        self._pending = []
+        if self.order is LineOrder.OLDEST_FIRST:
+            self.order = order
+        for message, number, text, time_s, count in entries:
+            self._position += 1
+            self._recorded_s = time_s or self._recorded_s
+            if message.name:
+                self._add_event(message, number, text, time_s, count)
+            else:
+                self._list_members(message, number, text, time_s)
+
+    def _add_event(self, message: Message, number: int, text: str, time_s: float | None, count: int) -> None:
         if message.detail == BANNER:
             self._banner = Record(message._replace(detail=""), number, text, time_s, time_s, 1)
+            self._banner.position = self._position
             return
         if self._banner is not None and (message.left or message.meaning not in _DURING_START):
             self._banner = None
@@ -119,7 +133,7 @@ class Recorder:
             record = self._open.get(message)
             if record is not None and abs((time_s or 0) - (record.last_s or 0)) <= _MERGE_S:
                 record.count += count
-                record.last_s = time_s
+                record.last_s = time_s and max(time_s, record.last_s or 0)
                 if record.count <= _MAX_FOLLOWED and message.meaning is K.RETRANSMIT:
                     record.follow_retransmits(text)
                 return
@@ -127,6 +141,7 @@ class Recorder:
                 self._open.clear()
         elif message.left and (record := self._membership) and _announces(message, record.message):
             record.message, record.number, record.text = message, number, text
+            record.position = self._position
             return
         record = Record(message, number, text, time_s, time_s, count)
         self._append(record)
@@ -139,18 +154,22 @@ class Recorder:
 
     def _append(self, record: Record) -> None:
         message = record.message
+        record.position = record.position or self._position
         if message.name == "warning":
             self._queues[message.detail].append(record)
             return
         queue = self._queues[message.name]
-        self.omitted += len(queue) == queue.maxlen
+        if len(queue) == queue.maxlen:
+            self.omitted += 1
+            if (record.time_s or 0) < (queue[0].time_s or 0):
+                return  # A later batch can hold older entries, which must not evict newer events.
         queue.append(record)
 
     def has(self, kind: EventKind) -> bool:
         """Return whether an event of a kind has been recorded."""
-        return bool(self._queues.get(kind.value))
+        return kind.value in self._kinds
 
-    def list_members(self, message: Message, number: int, text: str, time_s: float | None) -> None:
+    def _list_members(self, message: Message, number: int, text: str, time_s: float | None) -> None:
         """Process a list of members, which corosync logs before and after it announces a membership."""
         if message.meaning is Handling.NEXT_MEMBERS:
             self._next_members = message.members
@@ -177,9 +196,11 @@ class Recorder:
             self._members = None
 
     def records(self) -> list[Record]:
-        """Return the retained records in log order."""
+        """Return the retained records in chronological order."""
+        self._flush()
         queues = {id(queue): queue for queue in self._queues.values()}
-        return sorted((record for queue in queues.values() for record in queue), key=lambda item: item.number)
+        records = [record for queue in queues.values() for record in queue]
+        return sorted(records, key=lambda record: (record.time_s or 0, record.position))
 
 
 def _announces(message: Message, earlier: Message) -> bool:

@@ -5,6 +5,7 @@ from __future__ import annotations
 import re
 from dataclasses import dataclass
 from enum import Enum, auto
+from typing import NamedTuple, TypeAlias
 
 from multicast_harness.diagnostics.diagnosis._log_facts import EventKind
 
@@ -35,6 +36,28 @@ class Handling(Enum):
     """The message may report a problem that no rule explains."""
     UNRELATED = auto()
     """The message does not concern the cluster's communication."""
+
+
+class Message(NamedTuple):
+    """The classification of a log message, and the fields extracted from the message.
+
+    ``name`` is the value of an event kind, which is faster to look up than the enum member.
+    """
+
+    meaning: EventKind | Handling
+    name: str = ""
+    is_merged: bool = False
+    peer: str = ""
+    link: int | None = None
+    interface: str = ""
+    detail: str = ""
+    members: tuple[str, ...] | None = None
+    joined: tuple[str, ...] = ()
+    left: tuple[str, ...] = ()
+
+
+Entry: TypeAlias = tuple[Message, int, str, float | None, int]
+"""A classified log line: the message, the line number, the text, the time and the number of repetitions."""
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)

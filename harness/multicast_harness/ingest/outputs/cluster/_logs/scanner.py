@@ -25,8 +25,8 @@ from multicast_harness.ingest.outputs.cluster._logs.headers import (
     split_line,
 )
 from multicast_harness.ingest.outputs.cluster._logs.host_messages import PROGRAMS
-from multicast_harness.ingest.outputs.cluster._logs.recorder import Message, Recorder, to_events
-from multicast_harness.ingest.outputs.cluster._logs.rules import Handling
+from multicast_harness.ingest.outputs.cluster._logs.recorder import Recorder, to_events
+from multicast_harness.ingest.outputs.cluster._logs.rules import Handling, Message
 
 _MAX_HOSTS = 128
 _MAX_CACHED = 20000
@@ -53,6 +53,10 @@ _TRAITS = (
 """Parts of the corosync messages that reveal the transport or the major version."""
 _FREQUENT = ("[TOTEM ] Retransmit List: ", "[TOTEM ] Token has not been received in ")
 """The most frequent messages, whose numbers vary too much for the cache."""
+_DISTINCTIVE = ("pmxcfs", "kernel", COROSYNC, "systemd", "watchdog-mux")
+"""The programs whose messages can be identified by their text alone."""
+_SUBSYSTEM = re.compile(r"\[[A-Za-z]{2}[\w ]{0,5}\] (?!(?:crit|notice|info): )|\[pcmk *\] ")
+"""Matches the subsystem that starts a corosync message. pmxcfs adds a severity after its subsystem."""
 _VRRP = "vrrp"
 _VRRP_INTERFACE = re.compile(r"bogus VRRP packet received on ([\w.-]{1,15}) ")
 _KEEPALIVED_WORD = re.compile("|".join(map(re.escape, KEEPALIVED_WORDS)))
@@ -128,19 +132,12 @@ class LogScanner:
         header = split_line(text)
         if header[4] not in self._known:
             header = self._as_console_line(text, is_dated=header[0] is not None) or header
-        minute, _, _, host, program, level, message = header
+        minute, _, _, _, program, level, message = header
         if program not in self._known and not _LAST_REPEATED.match(message):
-            # Without a prefix, a corosync message can be identified only by its text.
-            is_bare = minute is None and (host is None or program == "error")
-            if (
-                program is None
-                and message.startswith("[")
-                and "] " in message[:10]
-                and message[1:3].isalpha()
-            ):
+            if program is None and _SUBSYSTEM.match(message):
                 program = COROSYNC
-            elif is_bare and self._classify(COROSYNC, level, text.strip())[0].name:
-                program, header = COROSYNC, (None, None, None, None, None, None, text.strip())
+            elif minute is None and (program := self._find_program(level, text.strip())):
+                header = (None, None, None, None, program, None, text.strip())
             else:
                 self.recognised += minute is not None
                 self._on_unrelated(number, text)
@@ -150,6 +147,18 @@ class LogScanner:
             header = (*previous[:4], *header[4:])
         self._take(header, program or COROSYNC, number, text, previous)
         return header
+
+    def _find_program(self, level: str | None, text: str) -> str | None:
+        """Identify the program that logged a line without a prefix, as in the output of ``dmesg -t``.
+
+        Return None unless a specific rule matches. The catch-all rules would match any other text.
+        """
+        for program in _DISTINCTIVE:
+            message = self._classify(program, level, text)[0]
+            is_routine = message is classifier.ROUTINE and program != COROSYNC
+            if is_routine or message.name not in {"", _WARNING}:
+                return program
+        return None
 
     def _as_console_line(self, text: str, *, is_dated: bool) -> Header | None:
         """Return the header of a keepalived console line, or None if the line has another origin.
@@ -194,17 +203,21 @@ class LogScanner:
         if recorder is None:
             self._note_unexplained(number, text, body)
             return
-        if time_s is not None:
+        if time_s is None:
+            if minute is not None and recorder.unreadable_line is None:
+                recorder.unreadable_line = number
+        elif recorder.last_s is None or time_s >= recorder.last_s:
             recorder.last_s = time_s
+            recorder.first_s = recorder.first_s or time_s
+        else:
+            recorder.first_s = min(time_s, recorder.first_s or time_s)
         if self._boot is not None:
-            recorder.add(_BOOT_MESSAGE, *self._boot, time_s, 1)
+            recorder.add((_BOOT_MESSAGE, *self._boot, time_s, 1))
             self._boot = None
         if trait and trait not in recorder.traits:
             recorder.traits[trait] = (number, text)
-        if message.name:
-            recorder.add(message, number, text, time_s, count)
-        elif message.members is not None:
-            recorder.list_members(message, number, text, time_s)
+        if message.name or message.members is not None:
+            recorder.add((message, number, text, time_s, count))
         elif message.meaning in _UNEXPLAINED and (
             message.meaning is Handling.UNEXPLAINED or not recorder.has(EventKind.VRRP_REJECTED)
         ):
@@ -279,6 +292,8 @@ class LogScanner:
     def _gaps(self, source: str) -> Iterator[Gap]:
         for number in self._unexplained:
             yield Gap(kind=GapKind.UNEXPLAINED, reason=UNKNOWN_MESSAGE, at=Place(source=source, line=number))
+        if any(recorder.unreadable_line for recorder in self._hosts.values()):
+            yield Gap(kind=GapKind.NOT_CHECKED, reason="the times of log lines with an unreadable timestamp")
         if self._omitted:
             reason = f"{self._omitted} more unexplained log messages are not listed"
             at = Place(source=source, line=max(self._unexplained))
@@ -309,6 +324,8 @@ class LogScanner:
             has_year=self._clock.has_year,
             is_whole=self._is_whole,
             omitted=recorder.omitted,
+            order=recorder.order,
+            unreadable_line=recorder.unreadable_line,
         )
 
 
