@@ -221,3 +221,10 @@ def test_long_reversed_log_keeps_its_newest_events(monkeypatch):
     (log,) = logs(stream("".join(f"{time_s:.1f} oak corosync[7]: {DOWN}\n" for time_s in reversed(times))))
     assert [event.time_s for event in log.events] == times[200:]
     assert (log.omitted, log.first_s, log.last_s) == (200, times[0], times[-1])
+
+
+def test_boot_marker_in_a_reversed_log_gets_the_time_of_the_new_boot():
+    lines = [f"{LOGGED_S + second:.1f} oak corosync[7]: {DOWN}" for second in (9000, 1, 0)]
+    lines.insert(1, "-- Boot 0123abcd --")
+    boots = [event.time_s for event in events(stream("\n".join(lines))) if event.kind is EventKind.BOOT]
+    assert boots == [LOGGED_S + 9000]

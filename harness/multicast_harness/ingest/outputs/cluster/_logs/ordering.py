@@ -23,11 +23,11 @@ def sort_entries(entries: Sequence[Entry], previous_s: float) -> tuple[Sequence[
     Entries with the same timestamp keep their order, unless the whole log is reversed. ``previous_s`` is the
     time at which the previous batch of the same log ended.
     """
-    times = [time_s for _, _, _, time_s, _ in entries if time_s is not None]
+    times = _times(entries)
     order = LineOrder.OLDEST_FIRST
     if _is_reversed(entries, times):
-        entries, order = entries[::-1], LineOrder.NEWEST_FIRST
-        times.reverse()
+        entries, order = _reverse(entries), LineOrder.NEWEST_FIRST
+        times = _times(entries)
     elif times and previous_s - times[0] > _JITTER_S:
         order = LineOrder.MIXED
     if times == sorted(times):
@@ -41,6 +41,21 @@ def sort_entries(entries: Sequence[Entry], previous_s: float) -> tuple[Sequence[
         keyed.append((latest_s, entry))
     keyed.sort(key=lambda item: item[0])
     return [entry for _, entry in keyed], order
+
+
+def _times(entries: Sequence[Entry]) -> list[float]:
+    return [time_s for _, _, _, time_s, _ in entries if time_s is not None]
+
+
+def _reverse(entries: Sequence[Entry]) -> list[Entry]:
+    """Reverse the entries. The journal's boot marker has no timestamp, and gets the time of its successor."""
+    result = []
+    later_s = None
+    for message, number, text, time_s, count in entries:
+        if message.meaning is not EventKind.BOOT or message.detail or later_s is None:
+            later_s = time_s
+        result.append((message, number, text, later_s, count))
+    return result[::-1]
 
 
 def _is_reversed(entries: Sequence[Entry], times: Sequence[float]) -> bool:

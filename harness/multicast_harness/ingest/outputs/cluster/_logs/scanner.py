@@ -132,11 +132,11 @@ class LogScanner:
         header = split_line(text)
         if header[4] not in self._known:
             header = self._as_console_line(text, is_dated=header[0] is not None) or header
-        minute, _, _, _, program, level, message = header
+        minute, _, _, _, program, _, message = header
         if program not in self._known and not _LAST_REPEATED.match(message):
             if program is None and _SUBSYSTEM.match(message):
                 program = COROSYNC
-            elif minute is None and (program := self._find_program(level, text.strip())):
+            elif minute is None and (program := self._find_program(header, text.strip())):
                 header = (None, None, None, None, program, None, text.strip())
             else:
                 self.recognised += minute is not None
@@ -148,12 +148,17 @@ class LogScanner:
         self._take(header, program or COROSYNC, number, text, previous)
         return header
 
-    def _find_program(self, level: str | None, text: str) -> str | None:
+    def _find_program(self, header: Header, text: str) -> str | None:
         """Identify the program that logged a line without a prefix, as in the output of ``dmesg -t``.
 
         Return None unless a specific rule matches. The catch-all rules would match any other text.
         """
+        _, _, _, host, name, level, _ = header
+        # The rules for corosync are slow. Its messages rarely start like a host and a program.
+        may_be_corosync = host is None or name == "error"
         for program in _DISTINCTIVE:
+            if program == COROSYNC and not may_be_corosync:
+                continue
             message = self._classify(program, level, text)[0]
             is_routine = message is classifier.ROUTINE and program != COROSYNC
             if is_routine or message.name not in {"", _WARNING}:
