@@ -3,16 +3,16 @@
 from __future__ import annotations
 
 import re
-import shlex
 from collections import Counter
-from collections.abc import Iterable, Iterator, Mapping, Sequence
+from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import replace
 from itertools import pairwise
 
 from multicast_harness.diagnostics.diagnosis._cause_types import Site
+from multicast_harness.diagnostics.diagnosis._firewall_advice import advise, format_remedy
 from multicast_harness.diagnostics.diagnosis._firewall_facts import DropLogged
 from multicast_harness.diagnostics.diagnosis._flows import (
-    EPHEMERAL_PORT,
+    SAMPLE_GROUPS,
     Flow,
     Purpose,
     discovery_flows,
@@ -29,7 +29,6 @@ from multicast_harness.diagnostics.diagnosis.facts import InterfaceMtu, KernelSe
 from multicast_harness.diagnostics.diagnosis.findings import RuleFinding, join_names, make_finding
 
 BRIDGE_FILTERS = {"bridge-nf-call-iptables": 4, "bridge-nf-call-ip6tables": 6}
-_SAMPLE_GROUPS = {4: "239.192.3.20", 6: "ff15::3:14"}
 _CONTAINER_BRIDGE = re.compile(r"docker\d|br-[0-9a-f]{12}$|podman\d|cni|fwbr")
 _VERBS = {
     Extent.ALL: "drops",
@@ -38,7 +37,6 @@ _VERBS = {
     Extent.UNKNOWN: "may drop",
 }
 _LISTINGS = {"nft": "nft list ruleset", "firewalld": "firewall-cmd --list-all", "ufw": "ufw status verbose"}
-_NFT_RULE = re.compile(r"nft (?:add rule|chain) (\w+ \S+) ")
 
 
 def _drops(case: FactIndex) -> list[Drop]:
@@ -63,9 +61,10 @@ def find_translated_sources(case: FactIndex) -> Iterator[RuleFinding | None]:
 def _affected_flows(case: FactIndex) -> tuple[Drop, ...]:
     firewalls = case.derived(host_firewalls)
     drops = (
-        firewall.drop(flow) or _discovery_drop(firewall, flow)
+        drop
         for host, firewall in firewalls.items()
         for flow in host_flows(case, host)
+        for drop in (firewall.drop(flow), _discovery_drop(firewall, flow))
     )
     return tuple(filter(None, drops))
 
@@ -103,14 +102,15 @@ def _is_working(case: FactIndex, drop: Drop) -> bool:
 def certain_drops(purpose: Purpose) -> Find:
     """Return a check that finds firewalls that are certain to drop the flows with the given purpose."""
     return lambda case: _findings(
-        drop for drop in case.derived(_drops) if drop.flow.purpose is purpose and _is_certain(case, drop)
+        case,
+        [drop for drop in case.derived(_drops) if drop.flow.purpose is purpose and _is_certain(case, drop)],
     )
 
 
 def possible_drops(purpose: Purpose) -> Find:
     """Return a check that finds firewalls that may drop the flows with the given purpose."""
     return lambda case: _findings(
-        drop for drop in case.derived(_drops) if drop.flow.purpose is purpose and not _is_certain(case, drop)
+        case, [d for d in case.derived(_drops) if d.flow.purpose is purpose and not _is_certain(case, d)]
     )
 
 
@@ -150,7 +150,7 @@ def firewall_gaps(case: FactIndex) -> Iterator[Gap]:
                 yield Gap(kind=GapKind.UNEXPLAINED, reason=reason, at=drop.firewall.at)
 
 
-def _findings(drops: Iterable[Drop]) -> Iterator[RuleFinding | None]:
+def _findings(case: FactIndex, drops: Sequence[Drop]) -> Iterator[RuleFinding | None]:
     """Yield one finding for each firewall rule and link. Rules with a non-zero packet counter come first."""
     groups: dict[object, list[Drop]] = {}
     for drop in sorted(drops, key=lambda drop: not drop.packets):
@@ -159,7 +159,16 @@ def _findings(drops: Iterable[Drop]) -> Iterator[RuleFinding | None]:
     hosts: dict[object, dict[str, Drop]] = {}
     for first, *_ in groups.values():
         hosts.setdefault(_effect(first), {}).setdefault(first.firewall.where, first)
-    return (_finding(group, hosts[_effect(group[0])]) for group in groups.values())
+    flows: dict[str, list[Flow]] = {}
+    for drop in drops:
+        flows.setdefault(drop.firewall.where, []).append(drop.flow)
+    advice = {host: advise(case, host, own) for host, own in flows.items()}
+    names = (f"{'outgoing' if drop.flow.is_outgoing else 'incoming'} {drop.flow.name}" for drop in drops)
+    remedy = format_remedy(join_names(names), advice)
+    for group in groups.values():
+        own = advice[group[0].firewall.where]
+        finding = _finding(group, hosts[_effect(group[0])])
+        yield finding and replace(finding, remedy=remedy, commands=own.commands, undo=own.undo)
 
 
 def _effect(drop: Drop) -> object:
@@ -167,7 +176,7 @@ def _effect(drop: Drop) -> object:
 
 
 def _finding(drops: Sequence[Drop], alike: Mapping[str, Drop]) -> RuleFinding | None:
-    """Describe the drops of one rule. The title and the remedy cover all hosts in ``alike``."""
+    """Describe the drops of one rule. The title covers all hosts in ``alike``."""
     drop = drops[0]
     flow, host = drop.flow, drop.firewall.where
     way, towards = ("outgoing", "to") if flow.is_outgoing else ("incoming", "from")
@@ -177,60 +186,22 @@ def _finding(drops: Sequence[Drop], alike: Mapping[str, Drop]) -> RuleFinding | 
     title = (
         f"the firewall of each of {hosts} {_VERBS[drop.extent]} {way} {flow.name}" if len(alike) > 1 else what
     )
-    commands, undo = _fix(drop)
-    is_common = all(_fix(other)[0] == commands for other in alike.values())
     use = flow.purpose.value + (f" link {flow.link}" if flow.link else "")
     return make_finding(
         f"{what}{f' {towards} {peers}' if peers else ''}: {drop.rule}{_counted(drop)}",
         (drop.firewall,),
         site=Site(host=host, link=flow.link, interface=flow.interface),
         title=title if flow.purpose is Purpose.VRRP else f"{title}, which {use} needs",
-        command=_LISTINGS.get(drop.firewall.tool, f"{drop.firewall.tool}-save -c"),
+        command=_LISTINGS.get(
+            drop.firewall.tool, f"{drop.firewall.tool}{'-legacy' * drop.firewall.is_legacy}-save -c"
+        ),
         at=f"on {host or 'the affected host'}",
         tells="look for the rule or policy that the evidence quotes; if it has a counter, the counter rises",
-        remedy=(
-            f"allow {way} {flow.name} on {hosts or 'the host'}, and make the change permanent"
-            + (f": {'; '.join(commands)}" if commands and is_common else "")
-        ),
-        commands=commands,
-        undo=undo,
     )
 
 
 def _counted(drop: Drop) -> str:
     return f"; the rule has dropped {drop.packets} packets" if drop.packets else ""
-
-
-def _fix(drop: Drop) -> tuple[tuple[str, ...], tuple[str, ...]]:
-    """Return the commands that insert an accept rule before the dropping rule, and the undo commands."""
-    flow, tool = drop.flow, drop.firewall.tool
-    side = "sport" if flow.destination_port == EPHEMERAL_PORT else "dport"
-    if tool == "firewalld" or "firewalld" in drop.rule:
-        name = "vrrp" if flow.purpose is Purpose.VRRP else "ipv6-icmp"
-        option = f"port={flow.port}/{flow.protocol}" if flow.port else f"protocol={name}"
-        zone = re.search(r"(?:zone |filter_IN_)([\w-]+?)(?:_deny)?\b", drop.rule)
-        start = f"firewall-cmd{f' --zone={zone[1]}' if zone else ''}"
-        return (
-            ((), ())
-            if "rich rule" in drop.rule or "_deny" in drop.rule
-            else ((f"{start} --add-{option}",), (f"{start} --remove-{option}",))
-        )
-    if tool == "ufw":
-        rule = f"allow {'out' if flow.is_outgoing else 'in'} {flow.port}/{flow.protocol}"
-        return ((f"ufw prepend {rule}",), (f"ufw delete {rule}",)) if flow.port else ((), ())
-    if tool == "nft":
-        table = _NFT_RULE.match(drop.rule)
-        match = f"{flow.protocol} {side} {flow.port}" if flow.port else f"meta l4proto {flow.protocol}"
-        if table is None or not re.fullmatch(r"[\w .-]+", place := f"{table[1]} {drop.chain}"):
-            return (), ()
-        return (f"nft --echo --handle insert rule {place} {match} accept",), (
-            f"nft delete rule {place} handle HANDLE",
-        )
-    named = re.search(r" -t (\w+) -A", drop.rule)
-    start = tool + (f" -t {named[1]}" if named else "")
-    port = f" --{side} {flow.port}" if flow.port else ""
-    rule = f"{shlex.quote(drop.chain)} -p {flow.protocol}{port} -j ACCEPT"
-    return ((f"{start} -I {rule}",), (f"{start} -D {rule}",)) if drop.chain else ((), ())
 
 
 def _bridged_drops(case: FactIndex) -> Iterator[tuple[KernelSetting, Drop]]:
@@ -263,7 +234,7 @@ def _transit_flows(case: FactIndex, setting: KernelSetting) -> Iterator[Flow]:
     hosts = [traffic.name_of(node.nodeid or node.name) for node in traffic.nodes] or [""]
     flows = [flow for host in hosts if host != setting.where or not host for flow in host_flows(case, host)]
     if not flows:
-        group = _SAMPLE_GROUPS[version]
+        group = SAMPLE_GROUPS[version]
         flows = [
             Flow(
                 purpose=Purpose.GROUP,

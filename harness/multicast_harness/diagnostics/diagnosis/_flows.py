@@ -10,10 +10,24 @@ from ipaddress import IPv6Address
 from multicast_harness.diagnostics.diagnosis._traffic_facts import COROSYNC_PORT, ConfiguredLink
 from multicast_harness.diagnostics.diagnosis.cluster_location import network_of, parse_ip_address
 from multicast_harness.diagnostics.diagnosis.fact_index import FactIndex
-from multicast_harness.diagnostics.diagnosis.facts import ClusterLink, HostAddress
+from multicast_harness.diagnostics.diagnosis.facts import (
+    ClusterLink,
+    Family,
+    Filtered,
+    HostAddress,
+    HostFilter,
+)
+from multicast_harness.diagnostics.diagnosis.firewalls import cluster_interfaces
 from multicast_harness.net.protocols.firewall.packet import State
 
 EPHEMERAL_PORT = 49152
+SAMPLE_GROUPS = {4: "239.192.3.20", 6: "ff15::3:14"}
+_OMPING = ("232.43.211.234", 4321)
+_MEMBERSHIP_MESSAGES = {
+    Family.IGMP: (("224.0.0.1", 0x11), ("224.0.0.22", 0x22)),
+    Family.MLD: (("ff02::1", 130), ("ff02::16", 143)),
+}
+"""The destination and type of an incoming query and of an outgoing report."""
 _VRRP_GROUP = "224.0.0.18"
 _SOLICITATION, _ADVERTISEMENT = 135, 136
 _SOLICITED_NODES = IPv6Address("ff02::1:ff00:0")
@@ -47,7 +61,9 @@ class Flow:
     link: str = ""
     peer: str = ""
     message_type: int | None = None
-    """The ICMPv6 type of a neighbour discovery message."""
+    """The type of an ICMP, ICMPv6 or IGMP message."""
+    is_sample: bool = False
+    """Whether the group and port are only examples of the host's multicast, whose real values are unknown."""
 
     @property
     def version(self) -> int:
@@ -113,6 +129,28 @@ def discovery_flows(flow: Flow) -> tuple[Flow, ...]:
         replace(base, message_type=_SOLICITATION, destination=str(group)),
         replace(base, message_type=_ADVERTISEMENT),
     )
+
+
+def filtered_flows(case: FactIndex, dropped: HostFilter) -> Iterator[Flow]:
+    """Yield the flows that must pass so that a host receives or sends a kind of multicast traffic.
+
+    A membership needs both queries and reports, so both are included if either is dropped.
+    """
+    is_mld = dropped.family is Family.MLD
+    interfaces = cluster_interfaces(case, dropped.where)
+    for interface in interfaces or ("",):
+        flow = Flow(purpose=Purpose.GROUP, protocol="udp", interface=interface)
+        if dropped.drops in {Filtered.IGMP, Filtered.REPORTS}:
+            flow = replace(flow, protocol="58" if is_mld else "igmp", source="fe80::2" if is_mld else "")
+            for is_outgoing, (group, kind) in enumerate(_MEMBERSHIP_MESSAGES[dropped.family]):
+                yield replace(flow, is_outgoing=bool(is_outgoing), destination=group, message_type=kind)
+        else:
+            group, port = SAMPLE_GROUPS[6 if is_mld else 4], COROSYNC_PORT
+            group, port = _OMPING if dropped.drops is Filtered.PROBE else (group, port)
+            flow = replace(
+                flow, destination=group, source_port=port - 1, destination_port=port, is_sample=True
+            )
+            yield replace(flow, is_outgoing=dropped.drops is Filtered.SENT)
 
 
 def is_cluster_node(case: FactIndex, host: str) -> bool:

@@ -4,9 +4,10 @@ from __future__ import annotations
 
 import re
 from collections.abc import Iterator, Sequence
+from contextlib import suppress
 from dataclasses import dataclass, replace
 from enum import Enum, auto
-from ipaddress import IPv4Address, IPv6Address, ip_address, ip_interface
+from ipaddress import IPv4Address, IPv4Interface, IPv6Address, IPv6Interface, ip_address, ip_interface
 from itertools import product
 
 from multicast_harness._secrets import redact
@@ -20,9 +21,11 @@ from multicast_harness.diagnostics.diagnosis._flows import Flow, Purpose
 from multicast_harness.diagnostics.diagnosis.cluster_location import Address
 from multicast_harness.diagnostics.diagnosis.fact_index import FactIndex
 from multicast_harness.net.protocols.firewall._flow_outcomes import (
+    BlockingChain,
     FlowContext,
     FlowOutcome,
     IpSet,
+    blocking_chains,
     flow_outcome,
 )
 from multicast_harness.net.protocols.firewall.names import PROTOCOLS
@@ -73,6 +76,19 @@ class Drop:
     packets: int | None = None
 
 
+@dataclass(frozen=True, slots=True, kw_only=True)
+class Blocker:
+    """A base chain of a ruleset that drops a flow, or may drop it. ``rule`` quotes the responsible rule.
+
+    ``back_end`` is the suffix that selects this ruleset's variant of iptables, if the default is in doubt.
+    """
+
+    firewall: FirewallRules
+    chain: BlockingChain
+    rule: str
+    back_end: str = ""
+
+
 class HostFirewalls:
     """The rulesets of one host."""
 
@@ -88,15 +104,41 @@ class HostFirewalls:
     def drop(self, flow: Flow, *, is_bridged: bool = False) -> Drop | None:
         """Return the most severe drop that affects a flow, or None if every ruleset accepts the flow."""
         context = FlowContext(sets=self._sets, is_bridged=is_bridged)
-        drops = (
-            _evaluate(fact, ruleset, flow, context)
-            for fact, ruleset in self._rulesets
-            if fact.version in {None, flow.version}
-            # The front ends do not list their built-in rules for neighbour discovery.
-            if flow.message_type is None or fact.tool not in FRONT_ENDS
-        )
+        drops = (_evaluate(fact, ruleset, flow, context) for fact, ruleset in self._applicable(flow))
         # A rule whose counter is 0 may come after a ruleset that has already dropped the packets.
         return min(filter(None, drops), key=lambda drop: (drop.extent.value, drop.packets == 0), default=None)
+
+    def blockers(self, flow: Flow) -> list[Blocker]:
+        """Return every base chain that drops small or large packets of a flow in the worst case."""
+        direction = Direction.OUT if flow.is_outgoing else Direction.IN
+        has_legacy = any(fact.is_legacy for fact, _ in self._rulesets)
+        found: dict[tuple[str, str, str, bool], Blocker] = {}
+        for fact, ruleset in self._applicable(flow):
+            back_end = "-legacy" if fact.is_legacy else "-nft" if has_legacy else ""
+            for packet, size in product(
+                _packets(ruleset, flow), (_SMALL, _LARGE) if flow.port else (_SMALL,)
+            ):
+                context = FlowContext(sets=self._sets, own=_own_addresses(packet, flow), is_worst_case=True)
+                with suppress(TooManyRulesError):
+                    for chain in blocking_chains(ruleset, replace(packet, size=size), direction, context):
+                        listed = _listed_rule(fact, chain.by, chain.name) if fact.tool in FRONT_ENDS else None
+                        blocker = Blocker(
+                            firewall=fact,
+                            chain=chain,
+                            rule=listed.shown if listed else chain.by,
+                            back_end=back_end,
+                        )
+                        # nft also lists the tables of iptables-nft, whose own listing comes first.
+                        found.setdefault((chain.family, chain.table, chain.name, fact.is_legacy), blocker)
+        return list(found.values())
+
+    def _applicable(self, flow: Flow) -> Iterator[tuple[FirewallRules, Ruleset]]:
+        for fact, ruleset in self._rulesets:
+            # The front ends do not list their built-in rules for ICMPv6.
+            if fact.version in {None, flow.version} and (
+                flow.protocol != "58" or fact.tool not in FRONT_ENDS
+            ):
+                yield fact, ruleset
 
 
 def host_firewalls(case: FactIndex) -> dict[str, HostFirewalls]:
@@ -151,8 +193,7 @@ def _evaluate(fact: FirewallRules, ruleset: Ruleset, flow: Flow, context: FlowCo
     def outcomes(size: int, *, is_worst_case: bool = False) -> list[FlowOutcome]:
         found = []
         for packet in packets:
-            own = packet.source if flow.is_outgoing else packet.destination
-            addresses = () if own.is_multicast or context.is_bridged else (ip_interface(own),)
+            addresses = () if context.is_bridged else _own_addresses(packet, flow)
             given = replace(context, own=addresses, is_worst_case=is_worst_case)
             found.append(flow_outcome(ruleset, replace(packet, size=size), direction, given))
         return found
@@ -176,6 +217,11 @@ def _evaluate(fact: FirewallRules, ruleset: Ruleset, flow: Flow, context: FlowCo
         return _drop(fact, flow, Extent.TRANSLATED, replace(small[0], by=small[0].translation))
     unsure = next((result for result in small if not result.passes), None)
     return None if unsure is None else _drop(fact, flow, Extent.UNKNOWN, unsure)
+
+
+def _own_addresses(packet: Packet, flow: Flow) -> tuple[IPv4Interface | IPv6Interface, ...]:
+    own = packet.source if flow.is_outgoing else packet.destination
+    return () if own.is_multicast else (ip_interface(own),)
 
 
 def _tests_length(fact: FirewallRules) -> bool:
@@ -214,7 +260,8 @@ def _packets(ruleset: Ruleset, flow: Flow) -> Iterator[Packet]:
                 source_port=flow.source_port,
                 destination_port=flow.destination_port,
                 message_type=flow.message_type,
-                hops=255 if flow.destination_port is None else 1 if destination.is_multicast else 64,
+                hop_by_hop=flow.protocol == "58" and flow.purpose is Purpose.GROUP,
+                hops=1 if flow.purpose is Purpose.GROUP else 255 if flow.destination_port is None else 64,
                 interface=interface,
                 state=flow.state,
             )

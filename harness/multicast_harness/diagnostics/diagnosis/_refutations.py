@@ -42,7 +42,7 @@ from multicast_harness.diagnostics.diagnosis.switch_findings import find_active_
 _MIN_EXPLAINED_SHARE = 0.1
 """The share of a socket's drops that overflows must account for. The counters are read at different times."""
 _MIN_COUNTED = 100
-"""The number of packets that a ruleset must have counted, to show that it was not just loaded or zeroed."""
+"""The number of packets that another rule must have counted, to show that the rules were not just zeroed."""
 _MIN_COUNTED_FOR_IGMP = 10_000
 """The same for IGMP. An idle node receives a few thousand packets between two queries."""
 _MIN_PINGS = 1000
@@ -144,7 +144,8 @@ def _rule_never_matched(case: FactIndex, finding: RuleFinding) -> Objection | No
             for rule in listing.rules
         ]
         is_igmp = isinstance(fact, HostFilter) and fact.drops in {Filtered.IGMP, Filtered.REPORTS}
-        if sum(rule.packets or 0 for rule in rules) < (_MIN_COUNTED_FOR_IGMP if is_igmp else _MIN_COUNTED):
+        busiest = max((rule.packets or 0 for rule in rules), default=0)
+        if busiest < (_MIN_COUNTED_FOR_IGMP if is_igmp else _MIN_COUNTED):
             return None
         if not any(fact.at and rule.line == fact.at.line and rule.packets == 0 for rule in rules):
             return None

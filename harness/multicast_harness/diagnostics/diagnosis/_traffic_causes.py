@@ -31,7 +31,7 @@ CAUSES: tuple[KnownCause, ...] = (
         command=_RULESET,
         at="on the affected router",
         tells="look for a rule or policy that drops IP protocol 112",
-        remedy="allow IP protocol 112 in both directions: iptables -I INPUT -p 112 -j ACCEPT",
+        remedy="allow IP protocol 112 in both directions",
         explains=("vrrp-two-masters",),
     ),
     KnownCause(

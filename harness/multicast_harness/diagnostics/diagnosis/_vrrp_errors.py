@@ -122,8 +122,7 @@ _MEANINGS: dict[str, _Meaning] = {
         "authenticated advertisements reach {} twice, or the routers' counters or clocks are out of step",
         "remove any duplication of packets, synchronise the clocks, and restart keepalived on both routers"),
     E.FILTERED: _means(_FIREWALL, W.POINTS, "the firewall of {} drops its outgoing VRRP advertisements",
-        "accept IP protocol 112 in the output and postrouting chains, for example with "
-        "iptables -I OUTPUT -p 112 -j ACCEPT"),
+        "accept IP protocol 112 in the output and postrouting chains"),
     E.NO_ROUTE: _means(_UNSENT, W.POINTS,
         "{} cannot send advertisements, because its interface, source address or route is missing",
         "restore the interface, its address and the route to each unicast_peer"),

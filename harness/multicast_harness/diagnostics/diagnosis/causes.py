@@ -182,10 +182,7 @@ KNOWN_CAUSES: tuple[KnownCause, ...] = (
             "look for a rule or policy that drops IP protocol 2 (IGMP): a node that receives no queries "
             "does not renew its memberships"
         ),
-        remedy=(
-            "allow IGMP on every node: run iptables -I INPUT -p igmp -j ACCEPT, and add the same rule to "
-            "OUTPUT"
-        ),
+        remedy="allow IGMP in both directions in the firewall of every node",
         catalogue="host-firewall/drops-igmp",
         multicast_only=True,
     ),
@@ -200,7 +197,7 @@ KNOWN_CAUSES: tuple[KnownCause, ...] = (
         ),
         remedy=(
             "on every node, remove any rule that drops multicast, or accept multicast ahead of all other "
-            "rules: iptables -I INPUT -m addrtype --dst-type MULTICAST -j ACCEPT"
+            "rules"
         ),
         catalogue="host-firewall/drops-multicast",
         multicast_only=True,

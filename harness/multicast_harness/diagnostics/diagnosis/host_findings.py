@@ -3,9 +3,12 @@
 from __future__ import annotations
 
 from collections.abc import Iterable, Sequence
+from dataclasses import replace
 from ipaddress import ip_address
 
 from multicast_harness.diagnostics.diagnosis._cause_types import Site
+from multicast_harness.diagnostics.diagnosis._firewall_advice import Advice, advise, format_remedy
+from multicast_harness.diagnostics.diagnosis._flows import filtered_flows
 from multicast_harness.diagnostics.diagnosis._host_paths import has_known_path
 from multicast_harness.diagnostics.diagnosis.fact_index import FactIndex
 from multicast_harness.diagnostics.diagnosis.facts import (
@@ -388,7 +391,7 @@ def filter_drops_probe(case: FactIndex) -> RuleFinding | None:
 def filter_may_drop_igmp(case: FactIndex) -> RuleFinding | None:
     """Find host firewalls that may drop IGMP, where the input lacks the information needed to be certain."""
     filters = _filters(case, Filtered.IGMP, None)
-    return make_finding(_describe_rules(filters, "may drop"), filters)
+    return _with_advice(case, make_finding(_describe_rules(filters, "may drop"), filters), filters)
 
 
 def find_possible_firewall_loss(case: FactIndex) -> RuleFinding | None:
@@ -441,7 +444,19 @@ def _drops(case: FactIndex, traffic: Filtered) -> RuleFinding | None:
         return None  # without snooping, memberships do not affect forwarding
     hosts = {firewall.where for firewall in filters}
     site = Site(host=hosts.pop()) if len(hosts) == 1 else None
-    return make_finding(_describe_rules(filters, "drops"), filters, site=site)
+    return _with_advice(case, make_finding(_describe_rules(filters, "drops"), filters, site=site), filters)
+
+
+def _with_advice(
+    case: FactIndex, finding: RuleFinding | None, filters: Sequence[HostFilter]
+) -> RuleFinding | None:
+    """Add the commands for each host's own firewall. A finding without a site has them only in its remedy."""
+    if finding is None:
+        return None
+    advice = {one.where: advise(case, one.where, filtered_flows(case, one)) for one in filters}
+    first = advice[finding.site.host] if finding.site is not None else Advice()
+    remedy = format_remedy(filters[0].traffic, advice)
+    return replace(finding, remedy=remedy, commands=first.commands, undo=first.undo)
 
 
 def _describe_rules(filters: Sequence[HostFilter], does: str) -> str:
