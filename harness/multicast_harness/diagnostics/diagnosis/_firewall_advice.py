@@ -136,14 +136,14 @@ def _firewalld(blocker: Blocker, flow: Flow) -> _Change:
     if re.search(r"rich rule|_deny\b|_pre\b", blocker.rule):
         option = "rich-rule=" + shlex.quote(f"rule priority=-32768 {rich} accept")
     option = option or "rich-rule=" + shlex.quote(f"rule {rich} accept")
-    zone = _zone(blocker, flow.interface)
+    zone = _zone(blocker)
     start = f"firewall-cmd --zone={zone}" if zone else "firewall-cmd"
     return f"{start} --add-{option}", f"{start} --remove-{option}"
 
 
-def _zone(blocker: Blocker, interface: str) -> str:
+def _zone(blocker: Blocker) -> str:
     """Return the zone of the dropping rule, or else of the interface. The default zone has no name here."""
-    bound = re.compile(rf'(?:-i |iifname "){re.escape(interface)}"? ')
+    bound = re.compile(rf'(?:-i |iifname "){re.escape(blocker.interface)}"? ')
     dispatch = [rule.text for rule in blocker.firewall.rules if bound.search(rule.text)]
     matches = map(_FIREWALLD_ZONE.search, (blocker.rule, *dispatch))
     return next((match[1] for match in matches if match), "")

@@ -7,6 +7,7 @@ from dataclasses import dataclass, replace
 from enum import Enum
 from ipaddress import IPv6Address
 
+from multicast_harness.diagnostics.diagnosis._host_state import is_for_guests
 from multicast_harness.diagnostics.diagnosis._traffic_facts import COROSYNC_PORT, ConfiguredLink
 from multicast_harness.diagnostics.diagnosis.cluster_location import network_of, parse_ip_address
 from multicast_harness.diagnostics.diagnosis.fact_index import FactIndex
@@ -137,8 +138,10 @@ def filtered_flows(case: FactIndex, dropped: HostFilter) -> Iterator[Flow]:
     A membership needs both queries and reports, so both are included if either is dropped.
     """
     is_mld = dropped.family is Family.MLD
-    interfaces = cluster_interfaces(case, dropped.where)
-    for interface in interfaces or ("",):
+    # If the cluster's interface is unknown, it may be any interface that has an address.
+    addressed = dict.fromkeys(fact.interface for fact in _addresses(case, dropped.where))
+    candidates = [name for name in addressed if name != "lo" and not is_for_guests(name)]
+    for interface in cluster_interfaces(case, dropped.where) or candidates or ("",):
         flow = Flow(purpose=Purpose.GROUP, protocol="udp", interface=interface)
         if dropped.drops in {Filtered.IGMP, Filtered.REPORTS}:
             flow = replace(flow, protocol="58" if is_mld else "igmp", source="fe80::2" if is_mld else "")

@@ -86,7 +86,8 @@ class Blocker:
     firewall: FirewallRules
     chain: BlockingChain
     rule: str
-    back_end: str = ""
+    interface: str
+    back_end: str
 
 
 class HostFirewalls:
@@ -109,28 +110,29 @@ class HostFirewalls:
         return min(filter(None, drops), key=lambda drop: (drop.extent.value, drop.packets == 0), default=None)
 
     def blockers(self, flow: Flow) -> list[Blocker]:
-        """Return every base chain that drops small or large packets of a flow in the worst case."""
-        direction = Direction.OUT if flow.is_outgoing else Direction.IN
+        """Return every base chain that drops a flow, once for each interface that the flow may use."""
         has_legacy = any(fact.is_legacy for fact, _ in self._rulesets)
-        found: dict[tuple[str, str, str, bool], Blocker] = {}
+        found: dict[object, Blocker] = {}
         for fact, ruleset in self._applicable(flow):
             back_end = "-legacy" if fact.is_legacy else "-nft" if has_legacy else ""
-            for packet, size in product(
-                _packets(ruleset, flow), (_SMALL, _LARGE) if flow.port else (_SMALL,)
-            ):
-                context = FlowContext(sets=self._sets, own=_own_addresses(packet, flow), is_worst_case=True)
-                with suppress(TooManyRulesError):
-                    for chain in blocking_chains(ruleset, replace(packet, size=size), direction, context):
-                        listed = _listed_rule(fact, chain.by, chain.name) if fact.tool in FRONT_ENDS else None
-                        blocker = Blocker(
-                            firewall=fact,
-                            chain=chain,
-                            rule=listed.shown if listed else chain.by,
-                            back_end=back_end,
-                        )
-                        # nft also lists the tables of iptables-nft, whose own listing comes first.
-                        found.setdefault((chain.family, chain.table, chain.name, fact.is_legacy), blocker)
+            for interface, chain in self._blocking_chains(ruleset, flow):
+                listed = _listed_rule(fact, chain.by, chain.name) if fact.tool in FRONT_ENDS else None
+                rule = listed.shown if listed else chain.by
+                # nft also lists the tables of iptables-nft, whose own listing comes first.
+                found.setdefault(
+                    (chain.family, chain.table, chain.name, back_end, interface),
+                    Blocker(firewall=fact, chain=chain, rule=rule, interface=interface, back_end=back_end),
+                )
         return list(found.values())
+
+    def _blocking_chains(self, ruleset: Ruleset, flow: Flow) -> Iterator[tuple[str, BlockingChain]]:
+        """Yield the interfaces and chains that drop small or large packets, if all rate limits apply."""
+        direction = Direction.OUT if flow.is_outgoing else Direction.IN
+        for packet, size in product(_packets(ruleset, flow), (_SMALL, _LARGE) if flow.port else (_SMALL,)):
+            context = FlowContext(sets=self._sets, own=_own_addresses(packet, flow), is_worst_case=True)
+            with suppress(TooManyRulesError):
+                for chain in blocking_chains(ruleset, replace(packet, size=size), direction, context):
+                    yield packet.interface, chain
 
     def _applicable(self, flow: Flow) -> Iterator[tuple[FirewallRules, Ruleset]]:
         for fact, ruleset in self._rulesets:

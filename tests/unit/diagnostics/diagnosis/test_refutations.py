@@ -86,6 +86,7 @@ def counted(match, dropped, others):
         (PORT, "-p udp", 0, 5000, "possible"),
         (PORT, "-p udp", 0, 0, "probable"),  # The rules were just loaded, or come from a file.
         ("host-firewall-igmp", "-p igmp", 0, 5000, "probable"),  # The next query may still be due.
+        ("host-firewall-igmp", "-p igmp", 0, 900_000, "possible"),
         ("host-firewall-igmp", "-p igmp", 2, 900_000, "probable"),
     ],
 )

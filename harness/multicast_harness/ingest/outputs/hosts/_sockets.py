@@ -26,6 +26,12 @@ _COUNTERS_START = (
     rf"^#kernel$|^{_PROTOCOL}:(?: [A-Z]\w+)*$|{_NSTAT.pattern}|^\s*IPReversePathFilter: \d"
     r"|^\s*\d+ receive buffer errors$"
 )
+_COUNTERS_SIGNATURE = (
+    rf"\bn(?:et)?stat\b|^#kernel$|{_NSTAT.pattern}|^{_PROTOCOL}: [A-Z]|^\s*[A-Z]\w+: \d+$"
+    r"|\d (?:receive buffer errors|packet receive errors|active connections? openings|ICMP messages)"
+    r"|^\s*\d+ (?:total )?packets received$"
+)
+"""Distinguishes Linux from other systems, such as Junos, that print the same headings."""
 _UNINDENTED = re.compile(r"(?:received|sent|errors|: \d+)\.?$")
 """Distinguishes an unindented counter line from a sentence that starts with a number."""
 _Counts = dict[str, tuple[int, Place]]
@@ -170,7 +176,7 @@ def _proc_udp(sheet: ParseContext) -> None:
 
 
 FORMATS = (
-    define_format("nstat, netstat -s", _COUNTERS_START, _counters),
+    define_format("nstat, netstat -s", _COUNTERS_START, _counters, signature=_COUNTERS_SIGNATURE),
     define_format("/proc/net/softnet_stat", _SOFTNET.pattern, _softnet),
     define_format("ss", rf"{_SS_TITLE}|^(?:udp +)?UNCONN +\d+ +\d+ +\S+:\d", _ss),
     define_format("/proc/net/udp", _PROC_TITLE, _proc_udp),
