@@ -19,7 +19,7 @@ _FREEZER = re.compile(r"do_fre|__refr|refrig")
 
 def _parse(sheet: ParseContext) -> None:
     sheet.is_evaluated = True
-    columns = _AUX_COLUMNS
+    columns: tuple[str, ...] = _AUX_COLUMNS
     instances: list[tuple[Line, str]] = []
     for line in sheet.block.lines:
         if re.match(_HEADER, line.text):
