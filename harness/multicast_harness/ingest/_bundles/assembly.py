@@ -42,8 +42,8 @@ def open_inputs(names: Iterable[str | os.PathLike[str]]) -> Inputs:
     for gap in listing.unread:
         if gap.name in named:
             raise InputFileError(f"{gap.name}: {gap.reason}")
-    parts = _newest(list(_parts(listing, set(roots.values()), named if len(named) == 1 else set())))
-    parts = [enforce_size_limit(check_firewall_files(part)) for part in parts]
+    newest = _newest(list(_parts(listing, set(roots.values()), named if len(named) == 1 else set())))
+    parts = [enforce_size_limit(check_firewall_files(part)) for part in newest]
     others = f" (and {len(listing.secrets) - 1} similar)" if listing.secrets[1:] else ""
     notes = (f"{name}: keys and password files are not read{others}" for name in listing.secrets[:1])
     unread = (gap for gap in listing.unread if not _is_irrelevant(gap.name, listing))
