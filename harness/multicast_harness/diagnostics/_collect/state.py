@@ -95,6 +95,7 @@ _CLUSTER_TOOLS = {
     "pcs-status.txt": "pcs status",
 }
 _DAEMON_TOOLS = (
+    ("corosync", "ps-corosync.txt", "ps -C corosync -o pid,stat,wchan:20,comm"),
     ("lldpd", "lldp.txt", "lldpcli show neighbors"),
     ("ovs-vswitchd", "ovs-vsctl.txt", "ovs-vsctl show"),
     ("ovs-vswitchd", "ovs-bond.txt", "ovs-appctl bond/show"),

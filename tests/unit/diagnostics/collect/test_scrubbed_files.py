@@ -129,7 +129,7 @@ def test_log_secrets_are_removed(message):
     "message",
     [
         "[KNET  ] host: host: 2 (passive) best link: 0 (pri: 1)",
-        "[KNET  ] rx: Unable to decrypt/authenticate packet from 10.0.0.3",
+        "[KNET  ] rx: Unable to decrypt packet from 10.0.0.3:5405 (size 128)!",
         "[TOTEM ] Token has not been received in 2737 ms",
         "[MAIN  ] Could not open /etc/corosync/authkey: No such file or directory",
         "(VI_1) received an invalid passwd!",
