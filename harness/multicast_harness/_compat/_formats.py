@@ -14,7 +14,8 @@ def _parse_configuration(context: ParseContext) -> None:
     parsed = read("\n".join(line.text for line in block.lines), block.source, host=block.host)
     for section in parsed.sections:
         for fact in section.facts:
-            context.facts.append(replace(fact, at=context.at(block.lines[fact.at.line - 1])))
+            line = block.lines[fact.at.line - 1 if fact.at else 0]
+            context.facts.append(replace(fact, at=context.at(line)))
 
 
 CONFIGURATION_FORMATS = (

@@ -285,12 +285,9 @@ class ClusterNode:
             results += self.totem.resume(now)
         self._quorum_due_s = min(quorum.service.due_s, self._leaves_s)
         self._apply_effects(results, now, done)
-        if self._ended:
-            return
-        if quorum.service.is_outdated:
-            self._exit(now, done, status=1)
-        elif quorum.has_left or self._leaves_s <= now:
-            self._exit(now, done)
+        is_outdated = quorum.service.is_outdated
+        if (is_outdated or quorum.has_left or self._leaves_s <= now) and not self._ended:
+            self._exit(now, done, status=1 if is_outdated else 0)
 
     def _transport_changed(self) -> None:
         self._transport_changes = self.transport.changes
