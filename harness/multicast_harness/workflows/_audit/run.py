@@ -181,9 +181,13 @@ class _Audit:
 
         texts = [f"remedy for {trial.failure.name}" for _, _, trial in tests]
         for (group, candidate, before), answer in zip(tests, self._predict(plan_of, texts), strict=True):
-            is_valid = isinstance(answer, Observation) and not answer.problems
-            after = self._trial(before.failure, answer).status if is_valid else None
-            if verify(before.status, after) is Verification.VERIFIED:
+            if not isinstance(answer, Observation) or answer.problems:
+                continue
+            severity = answer.impact.severity(self._max_pause_s)
+            after = Trial(
+                failure=before.failure, impact=answer.impact, severity=severity, doubt=before.failure.doubt
+            )
+            if verify(before.status, after.status) is Verification.VERIFIED:
                 group.remedy = candidate
                 group.fixed.append(before)
 
