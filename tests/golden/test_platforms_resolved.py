@@ -40,8 +40,6 @@ def _values(profile: Profile) -> dict[str, str]:
         "class": profile.behaviour_class.value,
         "data_plane": profile.data_plane.value,
         "habits": profile.habits.value,
-        "floods_link_groups": _word(profile.floods_link_groups),
-        "newest_version": _word(profile.newest_version),
     }
     settings = {
         origin.setting: f"{_word(profile.value_of(origin.setting))}{' (fixed)' if origin.fixed else ''}"

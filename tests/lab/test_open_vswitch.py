@@ -151,6 +151,14 @@ def test_a_restart_loses_the_tables(tmp_path: Path) -> None:
         lab.awaits_hearers("h1", GROUP, [])
 
 
+def test_a_topology_change_flushes_the_tables(tmp_path: Path) -> None:
+    with Lab(tmp_path, "ovs-strict", speed=1) as lab:
+        lab.joins("h2")
+        lab.world.devices.topology_changed(SWITCH)
+        lab.awaits(lambda: not lab.lines(), "the tables to be flushed")
+        lab.awaits_hearers("h1", GROUP, [])
+
+
 def test_what_was_learnt_on_a_port_stays_when_its_link_goes_and_comes(tmp_path: Path) -> None:
     with Lab(tmp_path, "ovs-strict", speed=1, hosts=2) as lab:
         lab.joins("h2")

@@ -201,10 +201,11 @@ class SnoopingSettings(Strict):
             "Whether only one report per group is forwarded for each query (IGMPv1, IGMPv2 and MLDv1)."
         ),
     )
-    on_topology_change: Literal["nothing", "flood", "query", "solicit"] | None = Field(
+    on_topology_change: Literal["nothing", "flush", "flood", "query", "solicit"] | None = Field(
         None,
         description=(
-            'The action after a spanning tree topology change. "solicit" floods and also solicits a query.'
+            'The action after a spanning tree topology change. "flush" removes the learned groups and router '
+            'ports. "solicit" floods and also solicits a query.'
         ),
     )
     topology_change_queries: int | None = Field(

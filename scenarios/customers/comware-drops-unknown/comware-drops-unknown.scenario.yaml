@@ -13,12 +13,12 @@ network:
   switches:  # imported from the configurations; updated when you run mcast import again
     hall-a:  # H3C or HPE Comware
       profile: comware
-      vlans: {71: {snooping: on, unregistered: router-ports}}
+      vlans: {71: {snooping: on, unregistered: router-ports, newest_version: 3}}
       ports:
-        GigabitEthernet1/0/1: {vlan: 71, lines: {port: "hall-a.cfg:39", vlan: "hall-a.cfg:42"}}
-        GigabitEthernet1/0/2: {vlan: 71, lines: {port: "hall-a.cfg:45", vlan: "hall-a.cfg:48"}}
-        GigabitEthernet2/0/1: {vlan: 71, lines: {port: "hall-a.cfg:56", vlan: "hall-a.cfg:59"}}
-        GigabitEthernet2/0/2: {vlan: 71, lines: {port: "hall-a.cfg:62", vlan: "hall-a.cfg:65"}}
+        GigabitEthernet1/0/1: {vlan: 71, lines: {port: "hall-a.cfg:40", vlan: "hall-a.cfg:43"}}
+        GigabitEthernet1/0/2: {vlan: 71, lines: {port: "hall-a.cfg:46", vlan: "hall-a.cfg:49"}}
+        GigabitEthernet2/0/1: {vlan: 71, lines: {port: "hall-a.cfg:57", vlan: "hall-a.cfg:60"}}
+        GigabitEthernet2/0/2: {vlan: 71, lines: {port: "hall-a.cfg:63", vlan: "hall-a.cfg:66"}}
   nodes:
     db1: {on: "hall-a:GigabitEthernet1/0/1", address: 10.71.0.11}  # GigabitEthernet1/0/1 of hall-a: db1 eno1
     db2: {on: "hall-a:GigabitEthernet1/0/2", address: 10.71.0.12}  # GigabitEthernet1/0/2 of hall-a: db2 eno1

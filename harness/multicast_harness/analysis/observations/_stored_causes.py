@@ -39,6 +39,7 @@ STORED_SENTENCES = {
     CauseKind.SNOOPING_SWITCHED_ON: "snooping switched on",
     CauseKind.SNOOPING_SWITCHED_OFF: "snooping switched off",
     CauseKind.VLAN_SNOOPING_CHANGED: "per-VLAN snooping changed",
+    CauseKind.TOPOLOGY_FLUSH: "flushed after a spanning tree topology change",
     CauseKind.TABLE_OVERFLOWED: "more groups than the table holds: snooping is off",
     CauseKind.CONFIGURED: "configured",
     CauseKind.PORT_DOWN: "port {port} down",

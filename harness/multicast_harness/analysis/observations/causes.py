@@ -44,6 +44,7 @@ _DISPLAY_SENTENCES = {
     CauseKind.SNOOPING_SWITCHED_ON: "snooping was enabled",
     CauseKind.SNOOPING_SWITCHED_OFF: "snooping was disabled",
     CauseKind.VLAN_SNOOPING_CHANGED: "per-VLAN snooping was enabled or disabled",
+    CauseKind.TOPOLOGY_FLUSH: "flushed after a spanning tree topology change",
     CauseKind.TABLE_OVERFLOWED: "the group table overflowed, which disabled snooping",
     CauseKind.CONFIGURED: "configured",
     CauseKind.PORT_DOWN: "port {port} down",

@@ -79,6 +79,8 @@ class CauseKind(Enum):
     """A Linux bridge switched between bridge-wide and per-VLAN snooping, and therefore cleared its snooping
     tables.
     """
+    TOPOLOGY_FLUSH = auto()
+    """The spanning tree topology changed, so the switch removed its learned entries."""
     TABLE_OVERFLOWED = auto()
     """More groups were reported than the table holds, so the switch stopped snooping."""
     CONFIGURED = auto()

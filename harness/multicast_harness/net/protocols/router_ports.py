@@ -100,12 +100,16 @@ class RouterPortTable:
         self._down.discard(port)
         return self._update_ports(cause)
 
-    def clear(self, cause: Cause) -> list[TableChange]:
-        """Remove all router ports. Static ports stay removed until ``configure`` is called again."""
+    def forget_learned(self, cause: Cause) -> list[TableChange]:
+        """Remove all queriers and PIM neighbours. Static router ports remain."""
         self._learnt.clear()
         self._reasons_at.clear()
-        self._static = self._crowded = frozenset()
         return self._update_ports(cause)
+
+    def clear(self, cause: Cause) -> list[TableChange]:
+        """Remove all router ports. Static ports stay removed until ``configure`` is called again."""
+        self._static = self._crowded = frozenset()
+        return self.forget_learned(cause)
 
     def next_deadline(self) -> float | None:
         """Return the time at which the next learned querier or neighbour expires."""

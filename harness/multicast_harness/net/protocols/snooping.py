@@ -37,6 +37,7 @@ from multicast_harness.net.wire.mld import ALL_NODES
 
 _STARTED = Cause(kind=CauseKind.SWITCH_STARTED)
 _RESTARTED = Cause(kind=CauseKind.SWITCH_RESTARTED)
+_TOPOLOGY_FLUSH = Cause(kind=CauseKind.TOPOLOGY_FLUSH)
 _CONFIGURED = Cause(kind=CauseKind.CONFIGURED)
 _QUERIER_CONFIGURED = Cause(kind=CauseKind.QUERIER_CONFIGURED)
 _SOURCES_NOT_KEPT = Cause(kind=CauseKind.SOURCES_NOT_KEPT)
@@ -206,6 +207,9 @@ class SnoopingSwitch:
         match self._config.on_topology_change:
             case TopologyChange.NOTHING:
                 return []
+            case TopologyChange.FLUSH:
+                members = self._learning.clear(_TOPOLOGY_FLUSH) + self._learning.configure_static(_CONFIGURED)
+                return [*members, *self._routers.forget_learned(_TOPOLOGY_FLUSH), *self._update_mode(now)]
             case TopologyChange.QUERY:
                 return self._query_without_address()
             case TopologyChange.FLOOD | TopologyChange.SOLICIT_AT_ROOT:

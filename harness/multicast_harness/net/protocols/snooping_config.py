@@ -89,6 +89,7 @@ class TopologyChange(Enum):
     """How a switch responds to a spanning tree topology change (RFC 4541 section 2.1.1 (4)).
 
     - NOTHING: ignore the change.
+    - FLUSH: remove all learned group members and router ports (Open vSwitch).
     - FLOOD: flood all multicast until ``topology_change_queries`` general queries have been seen.
     - QUERY: send a general query from the unspecified address on all ports.
     - SOLICIT: like FLOOD, and also send a leave for group 0.0.0.0 to the router ports, which makes the
@@ -98,6 +99,7 @@ class TopologyChange(Enum):
     """
 
     NOTHING = "nothing"
+    FLUSH = "flush"
     FLOOD = "flood"
     QUERY = "query"
     SOLICIT = "solicit"

@@ -130,6 +130,8 @@ See docs/internals/kernel-quirks.md.
 """
 _SHARED_WITH_QUERIER = ("last_member_interval_s", "last_member_count")
 """Switch settings that also apply to the switch's querier."""
+_ONE_VERSION_COMMAND = frozenset({"comware", "comware-5", "huawei"})
+"""The platforms on which one command sets both the snooping version and the querier version."""
 _GROUP_LIMIT_KEYS = {"most_groups", "most_groups_per_port"}
 
 
@@ -218,6 +220,8 @@ class SwitchConfiguration:
     ready: QuerierConfig
     linux_bridge: bool = False
     fixed: frozenset[str] = frozenset()
+    shares_version: bool = False
+    """Whether setting either the snooping version or the querier version also sets the other."""
 
     def with_querier(self, on: bool) -> SwitchConfiguration:
         """Return a copy of the switch configuration with the querier started or stopped."""
@@ -268,6 +272,7 @@ def factory_defaults(
         ready=ready,
         fixed=profile.fixed,
         linux_bridge=profile.data_plane is DataPlane.LINUX_BRIDGE,
+        shares_version=profile.name in _ONE_VERSION_COMMAND,
     )
 
 
@@ -298,6 +303,11 @@ def apply_settings(
     if configured.linux_bridge and "router_port_interval_s" in fields:
         of_querier.setdefault("other_querier_interval_s", fields["router_port_interval_s"])
     newest = fields.get("newest_version", configured.behaviour.newest_version)
+    if configured.shares_version and "newest_version" in fields:
+        of_querier.setdefault("version", newest)
+        configured = replace(configured, shares_version=False)
+    elif configured.shares_version:
+        newest = fields["newest_version"] = max(newest, of_querier.get("version", newest))
     if of_querier.get("version", configured.ready.version) > newest:
         of_querier["version"] = _supported_version(of_querier, newest, configured.ready.dialect)
     fixed = configured.fixed | of_querier.keys()

@@ -35,7 +35,7 @@ _UNSUPPORTED_KEYS = (
     "floods_link_groups",
     *("most_groups", "most_groups_per_port", "above_most_groups"),
     *("learn_router_from_pim", "relay_reports_to", "relay_records_to", "report_suppression"),
-    *("on_topology_change", "topology_change_queries"),
+    "topology_change_queries",
 )
 
 
@@ -63,6 +63,8 @@ def find_unsupported_settings(settings: SwitchSettings | MldSettings) -> Iterato
                 f"{given}"
             ),
         )
+    if settings.on_topology_change not in {None, "nothing", "flush"}:
+        yield "on_topology_change", "Open vSwitch supports only flush (with STP) and nothing (with RSTP)"
     if settings.router_port_interval is not None:
         yield "router_port_interval", "Open vSwitch has a fixed router port timeout of 180 s"
     for key in ("last_member_interval", "last_member_count"):

@@ -13,6 +13,7 @@ sources:
     Aruba, AOS-CX 10.01 and 10.06 Multicast Guides (IGMP snooping; ip igmp querier; drop-unknown)
 
 snooping: {value: off, source: guides, verified: true}
+newest_version: {value: 3, source: guides, verified: true}
 querier: {value: off, source: guides, verified: true}
 querier_needs_address: {value: true, source: guides, verified: true}
 

@@ -13,9 +13,10 @@ sources:
   guide: >-
     Brocade, FastIron Configuration Guide 53-1002494-02, pages 1461, 1463 and 1491 (snooping is disabled by default;
     active and passive modes; router ports)
+  notes: >-
+    Output of show ip multicast in third-party notes, which do not show whether the timers were configured
   remembered: >-
-    General knowledge of FastIron defaults (query interval 125 s, ageing time 260 s, response time 10 s, leave wait
-    time 2 s); no document was found for this value
+    General knowledge of FastIron defaults (leave wait time 2 s); no document was found for this value
 
 snooping: {value: off, source: guide, verified: true}
 querier: {value: off, source: guide, verified: true}
@@ -24,7 +25,7 @@ querier_needs_address: {value: false, source: remembered, verified: false}
 unregistered: {value: router-ports, source: guide, verified: true}
 flood_until: {value: never, source: guide, verified: true}
 
-membership_interval: {value: 260s, source: remembered, verified: false}
+membership_interval: {value: 260s, source: notes, verified: false}
 last_member_interval: {value: 1s, source: remembered, verified: false}
 last_member_count: {value: 2, source: remembered, verified: false}
 
@@ -33,5 +34,5 @@ lookup: {value: mac, source: guide, verified: true}
 learn_router_from_pim: {value: true, source: guide, verified: true}
 
 querier_defaults:
-  query_interval: {value: 125s, source: remembered, verified: false}
-  max_response: {value: 10s, source: remembered, verified: false}
+  query_interval: {value: 125s, source: notes, verified: false}
+  max_response: {value: 10s, source: notes, verified: false}

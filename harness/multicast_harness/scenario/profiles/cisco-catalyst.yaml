@@ -20,6 +20,9 @@ sources:
     Cisco, Catalyst 2960-X Switch, Configuring IGMP Snooping (querier: address selection, IGMPv1 and v2 only)
   doc-68131: >-
     Cisco document 68131, Multicast Does Not Work in the Same VLAN in Catalyst Switches
+  genie: >-
+    Cisco, genieparser, IOS-XE sample output of show ip igmp snooping and its querier detail (IGMPv3 snooping
+    is enabled; the querier timeout remains 120 s with a query interval of 100 s)
   remembered: >-
     General knowledge of Catalyst IOS defaults; no document was found for this value
   guide-ie2000: >-
@@ -38,11 +41,16 @@ sources:
 
 snooping: {value: on, source: rh-216463, verified: true}
 mld_snooping: {value: off, source: guide-2960, verified: true}
+newest_version: {value: 3, source: genie, verified: true}
 querier: {value: off, source: chapter-2960x, verified: true}
 querier_needs_address: {value: true, source: chapter-2960x, verified: true}
 
 unregistered: {value: router-ports, source: remembered, verified: false}
 flood_until: {value: router-port, source: remembered, verified: false}
+
+last_member_interval: {value: 1s, source: genie, verified: true}
+last_member_count: {value: 2, source: genie, verified: true}
+fast_leave: {value: off, source: genie, verified: true}
 
 lookup: {value: ip, source: remembered, verified: false}
 source_filtering: {value: off, source: guide-3750e, verified: true}
@@ -56,8 +64,9 @@ on_topology_change: {value: solicit-at-root, source: commands-3560, verified: tr
 topology_change_queries: {value: 2, source: commands-3560, verified: true}
 
 querier_defaults:
-  version: {value: 2, source: remembered, verified: false}
+  version: {value: 2, source: genie, verified: true}
   query_interval: {value: 60s, source: remembered, verified: false}
-  max_response: {value: 10s, source: remembered, verified: false}
+  max_response: {value: 10s, source: genie, verified: true}
+  robustness: {value: 2, source: genie, verified: true}
   startup_interval: {value: 15s, source: remembered, verified: false}
-  other_querier_interval: {value: 120s, source: remembered, verified: false}
+  other_querier_interval: {value: 120s, source: genie, verified: true, fixed: true}

@@ -15,13 +15,16 @@ sources:
     (b_multicast_chapter_0110); Cisco Nexus 5000 NX-OS manual, page 262
   data-model: >-
     netascode, NX-OS data model, igmp_snooping (the querier command takes an address)
+  genie: >-
+    Cisco, genieparser, NX-OS sample output of show ip igmp snooping (all samples show the same values)
+  genie-querier: >-
+    Cisco, genieparser, NX-OS sample output of show ip igmp snooping (every switch querier uses IGMPv3), and a
+    log of commands tested on a Nexus 9000 with NX-OS 9.3(16) (version 3 is the default)
   remembered: >-
     General knowledge: NX-OS uses the defaults from RFC 2236 section 8
-  remembered-suppression: >-
-    General knowledge of NX-OS (reports are suppressed, and router ports are learned from PIM); no
-    document was found for this value
 
 snooping: {value: on, source: guides, verified: true}
+newest_version: {value: 3, source: genie, verified: true}
 querier: {value: off, source: guides, verified: true}
 querier_needs_address: {value: true, source: data-model, verified: true}
 
@@ -29,17 +32,20 @@ unregistered: {value: router-ports, source: guides, verified: true}
 flood_until: {value: never, source: guides, verified: true}
 
 membership_interval: {value: 260s, source: remembered, verified: false}
+last_member_interval: {value: 1s, source: genie, verified: true}
+fast_leave: {value: off, source: genie, verified: true}
 
 lookup: {value: ip, source: guides, verified: true}
 source_filtering: {value: on, source: guides, verified: true}
 
 router_port_interval: {value: 255s, source: remembered, verified: false}
-learn_router_from_pim: {value: true, source: remembered-suppression, verified: false}
+learn_router_from_pim: {value: true, source: genie, verified: true}
 
-report_suppression: {value: on, source: remembered-suppression, verified: false}
+report_suppression: {value: on, source: genie, verified: true}
 
 querier_defaults:
-  query_interval: {value: 125s, source: remembered, verified: false}
+  version: {value: 3, source: genie-querier, verified: true}
+  query_interval: {value: 125s, source: genie, verified: true}
   max_response: {value: 10s, source: remembered, verified: false}
-  robustness: {value: 2, source: remembered, verified: false}
+  robustness: {value: 2, source: genie, verified: true}
   other_querier_interval: {value: 255s, source: remembered, verified: false}

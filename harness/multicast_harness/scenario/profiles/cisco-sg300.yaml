@@ -17,6 +17,8 @@ sources:
   admin-guide: >-
     Cisco Small Business 200 Series Smart Switch Administration Guide, Configuring IGMP Snooping (the switch detects
     the ports that receive PIM); no document was found for the default of MRouter Ports Auto Learn
+  mib: >-
+    Cisco, CISCOSB multicast MIB, rlIgmpSnoopRouterAgingTime (300 s by default, but the object is obsolete)
   remembered: >-
     General knowledge of the small business switches; no document was found for this value
 
@@ -27,7 +29,7 @@ querier_needs_address: {value: true, source: remembered, verified: false}
 unregistered: {value: flood, source: emulator, verified: true}
 flood_until: {value: never, source: emulator, verified: true}
 
-router_port_interval: {value: 300s, source: remembered, verified: false}
+router_port_interval: {value: 300s, source: mib, verified: false}
 learn_router_from_pim: {value: true, source: admin-guide, verified: false}
 
 querier_defaults:

@@ -18,8 +18,10 @@ sources:
 
 snooping: {value: off, source: definition, verified: true}
 mld_snooping: {value: off, source: definition, verified: true}
+newest_version: {value: 3, source: definition, verified: true}
 querier: {value: off, source: definition, verified: true}
 querier_needs_address: {value: false, source: definition, verified: true}
+queries_from_zero: {value: false, source: definition, verified: true}
 querier_yields_to_router_port: {value: false, source: definition, verified: true}
 
 unregistered: {value: flood, source: definition, verified: true}

@@ -4,10 +4,11 @@ vendor: HPE
 class: B
 inherits: rfc-4541
 about: >-
-  The querier is disabled by default. Unregistered groups are flooded, because drop-unknown is also disabled by
-  default. To model drop-unknown, set unregistered: router-ports. Router ports age out after 260 s, compared
-  with 105 s in Comware 5 (see the comware-5 profile). Report aggregation is enabled by default and is modelled
-  by report_suppression.
+  The querier is disabled by default. Unregistered groups are flooded, because drop-unknown is also disabled
+  by default. To model drop-unknown, set unregistered: router-ports. Router ports age out after 260 s,
+  compared with 105 s in Comware 5 (see the comware-5 profile). Report aggregation is enabled by default and
+  is modelled by report_suppression. By default, the switch snoops only on IGMPv2 (igmp-snooping version), so
+  a group whose members send IGMPv3 reports is treated as unregistered.
 
 sources:
   techhub: >-
@@ -15,12 +16,17 @@ sources:
   msr-guide: >-
     HP MSR4080 router manual (Comware 7), IGMP snooping, ageing timers for dynamic ports, page 20 (a PIMv2 hello sets the
     ageing timer of a dynamic router port)
-  remembered: >-
-    General knowledge of Comware; no document was found for this value
+  h3c-guide: >-
+    H3C, Configuring IGMP snooping (Comware 7) (snooping is disabled by default; the default snooping version,
+    2, floods IGMPv3 reports without processing them)
+  commands-12900e: >-
+    HPE, FlexFabric 12900E IP Multicast Command Reference 5200-4935, igmp-snooping general-query source-ip
+    (the querier needs no address)
 
-snooping: {value: off, source: remembered, verified: false}
+snooping: {value: off, source: h3c-guide, verified: true}
+newest_version: {value: 2, source: h3c-guide, verified: true}
 querier: {value: off, source: techhub, verified: true}
-querier_needs_address: {value: false, source: remembered, verified: false}
+querier_needs_address: {value: false, source: commands-12900e, verified: true}
 
 unregistered: {value: flood, source: techhub, verified: true}
 flood_until: {value: never, source: techhub, verified: true}

@@ -22,6 +22,7 @@ sources:
 
 snooping: {value: on, source: guide-mx9116n, verified: true}
 mld_snooping: {value: on, source: guide-mx9116n, verified: true}
+newest_version: {value: 3, source: guide-s4128, verified: true}
 querier: {value: off, source: remembered, verified: false}
 querier_needs_address: {value: true, source: remembered, verified: false}
 

@@ -13,12 +13,14 @@ sources:
   guides: >-
     HP Multicast and Routing Guides: 2920 page 16, 2510G page 94, 5400R KB.15.15 pages 28-29, 4108gl
     page 368
+  notes-2500: >-
+    HP, ProCurve 2500 release notes, enhancements in F.02.02, page 221 (the querier needs an IP address)
   remembered: >-
     General knowledge of ProCurve IGMP; no document was found for this value
 
 snooping: {value: off, source: remembered, verified: false}
 querier: {value: on, source: guides, verified: true}
-querier_needs_address: {value: true, source: remembered, verified: false}
+querier_needs_address: {value: true, source: notes-2500, verified: true}
 
 unregistered: {value: drop, source: guides, verified: true}
 flood_until: {value: never, source: guides, verified: true}

@@ -12,6 +12,10 @@ about: >-
 sources:
   guides: >-
     HP Multicast and Routing Guides: 2920 page 16, 2510G page 94, 5400R KB.15.15 pages 28-29, 4108gl page 368
+  guide-2510g: >-
+    HP, 2510G Multicast and Routing Guide, page 94 (fast leave)
+  guide-1608: >-
+    HPE, ArubaOS-Switch 16.08 Multicast and Routing Guide 5200-5492 (IGMPv2 by default)
   remembered: >-
     General knowledge of ProCurve IGMP; no document was found for this value
 
@@ -23,9 +27,10 @@ unregistered: {value: flood, source: guides, verified: true}
 flood_until: {value: never, source: guides, verified: true}
 
 membership_interval: {value: 260s, source: remembered, verified: false}
-fast_leave: {value: off, source: remembered, verified: false}
+fast_leave: {value: off, source: guide-2510g, verified: true}
 
 querier_defaults:
+  version: {value: 2, source: guide-1608, verified: true}
   query_interval: {value: 125s, source: remembered, verified: false}
   max_response: {value: 10s, source: remembered, verified: false}
   robustness: {value: 2, source: remembered, verified: false}

@@ -26,6 +26,9 @@ sources:
   notes: >-
     Notes on VRP commands (unknown multicast is broadcast in the VLAN unless multicast drop-unknown is set; queries
     are sent from 192.168.0.1 unless an address is configured)
+  commands-ce6800: >-
+    Huawei, CloudEngine 6800 command reference (fast leave, report suppression and the Router Alert check are
+    disabled by default)
 
 snooping: {value: off, source: enable, verified: true}
 newest_version: {value: 2, source: version, verified: true}
@@ -38,10 +41,15 @@ flood_until: {value: never, source: notes, verified: true}
 membership_interval: {value: 130s, source: ageing, verified: true}
 last_member_interval: {value: 1s, source: querier, verified: true}
 last_member_count: {value: 2, source: querier, verified: true}
+fast_leave: {value: off, source: commands-ce6800, verified: true}
+
+checks: {value: [], source: commands-ce6800, verified: true}
 
 router_port_interval: {value: 180s, source: router-ports, verified: true}
 learn_router_from_zero: {value: false, source: router-ports, verified: true}
 learn_router_from_pim: {value: true, source: router-ports, verified: true}
+
+report_suppression: {value: off, source: commands-ce6800, verified: true}
 
 querier_defaults:
   query_interval: {value: 60s, source: querier, verified: true}

@@ -22,8 +22,11 @@ sources:
     membership interval)
   rvi-remembered: >-
     General knowledge: queries are sent from the routed VLAN interface and use its address
+  overview: >-
+    Juniper, Junos OS 10.3, IGMP Snooping on EX Series Switches Overview (IGMPv1, v2 and v3 are supported)
 
 snooping: {value: on, source: snooping-guide, verified: true}
+newest_version: {value: 3, source: overview, verified: true}
 querier: {value: off, source: wiki, verified: true}
 querier_needs_address: {value: true, source: rvi-remembered, verified: false}
 

@@ -33,6 +33,7 @@ sources:
 
 snooping: {value: on, source: measured, verified: true}
 mld_snooping: {value: on, source: measured, verified: true}
+newest_version: {value: 3, source: kernel-source, verified: true}
 querier: {value: off, source: measured, verified: true}
 querier_needs_address: {value: false, source: measured, verified: true}
 queries_from_zero: {value: true, source: measured, verified: true}
@@ -49,6 +50,7 @@ fast_leave: {value: off, source: measured, verified: true}
 lookup: {value: ip, source: measured, verified: true}
 source_filtering: {value: off, source: kernel-source, verified: true}
 any_source_in_ssm: {value: true, source: kernel-source, verified: true}
+floods_link_groups: {value: false, source: measured, verified: true}
 most_groups: {value: 4096, source: measured, verified: true}
 most_groups_per_port: {value: 0, source: kernel-source, verified: true}
 above_most_groups: {value: snooping-off, source: measured, verified: true}

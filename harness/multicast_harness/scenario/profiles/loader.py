@@ -12,7 +12,7 @@ specify everything, because an implicit default would be an unmarked guess.
 from __future__ import annotations
 
 from collections.abc import Callable
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 from enum import Enum
 from functools import cache
 from pathlib import Path
@@ -48,6 +48,7 @@ SUFFIX = ".profile.yaml"
 MAX_GROUPS = 1_000_000
 """The maximum group table size that a profile may specify. It exceeds the table size of any real switch."""
 
+_STANDARD = "rfc-4541"
 _MUST_BE_EMULATED = "a custom profile must use the emulated data plane; "
 _NATIVE_PLANE_ERRORS = {
     DataPlane.LINUX_BRIDGE: _MUST_BE_EMULATED + "for the kernel bridge, use the profile linux-bridge",
@@ -162,7 +163,7 @@ SETTINGS: Table = {
 }
 
 OPTIONAL = frozenset({"floods_link_groups", "newest_version", "queries_from_zero"})
-"""The settings that a file may omit. They default to RFC 4541 behaviour."""
+"""The settings that any file may omit. They then count as inherited from the profile rfc-4541."""
 
 QUERIER: Table = {
     "version": ("version", _integer(1, 3)),
@@ -332,7 +333,11 @@ class _Checker:
     def settings(self, mapping: Mapping, known: Table, prefix: str) -> dict[str, Any]:
         values: dict[str, Any] = {}
         for key, (attribute, parse) in known.items():
-            if self._is_inherited(mapping, key) or (prefix + key in OPTIONAL and mapping.get(key) is None):
+            if self._is_inherited(mapping, key):
+                continue
+            if prefix + key in OPTIONAL and mapping.get(key) is None:
+                origin = load(_STANDARD).source_of(key)
+                self.provenance.append(replace(origin, verified=False, inherited_from=_STANDARD))
                 continue
             setting = self._mapping(mapping, key)
             if setting is None:

@@ -14,9 +14,12 @@ sources:
   manual: >-
     MikroTik, RouterOS documentation, Bridge and IGMP/MLD snooping (help.mikrotik.com, pages 59277403,
     59277435 and 61046801)
+  ansible: >-
+    Ansible, community.routeros, API data for /interface bridge port (fast-leave is disabled by default)
 
 snooping: {value: off, source: manual, verified: true}
 mld_snooping: {value: off, source: manual, verified: true}
+newest_version: {value: 3, source: manual, verified: true}
 querier: {value: off, source: manual, verified: true}
 querier_needs_address: {value: false, source: manual, verified: true}
 queries_from_zero: {value: true, source: manual, verified: true}
@@ -27,6 +30,9 @@ flood_until: {value: querier, source: manual, verified: true}
 membership_interval: {value: 260s, source: manual, verified: true}
 last_member_interval: {value: 1s, source: manual, verified: true}
 last_member_count: {value: 2, source: manual, verified: true, fixed: true}
+fast_leave: {value: off, source: ansible, verified: true}
+
+source_filtering: {value: off, source: manual, verified: true}
 
 querier_defaults:
   version: {value: 2, source: manual, verified: true}

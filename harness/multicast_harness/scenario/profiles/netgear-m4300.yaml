@@ -4,36 +4,46 @@ vendor: Netgear
 class: B
 inherits: rfc-4541
 about: >-
-  Snooping is disabled by default on older models, but newer M4300 firmware differs. With snooping
-  enabled, the switch floods unregistered groups, which is the default in the FASTPATH family. A
-  learned router port never expires (its expiry time is 0). Nearly all values are based on general
-  knowledge, so set your switch's actual values in the scenario.
+  Snooping is disabled by default, except in VLAN 1 with M4300 software 12. With snooping enabled, the switch
+  is assumed to flood unregistered groups, as older FASTPATH models do. The manual of M4300 software 12 states
+  that it filters them; for that release, set unregistered: router-ports. A learned router port never expires
+  (its expiry time is 0). The querier sends IGMPv1 queries unless you set its version.
 
 sources:
+  cli-manual: >-
+    Netgear, M4300 CLI Manual, software 12, pages 569 to 585 (IGMPv1 to v3 are snooped; memberships last 260
+    s; router ports never expire; the querier uses IGMPv1)
+  mib: >-
+    Netgear, FASTPATH switching MIB (default values of the snooping and querier objects)
+  mib-vlan-1: >-
+    Netgear, FASTPATH switching MIB (disabled by default); M4300 software 12 differs, because it enables these
+    features in VLAN 1, and fast leave on all edge ports
   remembered: >-
     General knowledge of the FASTPATH family; no Netgear document was found for this value
   manual-412: >-
     Netgear, M4200 and M4300 Series Web Management User Manual, page 412 (IGMP on routed interfaces:
     robustness 2, startup query count 2, last member query interval 1 s)
 
-snooping: {value: off, source: remembered, verified: false}
-querier: {value: off, source: remembered, verified: false}
+snooping: {value: off, source: mib-vlan-1, verified: false}
+newest_version: {value: 3, source: cli-manual, verified: true}
+querier: {value: off, source: mib-vlan-1, verified: false}
 querier_needs_address: {value: true, source: remembered, verified: false}
 
 unregistered: {value: flood, source: remembered, verified: false}
 flood_until: {value: never, source: remembered, verified: false}
 
-membership_interval: {value: 260s, source: remembered, verified: false}
+membership_interval: {value: 260s, source: cli-manual, verified: true}
 last_member_interval: {value: 1s, source: manual-412, verified: false}
 last_member_count: {value: 2, source: manual-412, verified: false}
+fast_leave: {value: off, source: mib-vlan-1, verified: false}
 
-router_port_interval: {value: 0, source: remembered, verified: false}
+router_port_interval: {value: 0, source: cli-manual, verified: true}
 
 querier_defaults:
-  version: {value: 2, source: remembered, verified: false}
-  query_interval: {value: 60s, source: remembered, verified: false}
-  max_response: {value: 10s, source: remembered, verified: false}
+  version: {value: 1, source: cli-manual, verified: true}
+  query_interval: {value: 60s, source: mib, verified: true}
+  max_response: {value: 10s, source: mib, verified: true}
   robustness: {value: 2, source: manual-412, verified: false}
   startup_interval: {value: 31s, source: manual-412, verified: false}
   startup_count: {value: 2, source: manual-412, verified: false}
-  other_querier_interval: {value: 60s, source: remembered, verified: false}
+  other_querier_interval: {value: 60s, source: mib, verified: true}

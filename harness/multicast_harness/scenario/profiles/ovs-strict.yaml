@@ -6,10 +6,12 @@ data_plane: openvswitch
 habits: open-vswitch
 inherits: rfc-4541
 about: >-
-  This is not the default configuration. Both mcast_snooping_enable and mcast-snooping-disable-flood-unregistered
-  are set, so unregistered groups are forwarded only to router ports. Group entries expire after 300 s regardless of
-  the timers in queries, and router ports expire after 180 s. A leave removes the port's entry immediately, and
-  group-specific queries do not shorten an entry's lifetime. Open vSwitch has no querier, so the inherited querier
+  This is not the default configuration. Both mcast_snooping_enable and
+  mcast-snooping-disable-flood-unregistered are set, so unregistered groups are forwarded only to router
+  ports. Group entries expire after 300 s regardless of the timers in queries, and router ports expire after
+  180 s. A leave removes the port's entry immediately, and group-specific queries do not shorten an entry's
+  lifetime. An STP topology change flushes all groups and router ports. For a bridge that runs RSTP or no
+  spanning tree, set on_topology_change: nothing. Open vSwitch has no querier, so the inherited querier
   settings are never used. Labs run the real Open vSwitch with the userspace datapath.
 
 sources:
@@ -22,9 +24,13 @@ sources:
   code-unread: >-
     Assumed, because lib/mcast-snooping.c in Open vSwitch does not implement this feature; the calling code was not
     looked up
+  stp: >-
+    Open vSwitch, ofproto/ofproto-dpif.c and tests/stp.at, and measurement with three bridges on Open vSwitch
+    3.1 (an STP topology change flushes the groups and router ports of every bridge)
 
 snooping: {value: on, source: code, verified: true}
 mld_snooping: {value: on, source: code, verified: true}
+newest_version: {value: 3, source: code, verified: true}
 querier: {value: off, source: code, verified: true}
 
 unregistered: {value: router-ports, source: code, verified: true}
@@ -44,11 +50,11 @@ checks: {value: [], source: code-unread, verified: false}
 
 router_port_interval: {value: 180s, source: code, verified: true}
 learn_router_from_zero: {value: false, source: code, verified: true}
-learn_router_from_pim: {value: false, source: code-unread, verified: false}
+learn_router_from_pim: {value: false, source: code, verified: true}
 
 relay_reports_to: {value: router-ports, source: code, verified: true}
 relay_records_to: {value: router-ports, source: code, verified: true}
 report_suppression: {value: off, source: code, verified: true}
 
-on_topology_change: {value: nothing, source: code-unread, verified: false}
+on_topology_change: {value: flush, source: stp, verified: true}
 topology_change_queries: {value: 2, source: code-unread, verified: false}

@@ -27,8 +27,10 @@ sources:
 
 snooping: {value: on, source: choice, verified: true}
 mld_snooping: {value: off, source: choice, verified: true}
+newest_version: {value: 3, source: choice, verified: true}
 querier: {value: off, source: choice, verified: true}
 querier_needs_address: {value: false, source: choice, verified: true}
+queries_from_zero: {value: false, source: choice, verified: true}
 querier_yields_to_router_port: {value: false, source: choice, verified: true}
 
 unregistered: {value: router-ports, source: unregistered, verified: true}
@@ -42,6 +44,7 @@ fast_leave: {value: off, source: choice, verified: true}
 lookup: {value: ip, source: addresses, verified: true}
 source_filtering: {value: off, source: unregistered, verified: true}
 any_source_in_ssm: {value: true, source: choice, verified: true}
+floods_link_groups: {value: false, source: choice, verified: true}
 most_groups: {value: 0, source: choice, verified: true}
 most_groups_per_port: {value: 0, source: choice, verified: true}
 above_most_groups: {value: refuse, source: choice, verified: true}

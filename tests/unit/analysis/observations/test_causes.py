@@ -39,6 +39,7 @@ FORMAT_1 = {
     "querier configured": Cause(kind=CauseKind.QUERIER_CONFIGURED),
     "switch started": Cause(kind=CauseKind.SWITCH_STARTED),
     "switch restarted": Cause(kind=CauseKind.SWITCH_RESTARTED),
+    "flushed after a spanning tree topology change": Cause(kind=CauseKind.TOPOLOGY_FLUSH),
     "snooping switched on": Cause(kind=CauseKind.SNOOPING_SWITCHED_ON),
     "snooping switched off": Cause(kind=CauseKind.SNOOPING_SWITCHED_OFF),
     "more groups than the table holds: snooping is off": Cause(kind=CauseKind.TABLE_OVERFLOWED),

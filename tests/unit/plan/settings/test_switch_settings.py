@@ -284,7 +284,10 @@ def test_open_vswitch_has_none_of_them(tmp_path: Path) -> None:
     with pytest.raises(ScenarioError) as caught:
         planned(tmp_path, f"profile: ovs, {EVERYTHING}")
     said = [problem.message for problem in caught.value.problems]
-    assert sorted(said) == [f"Open vSwitch does not support {name}" for name in sorted(SET)]
+    *unsupported, topology_change = sorted(said)
+    names = sorted(SET.keys() - {"on_topology_change"})
+    assert unsupported == [f"Open vSwitch does not support {name}" for name in names]
+    assert topology_change == "Open vSwitch supports only flush (with STP) and nothing (with RSTP)"
 
 
 def test_a_plan_in_words_tells_what_is_special(tmp_path: Path) -> None:

@@ -53,9 +53,9 @@ def test_what_is_inherited_is_marked_with_the_profile_that_says_it(tmp_path: Pat
     assert lab.source_of("membership_interval").verification_status == "verified"
     assert lab.source_of("querier").verification_status == "inherited from juniper-ex"
     assert lab.source_of("lookup").verification_status == "inherited from rfc-4541"
-    assert (lab.unverified(), len(lab.inherited())) == ((), 34)
+    assert (lab.unverified(), len(lab.inherited())) == ((), 37)
     assert lab.doubts() == lab.inherited()
-    assert lab.bases() == {"juniper-ex": 11, "rfc-4541": 23}
+    assert lab.bases() == {"juniper-ex": 12, "rfc-4541": 25}
 
 
 def test_what_follows_from_a_changed_setting_follows(tmp_path: Path) -> None:

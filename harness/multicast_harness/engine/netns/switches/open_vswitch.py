@@ -25,7 +25,7 @@ from multicast_harness.net.protocols.dialect import Dialect, never_pruned, read
 from multicast_harness.net.protocols.effects import Effect, ForwardingMode, Table, TableChange, Unregistered
 from multicast_harness.net.protocols.election import Election
 from multicast_harness.net.protocols.intents import received_entry
-from multicast_harness.net.protocols.snooping_config import RelayTo, SnoopingConfig
+from multicast_harness.net.protocols.snooping_config import RelayTo, SnoopingConfig, TopologyChange
 from multicast_harness.net.sockets.bpf import CONTROL_FRAMES
 from multicast_harness.net.sockets.loop import Loop
 from multicast_harness.net.sockets.packet import Tap
@@ -184,7 +184,13 @@ class OpenVSwitch:
         self._same_until_s = 0.0
 
     def topology_changed(self) -> None:
-        """Do nothing, because the daemon does not take part in the scenario's spanning tree."""
+        """Flush the learned groups and router ports, as the daemon does after an STP topology change.
+
+        The daemon needs the request because it does not take part in the scenario's spanning tree.
+        """
+        if self._behaviour.snooping and self._behaviour.on_topology_change is TopologyChange.FLUSH:
+            self._ask("mdb/flush", BRIDGE)
+            self._request_tables()
 
     def keep_reports_from_nodes(self, kept: bool) -> None:
         """Do nothing, because a snooping Open vSwitch already forwards membership reports only to router
