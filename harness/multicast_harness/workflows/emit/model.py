@@ -98,6 +98,7 @@ class Procedure:
 
     ``keep`` holds the configuration file lines that are needed if the commands do not survive a reboot.
     ``proof`` is the command that verifies the change, and ``shows`` is the text to look for in its output.
+    ``ports_only`` marks a command that implements a per-port setting but not its switch-wide counterpart.
     """
 
     __pydantic_config__: ClassVar[ConfigDict] = ConfigDict(extra="forbid", str_strip_whitespace=True)
@@ -111,6 +112,7 @@ class Procedure:
     keep: str = ""
     shows: str = ""
     watch: str = ""
+    ports_only: bool = False
 
     def inverted(self) -> Procedure:
         """Return the procedure that reverses this change, by swapping its commands and its undo commands.

@@ -11,10 +11,9 @@ from dataclasses import dataclass, field, replace
 from ipaddress import IPv4Network
 
 from multicast_harness.scenario.network import Link, Network
-from multicast_harness.scenario.profiles import load
-from multicast_harness.scenario.profiles.loader import is_file
 from multicast_harness.scenario.switches import Switch
 from multicast_harness.workflows.emit import data
+from multicast_harness.workflows.emit._changes import Defaults, is_verified_default, profile_defaults
 from multicast_harness.workflows.emit._port_steps import port_steps
 from multicast_harness.workflows.emit._real_names import bridge_name, with_port_names
 from multicast_harness.workflows.emit.model import Kind, Platform
@@ -29,7 +28,6 @@ _PREPARATIONS = frozenset({Kind.VLAN_SNOOPING_ON, Kind.SNOOPING_OFF})
 A querier that is enabled on another device would otherwise stop the affected switches from flooding
 multicast.
 """
-_DEFAULT_MTU = 1500
 _PORT = re.compile(r":[^:]*$")
 _VLAN = re.compile(r"\.\d+$")
 
@@ -136,21 +134,21 @@ def _changed_switch(
     ports = port_steps(platform, old, new)
     if then == now and not (ports.steps or ports.without):
         return None
-    part = _part(name, compared, platform, then, now, after)
+    defaults = profile_defaults(old.profile) if _platform_of(old) is not None else {}
+    part = _part(name, compared, platform, then, now, after, defaults=defaults)
     steps = Steps(steps=(*ports.steps, *part.steps.steps), without=(*ports.without, *part.steps.without))
     return replace(part, steps=steps)
 
 
 def _emitted(network: Network, name: str, switch: Switch, other: Platform | None) -> DeviceCommands:
     wanted = _all_settings(network, name, switch)
-    own = None if other is not None else _platform_of(switch)
-    shipped = (
-        {}
-        if own is None
-        else {setting: value for setting, value in wanted.items() if _is_default(switch, setting, value)}
-    )
+    platform = other or _platform_of(switch)
+    defaults = _factory_defaults(switch, platform)
+    shipped = {
+        setting: value for setting, value in wanted.items() if is_verified_default(setting, wanted, defaults)
+    }
     rest = {setting: value for setting, value in wanted.items() if setting not in shipped}
-    part = _part(name, switch, other or own, {}, rest, network)
+    part = _part(name, switch, platform, {}, rest, network, defaults=defaults)
     return replace(
         part, shipped=tuple(describe_setting(setting, value) for setting, value in shipped.items())
     )
@@ -163,6 +161,8 @@ def _part(
     before: Settings,
     after: Settings,
     network: Network,
+    *,
+    defaults: Defaults,
 ) -> DeviceCommands:
     devices = device_names(name, switch.count)
     if platform is None:
@@ -179,6 +179,7 @@ def _part(
         names=names,
         subnet=_subnet(network) if len(vlans) <= 1 else None,
         bridge=bridge_name(network, name),
+        defaults=defaults,
     )
     return DeviceCommands(
         devices=devices,
@@ -212,18 +213,18 @@ def _subnet(network: Network) -> IPv4Network | None:
     return network.subnet if "subnet" in network.model_fields_set else None
 
 
-def _is_default(switch: Switch, setting: Setting, value: Value) -> bool:
-    """Return whether the value is the documented default of the platform."""
-    if is_file(switch.profile):
-        return False
-    profile = load(switch.profile)
-    key = setting.key.replace("querier.", "querier_defaults.").replace("mld.snooping", "mld_snooping")
-    if key == "mtu":
-        return value == _DEFAULT_MTU
-    try:
-        return not setting.port and profile.source_of(key).verified and profile.value_of(key) == value
-    except KeyError:
-        return False
+def _factory_defaults(switch: Switch, platform: Platform | None) -> Defaults:
+    """Return the defaults of the switch's profile.
+
+    If the platform was selected separately, return that platform's defaults. They count as unverified,
+    because the profile suggests that the switch differs from them.
+    """
+    if platform is None:
+        return {}
+    if platform is _platform_of(switch):
+        return profile_defaults(switch.profile)
+    defaults = profile_defaults(platform.profiles[0])
+    return {key: replace(default, verified=False) for key, default in defaults.items()}
 
 
 # --- link settings ------------------------------------------------------------------------------------------
@@ -258,13 +259,15 @@ def _device(place: str) -> str:
 
 
 def _keep_addresses(before: Settings, after: Settings, old: Switch) -> None:
-    """Suppress the command that sets a querier's address if the switch already has that address
-    in the VLAN.
+    """Treat the switch's existing address in a VLAN as the old address of a new querier.
+
+    The commands then neither set that address again nor remove it when they are undone.
     """
-    for number, vlan in (old.vlans or {}).items():
+    addresses = [(None, old.address), *((number, vlan.address) for number, vlan in (old.vlans or {}).items())]
+    for number, address in addresses:
         setting = Setting(key="querier.address", vlan=number)
-        if vlan.address is not None and after.get(setting) == str(vlan.address):
-            before.setdefault(setting, str(vlan.address))
+        if address is not None and setting in after:
+            before.setdefault(setting, str(address))
 
 
 def _complete_mtus(before: Settings, after: Settings, old: Network, new: Network) -> None:

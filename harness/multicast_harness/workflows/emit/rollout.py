@@ -66,6 +66,7 @@ class PrecautionCommands:
     lines: tuple[str, ...]
     undo: tuple[str, ...]
     verified: bool
+    notes: tuple[str, ...] = ()
 
 
 def disable_bridge_snooping(bridge: str = "") -> PrecautionCommands:
@@ -117,13 +118,15 @@ def _of_queriers(
             lines, undo = (
                 tuple(values.fill(text).splitlines()) for text in (way.lines or way.clicks, way.undo)
             )
-            found.append(PrecautionCommands(lines=lines, undo=undo, verified=way.verified))
+            notes = (values.fill(way.watch),) if way.watch else ()
+            found.append(PrecautionCommands(lines=lines, undo=undo, verified=way.verified, notes=notes))
     if not found:
         return None
     return PrecautionCommands(
         lines=tuple(line for prepared in found for line in prepared.lines),
         undo=tuple(line for prepared in found for line in prepared.undo),
         verified=all(prepared.verified for prepared in found),
+        notes=tuple(dict.fromkeys(note for prepared in found for note in prepared.notes)),
     )
 
 
@@ -159,5 +162,6 @@ def format_precautions(
     ):
         yield f"     {'or ' if number else ''}{description}{'' if prepared.verified else ' (unverified)'}:"
         yield from (f"       {line}" for line in prepared.lines)
+        yield from (f"     note: {note}" for note in prepared.notes)
     yield from (f"     {line}" for line in _OUTAGE_WARNING)
     yield ""

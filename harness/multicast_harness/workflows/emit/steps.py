@@ -7,10 +7,17 @@ any query is sent has empty tables. The steps are undone in reverse order.
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Mapping
+from collections.abc import Mapping
 from dataclasses import dataclass, replace
 from ipaddress import IPv4Network
 
+from multicast_harness.workflows.emit._changes import (
+    DEFAULT_MTU,
+    NO_ADDRESS,
+    Change,
+    Defaults,
+    changes_between,
+)
 from multicast_harness.workflows.emit.model import OPPOSITE, Kind, Platform, Procedure
 from multicast_harness.workflows.emit.settings import Setting, Settings, Value
 from multicast_harness.workflows.emit.substitution import (
@@ -56,7 +63,10 @@ _WORDS = {
     "mtu": "MTU",
     "vlan_snooping": "per-VLAN snooping",
 }
-_NO_ADDRESS = "0.0.0.0"  # noqa: S104  a query source address, not a bind address
+_PROBABLY_DEFAULT = (
+    "this value is assumed to be the default; run the verification command first, and skip this step and its "
+    "undo command if the value is already set"
+)
 _FIRST, _SNOOPING, _BEFORE, _QUERIER, _LAST = range(5)
 _STAGES = {
     Kind.SNOOPING_OFF: _FIRST,
@@ -120,13 +130,6 @@ class Steps:
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
-class _Change:
-    setting: Setting
-    old: Value | None
-    new: Value | None
-
-
-@dataclass(frozen=True, slots=True, kw_only=True)
 class _SwitchInfo:
     """The facts about a switch that are needed to generate commands, such as its VLANs and subnet."""
 
@@ -158,21 +161,23 @@ def steps_between(
     names: Mapping[int, str] | None = None,
     subnet: IPv4Network | None = None,
     bridge: str = "",
+    defaults: Defaults | None = None,
 ) -> Steps:
     """Return the steps that change the settings ``before`` to ``after``.
 
     ``vlans`` are the VLANs of the switch, and ``names`` are their names on the switch. ``bridge`` is the
-    name of a Linux bridge on its host, if known.
+    name of a Linux bridge on its host, if known. ``defaults`` holds the values of omitted settings; without
+    it, every added or removed setting counts as a change.
     """
     about = _SwitchInfo(
         vlans=vlans, names=names or {}, subnet=subnet, mtu_header=platform.mtu_header, bridge=bridge
     )
     steps: list[Step] = []
     without: list[str] = []
-    for change in _changes(before, after):
+    for change in changes_between(before, after, defaults or {}):
         if platform.snoops_first and _is_idle(change, after):
             continue
-        made = _steps_for(platform, change, after if change.new is not None else before, about)
+        made = _steps_for(platform, change, before, after, about)
         if not made:
             without.append(_no_command_reason(platform, change))
         for step in made:
@@ -187,21 +192,6 @@ def steps_between(
     steps = [step for step in steps if not any(_is_part(step, other) for other in steps)]
     steps.sort(key=lambda step: _stage(step.kind, platform))
     return Steps(steps=tuple(steps), without=tuple(dict.fromkeys(without)))
-
-
-def _changes(before: Settings, after: Settings) -> Iterator[_Change]:
-    """Yield the switch settings that differ between two configurations.
-
-    If a querier is to stop sending from 0.0.0.0, the yielded change specifies that the querier needs a source
-    address.
-    """
-    for setting in dict.fromkeys((*before, *after)):
-        change = _Change(setting=setting, old=before.get(setting), new=after.get(setting))
-        if change.old == change.new and type(change.old) is type(change.new):
-            continue
-        if setting.key == "querier.address" and change.new is None and change.old == _NO_ADDRESS:
-            change = replace(change, new=ANY_ADDRESS)
-        yield change
 
 
 def _is_part(step: Step, other: Step) -> bool:
@@ -220,7 +210,7 @@ def _undoes(step: Step, other: Step) -> bool:
     return step.lines == other.undo and step.vlan != other.vlan
 
 
-def _is_idle(change: _Change, after: Settings) -> bool:
+def _is_idle(change: Change, after: Settings) -> bool:
     """Return whether a change disables a querier that is inactive anyway because snooping is off."""
     vlan = change.setting.vlan
     snoops = after.get(Setting(key="snooping", vlan=vlan), after.get(Setting(key="snooping")))
@@ -236,7 +226,9 @@ def _stage(kind: Kind, platform: Platform) -> int:
 # --- one change ---------------------------------------------------------------------------------------------
 
 
-def _steps_for(platform: Platform, change: _Change, within: Settings, about: _SwitchInfo) -> tuple[Step, ...]:
+def _steps_for(
+    platform: Platform, change: Change, before: Settings, after: Settings, about: _SwitchInfo
+) -> tuple[Step, ...]:
     """Return the configuration steps that apply a changed setting.
 
     The result is a single step, or one step per VLAN if the platform has no switch-wide command. Return an
@@ -252,10 +244,11 @@ def _steps_for(platform: Platform, change: _Change, within: Settings, about: _Sw
     if is_whole and (about.vlans or not platform.ways(kind)) and platform.ways(_EVERYWHERE[kind]):
         kind = _EVERYWHERE[kind]
     elif is_whole and about.vlans:
-        settings = [Setting(key="snooping", vlan=vlan) for vlan in about.vlans]
-        changes = [_Change(setting=vlan_setting, old=change.old, new=change.new) for vlan_setting in settings]
+        changes = [replace(change, setting=Setting(key="snooping", vlan=vlan)) for vlan in about.vlans]
         return tuple(
-            step for vlan_change in changes for step in _steps_for(platform, vlan_change, within, about)
+            step
+            for vlan_change in changes
+            for step in _steps_for(platform, vlan_change, before, after, about)
         )
     more = _missing_vlans(change, about.vlans)
     if more and (adding := platform.ways(Kind.MORE_VLANS)):
@@ -268,21 +261,56 @@ def _steps_for(platform: Platform, change: _Change, within: Settings, about: _Sw
                 describe_setting(setting, more),
             ),
         )
-    ways = _ways(platform, kind, setting)
+    ways = _ways_for(platform, kind, change, about)
     if not ways or _is_unknown_version(platform, change):
         return ()
-    address = str(within.get(Setting(key="querier.address", vlan=setting.vlan), ""))
-    values = about.filling(setting, value, address)
     if change.new is None:
-        ways, kind = tuple(way.inverted() for way in ways), _reverse_kind(kind)
-    elif change.old not in {None, _NO_ADDRESS} and setting.key in _VALUES:
-        old = about.filling(setting, change.old, str(change.old))
-        ways = tuple(_with_undo(way, old) for way in ways)
+        kind = _reverse_kind(kind)
+    address = Setting(key="querier.address", vlan=setting.vlan)
+    if kind is Kind.QUERIER_OFF or (kind is Kind.QUERIER_ON and address in before):
+        ways = tuple(map(_without_interface_address, ways))
+    within = before if change.new is None or kind is Kind.QUERIER_OFF else after
+    values = about.filling(setting, value, str(within.get(address, "")))
     made = build_step(platform, ways, values, kind, describe_setting(change.setting, change.new))
+    if made.lines == made.undo:  # The command cannot express the difference between the two values.
+        return ()
+    if change.is_redundant:
+        made = replace(made, watch="; ".join(filter(None, (_PROBABLY_DEFAULT, made.watch))))
     return (replace(made, vlan=setting.vlan),)
 
 
-def _missing_vlans(change: _Change, vlans: tuple[int, ...]) -> str:
+def _ways_for(platform: Platform, kind: Kind, change: Change, about: _SwitchInfo) -> tuple[Procedure, ...]:
+    """Return the procedures that apply a change, each with the undo commands that restore the old value."""
+    setting, (old, new) = change.setting, change.effective
+    if change.new is None and setting.key in _PER_PORT:
+        return _ways(platform, _reverse_kind(kind), setting)
+    ways = _ways(platform, kind, setting)
+    inverted = tuple(way.inverted() for way in ways)
+    if setting.key == "unregistered" and old != new and None not in {old, new} and "flood" not in {old, new}:
+        return ()  # No platform has separate commands for "drop" and "router-ports".
+    if kind is Kind.MTU and ways and "mtu" not in template_fields(ways[0].lines + ways[0].clicks):
+        # The command only enables jumbo frames.
+        was_jumbo, is_jumbo = (int(mtu or DEFAULT_MTU) > DEFAULT_MTU for mtu in (old, new))
+        return () if was_jumbo == is_jumbo else ways if is_jumbo else inverted
+    if change.new is None:
+        return inverted
+    if kind is Kind.STORM_CONTROL and change.old is not None and change.old is not False:
+        return tuple(replace(way, undo=way.lines.replace("{limit}", "{limit_before}")) for way in ways)
+    if change.old not in {None, NO_ADDRESS} and setting.key in _VALUES:
+        ways = tuple(_with_undo(way, about.filling(setting, change.old, str(change.old))) for way in ways)
+    return ways
+
+
+def _without_interface_address(way: Procedure) -> Procedure:
+    """Remove the lines that set or remove the address of the VLAN interface, which contain a subnet mask."""
+
+    def other_lines(text: str) -> str:
+        return "\n".join(line for line in text.splitlines() if not template_fields(line) & {"mask", "prefix"})
+
+    return replace(way, lines=other_lines(way.lines), undo=other_lines(way.undo))
+
+
+def _missing_vlans(change: Change, vlans: tuple[int, ...]) -> str:
     """Return the VLANs that must be added to a trunk, as a comma-separated string.
 
     Only the additions are listed, because a real trunk may also carry VLANs that the scenario omits.
@@ -293,7 +321,7 @@ def _missing_vlans(change: _Change, vlans: tuple[int, ...]) -> str:
     return ",".join(str(vlan) for vlan in vlans if str(vlan) not in before)
 
 
-def _is_unknown_version(platform: Platform, change: _Change) -> bool:
+def _is_unknown_version(platform: Platform, change: Change) -> bool:
     """Return whether a change sets a querier version that the platform does not support."""
     return change.setting.key == "querier.version" and change.new not in {None, *platform.versions}
 
@@ -323,7 +351,7 @@ def _ways(platform: Platform, kind: Kind, setting: Setting) -> tuple[Procedure, 
         )
     if setting.key in _PER_PORT:
         return tuple(way for way in found if "port" in template_fields(way.lines))
-    return found
+    return tuple(way for way in found if not way.ports_only)
 
 
 def _reverse_kind(kind: Kind) -> Kind:
@@ -401,7 +429,7 @@ def _port_name(setting: Setting) -> str:
     return f"port {port}" if setting.is_named or is_port_number(setting.port) else f"the port to {port}"
 
 
-def _no_command_reason(platform: Platform, change: _Change) -> str:
+def _no_command_reason(platform: Platform, change: Change) -> str:
     description = describe_setting(change.setting, change.new)
     if change.setting.key.startswith("querier") and platform.no_querier:
         return f"{description}: {platform.no_querier}"

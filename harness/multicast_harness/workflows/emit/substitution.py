@@ -32,6 +32,7 @@ _PLACEHOLDERS = {
         "LIMIT",
         "the rate limit in this platform's unit; the scenario specifies it in packets per second",
     ),
+    "limit_before": ("PREVIOUS-LIMIT", "the rate limit that was configured before the change"),
     "version": ("VERSION", "the previous version setting"),
 }
 GENERAL_FIELDS = frozenset(_PLACEHOLDERS)

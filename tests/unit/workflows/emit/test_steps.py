@@ -97,12 +97,12 @@ def test_no_name_breaks_a_line():
 def test_a_version_that_the_querier_does_not_speak_is_said_and_can_be_taken_back():
     """A configuration of a newer model may have it."""
     asks_3 = {"vlans": {"44": {"querier": {"version": 3}}}}
-    made = steps("cisco-ios", {"vlans": {"44": {"querier": True}}}, asks_3, vlans=(44,))
+    made = steps("dell-n", {"vlans": {"44": {"querier": True}}}, asks_3, vlans=(44,))
     assert made.without == (
         "querier version 3 in VLAN 44: this platform's querier supports only IGMPv1 or IGMPv2",
     )
-    (step,) = steps("cisco-ios", asks_3, {"vlans": {"44": {"querier": True}}}, vlans=(44,)).steps
-    assert step.lines == ("no ip igmp snooping vlan 44 querier version 3",)
+    (step,) = steps("dell-n", asks_3, {"vlans": {"44": {"querier": True}}}, vlans=(44,)).steps
+    assert step.lines == ("no ip igmp snooping querier version",)
 
 
 def test_a_querier_of_0_0_0_0_gets_an_address():

@@ -98,7 +98,7 @@ def _of_vlan(groups: Groups, node: Node, snooping: Feature, number: int | None) 
             querier.state = State.ENABLED
             if address := querier_node.value("source-address"):
                 querier.settings["address"] = address
-    _numbers(querier.settings, node, _TIMERS)
+    _numbers(querier.settings, node, _TIMERS | {"version": "version"})
     _numbers(snooping.settings, node, {"robust-count": "robustness", "version": "version"})
     if node.take("immediate-leave"):
         snooping.settings["fast_leave"] = True

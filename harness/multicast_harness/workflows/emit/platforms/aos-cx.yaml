@@ -6,6 +6,8 @@ versions: [2, 3]
 sources:
   guide: >-
     Aruba, AOS-CX 10.06 Multicast Guide, pages 12 to 50
+  ansible: >-
+    Aruba, AOS-CX Ansible collection, examples in the module documentation
   remembered: >-
     General knowledge of AOS-CX; no documentation was found for these commands
 
@@ -31,10 +33,12 @@ changes:
       interface vlan {vlan}
        no ip igmp querier
        ip igmp disable
+       no ip address {address}/{prefix}
     proof: show ip igmp interface vlan {vlan}
     shows: "Querier State : Querier"
     watch: >-
-      if the VLAN interface already has an IP address, omit the "ip address" command, which would replace it
+      if the VLAN interface already has an IP address, omit any "ip address" and "no ip address" commands,
+      which would replace it
     source: guide
     verified: true
   querier address:
@@ -132,8 +136,8 @@ changes:
       interface {port}
        no rate-limit multicast
     proof: show interface {port}
-    source: remembered
-    verified: false
+    source: ansible
+    verified: true
   mld snooping on:
     lines: |
       vlan {vlan}
@@ -162,8 +166,8 @@ changes:
       interface {port}
        vlan access {vlan_before}
     proof: show vlan port {port}
-    source: remembered
-    verified: false
+    source: ansible
+    verified: true
   native vlan:
     lines: |
       interface {port}
@@ -172,8 +176,8 @@ changes:
       interface {port}
        vlan trunk native {vlan_before}
     proof: show vlan port {port}
-    source: remembered
-    verified: false
+    source: ansible
+    verified: true
   more vlans on trunk:
     lines: |
       interface {port}
@@ -182,8 +186,8 @@ changes:
       interface {port}
        no vlan trunk allowed {vlans}
     proof: show vlan port {port}
-    source: remembered
-    verified: false
+    source: ansible
+    verified: true
   vlan created:
     lines: vlan {vlan}
     undo: no vlan {vlan}

@@ -105,7 +105,7 @@ changes:
       switched frames of up to 9214 bytes are forwarded by default, so this command can only lower the limit;
       it is not confirmed whether the value includes the Ethernet header, so test with full-size packets
     source: avd
-    verified: false
+    verified: true
   storm control:
     lines: |
       interface {port}
@@ -143,6 +143,8 @@ changes:
        vlan {vlan}
     undo: no mld snooping
     proof: show mld snooping
+    watch: >-
+      the undo command disables MLD snooping in all VLANs
     source: disa
     verified: true
   port enabled:
@@ -153,8 +155,8 @@ changes:
       interface {port}
        shutdown
     proof: show interfaces {port} status
-    source: remembered
-    verified: false
+    source: avd
+    verified: true
   access vlan:
     lines: |
       interface {port}
@@ -163,8 +165,8 @@ changes:
       interface {port}
        switchport access vlan {vlan_before}
     proof: show interfaces {port} switchport
-    source: remembered
-    verified: false
+    source: avd
+    verified: true
   native vlan:
     lines: |
       interface {port}
@@ -173,8 +175,8 @@ changes:
       interface {port}
        switchport trunk native vlan {vlan_before}
     proof: show interfaces trunk
-    source: remembered
-    verified: false
+    source: avd
+    verified: true
   trunk mode:
     lines: |
       interface {port}
@@ -185,14 +187,14 @@ changes:
        switchport mode access
        no switchport trunk allowed vlan
     proof: show interfaces trunk
-    source: remembered
-    verified: false
+    source: avd
+    verified: true
   vlan created:
     lines: vlan {vlan}
     undo: no vlan {vlan}
     proof: show vlan id {vlan}
-    source: remembered
-    verified: false
+    source: avd
+    verified: true
   vlan active:
     lines: |
       vlan {vlan}
@@ -203,8 +205,8 @@ changes:
     proof: show vlan id {vlan}
     watch: >-
       if the VLAN was disabled with "shutdown", use "no shutdown" instead
-    source: remembered
-    verified: false
+    source: avd
+    verified: true
   vlan interface enabled:
     lines: |
       interface Vlan{vlan}
@@ -228,8 +230,8 @@ changes:
     watch: >-
       the members of a port-channel must use the same mode, so the port-channel is down until all of them are
       changed
-    source: remembered
-    verified: false
+    source: avd
+    verified: true
   acl entry:
     lines: |
       ip access-list {acl}
@@ -250,5 +252,5 @@ changes:
       interface {port}
        ip access-group {acl} {direction}
     proof: show running-config interface {port}
-    source: remembered
-    verified: false
+    source: avd
+    verified: true

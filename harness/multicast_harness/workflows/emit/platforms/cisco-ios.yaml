@@ -1,7 +1,7 @@
 title: Cisco IOS or IOS-XE
 profiles: [cisco-catalyst]
 typed: in configuration mode (configure terminal), then save the configuration with "write memory"
-versions: [1, 2]
+versions: [1, 2, 3]
 
 sources:
   reference-2960x: >-
@@ -19,6 +19,8 @@ sources:
   configurations: >-
     Running configurations, and scripts that remove a trunk's allowed VLAN list or change individual VLANs in
     it
+  yang: >-
+    Cisco, YANG models of IOS-XE 17 (igmp, vlan, switch and ethernet)
   remembered: >-
     General knowledge
 
@@ -73,6 +75,9 @@ changes:
     undo: no ip igmp snooping vlan {vlan} querier version {version}
     proof: show ip igmp snooping querier vlan {vlan} detail
     shows: "admin version : {version}"
+    watch: >-
+      version 3 requires a recent IOS-XE release; older models, such as the Catalyst 2960-X, support only
+      versions 1 and 2
     source: genie
     verified: true
   querier interval:
@@ -157,13 +162,18 @@ changes:
     undo: no ipv6 mld snooping vlan {vlan}
     proof: show ipv6 mld snooping vlan {vlan}
     shows: "MLD snooping : Enabled"
+    watch: >-
+      the first line applies to all VLANs, and the undo command leaves it in place; if MLD snooping was
+      disabled globally before, also undo it with "no ipv6 mld snooping"
     source: genie
     verified: true
   mld querier on:
     lines: |
       ipv6 mld snooping querier address {address6}
       ipv6 mld snooping querier
-    undo: no ipv6 mld snooping querier
+    undo: |
+      no ipv6 mld snooping querier
+      no ipv6 mld snooping querier address {address6}
     proof: show ipv6 mld snooping querier
     watch: a single MLD querier serves all VLANs, and it needs a link-local address
     source: genie
@@ -226,8 +236,8 @@ changes:
     proof: show vlan id {vlan}
     watch: >-
       if the VLAN was disabled with "shutdown", use "no shutdown" instead
-    source: remembered
-    verified: false
+    source: yang
+    verified: true
   vlan interface enabled:
     lines: |
       interface Vlan{vlan}
@@ -251,8 +261,8 @@ changes:
     watch: >-
       the members of a port-channel must use the same mode, so the port-channel is down until all of them are
       changed
-    source: remembered
-    verified: false
+    source: yang
+    verified: true
   acl entry:
     lines: |
       ip access-list extended {acl}
@@ -283,5 +293,5 @@ changes:
       interface {port}
        switchport protected
     proof: show interfaces {port} switchport
-    source: remembered
-    verified: false
+    source: yang
+    verified: true

@@ -15,6 +15,8 @@ sources:
   configurations: >-
     Running configurations, and scripts that remove a trunk's allowed VLAN list or change individual VLANs in
     it
+  ansible: >-
+    Ansible, cisco.nxos, modules for LAG interfaces and ACL interfaces
   remembered: >-
     General knowledge of NX-OS; no documentation was found for these commands
 
@@ -265,8 +267,8 @@ changes:
     watch: >-
       the members of a port-channel must use the same mode, so the port-channel is down until all of them are
       changed
-    source: remembered
-    verified: false
+    source: ansible
+    verified: true
   acl entry:
     lines: |
       ip access-list {acl}
@@ -287,5 +289,5 @@ changes:
       interface {port}
        ip port access-group {acl} {direction}
     proof: show running-config interface {port}
-    source: remembered
-    verified: false
+    source: ansible
+    verified: true

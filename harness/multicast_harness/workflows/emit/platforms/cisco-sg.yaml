@@ -44,7 +44,9 @@ changes:
     - lines: |
         ip igmp snooping vlan {vlan} querier address {address}
         ip igmp snooping vlan {vlan} querier
-      undo: no ip igmp snooping vlan {vlan} querier
+      undo: |
+        no ip igmp snooping vlan {vlan} querier
+        no ip igmp snooping vlan {vlan} querier address
       proof: show ip igmp snooping interface {vlan}
       source: kin
       verified: false

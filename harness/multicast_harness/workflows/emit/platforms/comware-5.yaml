@@ -30,16 +30,15 @@ changes:
       vlan {vlan}
        igmp-snooping general-query source-ip {address}
        igmp-snooping querier
-       igmp-snooping query-interval 60
        quit
     undo: |
       vlan {vlan}
        undo igmp-snooping querier
-       undo igmp-snooping query-interval
        undo igmp-snooping general-query source-ip
        quit
     proof: display igmp-snooping group vlan {vlan}
-    watch: router ports age out after 105 s, so the query interval must be shorter than the usual 125 s
+    watch: >-
+      router ports age out after 105 s, so keep the query interval shorter than that; the default is 60 s
     source: remembered
     verified: false
   newest version read:

@@ -42,10 +42,14 @@ changes:
       ip igmp snooping querier
       ip igmp snooping querier vlan {vlan}
       ip igmp snooping querier vlan {vlan} address {address}
-    undo: no ip igmp snooping querier vlan {vlan}
+    undo: |
+      no ip igmp snooping querier vlan {vlan} address
+      no ip igmp snooping querier vlan {vlan}
     proof: show ip igmp snooping querier vlan {vlan}
     shows: Operational State ... Querier
-    watch: the querier may use IGMPv1 unless you also enter "ip igmp snooping querier version 2"
+    watch: >-
+      the querier may use IGMPv1 unless you also enter "ip igmp snooping querier version 2"; the undo leaves
+      the switch-wide command "ip igmp snooping querier" in place, because other VLANs may need it
     source: remembered
     verified: false
   querier address:

@@ -13,6 +13,8 @@ sources:
     Dell, OS10 User Guide for S4112, page 1031
   disa: >-
     DISA guide for Dell OS10, rule OS10-L2S-000170
+  ansible: >-
+    Ansible, dellemc.os10, templates of the interface and VLAN roles
   remembered: >-
     General knowledge of OS10; no documentation was found for these commands
 
@@ -41,10 +43,11 @@ changes:
     undo: |
       interface vlan{vlan}
        no ip igmp snooping querier
+       no ip address {address}/{prefix}
     proof: show ip igmp snooping interface vlan {vlan}
     watch: >-
-      if the VLAN already has an IP address, omit the "ip address" command, which would replace it; older
-      releases do not support a querier in a VLT pair
+      if the VLAN already has an IP address, omit any "ip address" and "no ip address" commands, which would
+      replace it; older releases do not support a querier in a VLT pair
     source: reference-s3048
     verified: true
   querier address:
@@ -115,8 +118,8 @@ changes:
     proof: show interface {port}
     watch: >-
       the value includes 32 bytes of headers, as "show interface" reports; do not exceed 9216
-    source: remembered
-    verified: false
+    source: ansible
+    verified: true
   storm control:
     lines: |
       interface {port}
@@ -146,8 +149,8 @@ changes:
       interface {port}
        shutdown
     proof: show interface status
-    source: remembered
-    verified: false
+    source: ansible
+    verified: true
   access vlan:
     lines: |
       interface {port}
@@ -156,8 +159,8 @@ changes:
       interface {port}
        switchport access vlan {vlan_before}
     proof: show vlan {vlan}
-    source: remembered
-    verified: false
+    source: ansible
+    verified: true
   more vlans on trunk:
     lines: |
       interface {port}
@@ -166,5 +169,5 @@ changes:
       interface {port}
        no switchport trunk allowed vlan {vlans}
     proof: show vlan {vlans}
-    source: remembered
-    verified: false
+    source: ansible
+    verified: true

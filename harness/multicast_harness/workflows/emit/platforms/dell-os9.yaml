@@ -52,10 +52,11 @@ changes:
     undo: |
       interface vlan {vlan}
        no ip igmp snooping querier
+       no ip address {address}/{prefix}
     proof: show ip igmp interface vlan {vlan}
     watch: >-
-      if the VLAN already has an IP address, omit the "ip address" command, which would replace it; the
-      querier does not start if the VLAN has a static router port
+      if the VLAN already has an IP address, omit any "ip address" and "no ip address" commands, which would
+      replace it; the querier does not start if the VLAN has a static router port
     source: guide
     verified: true
   querier address:

@@ -59,7 +59,7 @@ changes:
        multicast active
     undo: |
       vlan {vlan}
-       no multicast active
+       multicast passive
     proof: show ip multicast vlan {vlan}
     shows: vlan cfg active
     watch: >-
@@ -182,7 +182,7 @@ changes:
        multicast6 active
     undo: |
       vlan {vlan}
-       no multicast6 active
+       multicast6 passive
     proof: show ipv6 multicast vlan {vlan}
     shows: vlan cfg active
     source: runbook

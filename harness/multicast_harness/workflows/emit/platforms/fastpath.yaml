@@ -26,7 +26,8 @@ changes:
     proof: show igmpsnooping
     watch: >-
       with firmware 12, members receive no multicast until they answer a query, so make sure that a querier is
-      running first
+      running first; the undo leaves the switch-wide command "set igmp" in place, because other VLANs may need
+      it
     source: manual
     verified: true
   snooping off:
@@ -70,7 +71,8 @@ changes:
     proof: show igmpsnooping querier vlan {vlan}
     watch: >-
       the querier runs only in VLANs with snooping enabled, and uses IGMPv1 unless you also enter "set igmp
-      querier version 2"
+      querier version 2"; the undo leaves the switch-wide command "set igmp querier" in place, because other
+      VLANs may need it
     source: manual
     verified: true
   querier address:
@@ -206,5 +208,7 @@ changes:
       no set mld {vlan}
       exit
     proof: show mldsnooping
+    watch: >-
+      the undo leaves the switch-wide command "set mld" in place, because other VLANs may need it
     source: remembered
     verified: false

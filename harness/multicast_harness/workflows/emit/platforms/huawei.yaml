@@ -29,6 +29,8 @@ changes:
        undo igmp-snooping enable
        quit
     proof: display igmp-snooping vlan {vlan}
+    watch: >-
+      the undo leaves the switch-wide command "igmp-snooping enable" in place, because other VLANs may need it
     source: guide
     verified: true
   snooping off everywhere:

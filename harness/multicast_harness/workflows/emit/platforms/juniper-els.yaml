@@ -2,7 +2,8 @@ title: Juniper EX and QFX with ELS (2300, 3400, 4300 and later)
 profiles: [juniper-els]
 typed: >-
   in configuration mode (configure), then enter "commit confirmed 5", followed by "commit" if everything works
-versions: [2]
+versions: [2, 3]
+snoops_first: true
 mtu_header: 14
 
 sources:
@@ -12,6 +13,8 @@ sources:
     Juniper, IGMP snooping statements vlan, l2-querier and query-interval for QFX and EX with ELS
   terraform: >-
     IGMP snooping and storm control resources of the Terraform provider for Junos
+  yang: >-
+    Juniper, YANG models of Junos 23.4R2 for the EX Series (protocols and interfaces)
   remembered: >-
     General knowledge of Junos; no documentation was found for these commands
 
@@ -37,6 +40,13 @@ changes:
     proof: show igmp snooping interface
     watch: this also enables snooping in the VLAN; QFabric uses "igmp-querier" instead of "l2-querier"
     source: statements
+    verified: true
+  querier version:
+    lines: set protocols igmp-snooping vlan {vlan_name} version {version}
+    undo: delete protocols igmp-snooping vlan {vlan_name} version
+    proof: show configuration protocols igmp-snooping vlan {vlan_name}
+    watch: Junos 23.4 has this statement; the querier of older releases may support only IGMPv2
+    source: yang
     verified: true
   querier interval:
     lines: set protocols igmp-snooping vlan {vlan_name} query-interval {seconds}
@@ -92,14 +102,14 @@ changes:
     lines: set protocols mld-snooping vlan {vlan_name}
     undo: delete protocols mld-snooping vlan {vlan_name}
     proof: show mld snooping membership
-    source: remembered
-    verified: false
+    source: yang
+    verified: true
   port enabled:
     lines: delete interfaces {port} disable
     undo: set interfaces {port} disable
     proof: show interfaces {port} terse
-    source: remembered
-    verified: false
+    source: yang
+    verified: true
   access vlan:
     lines: |
       delete interfaces {port} unit 0 family ethernet-switching vlan members
@@ -108,8 +118,8 @@ changes:
       delete interfaces {port} unit 0 family ethernet-switching vlan members
       set interfaces {port} unit 0 family ethernet-switching vlan members {vlan_before}
     proof: show vlans
-    source: remembered
-    verified: false
+    source: yang
+    verified: true
   more vlans on trunk:
     lines: set interfaces {port} unit 0 family ethernet-switching vlan members {vlans}
     undo: delete interfaces {port} unit 0 family ethernet-switching vlan members {vlans}
@@ -120,5 +130,5 @@ changes:
     lines: set interfaces {port} native-vlan-id {vlan}
     undo: set interfaces {port} native-vlan-id {vlan_before}
     proof: show ethernet-switching interface {port}
-    source: remembered
-    verified: false
+    source: yang
+    verified: true

@@ -20,6 +20,9 @@ changes:
     undo: bridge vlan global set dev {bridge} vid {vlan} mcast_snooping 0
     proof: bridge -d vlan global show dev {bridge} vid {vlan}
     shows: mcast_snooping 1
+    watch: >-
+      the undo leaves mcast_vlan_snooping enabled, because other VLANs may need it; reset it to 0 if it was
+      disabled before
     source: manual
     verified: true
   querier on:
@@ -29,6 +32,9 @@ changes:
     undo: bridge vlan global set dev {bridge} vid {vlan} mcast_querier 0
     proof: bridge -d vlan global show dev {bridge} vid {vlan}
     shows: mcast_querier 1
+    watch: >-
+      the undo leaves mcast_vlan_snooping enabled, because other VLANs may need it; reset it to 0 if it was
+      disabled before
     source: manual
     verified: true
   querier version:

@@ -124,6 +124,7 @@ changes:
     watch: >-
       this setting has an effect only while there is no querier; once a querier is present, unregistered
       groups are forwarded to router ports
+    ports_only: true
     source: measured
     verified: true
   mtu:

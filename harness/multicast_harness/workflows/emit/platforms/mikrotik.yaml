@@ -9,8 +9,9 @@ sources:
     MikroTik help, Bridge IGMP/MLD snooping
   switching: >-
     MikroTik help, Bridging and Switching (multicast table, hardware offloading)
-  runbook: >-
-    Runbook of a network with three CRS309 switches
+  ansible: >-
+    Ansible, community.routeros, API data (unknown-multicast-flood is enabled by default; storm control
+    options)
   remembered: >-
     General knowledge of RouterOS; no documentation was found for these commands
 
@@ -87,7 +88,8 @@ changes:
     lines: /interface bridge port set [find interface={port}] unknown-multicast-flood=yes
     undo: /interface bridge port set [find interface={port}] unknown-multicast-flood=no
     proof: /interface bridge port print detail
-    source: runbook
+    ports_only: true
+    source: ansible
     verified: true
   mtu:
     lines: |
@@ -97,12 +99,16 @@ changes:
       /interface bridge set {bridge} mtu=1500
       /interface ethernet set {port} mtu=1500
     proof: /interface print
-    watch: the link goes down briefly, and the maximum l2mtu depends on the model
+    watch: >-
+      the link goes down briefly, and the maximum l2mtu depends on the model; note the previous l2mtu, because
+      the undo commands do not restore it
     source: remembered
     verified: false
   storm control:
     lines: /interface ethernet switch port set {port} storm-rate={limit} limit-unknown-multicasts=yes
     undo: /interface ethernet switch port set {port} limit-unknown-multicasts=no
     proof: /interface ethernet switch port print
-    source: remembered
-    verified: false
+    watch: >-
+      note the previous storm-rate, which also limits broadcasts, because the undo command does not restore it
+    source: ansible
+    verified: true

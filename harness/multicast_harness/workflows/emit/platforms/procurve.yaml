@@ -37,10 +37,11 @@ changes:
     undo: |
       vlan {vlan}
        no ip igmp querier
+       no ip address {address} {mask}
     proof: show ip igmp vlan {vlan}
     watch: >-
       the querier runs only if the VLAN has "ip igmp" and an IP address; if it already has an address, omit
-      the "ip address" command
+      any "ip address" and "no ip address" commands
     source: aruba-16
     verified: true
   querier address:
@@ -98,12 +99,25 @@ changes:
   fast leave on:
     lines: |
       vlan {vlan}
-       ip igmp fastleave {port}
+       ip igmp forcedfastleave {port}
     undo: |
       vlan {vlan}
-       no ip igmp fastleave {port}
+       no ip igmp forcedfastleave {port}
     proof: show ip igmp vlan {vlan} config
-    watch: fast leave is enabled by default, and takes effect only on ports that have a single host
+    watch: >-
+      use forced fast leave only if a single host is connected to the port; "ip igmp fastleave" is enabled by
+      default, and takes effect only on such ports
+    source: guide-2510g
+    verified: true
+  fast leave off:
+    lines: |
+      vlan {vlan}
+       no ip igmp fastleave {port}
+    undo: |
+      vlan {vlan}
+       ip igmp fastleave {port}
+    proof: show ip igmp vlan {vlan} config
+    watch: if the port has "ip igmp forcedfastleave", remove that command instead
     source: guide-2510g
     verified: true
   unregistered flooded:

@@ -4,6 +4,7 @@ import pytest
 from multicast_harness.ingest.configs.base.line_coverage import LineStatus
 from multicast_harness.ingest.configs.read import read
 from multicast_harness.workflows.emit import data
+from multicast_harness.workflows.emit.model import Kind
 
 VALUES = {
     "bridge": "vmbr0",
@@ -23,6 +24,8 @@ def lines():
         platform = data.platform(name)
         for kind in platform.changes:
             for way in platform.ways(kind):
+                if way.lines.startswith("# in "):  # These lines do not belong in the bridge's stanza.
+                    continue
                 before = "post-up " if name in COMMANDS else ""
                 yield from (before + line for line in way.lines.splitlines())
                 yield from way.keep.splitlines()
@@ -34,3 +37,10 @@ def test_an_emitted_line(line):
         line = line.replace(f"{{{name}}}", value)
     found = read(f"iface vmbr0 inet manual\n bridge-ports eno1\n {line}\n", platform="linux-ifupdown2")
     assert [fate for _, fate, _ in found.ledger] == [LineStatus.USED] * 3, line
+
+
+def test_cumulus_querier_address_is_read_from_the_vlan_stanza():
+    (way,) = data.platform("cumulus").ways(Kind.QUERIER_ADDRESS)
+    line = way.lines.splitlines()[-1].format(address="10.0.44.2")
+    text = f"iface br0\n bridge-ports swp1\n bridge-vlan-aware yes\nvlan br0.44\n {line}\n"
+    assert {fate for _, fate, _ in read(text, platform="linux-ifupdown2").ledger} == {LineStatus.USED}
