@@ -92,7 +92,8 @@ def _shipped_candidates(name: str) -> tuple[tuple[str, Assumption], ...]:
 def _candidates(profile: Profile) -> tuple[tuple[str, Assumption], ...]:
     found = []
     for origin in profile.provenance:
-        if origin.verified:
+        # A querier that needs an address cannot send from 0.0.0.0, so one assumption covers both values.
+        if origin.verified or (origin.setting == "queries_from_zero" and profile.querier_needs_address):
             continue
         topic = _TOPIC_OF.get(origin.setting) or (
             "the default configuration of the querier"
@@ -145,3 +146,5 @@ def _keys(layers: Iterable[BaseModel]) -> Iterator[str]:
                 yield "flood_until"
             elif key == "querier" and isinstance(value, BaseModel):
                 yield from (_QUERIER + name for name in value.model_fields_set)
+                if "address" in value.model_fields_set:
+                    yield "queries_from_zero"

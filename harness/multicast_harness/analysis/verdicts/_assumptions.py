@@ -56,14 +56,10 @@ class Selector:
         candidates = self._plan.conditional_assumptions
         tool = _tool_of(self._plan, expectation)
         evaluated = _evaluated(self._history, expectation)
-        domains = {
-            protocol: self._domain(evaluated, protocol)
-            for protocol in {item.protocol for item in candidates if item.protocol}
-        }
 
         def holds(item: ConditionalAssumption) -> bool:
             if item.condition is AssumptionCondition.DEFAULT_USED:
-                return any(domains[item.protocol].depends_on(name, item.setting) for name in item.subjects)
+                return self._uses_default(item, evaluated)
             return (
                 tool is not None
                 and tool.name in item.subjects
@@ -71,6 +67,30 @@ class Selector:
             )
 
         return tuple(dict.fromkeys(item.assumption for item in candidates if holds(item)))
+
+    def defaults_of_run(self, from_s: float = 0.0) -> tuple[Assumption, ...]:
+        """Return the unverified vendor defaults that affect the run's multicast traffic from ``from_s`` on.
+
+        This serves callers that measure delivery themselves instead of evaluating expectations.
+        """
+        plan = self._plan
+        streams = [*plan.streams, *(stream for tool in plan.tools for stream in tool.answers())]
+        multicast = [stream for stream in streams if stream.cast is Cast.MULTICAST]
+        evaluated = Evaluated(
+            groups=frozenset(stream.group for stream in multicast),
+            senders=frozenset(name for stream in multicast for name in stream.senders),
+            receivers=frozenset(name for stream in multicast for name in stream.receivers),
+            from_s=from_s,
+            until_s=plan.duration_s,
+        )
+        used = (item for item in plan.conditional_assumptions if self._uses_default(item, evaluated))
+        return tuple(dict.fromkeys(item.assumption for item in used))
+
+    def _uses_default(self, item: ConditionalAssumption, evaluated: Evaluated) -> bool:
+        if item.condition is not AssumptionCondition.DEFAULT_USED:
+            return False
+        domain = self._domain(evaluated, item.protocol)
+        return any(domain.depends_on(name, item.setting) for name in item.subjects)
 
     def _domain(self, evaluated: Evaluated, protocol: str) -> Domain:
         if (evaluated, protocol) not in self._domains:

@@ -17,6 +17,7 @@ from dataclasses import dataclass
 from functools import cached_property
 
 from multicast_harness.analysis.observations.history import History
+from multicast_harness.analysis.verdicts._membership_filters import is_filtered
 from multicast_harness.analysis.verdicts._paths import egress_ports, reachable_switches
 from multicast_harness.analysis.verdicts._switch_activity import Activity, replay
 from multicast_harness.net.protocols.dialect import (
@@ -25,8 +26,9 @@ from multicast_harness.net.protocols.dialect import (
     never_pruned,
     source_specific,
 )
+from multicast_harness.net.protocols.effects import Unregistered
 from multicast_harness.net.protocols.querier_config import QuerierConfig
-from multicast_harness.net.protocols.snooping_config import RelayTo, SnoopingConfig
+from multicast_harness.net.protocols.snooping_config import FloodUntil, RelayTo, SnoopingConfig
 from multicast_harness.net.wire.ethernet import multicast_mac
 from multicast_harness.net.wire.membership import Address
 from multicast_harness.net.wire.pim import Hello
@@ -255,6 +257,20 @@ class Domain:
             config.newest_version < newest for switch in self.switches.values() for config in switch.configs
         )
 
+    @cached_property
+    def uses_newest_version(self) -> bool:
+        """Whether hosts send IGMPv3 or MLDv2 reports, because no older querier makes them fall back."""
+        newest = self._dialect.records_version
+        versions = {querier.version for querier in self.queriers}
+        return not versions or newest in versions or self.filters_membership
+
+    @cached_property
+    def filters_membership(self) -> bool:
+        """Whether a packet filter drops queries or reports, which is harmless only without snooping."""
+        queriers = {querier.address for querier in self.queriers}
+        hosts = [host for host in self._hosts if host.firewall or self._plan.switch(host.switch).filters]
+        return any(is_filtered(self._plan, host, group, queriers) for host in hosts for group in self.groups)
+
 
 @dataclass(frozen=True, kw_only=True)
 class _Switch:
@@ -296,11 +312,31 @@ def _snooping(switch: _Switch, domain: Domain) -> bool:
         return True
     if switch.configs[0].snooping:
         return switch.did.withheld or _relays(switch, domain)
-    return switch.on_path and (not domain.is_steady or domain.withheld or not _only_members(domain))
+    would_deliver = domain.is_steady and not (domain.withheld or domain.filters_membership)
+    return switch.on_path and not (would_deliver and _only_members(domain))
 
 
 def _only_members(domain: Domain) -> bool:
     return domain.receivers_are_members and not domain.saw(ActionKind.LEAVE)
+
+
+def _newest_version(switch: _Switch, domain: Domain) -> bool:
+    """Return whether the verdict could change if the switch ignored IGMPv3 or MLDv2 reports.
+
+    The groups would then be unregistered, which members do not notice if the switch floods such groups.
+    """
+    config = switch.configs[0]
+    awaits_querier = config.flood_until is not FloodUntil.NEVER and not domain.queriers
+    would_flood = awaits_querier or config.unregistered is Unregistered.FLOOD
+    is_visible = not would_flood or domain.withheld or not domain.receivers_are_members
+    is_checked = switch.name in domain.inspected or (switch.on_path and is_visible)
+    return domain.mixes_versions or (is_checked and domain.uses_newest_version)
+
+
+def _query_source(switch: _Switch, domain: Domain) -> bool:
+    """Return whether another device, or an expectation, can react to the source address of the queries."""
+    has_observer = len(domain.switches) > 1 or len(domain.queriers) > 1 or bool(domain.inspected)
+    return any(switch.enabled_queriers()) and has_observer
 
 
 def _querier(switch: _Switch, domain: Domain) -> bool:
@@ -388,12 +424,12 @@ def _topology_change(_: _Switch, domain: Domain) -> bool:
 _Rule = Callable[[_Switch, Domain], bool]
 _ALWAYS_ACTIVE: dict[str, _Rule] = {"snooping": _snooping, "mld_snooping": _snooping}
 _WHILE_SNOOPING: dict[str, _Rule] = {
-    "newest_version": lambda _, domain: domain.mixes_versions,
+    "newest_version": _newest_version,
     "querier": _querier,
     "querier_needs_address": lambda switch, _: any(
         querier.address.is_unspecified for querier in switch.enabled_queriers()
     ),
-    "queries_from_zero": lambda switch, _: any(switch.enabled_queriers()),
+    "queries_from_zero": _query_source,
     "querier_yields_to_router_port": lambda switch, _: any(
         config.querier and config.static_router_ports for config in switch.configs
     ),

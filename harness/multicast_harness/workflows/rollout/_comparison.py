@@ -8,6 +8,7 @@ from contextlib import closing
 from dataclasses import dataclass, replace
 
 from multicast_harness.analysis.verdicts.model import FencingState, NodeFencing
+from multicast_harness.assumptions import Assumption
 from multicast_harness.engine.batch.coordinator import Batch
 from multicast_harness.errors import HarnessError
 from multicast_harness.plan.build import build
@@ -74,6 +75,23 @@ class Comparison:
     def fences_node(self) -> bool:
         """Whether applying the change without a precaution causes a node to be fenced."""
         return self.fencing is not None and self.fencing.state in {FencingState.FENCED, FencingState.RACE}
+
+    def defaults(self, *, can_fence: bool) -> Iterator[Assumption]:
+        """Yield the unverified vendor defaults that the outcome of the comparison depends on.
+
+        If the change affects neither the multicast settings nor the IGMP traffic of any switch, a wrong
+        default has the same effect before and after it. Otherwise, the old configuration counts only if it
+        loses traffic, which excuses the same loss after the change. Loss during the change counts only if
+        ``can_fence`` is true, because it cannot fail the check without fencing.
+        """
+        if self.differences[0].today.snooping == self.differences[0].planned.snooping:
+            return
+        for difference in self.differences:
+            yield from difference.planned.defaults
+            if difference.today.losses:
+                yield from difference.today.defaults
+        if can_fence and self.transition:
+            yield from self.transition[0].defaults
 
     @property
     def is_blind(self) -> bool:

@@ -151,6 +151,8 @@ class ChangeCheck:
         assumptions = [finding for finding in findings if isinstance(finding, Assumption)]
         if any(found.worse for found in comparisons):
             assumptions = [assumption for assumption in assumptions if assumption.reason != CLUSTER_ONLY]
+        for found in comparisons:
+            assumptions += found.defaults(can_fence=self._cluster_traffic(found.network) is not None)
         rejections = tuple(self._rejections())
         blamed = {(line.file, line.line) for found in comparisons for line in found.responsible}
         blamed.update((line.file, line.line) for found in rejections for line in found.responsible)

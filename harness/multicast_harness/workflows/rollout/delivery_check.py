@@ -13,6 +13,8 @@ from pathlib import Path
 from multicast_harness.analysis.explanation.trace import explain
 from multicast_harness.analysis.observations.history import History
 from multicast_harness.analysis.observations.schedule import first_due
+from multicast_harness.analysis.verdicts._assumptions import Selector
+from multicast_harness.assumptions import Assumption
 from multicast_harness.engine.batch.coordinator import Batch
 from multicast_harness.engine.runner.predict import Prediction
 from multicast_harness.errors import HarnessError
@@ -51,12 +53,16 @@ class DeliveryResult:
 
     ``restarted`` names the switch that was restarted halfway through, if any. ``losses`` covers the first
     stream. If the traffic is a mesh, ``unicast_losses`` covers the second, unicast stream.
+    ``defaults`` lists the unverified vendor defaults that affected the traffic. ``snooping`` holds the
+    multicast settings and the log of each switch, for comparison with another run.
     """
 
     restarted: str = ""
     nodes: tuple[str, ...]
     losses: dict[Pair, Loss]
     unicast_losses: dict[Pair, Loss] = field(default_factory=dict)
+    defaults: tuple[Assumption, ...] = ()
+    snooping: tuple[object, ...] = field(default=(), repr=False)
 
     @property
     def pairs(self) -> tuple[Pair, ...]:
@@ -120,6 +126,11 @@ def measure_delivery(found: Prediction) -> DeliveryResult:
         nodes=history.plan.streams[-1].senders,
         losses=_losses(history, stream),
         unicast_losses=_losses(history, unicast[0]) if unicast else {},
+        defaults=Selector(history).defaults_of_run(),
+        snooping=tuple(
+            (switch.behaviour, tuple(history.switches.until(switch.name, HOUR_S)))
+            for switch in history.plan.switches
+        ),
     )
 
 

@@ -17,8 +17,10 @@ from typing import Literal
 
 from multicast_harness.analysis.observations.history import History
 from multicast_harness.analysis.observations.schedule import first_due
+from multicast_harness.analysis.verdicts._assumptions import Selector
 from multicast_harness.analysis.verdicts._fencing import assess_cluster, severity
 from multicast_harness.analysis.verdicts.model import NodeFencing
+from multicast_harness.assumptions import Assumption
 from multicast_harness.engine.batch.coordinator import Batch
 from multicast_harness.engine.runner.predict import Prediction
 from multicast_harness.errors import HarnessError
@@ -89,7 +91,8 @@ class TransitionResult:
     ``gaps`` lists the interruptions of traffic that was being delivered before the change. ``cut_off`` lists
     the receivers that were already losing traffic. ``heard_after_s`` is the time from which those receivers
     get all traffic, or None if they do not recover within the simulated time. ``fencing`` is the outcome for
-    the cluster node that comes closest to being fenced, if the cluster has a fencing policy.
+    the cluster node that comes closest to being fenced, if the cluster has a fencing policy. ``defaults``
+    lists the unverified vendor defaults that affected the traffic after the change.
     """
 
     first: Precaution | Literal[""]
@@ -98,6 +101,7 @@ class TransitionResult:
     cut_off: tuple[str, ...] = ()
     heard_after_s: float | None = 0.0
     fencing: NodeFencing | None = None
+    defaults: tuple[Assumption, ...] = ()
 
     @property
     def longest_s(self) -> float:
@@ -218,7 +222,10 @@ def _new_queriers(
     for name, settings in changed.items():
         igmp = settings[Dialect.IGMP]
         if igmp.querier is not None and old[name][Dialect.IGMP].querier is None:
-            found[name] = settings | {Dialect.IGMP: replace(igmp, querier=adapt(igmp.querier))}
+            querier = adapt(igmp.querier)
+            # Where the snooping version is configurable, the command for the querier version sets it too.
+            newest = max(igmp.newest_version, querier.version)
+            found[name] = settings | {Dialect.IGMP: replace(igmp, querier=querier, newest_version=newest)}
     return found
 
 
@@ -359,6 +366,7 @@ def measure_transition(found: Prediction) -> TransitionResult:
         gaps=tuple(gaps),
         cut_off=tuple(cut_off),
         heard_after_s=None if latest >= at_the_end else latest * stream.period_s,
+        defaults=Selector(history).defaults_of_run(at_s),
     )
 
 
