@@ -35,7 +35,7 @@ _HOST = {
 _CONFIGURATION = (
     r"\b(?:running|derived|startup|current|archive)[ -]config|^show (?:run|configuration)\b|\bexport\b"
 )
-_NEIGHBOURS = r"\b(?:lldp|cdp) (?:nei|entry|remote|info remote)|^ip neighbor print"
+_NEIGHBOURS = r"\b(?:lldp|cdp|isdp) (?:nei|entry|remote|info remote)|^ip neighbor print"
 _LAGS = r"channel (?:\S+ )?(?:summary|auto)|link-aggregation verbose|\beth-trunk\b|\blacp interfaces\b"
 EXPECTED_FACTS = {
     r"\b(?:igmp|mld)\b": _SNOOPING,
@@ -111,8 +111,8 @@ def queriers(facts: Sequence[Fact], reference: object) -> tuple[Values, Values]:
     """Return the addresses of the queriers, according to the facts and to the reference."""
     theirs: Values = set()
     for path, fields in _fields(reference):
-        keys = ["querier", "active_querier", "querier_address"]
-        if "igmp_version" in fields or "mld_version" in fields or "querier" in "".join(path[-1:]):
+        keys = ["querier", "active_querier", "querier_address", "igmp_querying_router"]
+        if fields.keys() >= {"igmp_version", "port"} or "querier" in "".join(path[-1:]):
             keys += ["ip_address", "address"]
         values = [fields.get(key) for key in keys]
         if path[-1:] == ("ipv6_address",):

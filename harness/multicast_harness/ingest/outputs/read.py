@@ -341,7 +341,7 @@ def _parts(lines: Sequence[Line], host: str, command: str) -> list[_Part]:
             host, command, open_part = parsed_prompt.host or host, parsed_prompt.command, None
             open_part = _selected(host, normalise_command(command), parts)
             continue
-        if _NOISE.match(line.text) and not _candidates(line.text):
+        if _NOISE.match(line.text) and not any(_candidates(line.text)):
             continue
         if tries and _JSON.match(line.text) and (after := _json_end(lines, at)):
             parts.append(
@@ -422,11 +422,10 @@ def _dedent(lines: Sequence[Line]) -> tuple[Line, ...]:
     return tuple(found)
 
 
-def _candidates(text: str) -> list[OutputFormat]:
-    """Return the output formats that can start with the given line."""
-    if not text or len(text) > _MAX_LINE_LENGTH or not _MAY_BEGIN(text):
-        return []
-    return [shape for shape in FORMATS if shape.begins.search(text)]
+def _candidates(text: str) -> Iterator[OutputFormat]:
+    """Yield the output formats that can start with the given line."""
+    if text and len(text) <= _MAX_LINE_LENGTH and _MAY_BEGIN(text):
+        yield from (shape for shape in FORMATS if shape.begins.search(text))
 
 
 def _identified_format(
@@ -442,18 +441,19 @@ def _identified_format(
     if current is not None and (current.begins.search(text) or (current.keeps and current.keeps.match(text))):
         return current
     for shape in _candidates(text):
-        if shape.signature is None or any(map(shape.signature.search, _context(lines, at, command))):
+        if shape.signature is None or shape.signature.search(command):
+            return shape
+        if _has_signature(shape.signature, lines[at : at + _SIGNATURE_LINES]):
             return shape
     return None
 
 
-def _context(lines: Sequence[Line], at: int, command: str) -> Iterator[str]:
-    """Yield the command and the first lines of the output that starts at line ``at``."""
-    yield command
-    for line in lines[at : at + _SIGNATURE_LINES]:
-        if parse_prompt(line.text) is not None:
-            return
-        yield line.text[:_MAX_LINE_LENGTH]
+def _has_signature(signature: re.Pattern[str], lines: Sequence[Line]) -> bool:
+    """Return whether one of the lines before the next prompt matches the signature of a format."""
+    for position, line in enumerate(lines):
+        if signature.search(line.text[:_MAX_LINE_LENGTH]):
+            return not any(parse_prompt(earlier.text) for earlier in lines[: position + 1])
+    return False
 
 
 def _heading(lines: Sequence[Line], at: int) -> str:
@@ -477,7 +477,7 @@ def _starts_section(text: str) -> bool:
 
 
 def _starts_output(text: str) -> bool:
-    return bool(_candidates(text)) or embedded_configs.CONFIG_START.match(text) is not None
+    return any(_candidates(text)) or embedded_configs.CONFIG_START.match(text) is not None
 
 
 def _json_end(lines: Sequence[Line], at: int) -> int:

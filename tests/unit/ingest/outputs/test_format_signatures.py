@@ -40,6 +40,9 @@ UNRELATED = {
     "show spanning-tree": "VLAN 40:\nGi0/0/0/1\n",
     "monitor interface": "Interface : TenGigE0/0/0/1\nState : up\n",
     "show policy": "Dynamic (active)\n  Metric Type: IGP\n",
+    "show telemetry receiver": "Port: 4000\nState: Connected\n",
+    "show mpls ldp parameters": "Protocol version: 1\nSession hold time: 180 sec\n",
+    "show avc sd-service info": "Device ID: edge.example.org\nIP : 192.0.2.9\n",
     "show fabric": "0     UP       1/2/3        0\n",
     "show interfaces": "Vlan40 is up, line protocol is up\n  Input ACL: permit IGMP\n",
 }

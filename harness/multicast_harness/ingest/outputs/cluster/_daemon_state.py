@@ -164,7 +164,13 @@ def _version(sheet: ParseContext) -> None:
 FORMATS = (
     define_format("corosync-cmapctl -m stats", _STATISTIC.pattern, _statistics),
     define_format(
-        "corosync-qdevice-tool", _DEVICE, _device, each=True, keeps=r"Ring ID:|Quorate:|Expected votes:"
+        "corosync-qdevice-tool",
+        _DEVICE,
+        _device,
+        each=True,
+        keeps=r"Ring ID:|Quorate:|Expected votes:",
+        signature=r"(?i:q(?:device|netd))|^State: +Connect failed$"
+        r"|^(?:TLS active|Poll timer running|Echo reply):",
     ),
     define_format("error of a corosync tool", _UNREACHABLE.pattern, _unreachable),
     define_format("corosync -v", _VERSION.pattern, _version),

@@ -436,7 +436,14 @@ def _keys(sheet: ParseContext) -> None:
 FORMATS = (
     define_format("corosync-quorumtool", _QUORUM, _quorum, once=_quorum_key),
     define_format("corosync-cmapctl", _KEY.pattern, _keys),
-    define_format("cman_tool status", _CMAN, _cman, each=True, keeps=rf"{_VOTES}|Flags:"),
+    define_format(
+        "cman_tool status",
+        _CMAN,
+        _cman,
+        each=True,
+        keeps=rf"{_VOTES}|Flags:",
+        signature=r"\bcman.tool\b|^(?:Cluster (?:Name|I[dD]|Member)|Config [Vv]ersion|Nodes|Quorum): ",
+    ),
     define_format("cman_tool nodes", _CMAN_COLUMNS, _cman_nodes, each=True),
     define_format("error of crm_mon", NOT_RUNNING, check_errors),
     define_format("crm_mon -X", _XML, _pacemaker_xml, each=True),
