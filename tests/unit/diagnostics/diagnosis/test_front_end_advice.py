@@ -39,8 +39,10 @@ def cause_of(key, facts):
         (
             PORT,
             DENYING_ZONE,
-            "firewall-cmd --zone=public --add-rich-rule="
-            "'rule priority=-32768 port port=5405 protocol=udp accept'",
+            (
+                "firewall-cmd --zone=public --add-rich-rule="
+                "'rule priority=-32768 port port=5405 protocol=udp accept'"
+            ),
         ),
         (IGMP, ufw(""), "ufw prepend allow in proto igmp to 224.0.0.0/4"),
         (
