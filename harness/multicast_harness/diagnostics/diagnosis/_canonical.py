@@ -79,7 +79,8 @@ def with_canonical_addresses(value: _T) -> _T:
     elif isinstance(value, tuple):
         result = tuple(map(with_canonical_addresses, value))
     else:
-        for name in _address_fields(type(result)):
+        kind: type = type(value)
+        for name in _address_fields(kind):
             old = getattr(value, name)
             if (new := with_canonical_addresses(old)) != old:
                 result = replace(result, **{name: new})
