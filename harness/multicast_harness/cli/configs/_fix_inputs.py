@@ -16,6 +16,7 @@ from multicast_harness.scenario import source
 from multicast_harness.scenario.loader import SUFFIX
 
 _FOLDER_PREFIX = "mcast-fix-"
+_LABEL = "imported scenario"
 
 
 @contextmanager
@@ -34,7 +35,15 @@ def scenario_argument(files: tuple[str, ...], vlan: int | None) -> Iterator[str]
     with tempfile.TemporaryDirectory(prefix=_FOLDER_PREFIX) as folder:
         path = Path(folder, f"imported{SUFFIX}")
         path.write_text(_imported_text(files, vlan), encoding="utf-8")
-        yield str(path)
+        try:
+            yield str(path)
+        except ScenarioError as error:
+            # The positions are also those in the output of "mcast import", which the user can open.
+            problems = (
+                replace(problem, file=Path(_LABEL)) if problem.file == path else problem
+                for problem in error.problems
+            )
+            raise ScenarioError(tuple(problems)) from error
 
 
 def without_temporary_path(assumption: Assumption) -> Assumption:
@@ -43,7 +52,7 @@ def without_temporary_path(assumption: Assumption) -> Assumption:
     The user cannot open the temporary file, so its path would not be useful.
     """
     is_temporary = Path(assumption.file).parent.name.startswith(_FOLDER_PREFIX)
-    return replace(assumption, file="imported scenario", line=0) if is_temporary else assumption
+    return replace(assumption, file=_LABEL, line=0) if is_temporary else assumption
 
 
 def _is_scenario(name: str) -> bool:
