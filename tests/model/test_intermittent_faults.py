@@ -91,6 +91,17 @@ def test_retransmit_lists_that_move_on_indicate_sporadic_loss(tmp_path, step):
     assert report.causes[0].key == ("path-loses" if step else "all-multicast-filtered")
 
 
+@pytest.mark.parametrize(
+    ("interval_s", "quiet_s", "exit_code"),
+    [(4, 1, ExitCode.FAILED), (4, 600, ExitCode.PASSED), (0.1, 1, ExitCode.PASSED)],
+)
+def test_few_retransmissions_are_a_fault_while_they_continue(tmp_path, interval_s, quiet_s, exit_code):
+    entries = [(100 + interval_s * n, f"[TOTEM ] Retransmit List: {30 + 7 * n:x} ") for n in range(8)]
+    last = (entries[-1][0] + quiet_s, "[CFG   ] Config reload requested by node 1")
+    report = diagnose(tmp_path, lambda node: log(node, [STARTED, *entries, last]), transport="udpu")
+    assert report.exit_code is exit_code
+
+
 def test_an_assumed_switch_does_not_explain_a_cluster_that_never_formed(tmp_path):
     alone = {node: (node,) for node in NODES}
     report = diagnose(

@@ -269,11 +269,13 @@ def _to_incident(group: _Group, logs: MergedLogs) -> Incident:
         ongoing=is_repeating
         or any(logs.removed.isdisjoint(condition) for condition in group.pending)
         or any(not outage.ended and outage.peer not in logs.removed for outage in group.outages),
-        minor=_is_minor(faults, group.outages, logs),
+        minor=_is_minor(faults, group.outages, logs, is_repeating=is_repeating),
     )
 
 
-def _is_minor(faults: Sequence[LogEvent], outages: Sequence[LinkOutage], logs: MergedLogs) -> bool:
+def _is_minor(
+    faults: Sequence[LogEvent], outages: Sequence[LinkOutage], logs: MergedLogs, *, is_repeating: bool
+) -> bool:
     """Return whether a disturbance is minor enough to appear in the complete log of a healthy cluster."""
 
     def count(*kinds: EventKind) -> int:
@@ -282,11 +284,14 @@ def _is_minor(faults: Sequence[LogEvent], outages: Sequence[LinkOutage], logs: M
             by_node[event.where] = by_node.get(event.where, 0) + event.count * (event.kind in kinds)
         return max(by_node.values())
 
+    # If a disturbance outlasts a burst and continues when the log ends, its count is only a lower bound.
+    lasted_s = max(event.last_s or 0 for event in faults) - _time(faults[0])
+    min_retransmits = _MIN_DELAYS if is_repeating and lasted_s > _BLIP_S else _MIN_RETRANSMITS
     return (
         all(logs.is_whole(event) and event.kind in _MINOR for event in faults)
         and all(outage.ended and (outage.end_s or 0) - (outage.start_s or 0) <= _BLIP_S for outage in outages)
         and count(K.SERVICE_ERROR) < _MIN_SERVICE_ERRORS
-        and count(K.RETRANSMIT) < _MIN_RETRANSMITS
+        and count(K.RETRANSMIT) < min_retransmits
         and count(K.TOKEN_DELAYED, K.PAUSE, K.SEND_FAILED, K.QDEVICE_LOST, *_STRAY) < _MIN_DELAYS
     )
 
