@@ -61,6 +61,7 @@ _GROUPS = {
         "querier_needs_address",
         "querier_yields_to_router_port",
     ),
+    "source address of the built-in querier": ("queries_from_zero",),
     "built-in querier settings (querier_defaults)": tuple(f"{_SECTION}{name}" for name in QUERIER),
 }
 """The settings of a switch profile in display order, grouped by heading."""

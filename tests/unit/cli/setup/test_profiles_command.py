@@ -37,7 +37,7 @@ def test_the_table_has_a_line_for_each_profile(mcast: Mcast) -> None:
     lines = {line.split()[0]: line for line in result.out.split("\n\n")[0].splitlines()[1:]}
     assert tuple(lines) == profiles.names()
     strict = lines["ovs-strict"].removeprefix("ovs-strict").replace(profiles.load("ovs-strict").title, "")
-    assert strict.split() == ["C", "on", "off", "router-ports", "never", "300", "s", "16", "7", "12"]
+    assert strict.split() == ["C", "on", "off", "router-ports", "never", "300", "s", "19", "5", "14"]
 
 
 def test_one_profile_has_every_value_with_its_source_and_its_doubts(mcast: Mcast) -> None:
@@ -101,7 +101,7 @@ def test_a_file_of_ones_own_is_shown_with_its_mistakes(mcast: Mcast, scenario: S
     result = mcast("profiles", str(file))
 
     assert result.code is ExitCode.BAD_INPUT
-    assert result.err.startswith("lab.profile.yaml:27:23: ")
+    assert result.err.startswith("lab.profile.yaml:29:23: ")
     assert 'did you mean "flood"?' in result.err
 
 
@@ -137,7 +137,7 @@ def test_mistakes_in_the_file_are_told_once_and_alone(mcast: Mcast, scenario: Sc
     result = mcast("check", str(using(scenario, "./lab.profile.yaml", "good", "lost")))
 
     assert result.code is ExitCode.BAD_INPUT
-    assert [line.split(": ")[0] for line in result.err.splitlines()] == ["lab.profile.yaml:27:23"]
+    assert [line.split(": ")[0] for line in result.err.splitlines()] == ["lab.profile.yaml:29:23"]
 
 
 def test_a_file_that_is_not_there_is_a_mistake_where_it_is_named(mcast: Mcast, scenario: Scenario) -> None:
