@@ -8,6 +8,7 @@ Changed quorum settings are also tried against the failures of the imported swit
 from __future__ import annotations
 
 import json
+import re
 import tempfile
 from collections import Counter
 from collections.abc import Iterator, Mapping, Sequence
@@ -34,6 +35,7 @@ from multicast_harness.scenario.loader import load
 _OBSERVED_S = 60
 """The length of the observation period that follows the time allowed for failure detection."""
 _SERVER = "quorum-device"
+_CONFIG_VERSION = re.compile(r"^[ \t]*config_version[ \t]*:.*$", re.MULTILINE)
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -235,7 +237,12 @@ class IdealNetwork:
         return _plan(network, self._cluster(config), text, self.policy, duration_s, steps)
 
     def mixed_plan(self, config: ClusterConfig, text: str, other_text: str) -> Plan:
-        """Return the plan of a cluster in which only the last node has the configuration ``other_text``."""
+        """Return the plan of a cluster in which only the last node has the configuration ``other_text``.
+
+        The configuration versions are removed. A running node reloads the new file, whereas the simulated
+        nodes start, which makes the nodes with the older version exit.
+        """
+        text, other_text = (_CONFIG_VERSION.sub("", side) for side in (text, other_text))
         other = {self.nodes[-1]: {"config": without_secrets(other_text)}}
         cluster = self._cluster(config) | {"except": other}
         return _plan(self._network(config), cluster, text, self.policy, _settled_s(config), [])
