@@ -27,7 +27,7 @@ network:
       vlans: {10: {querier: on}, 50: {}, 100: {querier: on}}
       ports: {down: {mode: trunk}, e1: {vlan: 50}, e2: {vlan: 10}, e3: {vlan: 100}}
     tor:
-      profile: arista
+      profile: class-b
       vlans: {50: {}}
       ports: {up: {mode: trunk}, Et7: {vlan: 50}}
   links: [["core:down", "tor:up"]]

@@ -148,6 +148,7 @@ def _precaution_lines(
     """
     yield f"Do this first: {way.first}{'' if prepared.verified else ' (unverified)'}"
     yield from (f"       {line}" for line in prepared.lines)
+    yield from (f"     note: {note}" for note in prepared.notes)
     if way.first is Precaution.FAST_ANSWERS:
         yield "     undo this step once all nodes receive from each other:"
         yield from (f"       {line}" for line in prepared.undo)
