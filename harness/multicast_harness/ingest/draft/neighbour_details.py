@@ -131,11 +131,11 @@ def _fields(text: str) -> Sequence[tuple[str, str]]:
 def _neighbour(record: dict[str, tuple[str, int]], host: str, source: str) -> Neighbour | None:
     """Convert the fields of one neighbour entry to a ``Neighbour``.
 
-    Return None if the entry has neither a name nor an address. Also return None if it has neither a port nor
-    a chassis ID, because commands other than LLDP and CDP also print a ``Device ID`` line.
+    Return None if the entry has neither a name nor an address. Also return None if it has neither a local
+    port nor a chassis ID, because commands other than LLDP and CDP also print a ``Device ID`` line.
     """
     identity = record.get("name") or record.get("address")
-    if identity is None or not record.keys() & {"port", "far", "described", "chassis"}:
+    if identity is None or not record.keys() & {"port", "chassis"}:
         return None
     values = {key: value for key, (value, _) in record.items()}
     far, described = values.get("far", ""), values.get("described", "")
