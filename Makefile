@@ -40,10 +40,10 @@ imports: $(STAMP) ## Check that no layer imports from a higher layer
 check: lint types imports test ## Run the lint, types, imports and test targets
 
 schema: $(STAMP) ## Generate the JSON Schema that editors use
-	@$(BIN)/python -m multicast_harness.scenario.schema
+	@$(BIN)/python -m multicast_harness._internal.scenario.schema
 
 faults: $(STAMP) ## Generate docs/guides/faults.md from the descriptions in the scenario files
-	@$(BIN)/python -m multicast_harness.scenario.faults
+	@$(BIN)/python -m multicast_harness._internal.scenario.faults
 
 docs: $(STAMP) ## Generate the command-line reference from the help text
 	@$(BIN)/python docs/tools/command_reference.py

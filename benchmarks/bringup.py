@@ -39,16 +39,16 @@ from pathlib import Path
 ROOT = Path(__file__).resolve().parent.parent
 sys.path.insert(0, str(ROOT))
 
-from multicast_harness.engine.netns.links.fabric import Fabric, HostSpec, LinkSpec, SwitchSpec  # noqa: E402
-from multicast_harness.engine.netns.linux import link_states, messages  # noqa: E402
-from multicast_harness.engine.netns.linux.namespaces import (  # noqa: E402
+from multicast_harness._internal.engine.netns.links.fabric import Fabric, HostSpec, LinkSpec, SwitchSpec  # noqa: E402
+from multicast_harness._internal.engine.netns.linux import link_states, messages  # noqa: E402
+from multicast_harness._internal.engine.netns.linux.namespaces import (  # noqa: E402
     CLONE_NEWNET,
     create_namespace,
     inside,
     raise_fd_limit,
     unshare,
 )
-from multicast_harness.engine.netns.linux.netlink import NetlinkSocket  # noqa: E402
+from multicast_harness._internal.engine.netns.linux.netlink import NetlinkSocket  # noqa: E402
 
 from benchmarks.peers.bare_netlink import BareNetwork  # noqa: E402
 

@@ -16,12 +16,12 @@ import tempfile
 import time
 from pathlib import Path
 
-from multicast_harness.engine.batch.coordinator import Batch
-from multicast_harness.engine.batch.dask_cluster import Cluster
-from multicast_harness.engine.runner import backends
-from multicast_harness.scenario.loader import load
-from multicast_harness.workflows.what_if.answer import Row, answers
-from multicast_harness.workflows.what_if.question import Question, read_axes
+from multicast_harness._internal.engine.batch.coordinator import Batch
+from multicast_harness._internal.engine.batch.dask_cluster import Cluster
+from multicast_harness._internal.engine.runner import backends
+from multicast_harness._internal.scenario.loader import load
+from multicast_harness._internal.workflows.what_if.answer import Row, answers
+from multicast_harness._internal.workflows.what_if.question import Question, read_axes
 
 ROOT = Path(__file__).resolve().parents[1]
 sys.path.insert(0, str(ROOT))

@@ -24,8 +24,8 @@ from contextlib import redirect_stderr, redirect_stdout
 from dataclasses import dataclass
 from pathlib import Path
 
-from multicast_harness.cli import execute
-from multicast_harness.errors import ExitCode
+from multicast_harness._internal.cli import execute
+from multicast_harness._internal.errors import ExitCode
 
 sys.path.insert(0, str(Path(__file__).resolve().parents[1]))
 

@@ -20,15 +20,15 @@ import tempfile
 from dataclasses import dataclass, field
 from pathlib import Path
 
-from multicast_harness.analysis.observations.model import ClusterFormed, Record
-from multicast_harness.engine.common.base import Options
-from multicast_harness.engine.netns.lab import Lab
-from multicast_harness.engine.netns.linux.userns import isolate
-from multicast_harness.engine.netns.workloads.probe_process import find
-from multicast_harness.engine.runner.load import CpuLoad
-from multicast_harness.plan.build import build
-from multicast_harness.plan.types.model import Plan
-from multicast_harness.scenario.loader import load
+from multicast_harness._internal.analysis.observations.model import ClusterFormed, Record
+from multicast_harness._internal.engine.common.base import Options
+from multicast_harness._internal.engine.netns.lab import Lab
+from multicast_harness._internal.engine.netns.linux.userns import isolate
+from multicast_harness._internal.engine.netns.workloads.probe_process import find
+from multicast_harness._internal.engine.runner.load import CpuLoad
+from multicast_harness._internal.plan.build import build
+from multicast_harness._internal.plan.types.model import Plan
+from multicast_harness._internal.scenario.loader import load
 
 SCENARIO = """\
 scenario: a ring

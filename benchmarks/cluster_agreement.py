@@ -27,14 +27,14 @@ from dataclasses import asdict
 from pathlib import Path
 
 import yaml
-from multicast_harness.analysis.observations import model as observed
-from multicast_harness.analysis.observations.record import read
-from multicast_harness.engine.netns.workloads.probe_process import find
-from multicast_harness.engine.runner.outcome import Outcome
-from multicast_harness.engine.runner.session import RunRequest, run_plan
-from multicast_harness.errors import HarnessError
-from multicast_harness.plan.build import build
-from multicast_harness.scenario.loader import load
+from multicast_harness._internal.analysis.observations import model as observed
+from multicast_harness._internal.analysis.observations.record import read
+from multicast_harness._internal.engine.netns.workloads.probe_process import find
+from multicast_harness._internal.engine.runner.outcome import Outcome
+from multicast_harness._internal.engine.runner.session import RunRequest, run_plan
+from multicast_harness._internal.errors import HarnessError
+from multicast_harness._internal.plan.build import build
+from multicast_harness._internal.scenario.loader import load
 
 sys.path.insert(0, str(Path(__file__).resolve().parents[1]))
 

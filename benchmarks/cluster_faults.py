@@ -15,15 +15,15 @@ import multiprocessing
 import tempfile
 from pathlib import Path
 
-from multicast_harness.analysis.observations.cluster_log import ClusterLog
-from multicast_harness.analysis.observations.model import ToolRecord
-from multicast_harness.analysis.observations.record import read
-from multicast_harness.engine.netns.workloads.probe_process import find
-from multicast_harness.engine.runner.session import RunRequest, run_plan
-from multicast_harness.plan.build import build
-from multicast_harness.plan.types.model import Plan
-from multicast_harness.plan.workloads.corosync import PlanCorosync
-from multicast_harness.scenario.loader import load
+from multicast_harness._internal.analysis.observations.cluster_log import ClusterLog
+from multicast_harness._internal.analysis.observations.model import ToolRecord
+from multicast_harness._internal.analysis.observations.record import read
+from multicast_harness._internal.engine.netns.workloads.probe_process import find
+from multicast_harness._internal.engine.runner.session import RunRequest, run_plan
+from multicast_harness._internal.plan.build import build
+from multicast_harness._internal.plan.types.model import Plan
+from multicast_harness._internal.plan.workloads.corosync import PlanCorosync
+from multicast_harness._internal.scenario.loader import load
 
 FAULT_S, END_S = 5.0, 40.0
 SCENARIO = """\

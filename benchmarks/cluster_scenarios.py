@@ -16,14 +16,14 @@ from collections.abc import Iterator
 from dataclasses import replace
 from pathlib import Path
 
-from multicast_harness.analysis.verdicts.model import Status, Verdict
-from multicast_harness.engine.runner.pool import Pool
-from multicast_harness.engine.runner.predict import predict
-from multicast_harness.engine.runner.session import RunRequest
-from multicast_harness.plan.build import build
-from multicast_harness.plan.types.model import ExpectCluster, Plan
-from multicast_harness.scenario.loader import LoadedVariant, load
-from multicast_harness.scenario.tools import CorosyncUse
+from multicast_harness._internal.analysis.verdicts.model import Status, Verdict
+from multicast_harness._internal.engine.runner.pool import Pool
+from multicast_harness._internal.engine.runner.predict import predict
+from multicast_harness._internal.engine.runner.session import RunRequest
+from multicast_harness._internal.plan.build import build
+from multicast_harness._internal.plan.types.model import ExpectCluster, Plan
+from multicast_harness._internal.scenario.loader import LoadedVariant, load
+from multicast_harness._internal.scenario.tools import CorosyncUse
 
 FOLDER = Path(__file__).parents[1] / "scenarios" / "cluster"
 

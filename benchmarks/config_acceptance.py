@@ -14,8 +14,8 @@ import subprocess
 import sys
 from pathlib import Path
 
-from multicast_harness.errors import ScenarioError
-from multicast_harness.scenario.cluster_config.read import read
+from multicast_harness._internal.errors import ScenarioError
+from multicast_harness._internal.scenario.cluster_config.read import read
 
 FLAG = ("0", "1", "1", "1", "yes", "2", "256")
 VALUES = {

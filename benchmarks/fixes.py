@@ -22,14 +22,23 @@ from enum import StrEnum
 from pathlib import Path
 from typing import Any
 
-from multicast_harness.analysis.verdicts.model import Status
-from multicast_harness.engine.runner.predict import predict
-from multicast_harness.errors import HarnessError
-from multicast_harness.plan.build import build
-from multicast_harness.scenario.loader import LoadedVariant, files, load
-from multicast_harness.scenario.model import VariantRole
-from multicast_harness.scenario.source import Mapping, Node, Scalar, Sequence, duration, parse, put, to_data
-from multicast_harness.workflows.fix.search import SearchResult, apply_changes, find_fixes
+from multicast_harness._internal.analysis.verdicts.model import Status
+from multicast_harness._internal.engine.runner.predict import predict
+from multicast_harness._internal.errors import HarnessError
+from multicast_harness._internal.plan.build import build
+from multicast_harness._internal.scenario.loader import LoadedVariant, files, load
+from multicast_harness._internal.scenario.model import VariantRole
+from multicast_harness._internal.scenario.source import (
+    Mapping,
+    Node,
+    Scalar,
+    Sequence,
+    duration,
+    parse,
+    put,
+    to_data,
+)
+from multicast_harness._internal.workflows.fix.search import SearchResult, apply_changes, find_fixes
 
 FOLDER = Path(__file__).parents[1] / "scenarios"
 Place = tuple[str, ...]

@@ -22,15 +22,15 @@ import time
 from ipaddress import IPv4Address
 from pathlib import Path
 
-from multicast_harness.analysis.observations.model import Arrived, Record
-from multicast_harness.engine.netns.linux.userns import isolate
-from multicast_harness.engine.netns.network.devices import Devices
-from multicast_harness.engine.netns.recording.clock import Clock
-from multicast_harness.engine.netns.workloads.traffic import Traffic
-from multicast_harness.net.sockets.loop import Loop
-from multicast_harness.plan.build import build
-from multicast_harness.plan.types.model import Plan
-from multicast_harness.scenario.loader import load
+from multicast_harness._internal.analysis.observations.model import Arrived, Record
+from multicast_harness._internal.engine.netns.linux.userns import isolate
+from multicast_harness._internal.engine.netns.network.devices import Devices
+from multicast_harness._internal.engine.netns.recording.clock import Clock
+from multicast_harness._internal.engine.netns.workloads.traffic import Traffic
+from multicast_harness._internal.net.sockets.loop import Loop
+from multicast_harness._internal.plan.build import build
+from multicast_harness._internal.plan.types.model import Plan
+from multicast_harness._internal.scenario.loader import load
 
 SCENARIO = """\
 scenario: full mesh

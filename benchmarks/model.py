@@ -30,11 +30,11 @@ import tempfile
 import time
 from pathlib import Path
 
-from multicast_harness.analysis.observations.model import Record
-from multicast_harness.analysis.verdicts.judge import judge
-from multicast_harness.engine.model.simulation import Simulation
-from multicast_harness.plan.build import build_all
-from multicast_harness.plan.types.model import Plan
+from multicast_harness._internal.analysis.observations.model import Record
+from multicast_harness._internal.analysis.verdicts.judge import judge
+from multicast_harness._internal.engine.model.simulation import Simulation
+from multicast_harness._internal.plan.build import build_all
+from multicast_harness._internal.plan.types.model import Plan
 
 ROOT = Path(__file__).resolve().parents[1]
 QUERY_INTERVAL_S = 125

@@ -23,7 +23,7 @@ from pathlib import Path
 
 sys.path.insert(0, str(Path(__file__).parents[1]))
 
-from multicast_harness.engine.kernels import cache
+from multicast_harness._internal.engine.kernels import cache
 
 from tests.reference import cases, comparison, machine, networks
 

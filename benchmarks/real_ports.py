@@ -20,8 +20,8 @@ from pathlib import Path
 from random import Random
 
 import networkx
-from multicast_harness.engine.kernels import cache
-from multicast_harness.plan.build import build_all
+from multicast_harness._internal.engine.kernels import cache
+from multicast_harness._internal.plan.build import build_all
 
 sys.path.insert(0, str(Path(__file__).parents[1]))
 from tests.reference import machine

@@ -20,7 +20,7 @@ from datetime import UTC, datetime, timedelta
 from itertools import zip_longest
 from pathlib import Path
 
-from multicast_harness.engine.runner.folder import RECORDS
+from multicast_harness._internal.engine.runner.folder import RECORDS
 
 EXAMPLES = Path(__file__).resolve().parents[1] / "examples"
 TIMEOUT_S = 1800

@@ -25,12 +25,12 @@ from dataclasses import replace
 from itertools import cycle, islice, pairwise
 from pathlib import Path
 
-from multicast_harness.engine.runner.predict import predict
-from multicast_harness.engine.runner.stored_runs import load
-from multicast_harness.plan.build import build_all
-from multicast_harness.plan.types.model import Plan
-from multicast_harness.reporting.html.grid import Result, render_grid, result_of
-from multicast_harness.reporting.html.report import Run, report
+from multicast_harness._internal.engine.runner.predict import predict
+from multicast_harness._internal.engine.runner.stored_runs import load
+from multicast_harness._internal.plan.build import build_all
+from multicast_harness._internal.plan.types.model import Plan
+from multicast_harness._internal.reporting.html.grid import Result, render_grid, result_of
+from multicast_harness._internal.reporting.html.report import Run, report
 from selenium import webdriver
 from selenium.webdriver.chrome.service import Service
 from selenium.webdriver.common.by import By

@@ -22,11 +22,11 @@ from collections import Counter
 from itertools import zip_longest
 from pathlib import Path
 
-from multicast_harness.engine.runner.folder import RECORDS
-from multicast_harness.engine.runner.pool import Pool
-from multicast_harness.engine.runner.session import RunRequest
-from multicast_harness.plan.build import build_all
-from multicast_harness.scenario.loader import files
+from multicast_harness._internal.engine.runner.folder import RECORDS
+from multicast_harness._internal.engine.runner.pool import Pool
+from multicast_harness._internal.engine.runner.session import RunRequest
+from multicast_harness._internal.plan.build import build_all
+from multicast_harness._internal.scenario.loader import files
 
 SCENARIOS = Path(__file__).parents[1] / "scenarios"
 FILES = (

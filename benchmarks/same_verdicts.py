@@ -18,16 +18,16 @@ from collections.abc import Iterator, Sequence
 from itertools import zip_longest
 from pathlib import Path
 
-from multicast_harness.analysis.observations.model import Phase
-from multicast_harness.analysis.observations.record import read
-from multicast_harness.analysis.verdicts.model import Status
-from multicast_harness.engine.runner.backends import DEFAULT, MODEL, create, names
-from multicast_harness.engine.runner.dispatch import Runs
-from multicast_harness.engine.runner.outcome import Outcome
-from multicast_harness.engine.runner.session import RunRequest
-from multicast_harness.errors import HostError
-from multicast_harness.plan.build import build_all
-from multicast_harness.scenario.loader import files
+from multicast_harness._internal.analysis.observations.model import Phase
+from multicast_harness._internal.analysis.observations.record import read
+from multicast_harness._internal.analysis.verdicts.model import Status
+from multicast_harness._internal.engine.runner.backends import DEFAULT, MODEL, create, names
+from multicast_harness._internal.engine.runner.dispatch import Runs
+from multicast_harness._internal.engine.runner.outcome import Outcome
+from multicast_harness._internal.engine.runner.session import RunRequest
+from multicast_harness._internal.errors import HostError
+from multicast_harness._internal.plan.build import build_all
+from multicast_harness._internal.scenario.loader import files
 
 SCENARIOS = Path(__file__).parents[1] / "scenarios"
 BUILDERS = ("netns", "mininet")

@@ -23,10 +23,10 @@ import time
 from collections.abc import Iterable, Sequence
 from pathlib import Path
 
-from multicast_harness.engine.runner.pool import Pool
-from multicast_harness.engine.runner.session import RunRequest
-from multicast_harness.plan.build import build_all
-from multicast_harness.plan.types.model import Plan
+from multicast_harness._internal.engine.runner.pool import Pool
+from multicast_harness._internal.engine.runner.session import RunRequest
+from multicast_harness._internal.plan.build import build_all
+from multicast_harness._internal.plan.types.model import Plan
 
 ROOT = Path(__file__).resolve().parents[1]
 

@@ -24,9 +24,9 @@ from functools import partial
 from itertools import zip_longest
 from pathlib import Path
 
-from multicast_harness.net.protocols._quorum.config import QuorumConfig
-from multicast_harness.net.protocols._quorum.votequorum import VoteQuorum
-from multicast_harness.net.wire._quorum import NodeInfo
+from multicast_harness._internal.net.protocols.quorum.config import QuorumConfig
+from multicast_harness._internal.net.protocols.quorum.votequorum import VoteQuorum
+from multicast_harness._internal.net.wire.quorum import NodeInfo
 
 STEPS = 8
 PARTITIONS = 3

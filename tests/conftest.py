@@ -18,8 +18,8 @@ from pathlib import Path
 
 import pytest
 from hypothesis import settings
-from multicast_harness import caches
-from multicast_harness.cli.shared import progress
+from multicast_harness._internal import caches
+from multicast_harness._internal.cli.shared import progress
 
 from tests.skip_summary import write_skip_summary
 

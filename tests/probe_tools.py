@@ -6,10 +6,10 @@ from dataclasses import fields
 from ipaddress import IPv4Address
 from typing import Any
 
-from multicast_harness.net.protocols.probes.omping_config import TransportMethod
-from multicast_harness.plan.types.tools import Made, PlanTool
-from multicast_harness.plan.workloads.omping import PlanOmping
-from multicast_harness.scenario.cluster_config.model import Times, Transport
+from multicast_harness._internal.net.protocols.probes.omping_config import TransportMethod
+from multicast_harness._internal.plan.types.tools import Made, PlanTool
+from multicast_harness._internal.plan.workloads.omping import PlanOmping
+from multicast_harness._internal.scenario.cluster_config.model import Times, Transport
 
 GROUP = IPv4Address("239.192.77.1")
 _SETTINGS = {

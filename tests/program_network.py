@@ -3,7 +3,7 @@
 import heapq
 from itertools import count
 
-from multicast_harness.net.protocols.probes.program import (
+from multicast_harness._internal.net.protocols.probes.program import (
     Endpoint,
     IncomingDatagram,
     Join,

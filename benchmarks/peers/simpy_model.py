@@ -14,15 +14,15 @@ from random import Random
 from typing import Any
 
 import simpy
-from multicast_harness.net.protocols.dialect import Dialect
-from multicast_harness.net.protocols.effects import Effect, ForwardingMode, Send, Table, TableChange
-from multicast_harness.net.protocols.forwarding_rules import ForwardingTables
-from multicast_harness.net.protocols.host import MembershipHost
-from multicast_harness.net.protocols.host_config import HostConfig
-from multicast_harness.net.protocols.querier import Querier
-from multicast_harness.net.protocols.snooping import SnoopingSwitch
-from multicast_harness.plan.resolve.addresses import mac_bytes
-from multicast_harness.plan.types.model import Cast, Plan, PlanHost, PlanSwitch
+from multicast_harness._internal.net.protocols.dialect import Dialect
+from multicast_harness._internal.net.protocols.effects import Effect, ForwardingMode, Send, Table, TableChange
+from multicast_harness._internal.net.protocols.forwarding_rules import ForwardingTables
+from multicast_harness._internal.net.protocols.host import MembershipHost
+from multicast_harness._internal.net.protocols.host_config import HostConfig
+from multicast_harness._internal.net.protocols.querier import Querier
+from multicast_harness._internal.net.protocols.snooping import SnoopingSwitch
+from multicast_harness._internal.plan.resolve.addresses import mac_bytes
+from multicast_harness._internal.plan.types.model import Cast, Plan, PlanHost, PlanSwitch
 
 
 class Device:

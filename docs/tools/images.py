@@ -14,14 +14,14 @@ import sys
 import tempfile
 from pathlib import Path
 
-from multicast_harness.analysis.observations.record import read
-from multicast_harness.analysis.verdicts.judge import judge
-from multicast_harness.engine.runner import plan_file
-from multicast_harness.engine.runner.folder import PLAN
-from multicast_harness.errors import ExitCode
-from multicast_harness.reporting.timeline.builder import build_timeline
-from multicast_harness.reporting.tui.screen import Frame
-from multicast_harness.reporting.tui.snapshot import Ports
+from multicast_harness._internal.analysis.observations.record import read
+from multicast_harness._internal.analysis.verdicts.judge import judge
+from multicast_harness._internal.engine.runner import plan_file
+from multicast_harness._internal.engine.runner.folder import PLAN
+from multicast_harness._internal.errors import ExitCode
+from multicast_harness._internal.reporting.timeline.builder import build_timeline
+from multicast_harness._internal.reporting.tui.screen import Frame
+from multicast_harness._internal.reporting.tui.snapshot import Ports
 from rich.console import Console
 
 ROOT = Path(__file__).resolve().parents[2]

@@ -7,17 +7,17 @@ lab process imports this package.
 __version__ = "0.3.0"
 
 _EXPORTED_FROM = {
-    "_api.auditing": ("audit",),
-    "_api.changes": ("check_change",),
-    "_api.diagnosing": ("diagnose_case",),
-    "_api.explaining": ("explain",),
-    "_api.fixing": ("find_fix", "verify_fix"),
-    "_api.graphs": ("from_networkx", "to_networkx"),
-    "_api.importing": ("import_configurations",),
-    "_api.scenarios": ("load_scenario", "predict", "run_scenario", "scenario_from_data"),
+    "api.auditing": ("audit",),
+    "api.changes": ("check_change",),
+    "api.diagnosing": ("diagnose_case",),
+    "api.explaining": ("explain",),
+    "api.fixing": ("find_fix", "verify_fix"),
+    "api.graphs": ("from_networkx", "to_networkx"),
+    "api.importing": ("import_configurations",),
+    "api.scenarios": ("load_scenario", "predict", "run_scenario", "scenario_from_data"),
     "analysis.explanation.model": ("Explanation",),
     "assumptions": ("Assumption",),
-    "engine.common._programs": ("ProgramStartError",),
+    "engine.common.programs": ("ProgramStartError",),
     "engine.common.base": ("Backend",),
     "engine.netns": ("NetnsBackend",),
     "engine.netns.links.wiring": ("Wiring",),
@@ -29,11 +29,11 @@ _EXPORTED_FROM = {
     "plan.live_steps": ("StepError",),
     "plan.types.model": ("Plan",),
     "scenario.loader": ("LoadedVariant", "load"),
-    "workflows._audit.model": ("AuditResult",),
-    "workflows._case.run": ("Case",),
-    "workflows._testing": ("Lab", "LabFailure", "Node", "OutputLine", "Program", "open_lab"),
-    "workflows.fix._result": ("FixResult",),
-    "workflows.rollout._report": ("ChangeReport",),
+    "workflows.audit.model": ("AuditResult",),
+    "workflows.case.run": ("Case",),
+    "workflows.testing": ("Lab", "LabFailure", "Node", "OutputLine", "Program", "open_lab"),
+    "workflows.fix.result": ("FixResult",),
+    "workflows.rollout.report": ("ChangeReport",),
 }
 
 __all__ = [name for names in _EXPORTED_FROM.values() for name in names]
@@ -44,7 +44,7 @@ def __getattr__(name: str) -> object:
 
     for module, names in _EXPORTED_FROM.items():
         if name in names:
-            return getattr(import_module(f"{__name__}.{module}"), name)
+            return getattr(import_module(f"{__name__}._internal.{module}"), name)
     raise AttributeError(f"module {__name__!r} has no attribute {name!r}")
 
 

@@ -1,32 +1,39 @@
 # The lazy exports of __init__.py, for type checkers and editors.
 
-from multicast_harness._api.auditing import audit
-from multicast_harness._api.changes import check_change
-from multicast_harness._api.diagnosing import diagnose_case
-from multicast_harness._api.explaining import explain
-from multicast_harness._api.fixing import find_fix, verify_fix
-from multicast_harness._api.graphs import from_networkx, to_networkx
-from multicast_harness._api.importing import import_configurations
-from multicast_harness._api.scenarios import load_scenario, predict, run_scenario, scenario_from_data
-from multicast_harness.analysis.explanation.model import Explanation
-from multicast_harness.assumptions import Assumption
-from multicast_harness.engine.common._programs import ProgramStartError
-from multicast_harness.engine.common.base import Backend
-from multicast_harness.engine.netns import NetnsBackend
-from multicast_harness.engine.netns.links.wiring import Wiring
-from multicast_harness.engine.runner.backends import register
-from multicast_harness.engine.runner.outcome import Outcome
-from multicast_harness.engine.runner.predict import Prediction
-from multicast_harness.errors import ArgumentError, ExitCode, HarnessError, HostError, LabError, ScenarioError
-from multicast_harness.plan.build import build, build_all
-from multicast_harness.plan.live_steps import StepError
-from multicast_harness.plan.types.model import Plan
-from multicast_harness.scenario.loader import LoadedVariant, load
-from multicast_harness.workflows._audit.model import AuditResult
-from multicast_harness.workflows._case.run import Case
-from multicast_harness.workflows._testing import Lab, LabFailure, Node, OutputLine, Program, open_lab
-from multicast_harness.workflows.fix._result import FixResult
-from multicast_harness.workflows.rollout._report import ChangeReport
+from multicast_harness._internal.analysis.explanation.model import Explanation
+from multicast_harness._internal.api.auditing import audit
+from multicast_harness._internal.api.changes import check_change
+from multicast_harness._internal.api.diagnosing import diagnose_case
+from multicast_harness._internal.api.explaining import explain
+from multicast_harness._internal.api.fixing import find_fix, verify_fix
+from multicast_harness._internal.api.graphs import from_networkx, to_networkx
+from multicast_harness._internal.api.importing import import_configurations
+from multicast_harness._internal.api.scenarios import load_scenario, predict, run_scenario, scenario_from_data
+from multicast_harness._internal.assumptions import Assumption
+from multicast_harness._internal.engine.common.base import Backend
+from multicast_harness._internal.engine.common.programs import ProgramStartError
+from multicast_harness._internal.engine.netns import NetnsBackend
+from multicast_harness._internal.engine.netns.links.wiring import Wiring
+from multicast_harness._internal.engine.runner.backends import register
+from multicast_harness._internal.engine.runner.outcome import Outcome
+from multicast_harness._internal.engine.runner.predict import Prediction
+from multicast_harness._internal.errors import (
+    ArgumentError,
+    ExitCode,
+    HarnessError,
+    HostError,
+    LabError,
+    ScenarioError,
+)
+from multicast_harness._internal.plan.build import build, build_all
+from multicast_harness._internal.plan.live_steps import StepError
+from multicast_harness._internal.plan.types.model import Plan
+from multicast_harness._internal.scenario.loader import LoadedVariant, load
+from multicast_harness._internal.workflows.audit.model import AuditResult
+from multicast_harness._internal.workflows.case.run import Case
+from multicast_harness._internal.workflows.fix.result import FixResult
+from multicast_harness._internal.workflows.rollout.report import ChangeReport
+from multicast_harness._internal.workflows.testing import Lab, LabFailure, Node, OutputLine, Program, open_lab
 
 __version__: str
 __all__ = [

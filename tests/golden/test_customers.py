@@ -12,9 +12,9 @@ from pathlib import Path
 
 import pytest
 from click.testing import CliRunner
-from multicast_harness.cli.configs.fix import command as fix
-from multicast_harness.cli.configs.importing import command as take
-from multicast_harness.cli.live.read import command as diagnose
+from multicast_harness._internal.cli.configs.fix import command as fix
+from multicast_harness._internal.cli.configs.importing import command as take
+from multicast_harness._internal.cli.live.read import command as diagnose
 
 ROOT = Path(__file__).parents[2]
 CUSTOMERS = ROOT / "scenarios" / "customers"

@@ -11,8 +11,8 @@ from pathlib import Path
 
 import pytest
 from click.testing import CliRunner
-from multicast_harness.cli.configs.importing import command
-from multicast_harness.plan.build import build_all
+from multicast_harness._internal.cli.configs.importing import command
+from multicast_harness._internal.plan.build import build_all
 
 FOLDER = Path(__file__).parent / "drafts"
 CASES = sorted(path.name for path in FOLDER.iterdir())

@@ -8,11 +8,11 @@ from __future__ import annotations
 
 from pathlib import Path
 
-from multicast_harness.analysis.explanation import explain, lines
-from multicast_harness.analysis.observations.history import History
-from multicast_harness.engine.runner.predict import predict
-from multicast_harness.plan.build import build_all
-from multicast_harness.plan.workloads.probe_replies import all_reply_streams
+from multicast_harness._internal.analysis.explanation import explain, lines
+from multicast_harness._internal.analysis.observations.history import History
+from multicast_harness._internal.engine.runner.predict import predict
+from multicast_harness._internal.plan.build import build_all
+from multicast_harness._internal.plan.workloads.probe_replies import all_reply_streams
 
 ROOT = Path(__file__).parents[2]
 FILE = Path(__file__).parent / "explained.txt"

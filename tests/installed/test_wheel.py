@@ -7,8 +7,8 @@ import textwrap
 from pathlib import Path
 
 import pytest
-from multicast_harness.engine.netns import NetnsBackend
-from multicast_harness.errors import ExitCode, HostError
+from multicast_harness._internal.engine.netns import NetnsBackend
+from multicast_harness._internal.errors import ExitCode, HostError
 
 from tests.installed.conftest import ROOT, Installed
 

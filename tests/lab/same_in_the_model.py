@@ -5,12 +5,12 @@ from __future__ import annotations
 import textwrap
 from pathlib import Path
 
-from multicast_harness.analysis.comparison.model import Agreement
-from multicast_harness.analysis.verdicts.judge import Status
-from multicast_harness.engine.runner.outcome import Outcome
-from multicast_harness.engine.runner.pool import Pool
-from multicast_harness.engine.runner.session import RunRequest
-from multicast_harness.plan.build import build_all
+from multicast_harness._internal.analysis.comparison.model import Agreement
+from multicast_harness._internal.analysis.verdicts.judge import Status
+from multicast_harness._internal.engine.runner.outcome import Outcome
+from multicast_harness._internal.engine.runner.pool import Pool
+from multicast_harness._internal.engine.runner.session import RunRequest
+from multicast_harness._internal.plan.build import build_all
 
 
 def run_both(

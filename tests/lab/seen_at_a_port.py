@@ -4,12 +4,12 @@ import json
 import textwrap
 from ipaddress import ip_address
 
-from multicast_harness.analysis.verdicts.judge import Status
-from multicast_harness.engine.runner.pool import Pool
-from multicast_harness.engine.runner.session import RunRequest
-from multicast_harness.net.protocols.dialect import read
-from multicast_harness.net.wire import pcap
-from multicast_harness.plan.build import build_all
+from multicast_harness._internal.analysis.verdicts.judge import Status
+from multicast_harness._internal.engine.runner.pool import Pool
+from multicast_harness._internal.engine.runner.session import RunRequest
+from multicast_harness._internal.net.protocols.dialect import read
+from multicast_harness._internal.net.wire import pcap
+from multicast_harness._internal.plan.build import build_all
 
 
 class SeenRun:

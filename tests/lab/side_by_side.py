@@ -16,22 +16,22 @@ from dataclasses import dataclass, field, replace
 from ipaddress import IPv4Address
 from pathlib import Path
 
-from multicast_harness.analysis.observations.model import Record, TableUpdate
-from multicast_harness.engine.netns.network.devices import Devices
-from multicast_harness.engine.netns.recording.clock import Clock
-from multicast_harness.engine.netns.switches.open_vswitch import OpenVSwitch
-from multicast_harness.errors import LabError
-from multicast_harness.net.protocols.dialect import Dialect
-from multicast_harness.net.protocols.querier_config import QuerierConfig
-from multicast_harness.net.protocols.snooping_config import SnoopingConfig
-from multicast_harness.net.sockets.loop import Loop
-from multicast_harness.net.wire import ethernet, igmp, ipv4
-from multicast_harness.net.wire.membership import Message
-from multicast_harness.plan.build import build
-from multicast_harness.plan.resolve.addresses import mac_bytes
-from multicast_harness.plan.types.model import End, Plan
-from multicast_harness.scenario.loader import load
-from multicast_harness.scenario.profiles import DataPlane
+from multicast_harness._internal.analysis.observations.model import Record, TableUpdate
+from multicast_harness._internal.engine.netns.network.devices import Devices
+from multicast_harness._internal.engine.netns.recording.clock import Clock
+from multicast_harness._internal.engine.netns.switches.open_vswitch import OpenVSwitch
+from multicast_harness._internal.errors import LabError
+from multicast_harness._internal.net.protocols.dialect import Dialect
+from multicast_harness._internal.net.protocols.querier_config import QuerierConfig
+from multicast_harness._internal.net.protocols.snooping_config import SnoopingConfig
+from multicast_harness._internal.net.sockets.loop import Loop
+from multicast_harness._internal.net.wire import ethernet, igmp, ipv4
+from multicast_harness._internal.net.wire.membership import Message
+from multicast_harness._internal.plan.build import build
+from multicast_harness._internal.plan.resolve.addresses import mac_bytes
+from multicast_harness._internal.plan.types.model import End, Plan
+from multicast_harness._internal.scenario.loader import load
+from multicast_harness._internal.scenario.profiles import DataPlane
 
 GROUPS = tuple(IPv4Address(f"239.192.0.{number}") for number in (1, 2, 3))
 STRANGER = IPv4Address("239.192.0.9")

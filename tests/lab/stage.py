@@ -14,9 +14,9 @@ from contextlib import ExitStack, contextmanager
 from ipaddress import IPv4Address, ip_address
 from itertools import count
 
-from multicast_harness.engine.netns.links.fabric import Fabric
-from multicast_harness.engine.netns.linux.namespaces import inside
-from multicast_harness.net.wire.membership import Address
+from multicast_harness._internal.engine.netns.links.fabric import Fabric
+from multicast_harness._internal.engine.netns.linux.namespaces import inside
+from multicast_harness._internal.net.wire.membership import Address
 from specs import FLOODING, host
 
 LIMIT_S = 10.0

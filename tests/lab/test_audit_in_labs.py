@@ -5,8 +5,8 @@ import shlex
 
 import pytest
 from multicast_harness import shipped
-from multicast_harness.cli import execute
-from multicast_harness.errors import ExitCode
+from multicast_harness._internal.cli import execute
+from multicast_harness._internal.errors import ExitCode
 
 pytestmark = pytest.mark.lab
 

@@ -1,9 +1,9 @@
 """Bonds in a lab: what the switch at the other cable hears, and that the model agrees."""
 
 import pytest
-from multicast_harness.net.protocols.dialect import read
-from multicast_harness.net.wire import pcap
-from multicast_harness.net.wire.membership import Query, RecordReport, Report
+from multicast_harness._internal.net.protocols.dialect import read
+from multicast_harness._internal.net.wire import pcap
+from multicast_harness._internal.net.wire.membership import Query, RecordReport, Report
 from same_in_the_model import run_both
 
 pytestmark = pytest.mark.lab

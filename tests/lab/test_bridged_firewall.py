@@ -14,9 +14,9 @@ import pytest
 from firewall_stage import ETH_P_ALL, FENCE_TYPE, LIMIT_S, MARK, frame, ip_packet
 from hypothesis import HealthCheck, assume, given, settings
 from hypothesis import strategies as st
-from multicast_harness.engine.netns.links.fabric import Fabric
-from multicast_harness.engine.netns.linux.namespaces import inside
-from multicast_harness.plan.types._filtering import dropping_rule
+from multicast_harness._internal.engine.netns.links.fabric import Fabric
+from multicast_harness._internal.engine.netns.linux.namespaces import inside
+from multicast_harness._internal.plan.types.filtering import dropping_rule
 from specs import FLOODING, host_of_both
 from test_packet_filter import COMING
 from test_packet_filter import pytestmark as _needs

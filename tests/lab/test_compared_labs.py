@@ -3,15 +3,15 @@
 from pathlib import Path
 
 import pytest
-from multicast_harness.analysis.comparison.compare import compare
-from multicast_harness.analysis.comparison.model import Agreement
-from multicast_harness.analysis.observations.model import TableUpdate
-from multicast_harness.analysis.observations.record import read
-from multicast_harness.engine.runner.pool import Pool
-from multicast_harness.engine.runner.session import RunRequest
-from multicast_harness.errors import HostError
-from multicast_harness.plan.build import build
-from multicast_harness.scenario.loader import load
+from multicast_harness._internal.analysis.comparison.compare import compare
+from multicast_harness._internal.analysis.comparison.model import Agreement
+from multicast_harness._internal.analysis.observations.model import TableUpdate
+from multicast_harness._internal.analysis.observations.record import read
+from multicast_harness._internal.engine.runner.pool import Pool
+from multicast_harness._internal.engine.runner.session import RunRequest
+from multicast_harness._internal.errors import HostError
+from multicast_harness._internal.plan.build import build
+from multicast_harness._internal.scenario.loader import load
 
 pytestmark = [pytest.mark.lab, pytest.mark.xdist_group("two labs of one scenario")]
 

@@ -15,16 +15,21 @@ from ipaddress import IPv4Address, IPv6Address, ip_address
 import pytest
 from hypothesis import HealthCheck, given, settings
 from hypothesis import strategies as st
-from multicast_harness.engine.netns.linux.namespaces import inside
-from multicast_harness.engine.netns.linux.netlink import NetlinkSocket
-from multicast_harness.engine.netns.linux.userns import has_capabilities
-from multicast_harness.net.protocols.dialect import Dialect
-from multicast_harness.net.protocols.effects import ANY_SOURCE, FilterMode, SourceFilter, Unregistered
-from multicast_harness.net.protocols.snooping_config import ForwardingSettings, Lookup
-from multicast_harness.net.protocols.storm_control import PortLimit
-from multicast_harness.net.sockets.bpf import CONTROL_FRAMES
-from multicast_harness.net.sockets.packet import Tap
-from multicast_harness.net.wire.membership import Address
+from multicast_harness._internal.engine.netns.linux.namespaces import inside
+from multicast_harness._internal.engine.netns.linux.netlink import NetlinkSocket
+from multicast_harness._internal.engine.netns.linux.userns import has_capabilities
+from multicast_harness._internal.net.protocols.dialect import Dialect
+from multicast_harness._internal.net.protocols.effects import (
+    ANY_SOURCE,
+    FilterMode,
+    SourceFilter,
+    Unregistered,
+)
+from multicast_harness._internal.net.protocols.snooping_config import ForwardingSettings, Lookup
+from multicast_harness._internal.net.protocols.storm_control import PortLimit
+from multicast_harness._internal.net.sockets.bpf import CONTROL_FRAMES
+from multicast_harness._internal.net.sockets.packet import Tap
+from multicast_harness._internal.net.wire.membership import Address
 from read_back import ReadablePlane
 from stage import LONG_OPTIONS, MARK, ROUTER_ALERT, Stage, frame, icmpv6, mac_of, stage
 

@@ -5,13 +5,13 @@ from __future__ import annotations
 from pathlib import Path
 
 import pytest
-from multicast_harness.analysis.verdicts.judge import Status
-from multicast_harness.engine.netns.linux import messages, namespaces
-from multicast_harness.engine.netns.linux.netlink import NetlinkSocket
-from multicast_harness.engine.runner.pool import Pool
-from multicast_harness.engine.runner.session import RunRequest
-from multicast_harness.errors import HostError
-from multicast_harness.plan.build import build_all
+from multicast_harness._internal.analysis.verdicts.judge import Status
+from multicast_harness._internal.engine.netns.linux import messages, namespaces
+from multicast_harness._internal.engine.netns.linux.netlink import NetlinkSocket
+from multicast_harness._internal.engine.runner.pool import Pool
+from multicast_harness._internal.engine.runner.session import RunRequest
+from multicast_harness._internal.errors import HostError
+from multicast_harness._internal.plan.build import build_all
 
 pytestmark = pytest.mark.lab
 

@@ -1,11 +1,11 @@
 """Switches learn the members of a cluster before its first ring forms, even at high speeds."""
 
 import pytest
-from multicast_harness.analysis.verdicts.judge import Status
-from multicast_harness.engine.netns.linux.userns import has_capabilities
-from multicast_harness.engine.runner.pool import Pool
-from multicast_harness.engine.runner.session import RunRequest
-from multicast_harness.plan.build import build_all
+from multicast_harness._internal.analysis.verdicts.judge import Status
+from multicast_harness._internal.engine.netns.linux.userns import has_capabilities
+from multicast_harness._internal.engine.runner.pool import Pool
+from multicast_harness._internal.engine.runner.session import RunRequest
+from multicast_harness._internal.plan.build import build_all
 
 pytestmark = [
     pytest.mark.lab,

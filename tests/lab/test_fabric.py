@@ -16,18 +16,24 @@ from ipaddress import IPv4Address
 from pathlib import Path
 
 import pytest
-from multicast_harness.engine.netns.links.fabric import Fabric, LinkSpec, SwitchSpec
-from multicast_harness.engine.netns.links.losses import Losses
-from multicast_harness.engine.netns.linux import link_states
-from multicast_harness.engine.netns.linux.link_states import OperState, PortState
-from multicast_harness.engine.netns.linux.mdb import RTNLGRP_MDB, Member, RouterKind, parse, read_mdb
-from multicast_harness.engine.netns.linux.namespaces import create_namespace, inside
-from multicast_harness.engine.netns.linux.netlink import NetlinkSocket, RefusedError
-from multicast_harness.engine.netns.linux.userns import has_capabilities
-from multicast_harness.errors import LabError
-from multicast_harness.net.protocols.dialect import Dialect
-from multicast_harness.net.protocols.effects import ANY_SOURCE, Unregistered
-from multicast_harness.plan.types.impairment import FrameKind, Impairment
+from multicast_harness._internal.engine.netns.links.fabric import Fabric, LinkSpec, SwitchSpec
+from multicast_harness._internal.engine.netns.links.losses import Losses
+from multicast_harness._internal.engine.netns.linux import link_states
+from multicast_harness._internal.engine.netns.linux.link_states import OperState, PortState
+from multicast_harness._internal.engine.netns.linux.mdb import (
+    RTNLGRP_MDB,
+    Member,
+    RouterKind,
+    parse,
+    read_mdb,
+)
+from multicast_harness._internal.engine.netns.linux.namespaces import create_namespace, inside
+from multicast_harness._internal.engine.netns.linux.netlink import NetlinkSocket, RefusedError
+from multicast_harness._internal.engine.netns.linux.userns import has_capabilities
+from multicast_harness._internal.errors import LabError
+from multicast_harness._internal.net.protocols.dialect import Dialect
+from multicast_harness._internal.net.protocols.effects import ANY_SOURCE, Unregistered
+from multicast_harness._internal.plan.types.impairment import FrameKind, Impairment
 from read_back import ReadablePlane
 from specs import host
 
@@ -481,9 +487,9 @@ def test_a_build_that_fails_midway_says_where_and_leaves_nothing() -> None:
 CHILD = """
 import sys
 from ipaddress import IPv4Address
-from multicast_harness.engine.netns.linux import messages
-from multicast_harness.engine.netns.links.fabric import Fabric, HostSpec, SwitchSpec
-from multicast_harness.engine.netns.linux.userns import isolate
+from multicast_harness._internal.engine.netns.linux import messages
+from multicast_harness._internal.engine.netns.links.fabric import Fabric, HostSpec, SwitchSpec
+from multicast_harness._internal.engine.netns.linux.userns import isolate
 {before}
 isolate()
 hosts = [
@@ -523,8 +529,8 @@ def test_a_killed_process_leaves_nothing() -> None:
             return [link_states.link_state(message).name for message in netlink.dump(link_states.get_links())]
 
         tie = f"""
-from multicast_harness.engine.netns.linux.namespaces import inside
-from multicast_harness.engine.netns.linux.netlink import NetlinkSocket
+from multicast_harness._internal.engine.netns.linux.namespaces import inside
+from multicast_harness._internal.engine.netns.linux.netlink import NetlinkSocket
 with inside(fabric.host_fd("n1")):
     netlink = NetlinkSocket()
 ends = [messages.VethEnd(index=n, name=name, mac=f"02:00:00:00:02:0{{n - 7}}", mtu=1500)
@@ -546,7 +552,7 @@ netlink.request((messages.new_veth(ends[0], 0, ends[1], {watch}, up=False),))
 @pytest.mark.skipif(os.geteuid() != 0, reason="becomes another user, so it must begin as root")
 def test_a_user_without_privilege_builds_a_lab() -> None:
     before = """
-from multicast_harness.engine.netns.linux.userns import has_capabilities
+from multicast_harness._internal.engine.netns.linux.userns import has_capabilities
 assert not has_capabilities()
 """
     after = f"sys.path.insert(0, {str(Path(__file__).parent)!r})\n"

@@ -3,11 +3,11 @@
 from itertools import permutations
 
 import pytest
-from multicast_harness.analysis.verdicts.judge import Status
-from multicast_harness.engine.runner.pool import Pool
-from multicast_harness.engine.runner.session import RunRequest
-from multicast_harness.plan.build import build
-from multicast_harness.scenario.loader import load
+from multicast_harness._internal.analysis.verdicts.judge import Status
+from multicast_harness._internal.engine.runner.pool import Pool
+from multicast_harness._internal.engine.runner.session import RunRequest
+from multicast_harness._internal.plan.build import build
+from multicast_harness._internal.scenario.loader import load
 
 pytestmark = pytest.mark.lab
 

@@ -17,9 +17,16 @@ from pathlib import Path
 import hypothesis.strategies as st
 import pytest
 from hypothesis import HealthCheck, Phase, given, note, settings
-from multicast_harness.engine.netns.linux.userns import has_capabilities
-from multicast_harness.engine.netns.switches import vswitchd
-from multicast_harness.net.wire.membership import GroupRecord, Leave, Query, RecordReport, RecordType, Report
+from multicast_harness._internal.engine.netns.linux.userns import has_capabilities
+from multicast_harness._internal.engine.netns.switches import vswitchd
+from multicast_harness._internal.net.wire.membership import (
+    GroupRecord,
+    Leave,
+    Query,
+    RecordReport,
+    RecordType,
+    Report,
+)
 
 from tests.lab.side_by_side import GROUPS, LINK_LOCAL, Ask, Cable, Network, Say, Step, side_by_side
 

@@ -5,12 +5,12 @@
 import textwrap
 
 import pytest
-from multicast_harness.analysis.verdicts.judge import Status
-from multicast_harness.engine.netns.hosts import firewall
-from multicast_harness.engine.runner.pool import Pool
-from multicast_harness.engine.runner.session import RunRequest
-from multicast_harness.errors import HostError, LabError
-from multicast_harness.plan.build import build_all
+from multicast_harness._internal.analysis.verdicts.judge import Status
+from multicast_harness._internal.engine.netns.hosts import firewall
+from multicast_harness._internal.engine.runner.pool import Pool
+from multicast_harness._internal.engine.runner.session import RunRequest
+from multicast_harness._internal.errors import HostError, LabError
+from multicast_harness._internal.plan.build import build_all
 
 pytestmark = pytest.mark.lab
 

@@ -11,9 +11,9 @@ from pathlib import Path
 
 import pytest
 from multicast_harness import open_lab, run_scenario
-from multicast_harness.engine.control import _host_protection
-from multicast_harness.engine.netns.linux.userns import has_capabilities
-from multicast_harness.errors import ScenarioError
+from multicast_harness._internal.engine.control import host_protection
+from multicast_harness._internal.engine.netns.linux.userns import has_capabilities
+from multicast_harness._internal.errors import ScenarioError
 
 pytestmark = pytest.mark.lab
 privileged = pytest.mark.skipif(not has_capabilities(), reason="needs CAP_SYS_ADMIN; fix: run as root")
@@ -68,7 +68,7 @@ def scenario(tmp_path):
 @pytest.mark.parametrize("allowed", [False, True])
 def test_programs_of_a_test_are_restricted_unless_allowed(scenario, tmp_path, monkeypatch, allowed):
     # /proc is mounted again for each node, and /dev is not.
-    monkeypatch.setattr(_host_protection, "HOST_FILES", ("proc/version", "dev/full"))
+    monkeypatch.setattr(host_protection, "HOST_FILES", ("proc/version", "dev/full"))
     with open_lab(scenario, backend="netns", folder=tmp_path, allow_host_control=allowed) as lab:
         n1 = lab.nodes["n1"]
         assert_protection(n1.run(*OWN_STATUS).stdout, allowed=allowed)
@@ -117,7 +117,7 @@ def test_exec_and_shell_follow_the_option_of_the_lab(scenario, options):
 
 PROTECT = """
 import subprocess
-from multicast_harness.engine.control._host_protection import protect_host
+from multicast_harness._internal.engine.control.host_protection import protect_host
 print(protect_host(), flush=True)
 subprocess.run(("cat", "/proc/self/status", "/proc/self/mountinfo"))
 """

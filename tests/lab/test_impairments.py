@@ -16,22 +16,22 @@ from ipaddress import IPv4Address
 from pathlib import Path
 
 import pytest
-from multicast_harness.analysis.observations.model import Arrived
-from multicast_harness.analysis.observations.record import read
-from multicast_harness.analysis.verdicts.judge import Status
-from multicast_harness.engine.netns.links.fabric import Fabric, LinkSpec, SwitchSpec
-from multicast_harness.engine.netns.links.losses import Losses, drop_oversized, require_silent_drops
-from multicast_harness.engine.netns.links.relay import Relay
-from multicast_harness.engine.netns.linux.namespaces import inside
-from multicast_harness.engine.netns.linux.userns import has_capabilities
-from multicast_harness.engine.runner.outcome import Outcome
-from multicast_harness.engine.runner.pool import Pool
-from multicast_harness.engine.runner.session import RunRequest
-from multicast_harness.errors import HostError
-from multicast_harness.net.sockets.loop import Loop
-from multicast_harness.plan.build import build_all
-from multicast_harness.plan.types.impairment import FrameKind, Impairment
-from multicast_harness.plan.types.model import End
+from multicast_harness._internal.analysis.observations.model import Arrived
+from multicast_harness._internal.analysis.observations.record import read
+from multicast_harness._internal.analysis.verdicts.judge import Status
+from multicast_harness._internal.engine.netns.links.fabric import Fabric, LinkSpec, SwitchSpec
+from multicast_harness._internal.engine.netns.links.losses import Losses, drop_oversized, require_silent_drops
+from multicast_harness._internal.engine.netns.links.relay import Relay
+from multicast_harness._internal.engine.netns.linux.namespaces import inside
+from multicast_harness._internal.engine.netns.linux.userns import has_capabilities
+from multicast_harness._internal.engine.runner.outcome import Outcome
+from multicast_harness._internal.engine.runner.pool import Pool
+from multicast_harness._internal.engine.runner.session import RunRequest
+from multicast_harness._internal.errors import HostError
+from multicast_harness._internal.net.sockets.loop import Loop
+from multicast_harness._internal.plan.build import build_all
+from multicast_harness._internal.plan.types.impairment import FrameKind, Impairment
+from multicast_harness._internal.plan.types.model import End
 from specs import host
 
 pytestmark = pytest.mark.lab

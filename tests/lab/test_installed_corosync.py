@@ -6,9 +6,9 @@ import sys
 from pathlib import Path
 
 import pytest
-from multicast_harness.analysis.observations.model import ClusterLink, ClusterMtu, ClusterQuorum
-from multicast_harness.analysis.observations.record import read
-from multicast_harness.engine.netns.linux.userns import has_capabilities
+from multicast_harness._internal.analysis.observations.model import ClusterLink, ClusterMtu, ClusterQuorum
+from multicast_harness._internal.analysis.observations.record import read
+from multicast_harness._internal.engine.netns.linux.userns import has_capabilities
 
 from benchmarks import cluster_agreement
 from benchmarks.cluster_agreement_cases.generator import generate

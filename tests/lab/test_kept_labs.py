@@ -17,11 +17,11 @@ from contextlib import nullcontext
 from pathlib import Path
 
 import pytest
-from multicast_harness.engine.kernels import cache
-from multicast_harness.engine.netns.linux.namespaces import create_namespace, inside
-from multicast_harness.engine.runner import backends
-from multicast_harness.errors import ExitCode, HostError
-from multicast_harness.net.wire import pcap
+from multicast_harness._internal.engine.kernels import cache
+from multicast_harness._internal.engine.netns.linux.namespaces import create_namespace, inside
+from multicast_harness._internal.engine.runner import backends
+from multicast_harness._internal.errors import ExitCode, HostError
+from multicast_harness._internal.net.wire import pcap
 
 from tests.lab.killed_holders import two_users
 

@@ -5,8 +5,8 @@ import subprocess
 import sys
 
 import pytest
-from multicast_harness import caches
-from multicast_harness.errors import ExitCode
+from multicast_harness._internal import caches
+from multicast_harness._internal.errors import ExitCode
 
 pytestmark = [pytest.mark.lab, pytest.mark.usefixtures("kernel")]
 

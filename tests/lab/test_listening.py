@@ -12,18 +12,18 @@ from ipaddress import IPv4Address, IPv6Address, ip_address
 from pathlib import Path
 
 import pytest
-from multicast_harness.engine.netns.links.fabric import Fabric, SwitchSpec
-from multicast_harness.engine.netns.linux.namespaces import inside
-from multicast_harness.engine.netns.linux.userns import has_capabilities
-from multicast_harness.errors import ExitCode
-from multicast_harness.net.protocols.dialect import Dialect
-from multicast_harness.net.protocols.listening.frames import read
-from multicast_harness.net.sockets.groups import InterfaceSelector, change_membership
-from multicast_harness.net.sockets.interfaces import interfaces
-from multicast_harness.net.sockets.memberships import memberships
-from multicast_harness.net.sockets.sniffer import Sniffer
-from multicast_harness.net.wire import ethernet, ipv4
-from multicast_harness.net.wire.membership import Query, Report
+from multicast_harness._internal.engine.netns.links.fabric import Fabric, SwitchSpec
+from multicast_harness._internal.engine.netns.linux.namespaces import inside
+from multicast_harness._internal.engine.netns.linux.userns import has_capabilities
+from multicast_harness._internal.errors import ExitCode
+from multicast_harness._internal.net.protocols.dialect import Dialect
+from multicast_harness._internal.net.protocols.listening.frames import read
+from multicast_harness._internal.net.sockets.groups import InterfaceSelector, change_membership
+from multicast_harness._internal.net.sockets.interfaces import interfaces
+from multicast_harness._internal.net.sockets.memberships import memberships
+from multicast_harness._internal.net.sockets.sniffer import Sniffer
+from multicast_harness._internal.net.wire import ethernet, ipv4
+from multicast_harness._internal.net.wire.membership import Query, Report
 from specs import host
 
 pytestmark = [

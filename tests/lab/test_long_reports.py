@@ -5,9 +5,9 @@ from __future__ import annotations
 from pathlib import Path
 
 import pytest
-from multicast_harness.net.protocols.dialect import Dialect, read
-from multicast_harness.net.wire import pcap
-from multicast_harness.net.wire.membership import RecordReport, RecordType
+from multicast_harness._internal.net.protocols.dialect import Dialect, read
+from multicast_harness._internal.net.wire import pcap
+from multicast_harness._internal.net.wire.membership import RecordReport, RecordType
 from same_in_the_model import run_both
 
 pytestmark = pytest.mark.lab

@@ -8,13 +8,13 @@ import time
 from pathlib import Path
 
 import pytest
-from multicast_harness.analysis.verdicts.judge import Status
-from multicast_harness.cli import execute
-from multicast_harness.engine.mininet import MininetBackend
-from multicast_harness.engine.runner.pool import Pool
-from multicast_harness.engine.runner.session import RunRequest
-from multicast_harness.errors import ExitCode, HostError
-from multicast_harness.plan.build import build_all
+from multicast_harness._internal.analysis.verdicts.judge import Status
+from multicast_harness._internal.cli import execute
+from multicast_harness._internal.engine.mininet import MininetBackend
+from multicast_harness._internal.engine.runner.pool import Pool
+from multicast_harness._internal.engine.runner.session import RunRequest
+from multicast_harness._internal.errors import ExitCode, HostError
+from multicast_harness._internal.plan.build import build_all
 
 from tests.lab import another_user
 
@@ -72,10 +72,10 @@ def test_a_lab_sees_what_the_model_says(tmp_path):
 LAB = """\
 import sys, tempfile
 from pathlib import Path
-from multicast_harness.engine.common.base import Options
-from multicast_harness.engine.mininet import MininetBackend
-from multicast_harness.analysis.observations.model import Phase
-from multicast_harness.plan.build import build_all
+from multicast_harness._internal.engine.common.base import Options
+from multicast_harness._internal.engine.mininet import MininetBackend
+from multicast_harness._internal.analysis.observations.model import Phase
+from multicast_harness._internal.plan.build import build_all
 
 (plan,) = build_all(Path(sys.argv[1]))
 def emit(record):

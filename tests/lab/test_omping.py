@@ -19,11 +19,11 @@ from collections.abc import Iterator
 from contextlib import ExitStack, contextmanager
 
 import pytest
-from multicast_harness.engine.common.priority import raised_priority
-from multicast_harness.engine.netns.links.fabric import Fabric
-from multicast_harness.engine.netns.linux.namespaces import inside
-from multicast_harness.engine.netns.linux.userns import has_capabilities
-from multicast_harness.net.sockets import bpf
+from multicast_harness._internal.engine.common.priority import raised_priority
+from multicast_harness._internal.engine.netns.links.fabric import Fabric
+from multicast_harness._internal.engine.netns.linux.namespaces import inside
+from multicast_harness._internal.engine.netns.linux.userns import has_capabilities
+from multicast_harness._internal.net.sockets import bpf
 from specs import FLOODING, host_of_both
 
 pytestmark = [

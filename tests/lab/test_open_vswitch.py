@@ -14,17 +14,17 @@ from ipaddress import IPv4Address
 from pathlib import Path
 
 import pytest
-from multicast_harness.engine.netns.linux.userns import has_capabilities
-from multicast_harness.engine.netns.network.devices import Devices
-from multicast_harness.engine.netns.recording.clock import Clock
-from multicast_harness.engine.netns.switches import vswitchd
-from multicast_harness.net.protocols.dialect import Dialect
-from multicast_harness.net.protocols.effects import Unregistered
-from multicast_harness.net.sockets.loop import Loop
-from multicast_harness.net.wire.membership import Leave, Query, Report
-from multicast_harness.plan.build import build
-from multicast_harness.plan.types.model import End
-from multicast_harness.scenario.loader import load
+from multicast_harness._internal.engine.netns.linux.userns import has_capabilities
+from multicast_harness._internal.engine.netns.network.devices import Devices
+from multicast_harness._internal.engine.netns.recording.clock import Clock
+from multicast_harness._internal.engine.netns.switches import vswitchd
+from multicast_harness._internal.net.protocols.dialect import Dialect
+from multicast_harness._internal.net.protocols.effects import Unregistered
+from multicast_harness._internal.net.sockets.loop import Loop
+from multicast_harness._internal.net.wire.membership import Leave, Query, Report
+from multicast_harness._internal.plan.build import build
+from multicast_harness._internal.plan.types.model import End
+from multicast_harness._internal.scenario.loader import load
 
 from tests.lab import another_user
 from tests.lab.side_by_side import GROUPS, STRANGER, Network, Say, World
@@ -181,11 +181,11 @@ expect: [{deliver: one, result: none}]
 LAB = """\
 import sys, tempfile
 from pathlib import Path
-from multicast_harness.engine.common.base import Options
-from multicast_harness.engine.netns import NetnsBackend
-from multicast_harness.analysis.observations.model import Phase
-from multicast_harness.plan.build import build
-from multicast_harness.scenario.loader import load
+from multicast_harness._internal.engine.common.base import Options
+from multicast_harness._internal.engine.netns import NetnsBackend
+from multicast_harness._internal.analysis.observations.model import Phase
+from multicast_harness._internal.plan.build import build
+from multicast_harness._internal.scenario.loader import load
 
 plan = build(load(Path(sys.argv[1])).variants[0])
 def emit(record):

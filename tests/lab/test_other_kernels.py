@@ -14,12 +14,12 @@ from types import SimpleNamespace
 from typing import Any
 
 import pytest
-from multicast_harness import cli
-from multicast_harness.engine.netns.hosts import kernel_report_filter
-from multicast_harness.engine.netns.links import losses
-from multicast_harness.engine.netns.linux import messages
-from multicast_harness.engine.netns.workloads import traffic
-from multicast_harness.errors import ExitCode
+from multicast_harness._internal import cli
+from multicast_harness._internal.engine.netns.hosts import kernel_report_filter
+from multicast_harness._internal.engine.netns.links import losses
+from multicast_harness._internal.engine.netns.linux import messages
+from multicast_harness._internal.engine.netns.workloads import traffic
+from multicast_harness._internal.errors import ExitCode
 
 pytest_plugins = "pytester"
 pytestmark = pytest.mark.lab

@@ -5,11 +5,11 @@ from ipaddress import ip_address
 
 import pytest
 from firewall_stage import ADDRESSES, firewall_stage
-from multicast_harness.engine.netns.hosts.firewall import _find
-from multicast_harness.engine.netns.linux.userns import has_capabilities
-from multicast_harness.net.protocols.firewall.host import HostFirewall
-from multicast_harness.net.protocols.firewall.packet import Direction, Packet
-from multicast_harness.plan.settings.firewall import read_rules
+from multicast_harness._internal.engine.netns.hosts.firewall import _find
+from multicast_harness._internal.engine.netns.linux.userns import has_capabilities
+from multicast_harness._internal.net.protocols.firewall.host import HostFirewall
+from multicast_harness._internal.net.protocols.firewall.packet import Direction, Packet
+from multicast_harness._internal.plan.settings.firewall import read_rules
 
 pytestmark = [
     pytest.mark.lab,

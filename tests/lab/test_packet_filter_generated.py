@@ -4,7 +4,7 @@ import pytest
 from firewall_stage import firewall_stage
 from hypothesis import HealthCheck, given, settings
 from hypothesis import strategies as st
-from multicast_harness.plan.settings.firewall import read_rules
+from multicast_harness._internal.plan.settings.firewall import read_rules
 from test_packet_filter import differences, in_chain
 from test_packet_filter import pytestmark as _needs
 

@@ -5,10 +5,10 @@ import re
 from pathlib import Path
 
 import pytest
-from multicast_harness.cli import execute
-from multicast_harness.errors import ExitCode
-from multicast_harness.scenario import profiles
-from multicast_harness.workflows.platforms.table import HEADINGS
+from multicast_harness._internal.cli import execute
+from multicast_harness._internal.errors import ExitCode
+from multicast_harness._internal.scenario import profiles
+from multicast_harness._internal.workflows.platforms.table import HEADINGS
 
 DOCUMENT = Path(__file__).parents[2] / "docs/reference/platforms.md"
 AGAIN = ("class-a", "class-b", "class-c", "class-d")

@@ -8,11 +8,11 @@ from dataclasses import dataclass, field
 from ipaddress import IPv4Address
 
 import pytest
-from multicast_harness.engine.netns.links.fabric import Fabric
-from multicast_harness.engine.netns.linux.namespaces import inside
-from multicast_harness.engine.netns.linux.sockets import INTERFACE_INDEX
-from multicast_harness.engine.netns.linux.userns import has_capabilities
-from multicast_harness.net.protocols.probes.program import (
+from multicast_harness._internal.engine.netns.links.fabric import Fabric
+from multicast_harness._internal.engine.netns.linux.namespaces import inside
+from multicast_harness._internal.engine.netns.linux.sockets import INTERFACE_INDEX
+from multicast_harness._internal.engine.netns.linux.userns import has_capabilities
+from multicast_harness._internal.net.protocols.probes.program import (
     Endpoint,
     IncomingDatagram,
     Join,
@@ -22,9 +22,9 @@ from multicast_harness.net.protocols.probes.program import (
     SocketSpec,
     Transmit,
 )
-from multicast_harness.net.sockets.driver import Driver
-from multicast_harness.net.sockets.groups import InterfaceSelector
-from multicast_harness.net.sockets.loop import Loop
+from multicast_harness._internal.net.sockets.driver import Driver
+from multicast_harness._internal.net.sockets.groups import InterfaceSelector
+from multicast_harness._internal.net.sockets.loop import Loop
 from specs import FLOODING, host
 
 pytestmark = [

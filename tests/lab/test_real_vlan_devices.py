@@ -3,10 +3,10 @@
 import textwrap
 
 import pytest
-from multicast_harness.engine.netns.linux import _layers
-from multicast_harness.engine.netns.network._real_devices import RealDevices
-from multicast_harness.net.wire import pcap
-from multicast_harness.plan.build import build_all
+from multicast_harness._internal.engine.netns.linux import layers
+from multicast_harness._internal.engine.netns.network.real_devices import RealDevices
+from multicast_harness._internal.net.wire import pcap
+from multicast_harness._internal.plan.build import build_all
 from same_in_the_model import run_both
 
 HYPERVISORS = """\
@@ -69,7 +69,7 @@ def test_a_querier_in_one_vlan_stops_another_until_vlan_snooping_is_enabled(tmp_
 
 
 def remarks(tmp_path, monkeypatch, rest="", *, supported=True, possible=True):
-    monkeypatch.setattr(_layers, "_can_create", lambda _: supported)
+    monkeypatch.setattr(layers, "_can_create", lambda _: supported)
     path = tmp_path / "choice.scenario.yaml"
     path.write_text(f"{HYPERVISORS}{rest}\nexpect: [{{deliver: office, result: all}}]\n")
     (plan,) = build_all(path)

@@ -5,10 +5,10 @@ from contextlib import ExitStack
 
 import pytest
 from multicast_harness._compat._lab import CutCables
-from multicast_harness.engine.netns.linux import link_states, messages
-from multicast_harness.engine.netns.linux.namespaces import create_namespace, inside
-from multicast_harness.engine.netns.linux.netlink import NetlinkSocket
-from multicast_harness.engine.netns.linux.userns import has_capabilities
+from multicast_harness._internal.engine.netns.linux import link_states, messages
+from multicast_harness._internal.engine.netns.linux.namespaces import create_namespace, inside
+from multicast_harness._internal.engine.netns.linux.netlink import NetlinkSocket
+from multicast_harness._internal.engine.netns.linux.userns import has_capabilities
 
 pytestmark = [
     pytest.mark.lab,

@@ -7,16 +7,16 @@ import threading
 from pathlib import Path
 
 import pytest
-from multicast_harness.analysis.observations.model import TableUpdate
-from multicast_harness.engine.common.base import Options
-from multicast_harness.engine.netns.lab import Lab
-from multicast_harness.engine.netns.links.fabric import Fabric
-from multicast_harness.engine.netns.linux._address_setup import wait_for_ipv6_addresses
-from multicast_harness.engine.netns.linux.namespaces import inside
-from multicast_harness.engine.netns.linux.userns import has_capabilities
-from multicast_harness.engine.netns.switches import vswitchd
-from multicast_harness.errors import LabError
-from multicast_harness.plan.build import build_all
+from multicast_harness._internal.analysis.observations.model import TableUpdate
+from multicast_harness._internal.engine.common.base import Options
+from multicast_harness._internal.engine.netns.lab import Lab
+from multicast_harness._internal.engine.netns.links.fabric import Fabric
+from multicast_harness._internal.engine.netns.linux.address_setup import wait_for_ipv6_addresses
+from multicast_harness._internal.engine.netns.linux.namespaces import inside
+from multicast_harness._internal.engine.netns.linux.userns import has_capabilities
+from multicast_harness._internal.engine.netns.switches import vswitchd
+from multicast_harness._internal.errors import LabError
+from multicast_harness._internal.plan.build import build_all
 from specs import FLOODING, host_of_both
 
 pytestmark = [

@@ -9,12 +9,12 @@ from dataclasses import replace
 from pathlib import Path
 
 import pytest
-from multicast_harness.analysis.verdicts.judge import Status
-from multicast_harness.engine.runner.pool import Pool
-from multicast_harness.engine.runner.session import RunRequest
-from multicast_harness.plan.build import build
-from multicast_harness.scenario.loader import files, load
-from multicast_harness.scenario.profiles import DataPlane
+from multicast_harness._internal.analysis.verdicts.judge import Status
+from multicast_harness._internal.engine.runner.pool import Pool
+from multicast_harness._internal.engine.runner.session import RunRequest
+from multicast_harness._internal.plan.build import build
+from multicast_harness._internal.scenario.loader import files, load
+from multicast_harness._internal.scenario.profiles import DataPlane
 
 pytestmark = [pytest.mark.lab, pytest.mark.xdist_group("labs of a pool")]
 

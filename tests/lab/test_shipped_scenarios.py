@@ -13,18 +13,18 @@ from itertools import product
 from pathlib import Path
 
 import pytest
-from multicast_harness.analysis.observations.model import Ended, Started
-from multicast_harness.analysis.observations.record import read
-from multicast_harness.analysis.verdicts.judge import Status, judge
-from multicast_harness.engine.runner.folder import name_of
-from multicast_harness.engine.runner.pool import Pool
-from multicast_harness.engine.runner.retry import MAX_RETRIES, SLOWDOWN_FACTOR
-from multicast_harness.engine.runner.session import RunRequest
-from multicast_harness.errors import HostError
-from multicast_harness.plan.build import build
-from multicast_harness.plan.serialize.text import digest
-from multicast_harness.scenario.loader import files, load
-from multicast_harness.scenario.model import VariantRole
+from multicast_harness._internal.analysis.observations.model import Ended, Started
+from multicast_harness._internal.analysis.observations.record import read
+from multicast_harness._internal.analysis.verdicts.judge import Status, judge
+from multicast_harness._internal.engine.runner.folder import name_of
+from multicast_harness._internal.engine.runner.pool import Pool
+from multicast_harness._internal.engine.runner.retry import MAX_RETRIES, SLOWDOWN_FACTOR
+from multicast_harness._internal.engine.runner.session import RunRequest
+from multicast_harness._internal.errors import HostError
+from multicast_harness._internal.plan.build import build
+from multicast_harness._internal.plan.serialize.text import digest
+from multicast_harness._internal.scenario.loader import files, load
+from multicast_harness._internal.scenario.model import VariantRole
 
 pytestmark = [pytest.mark.lab, pytest.mark.xdist_group("labs of a pool")]
 

@@ -22,13 +22,13 @@ from contextlib import ExitStack, contextmanager
 from pathlib import Path
 
 import pytest
-from multicast_harness.engine.netns.links.fabric import Fabric
-from multicast_harness.engine.netns.links.losses import Losses
-from multicast_harness.engine.netns.linux.namespaces import inside
-from multicast_harness.engine.netns.linux.userns import has_capabilities
-from multicast_harness.net.protocols.probes.program import Cast
-from multicast_harness.net.protocols.probes.ssmping_statistics import AnswerStatistics
-from multicast_harness.plan.types.impairment import FrameKind, Impairment
+from multicast_harness._internal.engine.netns.links.fabric import Fabric
+from multicast_harness._internal.engine.netns.links.losses import Losses
+from multicast_harness._internal.engine.netns.linux.namespaces import inside
+from multicast_harness._internal.engine.netns.linux.userns import has_capabilities
+from multicast_harness._internal.net.protocols.probes.program import Cast
+from multicast_harness._internal.net.protocols.probes.ssmping_statistics import AnswerStatistics
+from multicast_harness._internal.plan.types.impairment import FrameKind, Impairment
 from specs import FLOODING, host_of_both
 
 pytestmark = [
@@ -56,7 +56,7 @@ def command(made: str, tool: str, *words: str) -> tuple[str, ...]:
     return (
         (tool, *words)
         if made == REAL
-        else (sys.executable, "-m", "multicast_harness.diagnostics.tools", tool, *words)
+        else (sys.executable, "-m", "multicast_harness._internal.diagnostics.tools", tool, *words)
     )
 
 

@@ -12,23 +12,23 @@ from ipaddress import IPv4Address, IPv6Address, ip_address
 from pathlib import Path
 
 import pytest
-from multicast_harness.analysis.observations.model import Igmp, Mode, Record, TableUpdate
-from multicast_harness.engine.netns.linux import netlink
-from multicast_harness.engine.netns.linux.netlink import NetlinkSocket, NotificationsLostError
-from multicast_harness.engine.netns.linux.userns import has_capabilities
-from multicast_harness.engine.netns.network.devices import Devices
-from multicast_harness.engine.netns.recording.clock import Clock
-from multicast_harness.net.protocols.causes import CauseKind
-from multicast_harness.net.protocols.dialect import Dialect
-from multicast_harness.net.protocols.effects import Unregistered
-from multicast_harness.net.protocols.snooping_config import Lookup, SnoopingConfig, TopologyChange
-from multicast_harness.net.sockets.loop import Loop
-from multicast_harness.net.wire.membership import GroupRecord, Query, RecordReport, RecordType
-from multicast_harness.net.wire.pim import Hello, hello_frame
-from multicast_harness.plan.build import build
-from multicast_harness.plan.types.by_protocol import ByProtocol
-from multicast_harness.plan.types.model import PlanSwitch
-from multicast_harness.scenario.loader import load
+from multicast_harness._internal.analysis.observations.model import Igmp, Mode, Record, TableUpdate
+from multicast_harness._internal.engine.netns.linux import netlink
+from multicast_harness._internal.engine.netns.linux.netlink import NetlinkSocket, NotificationsLostError
+from multicast_harness._internal.engine.netns.linux.userns import has_capabilities
+from multicast_harness._internal.engine.netns.network.devices import Devices
+from multicast_harness._internal.engine.netns.recording.clock import Clock
+from multicast_harness._internal.net.protocols.causes import CauseKind
+from multicast_harness._internal.net.protocols.dialect import Dialect
+from multicast_harness._internal.net.protocols.effects import Unregistered
+from multicast_harness._internal.net.protocols.snooping_config import Lookup, SnoopingConfig, TopologyChange
+from multicast_harness._internal.net.sockets.loop import Loop
+from multicast_harness._internal.net.wire.membership import GroupRecord, Query, RecordReport, RecordType
+from multicast_harness._internal.net.wire.pim import Hello, hello_frame
+from multicast_harness._internal.plan.build import build
+from multicast_harness._internal.plan.types.by_protocol import ByProtocol
+from multicast_harness._internal.plan.types.model import PlanSwitch
+from multicast_harness._internal.scenario.loader import load
 from stage import Stage, frame
 
 pytestmark = [

@@ -8,13 +8,13 @@ from pathlib import Path
 
 import pytest
 from multicast_harness import run_scenario
-from multicast_harness.analysis.observations.model import ClusterQuorum, ToolCrashed, ToolEnded
-from multicast_harness.analysis.observations.record import Reader, read
-from multicast_harness.analysis.verdicts.judge import Status
-from multicast_harness.engine.netns.linux.userns import has_capabilities
-from multicast_harness.engine.runner.pool import Pool
-from multicast_harness.engine.runner.session import RunRequest
-from multicast_harness.plan.build import build_all
+from multicast_harness._internal.analysis.observations.model import ClusterQuorum, ToolCrashed, ToolEnded
+from multicast_harness._internal.analysis.observations.record import Reader, read
+from multicast_harness._internal.analysis.verdicts.judge import Status
+from multicast_harness._internal.engine.netns.linux.userns import has_capabilities
+from multicast_harness._internal.engine.runner.pool import Pool
+from multicast_harness._internal.engine.runner.session import RunRequest
+from multicast_harness._internal.plan.build import build_all
 
 pytestmark = [
     pytest.mark.lab,

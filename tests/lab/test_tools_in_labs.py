@@ -6,11 +6,11 @@ import time
 from ipaddress import IPv4Address
 
 import pytest
-from multicast_harness.engine.netns.workloads import builtin_probe
-from multicast_harness.engine.runner.backends import first_available
-from multicast_harness.plan.types.tools import Made
-from multicast_harness.plan.workloads.mcfirst import PlanMcfirst
-from multicast_harness.plan.workloads.ssmping import PlanAsmping, PlanSsmping
+from multicast_harness._internal.engine.netns.workloads import builtin_probe
+from multicast_harness._internal.engine.runner.backends import first_available
+from multicast_harness._internal.plan.types.tools import Made
+from multicast_harness._internal.plan.workloads.mcfirst import PlanMcfirst
+from multicast_harness._internal.plan.workloads.ssmping import PlanAsmping, PlanSsmping
 from tool_plans import SNOOPS, Run, asmping, tool
 
 pytestmark = pytest.mark.lab

@@ -11,7 +11,7 @@ from pathlib import Path
 
 import another_user
 import pytest
-from multicast_harness.plan.types.tools import Made
+from multicast_harness._internal.plan.types.tools import Made
 from tool_plans import asmping, plan_with, tool
 
 pytestmark = [
@@ -23,9 +23,9 @@ LIMIT_S = 20.0
 LAB = """\
 import pickle, signal, sys, tempfile
 from pathlib import Path
-from multicast_harness.engine.common.base import Options
-from multicast_harness.engine.netns import NetnsBackend
-from multicast_harness.analysis.observations.model import Phase, ToolFigures, ToolSaid
+from multicast_harness._internal.engine.common.base import Options
+from multicast_harness._internal.engine.netns import NetnsBackend
+from multicast_harness._internal.analysis.observations.model import Phase, ToolFigures, ToolSaid
 
 plan = pickle.loads(Path(sys.argv[1]).read_bytes())
 folder = Path(tempfile.mkdtemp())

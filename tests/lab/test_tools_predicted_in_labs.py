@@ -12,16 +12,16 @@ from dataclasses import replace
 from ipaddress import IPv4Address, ip_address
 
 import pytest
-from multicast_harness.analysis.observations.model import ToolEnded, ToolStatistics
-from multicast_harness.analysis.observations.record import read
-from multicast_harness.engine.runner.backends import first_available
-from multicast_harness.engine.runner.pool import Pool
-from multicast_harness.engine.runner.session import RunRequest
-from multicast_harness.plan.build import build_all
-from multicast_harness.plan.types.tools import Made
-from multicast_harness.plan.workloads.mcfirst import PlanMcfirst
-from multicast_harness.plan.workloads.omping import PlanOmping
-from multicast_harness.plan.workloads.ssmping import PlanAsmping, PlanSsmping
+from multicast_harness._internal.analysis.observations.model import ToolEnded, ToolStatistics
+from multicast_harness._internal.analysis.observations.record import read
+from multicast_harness._internal.engine.runner.backends import first_available
+from multicast_harness._internal.engine.runner.pool import Pool
+from multicast_harness._internal.engine.runner.session import RunRequest
+from multicast_harness._internal.plan.build import build_all
+from multicast_harness._internal.plan.types.tools import Made
+from multicast_harness._internal.plan.workloads.mcfirst import PlanMcfirst
+from multicast_harness._internal.plan.workloads.omping import PlanOmping
+from multicast_harness._internal.plan.workloads.ssmping import PlanAsmping, PlanSsmping
 
 from tests.probe_tools import probe_tool
 

@@ -8,17 +8,22 @@ import time
 from pathlib import Path
 
 import pytest
-from multicast_harness.analysis.observations.model import Arrived, HostDisturbance, Igmp, TableUpdate
-from multicast_harness.analysis.observations.record import read
-from multicast_harness.analysis.verdicts.judge import Status
-from multicast_harness.engine.common.base import Options
-from multicast_harness.engine.netns import NetnsBackend
-from multicast_harness.engine.netns.lab import Lab
-from multicast_harness.engine.netns.linux.userns import isolate
-from multicast_harness.engine.runner.pool import Pool
-from multicast_harness.engine.runner.session import RunRequest
-from multicast_harness.plan.build import build
-from multicast_harness.scenario.loader import load
+from multicast_harness._internal.analysis.observations.model import (
+    Arrived,
+    HostDisturbance,
+    Igmp,
+    TableUpdate,
+)
+from multicast_harness._internal.analysis.observations.record import read
+from multicast_harness._internal.analysis.verdicts.judge import Status
+from multicast_harness._internal.engine.common.base import Options
+from multicast_harness._internal.engine.netns import NetnsBackend
+from multicast_harness._internal.engine.netns.lab import Lab
+from multicast_harness._internal.engine.netns.linux.userns import isolate
+from multicast_harness._internal.engine.runner.pool import Pool
+from multicast_harness._internal.engine.runner.session import RunRequest
+from multicast_harness._internal.plan.build import build
+from multicast_harness._internal.scenario.loader import load
 
 pytestmark = pytest.mark.lab
 

@@ -9,11 +9,11 @@ from pathlib import Path
 
 import pytest
 from multicast_harness import run_scenario
-from multicast_harness.engine.common._programs import ProgramStartError
-from multicast_harness.engine.runner import stored_runs
-from multicast_harness.errors import LabError
-from multicast_harness.plan.live_steps import StepError
-from multicast_harness.workflows._testing import LabFailure, open_lab
+from multicast_harness._internal.engine.common.programs import ProgramStartError
+from multicast_harness._internal.engine.runner import stored_runs
+from multicast_harness._internal.errors import LabError
+from multicast_harness._internal.plan.live_steps import StepError
+from multicast_harness._internal.workflows.testing import LabFailure, open_lab
 
 pytestmark = [pytest.mark.lab, pytest.mark.xdist_group("user-programs")]
 

@@ -10,19 +10,19 @@ from dataclasses import replace
 from pathlib import Path
 
 import pytest
-from multicast_harness.analysis.verdicts.judge import Status
-from multicast_harness.engine.kernels import cache
-from multicast_harness.engine.netns import NetnsBackend
-from multicast_harness.engine.runner import load
-from multicast_harness.engine.runner import pool as pool_module
-from multicast_harness.engine.runner.events import PhaseEntered, Progress
-from multicast_harness.engine.runner.folder import RECORDS
-from multicast_harness.engine.runner.pool import Pool
-from multicast_harness.engine.runner.session import RunRequest
-from multicast_harness.engine.virtual import memory
-from multicast_harness.engine.virtual.guest_kernel import command
-from multicast_harness.errors import ExitCode, LabError
-from multicast_harness.plan.build import build_all
+from multicast_harness._internal.analysis.verdicts.judge import Status
+from multicast_harness._internal.engine.kernels import cache
+from multicast_harness._internal.engine.netns import NetnsBackend
+from multicast_harness._internal.engine.runner import load
+from multicast_harness._internal.engine.runner import pool as pool_module
+from multicast_harness._internal.engine.runner.events import PhaseEntered, Progress
+from multicast_harness._internal.engine.runner.folder import RECORDS
+from multicast_harness._internal.engine.runner.pool import Pool
+from multicast_harness._internal.engine.runner.session import RunRequest
+from multicast_harness._internal.engine.virtual import memory
+from multicast_harness._internal.engine.virtual.guest_kernel import command
+from multicast_harness._internal.errors import ExitCode, LabError
+from multicast_harness._internal.plan.build import build_all
 from same_in_the_model import run_both
 
 pytestmark = pytest.mark.usefixtures("kernel")
@@ -98,7 +98,7 @@ def test_records_and_captures_are_the_same_whatever_ran_before(tmp_path, text, s
 
 SHOW_THREADS = """\
 import os, pathlib
-from multicast_harness.net.sockets.system_calls import mount
+from multicast_harness._internal.net.sockets.system_calls import mount
 mount("proc", "/proc", "proc")
 with open(__file__ + ".out", "w") as out:
     for name in pathlib.Path("/proc").glob("[0-9]*/comm"):

@@ -4,8 +4,8 @@ from contextlib import closing
 from pathlib import Path
 
 import pytest
-from multicast_harness.analysis.observations.model import Ended
-from multicast_harness.analysis.observations.record import read
+from multicast_harness._internal.analysis.observations.model import Ended
+from multicast_harness._internal.analysis.observations.record import read
 
 from tests.unit.reporting.tui.terminal import Terminal
 

@@ -9,15 +9,15 @@ import textwrap
 from contextlib import ExitStack
 
 import pytest
-from multicast_harness.analysis.verdicts.judge import Status
-from multicast_harness.engine.netns import NetnsBackend
-from multicast_harness.engine.netns.links.wiring import BRIDGE
-from multicast_harness.engine.netns.linux.namespaces import inside, quiet_namespace
-from multicast_harness.engine.netns.linux.sockets import INTERFACE, INTERFACE_INDEX
-from multicast_harness.engine.runner import backends
-from multicast_harness.engine.runner.pool import Pool
-from multicast_harness.engine.runner.session import RunRequest
-from multicast_harness.plan.build import build_all
+from multicast_harness._internal.analysis.verdicts.judge import Status
+from multicast_harness._internal.engine.netns import NetnsBackend
+from multicast_harness._internal.engine.netns.links.wiring import BRIDGE
+from multicast_harness._internal.engine.netns.linux.namespaces import inside, quiet_namespace
+from multicast_harness._internal.engine.netns.linux.sockets import INTERFACE, INTERFACE_INDEX
+from multicast_harness._internal.engine.runner import backends
+from multicast_harness._internal.engine.runner.pool import Pool
+from multicast_harness._internal.engine.runner.session import RunRequest
+from multicast_harness._internal.plan.build import build_all
 
 pytestmark = pytest.mark.lab
 

@@ -4,11 +4,11 @@ import json
 import textwrap
 from dataclasses import replace
 
-from multicast_harness.engine.runner.pool import Pool
-from multicast_harness.engine.runner.session import RunRequest
-from multicast_harness.plan.build import build_all
-from multicast_harness.plan.workloads.omping import PlanOmping
-from multicast_harness.plan.workloads.ssmping import PlanAsmping
+from multicast_harness._internal.engine.runner.pool import Pool
+from multicast_harness._internal.engine.runner.session import RunRequest
+from multicast_harness._internal.plan.build import build_all
+from multicast_harness._internal.plan.workloads.omping import PlanOmping
+from multicast_harness._internal.plan.workloads.ssmping import PlanAsmping
 
 from tests.probe_tools import probe_tool
 

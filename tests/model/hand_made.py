@@ -5,9 +5,9 @@ from __future__ import annotations
 from dataclasses import dataclass, field
 from ipaddress import ip_address
 
-from multicast_harness.engine.model.probe_driver import ProgramClock, ProgramDriver
-from multicast_harness.engine.model.simulation import Simulation
-from multicast_harness.net.protocols.probes.program import (
+from multicast_harness._internal.engine.model.probe_driver import ProgramClock, ProgramDriver
+from multicast_harness._internal.engine.model.simulation import Simulation
+from multicast_harness._internal.net.protocols.probes.program import (
     Endpoint,
     IncomingDatagram,
     Join,

@@ -11,12 +11,12 @@ from collections.abc import Iterable
 from dataclasses import dataclass, field
 from typing import Any, ClassVar, Self
 
-from multicast_harness.analysis.observations.model import ToolRecord
-from multicast_harness.analysis.observations.record import KINDS as RECORDS
-from multicast_harness.engine.common.event_records import COMMON, EventContext
-from multicast_harness.engine.common.host_programs import ToolKind, address_of
-from multicast_harness.engine.common.probe_programs import KINDS as PROGRAMS
-from multicast_harness.net.protocols.probes.program import (
+from multicast_harness._internal.analysis.observations.model import ToolRecord
+from multicast_harness._internal.analysis.observations.record import KINDS as RECORDS
+from multicast_harness._internal.engine.common.event_records import COMMON, EventContext
+from multicast_harness._internal.engine.common.host_programs import ToolKind, address_of
+from multicast_harness._internal.engine.common.probe_programs import KINDS as PROGRAMS
+from multicast_harness._internal.net.protocols.probes.program import (
     AnswerReceived,
     Cast,
     Effect,
@@ -30,13 +30,13 @@ from multicast_harness.net.protocols.probes.program import (
     SocketSpec,
     Transmit,
 )
-from multicast_harness.net.wire.membership import Address
-from multicast_harness.plan.types.tool_use import Use
-from multicast_harness.plan.types.tools import PlanTool
-from multicast_harness.plan.workloads.probe_replies import build_reply_streams
-from multicast_harness.plan.workloads.tool_kinds import PLAN_CLASSES
-from multicast_harness.scenario.fields import Group, HostSelection, Length
-from multicast_harness.scenario.tools import ToolUse
+from multicast_harness._internal.net.wire.membership import Address
+from multicast_harness._internal.plan.types.tool_use import Use
+from multicast_harness._internal.plan.types.tools import PlanTool
+from multicast_harness._internal.plan.workloads.probe_replies import build_reply_streams
+from multicast_harness._internal.plan.workloads.tool_kinds import PLAN_CLASSES
+from multicast_harness._internal.scenario.fields import Group, HostSelection, Length
+from multicast_harness._internal.scenario.tools import ToolUse
 
 PORT = 5500
 MISSED = 3

@@ -4,8 +4,8 @@ from __future__ import annotations
 
 from dataclasses import replace
 
-from multicast_harness.analysis.observations.history import History
-from multicast_harness.analysis.observations.model import (
+from multicast_harness._internal.analysis.observations.history import History
+from multicast_harness._internal.analysis.observations.model import (
     Membership,
     ToolEnded,
     ToolOutputLine,
@@ -13,7 +13,7 @@ from multicast_harness.analysis.observations.model import (
     ToolRequests,
     ToolStatistics,
 )
-from multicast_harness.plan.workloads.omping import PlanOmping
+from multicast_harness._internal.plan.workloads.omping import PlanOmping
 from predicted import records_of
 
 from tests.probe_tools import probe_tool

@@ -5,12 +5,12 @@ from __future__ import annotations
 import textwrap
 from pathlib import Path
 
-from multicast_harness.analysis.observations.history import History
-from multicast_harness.analysis.observations.model import Ended, Record
-from multicast_harness.engine.model.simulation import Simulation
-from multicast_harness.plan.build import build
-from multicast_harness.plan.types.model import Plan
-from multicast_harness.scenario.loader import load
+from multicast_harness._internal.analysis.observations.history import History
+from multicast_harness._internal.analysis.observations.model import Ended, Record
+from multicast_harness._internal.engine.model.simulation import Simulation
+from multicast_harness._internal.plan.build import build
+from multicast_harness._internal.plan.types.model import Plan
+from multicast_harness._internal.scenario.loader import load
 
 
 def plan_of(folder: Path, text: str, variant: str = "") -> Plan:

@@ -8,10 +8,10 @@ from pathlib import Path
 from typing import Any
 
 import pytest
-from multicast_harness.analysis.observations.model import Record
-from multicast_harness.plan.build import build_all
-from multicast_harness.plan.types.model import Plan
-from multicast_harness.scenario.loader import files
+from multicast_harness._internal.analysis.observations.model import Record
+from multicast_harness._internal.plan.build import build_all
+from multicast_harness._internal.plan.types.model import Plan
+from multicast_harness._internal.scenario.loader import files
 from predicted import records_of
 
 SCENARIOS = Path(__file__).parents[2] / "scenarios"

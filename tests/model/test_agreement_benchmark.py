@@ -1,9 +1,9 @@
 """The case generator and the comparison of ``benchmarks/cluster_agreement.py``."""
 
 import pytest
-from multicast_harness.analysis.observations.model import ClusterFormed, ClusterQuorum
-from multicast_harness.plan.build import build
-from multicast_harness.scenario.loader import load
+from multicast_harness._internal.analysis.observations.model import ClusterFormed, ClusterQuorum
+from multicast_harness._internal.plan.build import build
+from multicast_harness._internal.scenario.loader import load
 
 from benchmarks.cluster_agreement import write_scenario
 from benchmarks.cluster_agreement_cases.comparison import compare, compare_random, trace

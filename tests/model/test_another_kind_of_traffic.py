@@ -8,16 +8,16 @@ from dataclasses import replace
 import pytest
 from hand_made import NETWORK
 from heartbeats import HeartbeatUse, PeerSilent, PlanHeartbeats, register
-from multicast_harness.analysis.observations.record import FILE_NAME, Recorder, read
-from multicast_harness.analysis.verdicts.judge import judge
-from multicast_harness.analysis.verdicts.model import Status
-from multicast_harness.engine.netns.workloads.installed_programs import check_tools
-from multicast_harness.engine.runner import plan_file
-from multicast_harness.errors import HostError
-from multicast_harness.plan.build import build
-from multicast_harness.plan.serialize.text import as_json, describe
-from multicast_harness.plan.types.tools import Made
-from multicast_harness.scenario.loader import load
+from multicast_harness._internal.analysis.observations.record import FILE_NAME, Recorder, read
+from multicast_harness._internal.analysis.verdicts.judge import judge
+from multicast_harness._internal.analysis.verdicts.model import Status
+from multicast_harness._internal.engine.netns.workloads.installed_programs import check_tools
+from multicast_harness._internal.engine.runner import plan_file
+from multicast_harness._internal.errors import HostError
+from multicast_harness._internal.plan.build import build
+from multicast_harness._internal.plan.serialize.text import as_json, describe
+from multicast_harness._internal.plan.types.tools import Made
+from multicast_harness._internal.scenario.loader import load
 from predicted import records_of
 
 PULLED = """

@@ -7,15 +7,15 @@ import shlex
 from pathlib import Path
 
 import pytest
-from multicast_harness.cli import execute
-from multicast_harness.errors import ExitCode
-from multicast_harness.ingest.draft._fencing import GUESSED_POLICY
-from multicast_harness.scenario.loader import load
-from multicast_harness.workflows._audit import coverage
-from multicast_harness.workflows._audit.failures import Inventory, pairs_of
-from multicast_harness.workflows._audit.model import AuditStatus, Severity
-from multicast_harness.workflows._audit.run import audit
-from multicast_harness.workflows._audit.site import read_site
+from multicast_harness._internal.cli import execute
+from multicast_harness._internal.errors import ExitCode
+from multicast_harness._internal.ingest.draft.fencing import GUESSED_POLICY
+from multicast_harness._internal.scenario.loader import load
+from multicast_harness._internal.workflows.audit import coverage
+from multicast_harness._internal.workflows.audit.failures import Inventory, pairs_of
+from multicast_harness._internal.workflows.audit.model import AuditStatus, Severity
+from multicast_harness._internal.workflows.audit.run import audit
+from multicast_harness._internal.workflows.audit.site import read_site
 
 SWITCHES = "switches: {sw: {count: 2, profile: class-d}}"
 TWO_LINKS = "transport: knet, links: [eth0, eth1], fencing: proxmox"

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import pytest
-from multicast_harness.plan.types.model import ActionKind
+from multicast_harness._internal.plan.types.model import ActionKind
 from predicted import plan_of
 
 SCENARIO = """

@@ -3,10 +3,10 @@
 import textwrap
 
 import pytest
-from multicast_harness.analysis.explanation import explain
-from multicast_harness.analysis.observations.history import History
-from multicast_harness.engine.runner.predict import predict
-from multicast_harness.plan.build import build_all
+from multicast_harness._internal.analysis.explanation import explain
+from multicast_harness._internal.analysis.observations.history import History
+from multicast_harness._internal.engine.runner.predict import predict
+from multicast_harness._internal.plan.build import build_all
 
 RING = """\
     scenario: bonds at a ring

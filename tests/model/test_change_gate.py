@@ -6,7 +6,7 @@ import re
 from pathlib import Path
 
 import pytest
-from multicast_harness.cli import execute
+from multicast_harness._internal.cli import execute
 
 from benchmarks.change_gate import DEFAULT_SEED, Result, main, run_case, unmet_requirements
 from benchmarks.change_gate_cases.cases import every_edit, generate, make_case

@@ -1,7 +1,7 @@
 """The report on a failed cluster traces the faulty path and uses the names from the configuration."""
 
 import pytest
-from multicast_harness.analysis.verdicts.judge import Status, judge
+from multicast_harness._internal.analysis.verdicts.judge import Status, judge
 
 from tests.model.predicted import plan_of, records_of
 

@@ -3,12 +3,12 @@
 import textwrap
 
 import pytest
-from multicast_harness.analysis.observations.model import HostDisturbance
-from multicast_harness.analysis.verdicts.judge import judge
-from multicast_harness.analysis.verdicts.model import Status
-from multicast_harness.engine.runner.predict import predict
-from multicast_harness.errors import ScenarioError
-from multicast_harness.plan.build import build_all
+from multicast_harness._internal.analysis.observations.model import HostDisturbance
+from multicast_harness._internal.analysis.verdicts.judge import judge
+from multicast_harness._internal.analysis.verdicts.model import Status
+from multicast_harness._internal.engine.runner.predict import predict
+from multicast_harness._internal.errors import ScenarioError
+from multicast_harness._internal.plan.build import build_all
 
 SCENARIO = """\
 scenario: a cluster

@@ -3,7 +3,7 @@
 import json
 
 import pytest
-from multicast_harness.analysis.verdicts.judge import Status, judge
+from multicast_harness._internal.analysis.verdicts.judge import Status, judge
 
 from tests.model.predicted import history_of, plan_of, records_of
 

@@ -1,12 +1,12 @@
 """Nodes that look for each other, and traffic by the names of its patterns, from a scenario to a verdict."""
 
 import pytest
-from multicast_harness.analysis.verdicts.model import Status
-from multicast_harness.engine.runner.predict import predict
-from multicast_harness.errors import ScenarioError
-from multicast_harness.plan.build import build_all
-from multicast_harness.plan.workloads.discovery import PlanDiscovery
-from multicast_harness.scenario.patterns import PATTERNS
+from multicast_harness._internal.analysis.verdicts.model import Status
+from multicast_harness._internal.engine.runner.predict import predict
+from multicast_harness._internal.errors import ScenarioError
+from multicast_harness._internal.plan.build import build_all
+from multicast_harness._internal.plan.workloads.discovery import PlanDiscovery
+from multicast_harness._internal.scenario.patterns import PATTERNS
 
 SCENARIO = """\
 scenario: nodes look for each other

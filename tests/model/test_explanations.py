@@ -3,9 +3,9 @@
 import re
 
 import pytest
-from multicast_harness.analysis.explanation import HopKind, explain
-from multicast_harness.analysis.observations.history import History
-from multicast_harness.analysis.verdicts.judge import judge
+from multicast_harness._internal.analysis.explanation import HopKind, explain
+from multicast_harness._internal.analysis.observations.history import History
+from multicast_harness._internal.analysis.verdicts.judge import judge
 from predicted import plan_of, records_of
 from shipped import by_file, records
 

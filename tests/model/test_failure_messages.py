@@ -1,12 +1,12 @@
 """Failure messages name the setting, port or file that the user has to look at."""
 
 import pytest
-from multicast_harness.engine.runner.predict import predict
-from multicast_harness.plan._vendor_defaults import _QUERIER, _TOPIC_OF
-from multicast_harness.plan.build import build_all
-from multicast_harness.scenario._missing_files import describe_missing
-from multicast_harness.scenario.profiles import load
-from multicast_harness.workflows.fix._result import LabProof
+from multicast_harness._internal.engine.runner.predict import predict
+from multicast_harness._internal.plan.build import build_all
+from multicast_harness._internal.plan.vendor_defaults import _QUERIER, _TOPIC_OF
+from multicast_harness._internal.scenario.missing_files import describe_missing
+from multicast_harness._internal.scenario.profiles import load
+from multicast_harness._internal.workflows.fix.result import LabProof
 
 BONDED = """\
 scenario: a bond whose second switch port lacks the VLAN

@@ -5,11 +5,11 @@ from __future__ import annotations
 import pytest
 from hypothesis import given
 from hypothesis import strategies as st
-from multicast_harness.analysis.observations.history import History
-from multicast_harness.analysis.observations.model import Arrived, Sent
-from multicast_harness.engine.model.cables import LinkEnd
-from multicast_harness.engine.model.flows import Flows
-from multicast_harness.engine.model.paths import packet_sizes
+from multicast_harness._internal.analysis.observations.history import History
+from multicast_harness._internal.analysis.observations.model import Arrived, Sent
+from multicast_harness._internal.engine.model.cables import LinkEnd
+from multicast_harness._internal.engine.model.flows import Flows
+from multicast_harness._internal.engine.model.paths import packet_sizes
 from predicted import history_of, plan_of, records_of
 from shipped import by_plan, records
 

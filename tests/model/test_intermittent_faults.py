@@ -5,7 +5,7 @@ from datetime import UTC, datetime, timedelta
 
 import multicast_harness as mcast
 import pytest
-from multicast_harness.errors import ExitCode
+from multicast_harness._internal.errors import ExitCode
 
 from tests.model.test_support_case import NODES, WHOLE, corosync_conf, quorumtool, switch, write_archive
 

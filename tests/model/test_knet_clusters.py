@@ -3,12 +3,12 @@
 import random
 
 import pytest
-from multicast_harness.analysis.observations.model import ClusterLink, ClusterMtu
-from multicast_harness.analysis.verdicts.judge import Status, judge
-from multicast_harness.engine.model._change_notices import ChangeNotices
-from multicast_harness.net.protocols.knet.link import Link
-from multicast_harness.plan._knet_warnings import find_narrow_paths
-from multicast_harness.reporting.timeline.builder import build_timeline
+from multicast_harness._internal.analysis.observations.model import ClusterLink, ClusterMtu
+from multicast_harness._internal.analysis.verdicts.judge import Status, judge
+from multicast_harness._internal.engine.model.change_notices import ChangeNotices
+from multicast_harness._internal.net.protocols.knet.link import Link
+from multicast_harness._internal.plan.knet_warnings import find_narrow_paths
+from multicast_harness._internal.reporting.timeline.builder import build_timeline
 
 from tests.model.predicted import plan_of, records_of
 

@@ -10,12 +10,12 @@ from unittest.mock import Mock
 
 import multicast_harness as mcast
 import pytest
-from multicast_harness._api.importing import read_inputs
-from multicast_harness.cli import execute
-from multicast_harness.errors import ExitCode
-from multicast_harness.reporting._case import Reproduction
-from multicast_harness.workflows._case.simulation import Simulation, Status, _demote_transient_match
-from multicast_harness.workflows._case.symptom import Symptom, View
+from multicast_harness._internal.api.importing import read_inputs
+from multicast_harness._internal.cli import execute
+from multicast_harness._internal.errors import ExitCode
+from multicast_harness._internal.reporting.case import Reproduction
+from multicast_harness._internal.workflows.case.simulation import Simulation, Status, _demote_transient_match
+from multicast_harness._internal.workflows.case.symptom import Symptom, View
 
 NODES = (1, 2, 3)
 QUORUM, LINKS = "corosync-quorumtool -s", "corosync-cfgtool -s"

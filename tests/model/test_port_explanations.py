@@ -4,10 +4,10 @@ import re
 from pathlib import Path
 
 import pytest
-from multicast_harness.analysis.explanation import lines
-from multicast_harness.analysis.verdicts.judge import judge
-from multicast_harness.engine.runner.predict import predict
-from multicast_harness.plan.build import build_all
+from multicast_harness._internal.analysis.explanation import lines
+from multicast_harness._internal.analysis.verdicts.judge import judge
+from multicast_harness._internal.engine.runner.predict import predict
+from multicast_harness._internal.plan.build import build_all
 
 SCENARIOS = Path(__file__).parents[2] / "scenarios"
 

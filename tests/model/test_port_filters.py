@@ -1,10 +1,10 @@
 """ACLs, protected ports, private VLANs, bridge firewalls and blocking storm control in the model."""
 
 import pytest
-from multicast_harness.analysis.explanation.trace import explain
-from multicast_harness.analysis.verdicts.judge import judge
-from multicast_harness.engine.runner import plan_file
-from multicast_harness.errors import ScenarioError
+from multicast_harness._internal.analysis.explanation.trace import explain
+from multicast_harness._internal.analysis.verdicts.judge import judge
+from multicast_harness._internal.engine.runner import plan_file
+from multicast_harness._internal.errors import ScenarioError
 
 from tests.model.filter_cases import CASES, scenario_text
 from tests.model.predicted import history_of, plan_of, records_of

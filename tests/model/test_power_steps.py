@@ -3,8 +3,8 @@
 from __future__ import annotations
 
 import pytest
-from multicast_harness.errors import ScenarioError
-from multicast_harness.plan.types.model import ActionKind, Cast
+from multicast_harness._internal.errors import ScenarioError
+from multicast_harness._internal.plan.types.model import ActionKind, Cast
 from predicted import history_of, plan_of
 
 SCENARIO = """

@@ -1,7 +1,7 @@
 """Datagrams over routers, predicted: who gets them, with which TTL, and how that is explained."""
 
 import pytest
-from multicast_harness.analysis.explanation import explain
+from multicast_harness._internal.analysis.explanation import explain
 from predicted import history_of, plan_of
 
 IN_A_ROW = """\

@@ -8,11 +8,11 @@ import itertools
 import random
 
 import pytest
-from multicast_harness.analysis.explanation import explain
-from multicast_harness.analysis.observations.history import History
-from multicast_harness.analysis.observations.model import Arrived, Igmp, TableUpdate
-from multicast_harness.engine.model.report_refresh import RefreshCache
-from multicast_harness.net.protocols.causes import CauseKind
+from multicast_harness._internal.analysis.explanation import explain
+from multicast_harness._internal.analysis.observations.history import History
+from multicast_harness._internal.analysis.observations.model import Arrived, Igmp, TableUpdate
+from multicast_harness._internal.engine.model.report_refresh import RefreshCache
+from multicast_harness._internal.net.protocols.causes import CauseKind
 from predicted import plan_of, records_of
 
 HYPERVISORS = (1, 2, 3)

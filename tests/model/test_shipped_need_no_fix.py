@@ -6,15 +6,15 @@ from dataclasses import replace
 
 import multicast_harness as mcast
 import pytest
-from multicast_harness.analysis.verdicts.judge import judge, overall
-from multicast_harness.engine.batch.coordinator import Batch
-from multicast_harness.engine.runner.outcome import Outcome
-from multicast_harness.engine.runner.predict import Prediction, predict
-from multicast_harness.errors import ScenarioError
-from multicast_harness.plan.build import build
-from multicast_harness.scenario.loader import load
-from multicast_harness.scenario.model import VariantRole
-from multicast_harness.workflows.fix.search import apply_changes, meets_expectations
+from multicast_harness._internal.analysis.verdicts.judge import judge, overall
+from multicast_harness._internal.engine.batch.coordinator import Batch
+from multicast_harness._internal.engine.runner.outcome import Outcome
+from multicast_harness._internal.engine.runner.predict import Prediction, predict
+from multicast_harness._internal.errors import ScenarioError
+from multicast_harness._internal.plan.build import build
+from multicast_harness._internal.scenario.loader import load
+from multicast_harness._internal.scenario.model import VariantRole
+from multicast_harness._internal.workflows.fix.search import apply_changes, meets_expectations
 from shipped import PLANS, by_file, records
 
 

@@ -9,8 +9,8 @@ from __future__ import annotations
 from itertools import product
 
 import pytest
-from multicast_harness.analysis.verdicts.judge import Status, judge
-from multicast_harness.scenario.model import VariantRole
+from multicast_harness._internal.analysis.verdicts.judge import Status, judge
+from multicast_harness._internal.scenario.model import VariantRole
 from shipped import PLANS, records, together
 
 NAMES = [pytest.param(name, marks=together(plan)) for name, plan in PLANS.items()]

@@ -5,7 +5,7 @@ from collections import Counter, defaultdict
 from dataclasses import replace
 
 import pytest
-from multicast_harness.analysis.observations.model import (
+from multicast_harness._internal.analysis.observations.model import (
     ClusterFormed,
     ClusterLost,
     ClusterQuorum,
@@ -13,9 +13,9 @@ from multicast_harness.analysis.observations.model import (
     ToolReplies,
     ToolStatistics,
 )
-from multicast_harness.analysis.verdicts.judge import judge
-from multicast_harness.engine.model.simulation import Simulation
-from multicast_harness.engine.runner import load
+from multicast_harness._internal.analysis.verdicts.judge import judge
+from multicast_harness._internal.engine.model.simulation import Simulation
+from multicast_harness._internal.engine.runner import load
 from predicted import plan_of
 
 SCENARIO = """\

@@ -6,9 +6,9 @@ from ipaddress import ip_address
 
 import pytest
 from hand_made import Recorded, run, to, wanted
-from multicast_harness.errors import ScenarioError
-from multicast_harness.net.protocols.probes.program import Transmit
-from multicast_harness.plan.topology.next_hops import Routes
+from multicast_harness._internal.errors import ScenarioError
+from multicast_harness._internal.net.protocols.probes.program import Transmit
+from multicast_harness._internal.plan.topology.next_hops import Routes
 from predicted import plan_of
 
 TWO_LINKS = """

@@ -12,9 +12,9 @@ from pathlib import Path
 
 import multicast_harness as mcast
 import pytest
-from multicast_harness.cli import execute
-from multicast_harness.diagnostics.diagnosis import _model_rules
-from multicast_harness.errors import ExitCode
+from multicast_harness._internal.cli import execute
+from multicast_harness._internal.diagnostics.diagnosis import model_rules
+from multicast_harness._internal.errors import ExitCode
 
 NODES = ("n1", "n2", "n3")
 WHOLE = dict.fromkeys(NODES, NODES)
@@ -222,8 +222,8 @@ def test_an_interface_that_was_down_is_replayed_and_not_called_a_reproduction(tm
 
 
 def test_the_model_supplies_a_cause_that_no_rule_finds(shut_port, monkeypatch):
-    engine = sys.modules["multicast_harness.diagnostics.diagnosis.diagnose"]
-    monkeypatch.setattr(engine, "RULES", _model_rules.RULES)
+    engine = sys.modules["multicast_harness._internal.diagnostics.diagnosis.diagnose"]
+    monkeypatch.setattr(engine, "RULES", model_rules.RULES)
     (cause,) = mcast.diagnose_case(shut_port).report.causes
     assert (cause.key, cause.certainty, cause.devices) == ("port-disabled", "probable", ("sw1",))
 

@@ -11,9 +11,9 @@ from pathlib import Path
 import pytest
 from hand_made import network
 from made_tools import Predicted, everybody, tool
-from multicast_harness.plan.types.tools import Made
-from multicast_harness.plan.workloads.mcfirst import PlanMcfirst
-from multicast_harness.plan.workloads.ssmping import PlanAsmping, PlanSsmping
+from multicast_harness._internal.plan.types.tools import Made
+from multicast_harness._internal.plan.workloads.mcfirst import PlanMcfirst
+from multicast_harness._internal.plan.workloads.ssmping import PlanAsmping, PlanSsmping
 
 PAIRS = [(a, b) for a in ("a1", "b1", "c1") for b in ("a1", "b1", "c1") if a != b]
 

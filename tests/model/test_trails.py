@@ -7,10 +7,10 @@ from pathlib import Path
 from textwrap import dedent
 
 import pytest
-from multicast_harness.analysis.observations.model import TableUpdate
-from multicast_harness.engine.model.event_queue import EventQueue
-from multicast_harness.engine.model.report_refresh import RefreshCache
-from multicast_harness.net.protocols.snooping import SnoopingSwitch
+from multicast_harness._internal.analysis.observations.model import TableUpdate
+from multicast_harness._internal.engine.model.event_queue import EventQueue
+from multicast_harness._internal.engine.model.report_refresh import RefreshCache
+from multicast_harness._internal.net.protocols.snooping import SnoopingSwitch
 from predicted import plan_of, records_of
 from shipped import by_file, records
 
@@ -165,7 +165,7 @@ def test_a_report_told_again_is_no_work_for_the_agenda(tmp_path, monkeypatch):
 
             self.arrive = counted
 
-    monkeypatch.setattr("multicast_harness.engine.model.simulation.EventQueue", Counting)
+    monkeypatch.setattr("multicast_harness._internal.engine.model.simulation.EventQueue", Counting)
     records_of(plan)
     with_trails = len(queued)
     queued.clear()

@@ -7,8 +7,8 @@ from ipaddress import ip_address
 
 import pytest
 from hand_made import GROUP, PORT, Recorded, every_second, network, run, to, wanted
-from multicast_harness.analysis.observations.model import TableUpdate
-from multicast_harness.engine.model.simulation import Simulation
+from multicast_harness._internal.analysis.observations.model import TableUpdate
+from multicast_harness._internal.engine.model.simulation import Simulation
 
 A, B, C = "10.77.0.1", "10.77.0.2", "10.77.0.3"
 

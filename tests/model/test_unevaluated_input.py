@@ -6,10 +6,10 @@ import json
 from pathlib import Path
 
 import pytest
-from multicast_harness._api.diagnosing import diagnose_case
-from multicast_harness._api.importing import read_inputs
-from multicast_harness.cli import execute
-from multicast_harness.errors import ExitCode, HarnessError
+from multicast_harness._internal.api.diagnosing import diagnose_case
+from multicast_harness._internal.api.importing import read_inputs
+from multicast_harness._internal.cli import execute
+from multicast_harness._internal.errors import ExitCode, HarnessError
 
 NODES = (1, 2, 3)
 CONF = (

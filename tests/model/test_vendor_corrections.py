@@ -3,14 +3,14 @@
 from pathlib import Path
 
 import pytest
-from multicast_harness._api.changes import check_change
-from multicast_harness.analysis.verdicts.model import Status
-from multicast_harness.engine.runner.predict import predict
-from multicast_harness.errors import ExitCode, ScenarioError
-from multicast_harness.net.protocols.dialect import Dialect
-from multicast_harness.plan.build import build_all
-from multicast_harness.scenario import profiles
-from multicast_harness.scenario.profiles.loader import OPTIONAL, QUERIER, SETTINGS, read_profile
+from multicast_harness._internal.analysis.verdicts.model import Status
+from multicast_harness._internal.api.changes import check_change
+from multicast_harness._internal.engine.runner.predict import predict
+from multicast_harness._internal.errors import ExitCode, ScenarioError
+from multicast_harness._internal.net.protocols.dialect import Dialect
+from multicast_harness._internal.plan.build import build_all
+from multicast_harness._internal.scenario import profiles
+from multicast_harness._internal.scenario.profiles.loader import OPTIONAL, QUERIER, SETTINGS, read_profile
 
 HEADING = "scenario: A vendor default\nsource: a test\nspeed: 10\n"
 IGMPV3 = """\

@@ -4,12 +4,12 @@ from pathlib import Path
 
 import multicast_harness
 import pytest
-from multicast_harness.analysis.verdicts import _vendor_defaults
-from multicast_harness.analysis.verdicts.model import Status
-from multicast_harness.engine.runner.predict import predict
-from multicast_harness.plan.build import build_all
-from multicast_harness.scenario.profiles import load
-from multicast_harness.scenario.profiles.loader import QUERIER, SETTINGS
+from multicast_harness._internal.analysis.verdicts import vendor_defaults
+from multicast_harness._internal.analysis.verdicts.model import Status
+from multicast_harness._internal.engine.runner.predict import predict
+from multicast_harness._internal.plan.build import build_all
+from multicast_harness._internal.scenario.profiles import load
+from multicast_harness._internal.scenario.profiles.loader import QUERIER, SETTINGS
 
 SCENARIO = """\
 scenario: Unverified defaults
@@ -55,7 +55,7 @@ def test_a_failure_names_the_deciding_defaults_at_their_lines(outcome):
     assert failed.status is Status.FAILED
     assert settings(failed) == {"unregistered", "flood_until"}
     for assumption in failed.assumptions:
-        profile = Path(multicast_harness.__file__).parent / "scenario" / assumption.file
+        profile = Path(multicast_harness.__file__).parent / "_internal" / "scenario" / assumption.file
         line = profile.read_text(encoding="utf-8").splitlines()[assumption.line - 1]
         assert line.startswith(assumption.text.partition(":")[0])
         assert "verified: false" in line
@@ -106,5 +106,5 @@ def test_a_users_profile_is_reported_with_its_own_file(outcome, tmp_path):
 
 
 def test_every_profile_setting_has_a_rule():
-    rules = {*_vendor_defaults._ALWAYS_ACTIVE, *_vendor_defaults._WHILE_SNOOPING}
+    rules = {*vendor_defaults._ALWAYS_ACTIVE, *vendor_defaults._WHILE_SNOOPING}
     assert rules == {*SETTINGS, *(f"querier_defaults.{key}" for key in QUERIER)}

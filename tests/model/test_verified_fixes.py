@@ -7,20 +7,20 @@ from dataclasses import replace
 
 import multicast_harness as mcast
 import pytest
-from multicast_harness._api import fixing
-from multicast_harness.analysis.verdicts.model import Status
-from multicast_harness.cli import execute
-from multicast_harness.engine.batch.coordinator import Batch
-from multicast_harness.engine.runner.predict import predict
-from multicast_harness.errors import ExitCode
-from multicast_harness.plan.build import build
-from multicast_harness.reporting.timeline.builder import build_timeline
-from multicast_harness.workflows._audit import run as audit_run
-from multicast_harness.workflows._audit.remedies import Candidate
-from multicast_harness.workflows.fix._cluster_guard import ClusterGuard
-from multicast_harness.workflows.fix._result import LabProof
-from multicast_harness.workflows.fix.candidates import candidate_changes
-from multicast_harness.workflows.fix.search import apply_changes
+from multicast_harness._internal.analysis.verdicts.model import Status
+from multicast_harness._internal.api import fixing
+from multicast_harness._internal.cli import execute
+from multicast_harness._internal.engine.batch.coordinator import Batch
+from multicast_harness._internal.engine.runner.predict import predict
+from multicast_harness._internal.errors import ExitCode
+from multicast_harness._internal.plan.build import build
+from multicast_harness._internal.reporting.timeline.builder import build_timeline
+from multicast_harness._internal.workflows.audit import run as audit_run
+from multicast_harness._internal.workflows.audit.remedies import Candidate
+from multicast_harness._internal.workflows.fix.candidates import candidate_changes
+from multicast_harness._internal.workflows.fix.cluster_guard import ClusterGuard
+from multicast_harness._internal.workflows.fix.result import LabProof
+from multicast_harness._internal.workflows.fix.search import apply_changes
 
 SWITCH = "switches: {sw1: {profile: class-d}}"
 SUSPECTED = f"""

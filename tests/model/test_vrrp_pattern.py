@@ -1,10 +1,10 @@
 """The keepalived pattern is IP protocol 112 to firewalls, ACLs and explanations."""
 
 import pytest
-from multicast_harness.analysis.verdicts.model import Status
-from multicast_harness.engine.model.limits import _firewalls
-from multicast_harness.engine.runner.predict import predict
-from multicast_harness.plan.build import build_all
+from multicast_harness._internal.analysis.verdicts.model import Status
+from multicast_harness._internal.engine.model.limits import _firewalls
+from multicast_harness._internal.engine.runner.predict import predict
+from multicast_harness._internal.plan.build import build_all
 
 from tests.model.filter_cases import VRRP_SCENARIO
 

@@ -1,8 +1,8 @@
 """VXLANs, predicted: what crosses them, and why it does not."""
 
 import pytest
-from multicast_harness.analysis.explanation import explain
-from multicast_harness.engine.model.limits import refusals
+from multicast_harness._internal.analysis.explanation import explain
+from multicast_harness._internal.engine.model.limits import refusals
 from predicted import history_of, plan_of
 
 SCENARIO = """\

@@ -8,12 +8,12 @@ from collections.abc import Callable, Iterator
 from pathlib import Path
 
 import pytest
-from multicast_harness.engine.runner.predict import predict
-from multicast_harness.plan.build import build_all
-from multicast_harness.reporting.diagram.layout import lay_out
-from multicast_harness.reporting.diagram.model import Diagram
-from multicast_harness.reporting.timeline.builder import build_timeline
-from multicast_harness.reporting.timeline.model import RunTimeline
+from multicast_harness._internal.engine.runner.predict import predict
+from multicast_harness._internal.plan.build import build_all
+from multicast_harness._internal.reporting.diagram.layout import lay_out
+from multicast_harness._internal.reporting.diagram.model import Diagram
+from multicast_harness._internal.reporting.timeline.builder import build_timeline
+from multicast_harness._internal.reporting.timeline.model import RunTimeline
 from selenium import webdriver
 from selenium.webdriver.chrome.service import Service
 

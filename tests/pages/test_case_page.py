@@ -5,10 +5,10 @@ from __future__ import annotations
 from dataclasses import replace
 
 import pytest
-from multicast_harness.assumptions import Assumption, AssumptionKind
-from multicast_harness.errors import ExitCode
-from multicast_harness.plan.build import build_all
-from multicast_harness.reporting._case import (
+from multicast_harness._internal.assumptions import Assumption, AssumptionKind
+from multicast_harness._internal.errors import ExitCode
+from multicast_harness._internal.plan.build import build_all
+from multicast_harness._internal.reporting.case import (
     CaseCause,
     CaseEvent,
     CaseEvidence,
@@ -23,8 +23,8 @@ from multicast_harness.reporting._case import (
     ReproductionStatus,
     Summary,
 )
-from multicast_harness.reporting.html._case_page import case_page
-from multicast_harness.reporting.html._local_paths import make_path_shortener
+from multicast_harness._internal.reporting.html.case_page import case_page
+from multicast_harness._internal.reporting.html.local_paths import make_path_shortener
 from selenium.webdriver import ActionChains, Keys
 from selenium.webdriver.common.by import By
 

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from multicast_harness.reporting.html.grid import Finding, Result, render_grid
+from multicast_harness._internal.reporting.html.grid import Finding, Result, render_grid
 from selenium.webdriver.common.by import By
 from selenium.webdriver.support.wait import WebDriverWait
 

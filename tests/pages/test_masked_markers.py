@@ -11,9 +11,10 @@ import zlib
 from pathlib import Path
 
 import pytest
-from multicast_harness import cli, shipped
-from multicast_harness.errors import ExitCode
-from multicast_harness.scenario.source import parse, to_data
+from multicast_harness import shipped
+from multicast_harness._internal import cli
+from multicast_harness._internal.errors import ExitCode
+from multicast_harness._internal.scenario.source import parse, to_data
 
 # <name> is a marker that is valid as a name, and <<text>> is one with spaces.
 SCENARIO = """\

@@ -3,9 +3,9 @@
 from __future__ import annotations
 
 import pytest
-from multicast_harness.plan.build import build_all
-from multicast_harness.reporting.html.grid import Result
-from multicast_harness.reporting.html.masking import Mask
+from multicast_harness._internal.plan.build import build_all
+from multicast_harness._internal.reporting.html.grid import Result
+from multicast_harness._internal.reporting.html.masking import Mask
 
 
 @pytest.mark.parametrize(

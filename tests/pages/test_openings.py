@@ -8,19 +8,19 @@ from functools import cache
 from pathlib import Path
 
 import pytest
-from multicast_harness.engine.runner.predict import predict
-from multicast_harness.plan.build import build
-from multicast_harness.reporting._case import MembershipSpan
-from multicast_harness.reporting.diagram.layout import lay_out
-from multicast_harness.reporting.html._assumptions import for_customer
-from multicast_harness.reporting.html._chart import Axis, membership_section
-from multicast_harness.reporting.html._picture import lay_out_for_customer
-from multicast_harness.reporting.html.customer import Advice, Device, customer_page
-from multicast_harness.reporting.html.masking import Mask
-from multicast_harness.reporting.html.render import render_run_page
-from multicast_harness.reporting.timeline._sentences import join_sentences, without_internal_notes
-from multicast_harness.reporting.timeline.builder import build_timeline
-from multicast_harness.scenario.loader import load
+from multicast_harness._internal.engine.runner.predict import predict
+from multicast_harness._internal.plan.build import build
+from multicast_harness._internal.reporting.case import MembershipSpan
+from multicast_harness._internal.reporting.diagram.layout import lay_out
+from multicast_harness._internal.reporting.html.assumptions import for_customer
+from multicast_harness._internal.reporting.html.chart import Axis, membership_section
+from multicast_harness._internal.reporting.html.customer import Advice, Device, customer_page
+from multicast_harness._internal.reporting.html.masking import Mask
+from multicast_harness._internal.reporting.html.picture import lay_out_for_customer
+from multicast_harness._internal.reporting.html.render import render_run_page
+from multicast_harness._internal.reporting.timeline.builder import build_timeline
+from multicast_harness._internal.reporting.timeline.sentences import join_sentences, without_internal_notes
+from multicast_harness._internal.scenario.loader import load
 
 pytestmark = pytest.mark.xdist_group("browser")
 

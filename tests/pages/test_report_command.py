@@ -7,10 +7,10 @@ import shutil
 from pathlib import Path
 
 import pytest
-from multicast_harness import cli
-from multicast_harness.analysis.observations.record import read
-from multicast_harness.engine.runner import plan_file
-from multicast_harness.errors import ExitCode
+from multicast_harness._internal import cli
+from multicast_harness._internal.analysis.observations.record import read
+from multicast_harness._internal.engine.runner import plan_file
+from multicast_harness._internal.errors import ExitCode
 
 SCENARIO = """scenario: Berlin's cluster <b>falls</b> apart
 source: a test

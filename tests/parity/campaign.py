@@ -13,18 +13,18 @@ from dataclasses import dataclass
 from enum import Enum
 from pathlib import Path
 
-from multicast_harness.analysis.comparison.compare import compare
-from multicast_harness.analysis.comparison.model import Agreement
-from multicast_harness.analysis.observations.model import HostDisturbance
-from multicast_harness.analysis.observations.record import read
-from multicast_harness.engine.runner.outcome import Outcome
-from multicast_harness.engine.runner.pool import Pool
-from multicast_harness.engine.runner.session import RunRequest
-from multicast_harness.errors import HarnessError, HostError
-from multicast_harness.plan.build import build
-from multicast_harness.plan.types.model import Plan
-from multicast_harness.scenario.loader import load
-from multicast_harness.scenario.profiles import DataPlane
+from multicast_harness._internal.analysis.comparison.compare import compare
+from multicast_harness._internal.analysis.comparison.model import Agreement
+from multicast_harness._internal.analysis.observations.model import HostDisturbance
+from multicast_harness._internal.analysis.observations.record import read
+from multicast_harness._internal.engine.runner.outcome import Outcome
+from multicast_harness._internal.engine.runner.pool import Pool
+from multicast_harness._internal.engine.runner.session import RunRequest
+from multicast_harness._internal.errors import HarnessError, HostError
+from multicast_harness._internal.plan.build import build
+from multicast_harness._internal.plan.types.model import Plan
+from multicast_harness._internal.scenario.loader import load
+from multicast_harness._internal.scenario.profiles import DataPlane
 
 from .envelope import SEEDS, SEEDS_IN_DOUBT, Parting, as_held, partings, predicted
 from .generator import scenario

@@ -3,9 +3,9 @@
 from __future__ import annotations
 
 import pytest
-from multicast_harness.engine.netns import NetnsBackend
-from multicast_harness.engine.runner.pool import Pool
-from multicast_harness.errors import HostError
+from multicast_harness._internal.engine.netns import NetnsBackend
+from multicast_harness._internal.engine.runner.pool import Pool
+from multicast_harness._internal.errors import HostError
 
 from .campaign import Campaign
 

@@ -19,17 +19,26 @@ from itertools import pairwise
 from random import Random
 from typing import TypeVar
 
-from multicast_harness.analysis.comparison.tables import groups_of_bridges
-from multicast_harness.analysis.observations.history import History
-from multicast_harness.analysis.observations.model import HostDisturbance, Mode, Phase, Record, TableUpdate
-from multicast_harness.engine.common.base import Options
-from multicast_harness.engine.model import ModelBackend
-from multicast_harness.engine.netns.network.limits import MLD_RESPONSE_FLOOR_S, WIRE_RESPONSE_FLOOR_S
-from multicast_harness.net.protocols.dialect import Dialect
-from multicast_harness.net.protocols.snooping_config import SnoopingConfig
-from multicast_harness.plan.types.by_protocol import ByProtocol
-from multicast_harness.plan.types.model import HostQuerier, Plan
-from multicast_harness.scenario.profiles import DataPlane
+from multicast_harness._internal.analysis.comparison.tables import groups_of_bridges
+from multicast_harness._internal.analysis.observations.history import History
+from multicast_harness._internal.analysis.observations.model import (
+    HostDisturbance,
+    Mode,
+    Phase,
+    Record,
+    TableUpdate,
+)
+from multicast_harness._internal.engine.common.base import Options
+from multicast_harness._internal.engine.model import ModelBackend
+from multicast_harness._internal.engine.netns.network.limits import (
+    MLD_RESPONSE_FLOOR_S,
+    WIRE_RESPONSE_FLOOR_S,
+)
+from multicast_harness._internal.net.protocols.dialect import Dialect
+from multicast_harness._internal.net.protocols.snooping_config import SnoopingConfig
+from multicast_harness._internal.plan.types.by_protocol import ByProtocol
+from multicast_harness._internal.plan.types.model import HostQuerier, Plan
+from multicast_harness._internal.scenario.profiles import DataPlane
 
 TOLERANCE_REAL_S = 0.05
 """How far apart in this machine's time the same things may happen in a lab and in the model."""

@@ -14,7 +14,7 @@ import time
 from collections import Counter
 from pathlib import Path
 
-from multicast_harness.engine.runner.pool import Pool
+from multicast_harness._internal.engine.runner.pool import Pool
 
 from .campaign import Campaign, Result, Status, written
 

@@ -16,11 +16,17 @@ import os
 import time
 from pathlib import Path
 
-from multicast_harness.analysis.observations.model import Arrived, HostDisturbance, Membership, Phase, Sent
-from multicast_harness.engine.common.base import Emit, Options
-from multicast_harness.engine.runner import backends
-from multicast_harness.errors import HostError, LabError
-from multicast_harness.plan.types.model import Cast, Plan, PlanStream
+from multicast_harness._internal.analysis.observations.model import (
+    Arrived,
+    HostDisturbance,
+    Membership,
+    Phase,
+    Sent,
+)
+from multicast_harness._internal.engine.common.base import Emit, Options
+from multicast_harness._internal.engine.runner import backends
+from multicast_harness._internal.errors import HostError, LabError
+from multicast_harness._internal.plan.types.model import Cast, Plan, PlanStream
 
 NAMES = ("fake", "fake-hostless", "fake-virtual")
 

@@ -6,7 +6,7 @@ from collections.abc import Callable
 from pathlib import Path
 
 # Runs in this process forget what they import; yaml's C part must not be imported twice.
-import multicast_harness.pytest_plugin.items  # noqa: F401
+import multicast_harness._internal.pytest_plugin.items  # noqa: F401
 import pytest
 
 pytest_plugins = "pytester"

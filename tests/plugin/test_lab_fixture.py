@@ -4,8 +4,8 @@ import re
 import shlex
 
 import pytest
-from multicast_harness.engine.netns import NetnsBackend
-from multicast_harness.errors import HostError
+from multicast_harness._internal.engine.netns import NetnsBackend
+from multicast_harness._internal.errors import HostError
 
 pytest_plugins = ["pytester"]
 

@@ -13,9 +13,9 @@ from collections.abc import Callable, Iterator
 from pathlib import Path
 
 import pytest
-from multicast_harness.engine.netns import NetnsBackend
-from multicast_harness.errors import ExitCode, HostError
-from multicast_harness.net.sockets.system_calls import pidfd_open
+from multicast_harness._internal.engine.netns import NetnsBackend
+from multicast_harness._internal.errors import ExitCode, HostError
+from multicast_harness._internal.net.sockets.system_calls import pidfd_open
 
 pytestmark = pytest.mark.lab
 

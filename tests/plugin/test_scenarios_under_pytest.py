@@ -13,10 +13,10 @@ from collections.abc import Callable
 from pathlib import Path
 
 # Runs in this process forget what they import; yaml's C part must not be imported twice.
-import multicast_harness.pytest_plugin.items  # noqa: F401
+import multicast_harness._internal.pytest_plugin.items  # noqa: F401
 import pytest
-from multicast_harness.engine.runner import load
-from multicast_harness.engine.runner.workers import Worker
+from multicast_harness._internal.engine.runner import load
+from multicast_harness._internal.engine.runner.workers import Worker
 
 pytest_plugins = "pytester"
 
@@ -319,7 +319,7 @@ def test_xfail_for_failed_delivery_does_not_hide_a_broken_lab(
         + """
 import pytest
 def pytest_collection_modifyitems(items):
-    from multicast_harness.pytest_plugin.items import DeliveryFailedError
+    from multicast_harness._internal.pytest_plugin.items import DeliveryFailedError
     for item in items:
         item.add_marker(pytest.mark.xfail(raises=DeliveryFailedError))
 """

@@ -6,10 +6,10 @@ import json
 import xml.etree.ElementTree as ET
 
 # Runs in this process forget what they import; yaml's C part must not be imported twice.
-import multicast_harness.pytest_plugin.items  # noqa: F401
+import multicast_harness._internal.pytest_plugin.items  # noqa: F401
 import pytest
-from multicast_harness import cli
-from multicast_harness.errors import ExitCode
+from multicast_harness._internal import cli
+from multicast_harness._internal.errors import ExitCode
 
 pytest_plugins = "pytester"
 

@@ -1,8 +1,8 @@
 """The model against hosts that Debian's ifupdown2 has configured. benchmarks/real_hosts.py runs many more."""
 
 import pytest
-from multicast_harness.engine.kernels import cache
-from multicast_harness.errors import HostError
+from multicast_harness._internal.engine.kernels import cache
+from multicast_harness._internal.errors import HostError
 
 from tests.reference import cases, comparison, machine, networks
 

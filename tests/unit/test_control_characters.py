@@ -6,9 +6,9 @@ import json
 from pathlib import Path
 
 import pytest
-from multicast_harness._terminal import escape_controls, escape_name, raw_output, replace_unprintable
-from multicast_harness.reporting.text.colour import Painter
-from multicast_harness.scenario.source import parse, to_data
+from multicast_harness._internal.reporting.text.colour import Painter
+from multicast_harness._internal.scenario.source import parse, to_data
+from multicast_harness._internal.terminal import escape_controls, escape_name, raw_output, replace_unprintable
 
 SEQUENCES = [
     "\x1b]0;another title\x07",

@@ -7,9 +7,9 @@ import pickle
 from pathlib import Path
 
 import pytest
-from multicast_harness.engine.netns.linux.netlink import NotificationsLostError, RefusedError
-from multicast_harness.engine.runner.backends import UnknownBackendError
-from multicast_harness.errors import (
+from multicast_harness._internal.engine.netns.linux.netlink import NotificationsLostError, RefusedError
+from multicast_harness._internal.engine.runner.backends import UnknownBackendError
+from multicast_harness._internal.errors import (
     ExitCode,
     HarnessError,
     HostError,

@@ -1,7 +1,7 @@
 """Secrets are removed from the command lines of user programs."""
 
 import pytest
-from multicast_harness._secrets import redact_command
+from multicast_harness._internal.secrets import redact_command
 
 
 @pytest.mark.parametrize(

@@ -1,11 +1,13 @@
 """Keep the import paths and names of earlier releases working.
 
-Release 89a22f3 called the package ``harness``, and modules have moved since release e6dbee6. The import
-finder in this module redirects both kinds of old path, using the tables in ``_modules``. An import of
-``harness.*`` also restores the functions, classes, methods and parameters of that release, using the tables
-in ``_names`` and the adapters that they refer to. Names that have changed since release e6dbee6 are listed
-in ``_renamed``, and are added to their module as soon as it is loaded, whichever path imported it. No code
-outside this package uses an old name.
+Release 89a22f3 called the package ``harness``, and the modules of releases e6dbee6 and c5071ba have moved to
+``_internal``. The import finder in this module redirects both kinds of old path, using the tables in
+``_modules``.
+
+An import of ``harness.*`` also restores the functions, classes, methods and parameters of that release, using
+the tables in ``_names`` and the adapters that they refer to. Names that have changed since release e6dbee6
+are listed in ``_renamed``, and are added to their module as soon as it is loaded, whichever path imported it.
+No code outside this package uses an old name.
 
 The root package adds the finder, and so does a ``.pth`` file, which makes ``import harness`` work on its
 own. Every start of Python therefore runs this module, so it imports nothing until an old path is requested.

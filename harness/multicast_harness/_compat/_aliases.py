@@ -16,8 +16,12 @@ from multicast_harness._compat._renamed import RENAMED_SINCE_E6DBEE6
 
 def add_aliases_on_load(spec: ModuleSpec) -> None:
     """Wrap the loader of ``spec`` if its module has renamed attributes."""
-    if spec.name.partition(".")[2] in RENAMED_SINCE_E6DBEE6:
+    if _table_key(spec) in RENAMED_SINCE_E6DBEE6:
         spec.loader = _AliasingLoader(spec)  # type: ignore[assignment]
+
+
+def _table_key(spec: ModuleSpec) -> str:
+    return spec.name.partition(".")[2].removeprefix("_internal.")
 
 
 class _AliasingLoader:
@@ -34,7 +38,7 @@ class _AliasingLoader:
         module.__loader__ = self._spec.loader = self._loader
         self._loader.exec_module(module)
         members: dict[str, dict[str, str]] = {}
-        for old, new in RENAMED_SINCE_E6DBEE6[self._spec.name.partition(".")[2]].items():
+        for old, new in RENAMED_SINCE_E6DBEE6[_table_key(self._spec)].items():
             if "." in old:
                 owner, _, member = old.partition(".")
                 members.setdefault(owner, {})[member] = new

@@ -6,16 +6,16 @@ import sys
 from collections.abc import Callable
 from pathlib import Path
 
-from multicast_harness.cli.live.probe_tool import probe_tool
-from multicast_harness.cli.shared.progress import ProgressLine
-from multicast_harness.cli.shared.results import Results
-from multicast_harness.engine.runner.backends import preload
-from multicast_harness.engine.runner.events import Finished, Listener, PhaseEntered
-from multicast_harness.engine.runner.folder import RunFolder, claim, name_of, origin_of
-from multicast_harness.engine.runner.outcome import Outcome
-from multicast_harness.engine.runner.session import RunRequest, run_plan
-from multicast_harness.errors import ExitCode
-from multicast_harness.plan.types.model import Plan
+from multicast_harness._internal.cli.live.probe_tool import probe_tool
+from multicast_harness._internal.cli.shared.progress import ProgressLine
+from multicast_harness._internal.cli.shared.results import Results
+from multicast_harness._internal.engine.runner.backends import preload
+from multicast_harness._internal.engine.runner.events import Finished, Listener, PhaseEntered
+from multicast_harness._internal.engine.runner.folder import RunFolder, claim, name_of, origin_of
+from multicast_harness._internal.engine.runner.outcome import Outcome
+from multicast_harness._internal.engine.runner.session import RunRequest, run_plan
+from multicast_harness._internal.errors import ExitCode
+from multicast_harness._internal.plan.types.model import Plan
 
 Answer = Callable[[Plan, Listener, str], Outcome]
 

@@ -4,11 +4,11 @@ from __future__ import annotations
 
 from dataclasses import replace
 
-from multicast_harness.ingest.outputs.base.output_format import ParseContext, define_format
+from multicast_harness._internal.ingest.outputs.base.output_format import ParseContext, define_format
 
 
 def _parse_configuration(context: ParseContext) -> None:
-    from multicast_harness.ingest.outputs.read import read  # noqa: PLC0415  read imports the aliasing module
+    from multicast_harness._internal.ingest.outputs.read import read  # noqa: PLC0415  read imports the aliasing module
 
     block = context.block
     parsed = read("\n".join(line.text for line in block.lines), block.source, host=block.host)

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from multicast_harness.ingest import input_files
+from multicast_harness._internal.ingest import input_files
 
 
 def take(found: input_files.ParsedInputs, name: str, platform: str) -> None:

@@ -7,25 +7,29 @@ from collections.abc import Iterable, Mapping
 from typing import cast
 
 from multicast_harness._compat._records import message, mode_of, table_line
-from multicast_harness.engine.common.base import Emit
-from multicast_harness.engine.common.timeline import Timeline
-from multicast_harness.engine.netns.links import relayed_links
-from multicast_harness.engine.netns.links.cabling import MAX_MTU, InnerEnd
-from multicast_harness.engine.netns.linux.host_ipv6 import HostIPv6, write_settings
-from multicast_harness.engine.netns.linux.messages import VethEnd, new_veth
-from multicast_harness.engine.netns.linux.namespaces import create_namespace, inside, quiet_namespace
-from multicast_harness.engine.netns.linux.sockets import INTERFACE_INDEX
-from multicast_harness.engine.netns.linux.sockets import change_membership as change_membership_via
-from multicast_harness.engine.netns.network.devices import Devices
-from multicast_harness.engine.netns.recording.clock import Clock
-from multicast_harness.engine.netns.recording.journal import LabJournal
-from multicast_harness.engine.netns.workloads.initial_joins import InitialJoins
-from multicast_harness.engine.netns.workloads.traffic import Traffic
-from multicast_harness.net.protocols.dialect import Dialect
-from multicast_harness.net.protocols.effects import ForwardingMode, MessageSeen, TableChange
-from multicast_harness.net.sockets.groups import InterfaceSelector
-from multicast_harness.net.wire.membership import Address
-from multicast_harness.plan.types.model import Action, End, Plan, PlanHost, PlanStream
+from multicast_harness._internal.engine.common.base import Emit
+from multicast_harness._internal.engine.common.timeline import Timeline
+from multicast_harness._internal.engine.netns.links import relayed_links
+from multicast_harness._internal.engine.netns.links.cabling import MAX_MTU, InnerEnd
+from multicast_harness._internal.engine.netns.linux.host_ipv6 import HostIPv6, write_settings
+from multicast_harness._internal.engine.netns.linux.messages import VethEnd, new_veth
+from multicast_harness._internal.engine.netns.linux.namespaces import (
+    create_namespace,
+    inside,
+    quiet_namespace,
+)
+from multicast_harness._internal.engine.netns.linux.sockets import INTERFACE_INDEX
+from multicast_harness._internal.engine.netns.linux.sockets import change_membership as change_membership_via
+from multicast_harness._internal.engine.netns.network.devices import Devices
+from multicast_harness._internal.engine.netns.recording.clock import Clock
+from multicast_harness._internal.engine.netns.recording.journal import LabJournal
+from multicast_harness._internal.engine.netns.workloads.initial_joins import InitialJoins
+from multicast_harness._internal.engine.netns.workloads.traffic import Traffic
+from multicast_harness._internal.net.protocols.dialect import Dialect
+from multicast_harness._internal.net.protocols.effects import ForwardingMode, MessageSeen, TableChange
+from multicast_harness._internal.net.sockets.groups import InterfaceSelector
+from multicast_harness._internal.net.wire.membership import Address
+from multicast_harness._internal.plan.types.model import Action, End, Plan, PlanHost, PlanStream
 
 
 class Actor:

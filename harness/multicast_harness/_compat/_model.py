@@ -7,15 +7,15 @@ from collections.abc import Callable
 from types import SimpleNamespace
 from typing import Any, Protocol
 
-from multicast_harness.engine.model.cables import DatagramType, LinkEnd
-from multicast_harness.engine.model.event_queue import Departure, EventQueue
-from multicast_harness.engine.model.hosts import Host
-from multicast_harness.engine.model.paths import Paths, Step
-from multicast_harness.engine.model.simulation import Simulation
-from multicast_harness.engine.model.sockets import DatagramPath, Sockets
-from multicast_harness.engine.model.switches import Switch
-from multicast_harness.engine.model.udp import Udp
-from multicast_harness.net.protocols.probes.program import Endpoint
+from multicast_harness._internal.engine.model.cables import DatagramType, LinkEnd
+from multicast_harness._internal.engine.model.event_queue import Departure, EventQueue
+from multicast_harness._internal.engine.model.hosts import Host
+from multicast_harness._internal.engine.model.paths import Paths, Step
+from multicast_harness._internal.engine.model.simulation import Simulation
+from multicast_harness._internal.engine.model.sockets import DatagramPath, Sockets
+from multicast_harness._internal.engine.model.switches import Switch
+from multicast_harness._internal.engine.model.udp import Udp
+from multicast_harness._internal.net.protocols.probes.program import Endpoint
 
 
 def _nothing_arrives(self: EventQueue) -> bool:

@@ -1,9 +1,9 @@
 """Tables of old module paths.
 
-All names are relative to the root package. An entry for a package also covers the modules in it, and the
-longest matching prefix wins. An old package that was split needs no entry of its own unless its
-``__init__.py`` defined names. Do not reuse an old path for a different module: the real module would hide
-the redirection.
+Old paths are relative to the root package, and their successors to ``_internal``. An entry for a package also
+covers the modules in it, and the longest matching prefix wins. An old package that was split needs no entry
+of its own unless its ``__init__.py`` defined names. Do not reuse an old path for a different module: the real
+module would hide the redirection.
 """
 
 from __future__ import annotations
@@ -132,11 +132,11 @@ MOVED_SINCE_E6DBEE6: dict[str, str] = {
     "campaigns.answering": "engine.batch.questions",
     "campaigns.campaign": "engine.batch.coordinator",
     "campaigns.cluster": "engine.batch.dask_cluster",
-    "cli._assumption_options": "cli.shared._assumption_options",
-    "cli._inputs": "cli.shared._inputs",
-    "cli._junit": "cli.scenarios._junit",
-    "cli._snapshots": "workflows.rollout._snapshot_files",
-    "cli._valid_draft": "workflows._valid_draft",
+    "cli._assumption_options": "cli.shared.assumption_options",
+    "cli._inputs": "cli.shared.inputs",
+    "cli._junit": "cli.scenarios.junit",
+    "cli._snapshots": "workflows.rollout.snapshot_files",
+    "cli._valid_draft": "workflows.valid_draft",
     "cli.advice": "workflows.advice",
     "cli.capture": "cli.lab.capture",
     "cli.check": "cli.scenarios.check",
@@ -184,12 +184,12 @@ MOVED_SINCE_E6DBEE6: dict[str, str] = {
     "comparison.chance": "analysis.comparison.randomness",
     "comparison.places": "analysis.comparison.divergence",
     "configurations": "ingest.configs",
-    "configurations._classify": "ingest.configs.base._classify",
-    "configurations._clauses": "ingest.configs.syntax._clauses",
-    "configurations._decisions": "ingest.configs.linux._decisions",
-    "configurations._line_rules": "ingest.configs.base._line_rules",
-    "configurations._routeros_lines": "ingest.configs.switches._routeros_lines",
-    "configurations._shared_rules": "ingest.configs.linux._shared_rules",
+    "configurations._classify": "ingest.configs.base.classify",
+    "configurations._clauses": "ingest.configs.syntax.clauses",
+    "configurations._decisions": "ingest.configs.linux.decisions",
+    "configurations._line_rules": "ingest.configs.base.line_rules",
+    "configurations._routeros_lines": "ingest.configs.switches.routeros_lines",
+    "configurations._shared_rules": "ingest.configs.linux.shared_rules",
     "configurations.access_lists": "ingest.configs.switches.access_lists",
     "configurations.aos_cx": "ingest.configs.switches.aos_cx",
     "configurations.blocks": "ingest.configs.syntax.blocks",
@@ -288,9 +288,9 @@ MOVED_SINCE_E6DBEE6: dict[str, str] = {
     "pages.moments": "reporting.html.playback_data",
     "pages.way": "reporting.html.path_highlight",
     "parsers": "ingest.outputs",
-    "parsers._log_lines": "ingest.outputs.base._log_lines",
-    "parsers._signatures": "ingest.outputs.base._signatures",
-    "parsers._symptoms": "ingest.outputs.base._symptoms",
+    "parsers._log_lines": "ingest.outputs.base.log_lines",
+    "parsers._signatures": "ingest.outputs.base.signatures",
+    "parsers._symptoms": "ingest.outputs.base.symptoms",
     "parsers.addresses": "ingest.outputs.hosts.addresses",
     "parsers.captured": "ingest.outputs.probes.tcpdump",
     "parsers.catalyst_hardware": "ingest.outputs.switching.catalyst_hardware",
@@ -326,7 +326,7 @@ MOVED_SINCE_E6DBEE6: dict[str, str] = {
     "parsers.text": "ingest.outputs.base.text",
     "parsers.tunnels": "ingest.outputs.hosts.tunnels",
     "parsers.vrp": "ingest.outputs.switching.vrp",
-    "plan._conditional": "plan.types._conditional",
+    "plan._conditional": "plan.types.conditional",
     "plan.actions": "plan.types.actions",
     "plan.addresses": "plan.resolve.addresses",
     "plan.addresses6": "plan.resolve.addresses6",
@@ -452,11 +452,19 @@ MOVED_SINCE_E6DBEE6: dict[str, str] = {
 """Maps paths in release e6dbee6 to current paths."""
 
 _MERGED_INTO_COMPAT = {"moved": "_compat._modules"}
+_OUTSIDE_INTERNAL = frozenset({"__main__", "_compat", "_internal", "extend", "mininet", "shipped"})
 
 
 def since_e6dbee6(old: str) -> str:
-    """Return the current path of a module of release e6dbee6."""
-    return _MERGED_INTO_COMPAT.get(old) or _translate(old, MOVED_SINCE_E6DBEE6)
+    """Return the current path, below the root package, of a module of release e6dbee6 or c5071ba."""
+    if old in _MERGED_INTO_COMPAT:
+        return _MERGED_INTO_COMPAT[old]
+    parts = _translate(old, MOVED_SINCE_E6DBEE6).split(".")
+    if parts[0] in _OUTSIDE_INTERNAL:
+        return ".".join(parts)
+    # Release c5071ba defined exported classes in modules with a leading underscore, and pickles name them.
+    plain = [part if part.startswith("__") else part.removeprefix("_") for part in parts]
+    return ".".join(("_internal", *plain))
 
 
 def today(old: str) -> str:

@@ -15,9 +15,11 @@ MODULE_NAMES: dict[str, dict[str, str]] = {
     "harness.backends.netns.actions": {"Actor": "multicast_harness._compat._lab:Actor"},
     "harness.backends.netns.cut_cables": {
         "CutCables": "multicast_harness._compat._lab:CutCables",
-        "LONGEST_MTU": "multicast_harness.engine.netns.links.cabling:MAX_MTU",
+        "LONGEST_MTU": "multicast_harness._internal.engine.netns.links.cabling:MAX_MTU",
     },
-    "harness.backends.netns.fabric": {"MAX_PORTS": "multicast_harness.engine.netns.links.cabling:MAX_PORTS"},
+    "harness.backends.netns.fabric": {
+        "MAX_PORTS": "multicast_harness._internal.engine.netns.links.cabling:MAX_PORTS"
+    },
     "harness.backends.netns.forwarding": {
         "Kind": "SetName",
         "Mode": "multicast_harness._compat._netlink:Mode",
@@ -26,18 +28,18 @@ MODULE_NAMES: dict[str, dict[str, str]] = {
     "harness.backends.netns.journal": {"Journal": "multicast_harness._compat._lab:Journal"},
     "harness.backends.netns.limits": {"Timer": "TimerLimit"},
     "harness.backends.netns.messages": {
-        "OperState": "multicast_harness.engine.netns.linux.link_states:OperState",
-        "PortState": "multicast_harness.engine.netns.linux.link_states:PortState",
-        "RTM_GETLINK": "multicast_harness.engine.netns.linux.link_states:RTM_GETLINK",
-        "get_link": "multicast_harness.engine.netns.linux.link_states:get_link",
-        "get_links": "multicast_harness.engine.netns.linux.link_states:get_links",
-        "get_ports": "multicast_harness.engine.netns.linux.link_states:get_ports",
+        "OperState": "multicast_harness._internal.engine.netns.linux.link_states:OperState",
+        "PortState": "multicast_harness._internal.engine.netns.linux.link_states:PortState",
+        "RTM_GETLINK": "multicast_harness._internal.engine.netns.linux.link_states:RTM_GETLINK",
+        "get_link": "multicast_harness._internal.engine.netns.linux.link_states:get_link",
+        "get_links": "multicast_harness._internal.engine.netns.linux.link_states:get_links",
+        "get_ports": "multicast_harness._internal.engine.netns.linux.link_states:get_ports",
         "LinkState": "multicast_harness._compat._netlink:LinkState",
         "link_state": "multicast_harness._compat._netlink:link_state",
     },
     "harness.backends.netns.namespaces": {
-        "CLONE_NEWNS": "multicast_harness.net.sockets.system_calls:CLONE_NEWNS",
-        "CLONE_NEWUSER": "multicast_harness.net.sockets.system_calls:CLONE_NEWUSER",
+        "CLONE_NEWNS": "multicast_harness._internal.net.sockets.system_calls:CLONE_NEWNS",
+        "CLONE_NEWUSER": "multicast_harness._internal.net.sockets.system_calls:CLONE_NEWUSER",
     },
     "harness.backends.netns.nft": {
         "expression": "multicast_harness._compat._netlink:expression",
@@ -51,9 +53,9 @@ MODULE_NAMES: dict[str, dict[str, str]] = {
     "harness.backends.netns.tools": {"Tools": "Probes"},
     "harness.backends.one_way": {"OneWay": "CableQueue"},
     "harness.backends.programs": {
-        "Role": "multicast_harness.engine.common.host_programs:ProgramRole",
-        "address_of": "multicast_harness.engine.common.host_programs:address_of",
-        "broadcast_of": "multicast_harness.engine.common.omping:broadcast_of",
+        "Role": "multicast_harness._internal.engine.common.host_programs:ProgramRole",
+        "address_of": "multicast_harness._internal.engine.common.host_programs:address_of",
+        "broadcast_of": "multicast_harness._internal.engine.common.omping:broadcast_of",
         "server_span": "multicast_harness._compat._plan:server_span",
     },
     "harness.backends.told": {
@@ -78,7 +80,9 @@ MODULE_NAMES: dict[str, dict[str, str]] = {
     "harness.comparison.reports": {"report_partings": "report_differences"},
     "harness.comparison.series": {"differences": "unequal_spans"},
     "harness.comparison.tables": {"TableParting": "TableDifference", "table_partings": "table_differences"},
-    "harness.diagnosis": {"closing": "multicast_harness.diagnostics.diagnosis.conclusion:conclusion"},
+    "harness.diagnosis": {
+        "closing": "multicast_harness._internal.diagnostics.diagnosis.conclusion:conclusion"
+    },
     "harness.diagnosis.case": {"Case": "Complaint"},
     "harness.diagnosis.causes": {"Kind": "KnownCause"},
     "harness.diagnosis.closing": {"closing": "conclusion"},
@@ -87,9 +91,11 @@ MODULE_NAMES: dict[str, dict[str, str]] = {
     "harness.diagnosis.found_elsewhere": {
         "asks_too_seldom": "queries_too_rare",
         "bridge_asks_from_zero": "bridge_queries_from_zero",
-        "filter_drops_igmp": "multicast_harness.diagnostics.diagnosis.host_findings:filter_drops_igmp",
+        "filter_drops_igmp": (
+            "multicast_harness._internal.diagnostics.diagnosis.host_findings:filter_drops_igmp"
+        ),
         "filter_drops_multicast": (
-            "multicast_harness.diagnostics.diagnosis.host_findings:filter_drops_multicast"
+            "multicast_harness._internal.diagnostics.diagnosis.host_findings:filter_drops_multicast"
         ),
     },
     "harness.diagnosis.found_in_probes": {
@@ -112,20 +118,20 @@ MODULE_NAMES: dict[str, dict[str, str]] = {
     "harness.explanation.members": {"not_wanted": "multicast_harness._compat._text:not_wanted"},
     "harness.explanation.queriers": {"asks_no_more": "no_query_since", "never_asked": "no_query_ever"},
     "harness.explanation.way": {"way": "path_between"},
-    "harness.observations.model": {"KINDS": "multicast_harness.analysis.observations.record:KINDS"},
+    "harness.observations.model": {"KINDS": "multicast_harness._internal.analysis.observations.record:KINDS"},
     "harness.observations.tool_log": {"Heard": "PeerAnswers"},
     "harness.plan.answers": {"group_heard": "multicast_harness._compat._plan:group_heard"},
     "harness.plan.cables": {"loop": "multicast_harness._compat._plan:loop"},
     "harness.plan.hosts": {
         "Learning": "LearningChance",
-        "emulated": "multicast_harness.plan.settings.emulated_hosts:emulated",
-        "emulated_mld": "multicast_harness.plan.settings.emulated_hosts:emulated_mld",
+        "emulated": "multicast_harness._internal.plan.settings.emulated_hosts:emulated",
+        "emulated_mld": "multicast_harness._internal.plan.settings.emulated_hosts:emulated_mld",
     },
-    "harness.plan.model": {"Where": "multicast_harness.plan.types.expected:Origin"},
-    "harness.plan.names": {"chassis_of": "multicast_harness.plan.resolve.device_names:chassis_of"},
+    "harness.plan.model": {"Where": "multicast_harness._internal.plan.types.expected:Origin"},
+    "harness.plan.names": {"chassis_of": "multicast_harness._internal.plan.resolve.device_names:chassis_of"},
     "harness.plan.network": {
-        "named_ports": "multicast_harness.plan.topology.port_names:named_ports",
-        "ports_of": "multicast_harness.plan.topology.port_names:ports_named_in",
+        "named_ports": "multicast_harness._internal.plan.topology.port_names:named_ports",
+        "ports_of": "multicast_harness._internal.plan.topology.port_names:ports_named_in",
     },
     "harness.plan.tools": {"Tool": "multicast_harness._compat._plan:Tool"},
     "harness.protocols.effects": {"Heard": "MessageSeen"},
@@ -144,13 +150,13 @@ MODULE_NAMES: dict[str, dict[str, str]] = {
     "harness.protocols.listening.words": {"summed": "summary_lines", "told": "event_line"},
     "harness.protocols.membership": {"NOTHING_TO_ASK": "NO_QUERIES", "Questions": "Queries"},
     "harness.protocols.probes.omping": {
-        "Mode": "multicast_harness.net.protocols.probes.omping_config:TransportMethod",
-        "Role": "multicast_harness.net.protocols.probes.omping_config:OmpingRole",
+        "Mode": "multicast_harness._internal.net.protocols.probes.omping_config:TransportMethod",
+        "Role": "multicast_harness._internal.net.protocols.probes.omping_config:OmpingRole",
     },
     "harness.protocols.probes.omping_config": {"Mode": "TransportMethod", "Role": "OmpingRole"},
     "harness.protocols.ruling": {"Rule": "ForwardingRule"},
     "harness.protocols.snooping": {
-        "Plain": "multicast_harness.net.protocols.frame_classification:FrameClassification"
+        "Plain": "multicast_harness._internal.net.protocols.frame_classification:FrameClassification"
     },
     "harness.run.session": {
         "Request": "RunRequest",
@@ -159,24 +165,24 @@ MODULE_NAMES: dict[str, dict[str, str]] = {
     "harness.scenario.links": {"Way": "CableDirection"},
     "harness.scenario.model": {"Role": "VariantRole"},
     "harness.scenario.network": {
-        "MldQuerier": "multicast_harness.scenario.queriers:MldQuerier",
-        "Querier": "multicast_harness.scenario.queriers:Querier",
-        "QuerierTimes": "multicast_harness.scenario.queriers:QuerierTimes",
-        "HeaderCheckWord": "multicast_harness.scenario.switches:HeaderCheckWord",
-        "HeaderChecks": "multicast_harness.scenario.switches:HeaderChecks",
-        "MOST_SWITCHES": "multicast_harness.scenario.switches:MAX_SWITCHES",
-        "MldSettings": "multicast_harness.scenario.switches:MldSettings",
-        "RelayToWord": "multicast_harness.scenario.switches:RelayToWord",
-        "SnoopingSettings": "multicast_harness.scenario.switches:SnoopingSettings",
-        "SwitchSettings": "multicast_harness.scenario.switches:SwitchSettings",
-        "UnregisteredRule": "multicast_harness.scenario.switches:UnregisteredRule",
-        "Vlan": "multicast_harness.scenario.switches:Vlan",
-        "Vlans": "multicast_harness.scenario.switches:Vlans",
+        "MldQuerier": "multicast_harness._internal.scenario.queriers:MldQuerier",
+        "Querier": "multicast_harness._internal.scenario.queriers:Querier",
+        "QuerierTimes": "multicast_harness._internal.scenario.queriers:QuerierTimes",
+        "HeaderCheckWord": "multicast_harness._internal.scenario.switches:HeaderCheckWord",
+        "HeaderChecks": "multicast_harness._internal.scenario.switches:HeaderChecks",
+        "MOST_SWITCHES": "multicast_harness._internal.scenario.switches:MAX_SWITCHES",
+        "MldSettings": "multicast_harness._internal.scenario.switches:MldSettings",
+        "RelayToWord": "multicast_harness._internal.scenario.switches:RelayToWord",
+        "SnoopingSettings": "multicast_harness._internal.scenario.switches:SnoopingSettings",
+        "SwitchSettings": "multicast_harness._internal.scenario.switches:SwitchSettings",
+        "UnregisteredRule": "multicast_harness._internal.scenario.switches:UnregisteredRule",
+        "Vlan": "multicast_harness._internal.scenario.switches:Vlan",
+        "Vlans": "multicast_harness._internal.scenario.switches:Vlans",
     },
     "harness.situations.catalogue": {"write": "write_scenario"},
     "harness.situations.outcome": {"Spell": "Interval", "words": "columns"},
     "harness.sockets.ear": {"Heard": "CapturedFrame"},
-    "harness.source": {"Where": "multicast_harness.scenario.source.node:FilePosition"},
+    "harness.source": {"Where": "multicast_harness._internal.scenario.source.node:FilePosition"},
     "harness.source.node": {"Where": "FilePosition"},
     "harness.tools.listening": {"Request": "ListenOptions"},
     "harness.tools.ssmping_arguments": {"Host": "HostAddress"},
@@ -185,9 +191,11 @@ MODULE_NAMES: dict[str, dict[str, str]] = {
         "compose": "multicast_harness._compat._text:compose",
         "matrix_of": "multicast_harness._compat._text:matrix_of",
     },
-    "harness.verdicts.judge": {"Heard": "multicast_harness.analysis.verdicts.model:Reception"},
+    "harness.verdicts.judge": {"Heard": "multicast_harness._internal.analysis.verdicts.model:Reception"},
     "harness.verdicts.model": {"Heard": "Reception"},
-    "harness.what_if.answer": {"PATIENCE_S": "multicast_harness.engine.batch.processes:PARALLEL_AFTER_S"},
+    "harness.what_if.answer": {
+        "PATIENCE_S": "multicast_harness._internal.engine.batch.processes:PARALLEL_AFTER_S"
+    },
     "harness.wire.omping": {"Kind": "MessageType"},
     "harness.wire.ssmping": {"Request": "SsmpingRequest"},
 }
@@ -214,18 +222,20 @@ SEPARATE_MODULES = frozenset(
 """Old modules in which a name means something else than in the current module. They are imported as views."""
 
 CLASS_MEMBERS: dict[str, dict[str, str]] = {
-    "multicast_harness.engine.model.event_queue:EventQueue": {
+    "multicast_harness._internal.engine.model.event_queue:EventQueue": {
         "nothing_arrives": "multicast_harness._compat._model:nothing_arrives"
     },
-    "multicast_harness.engine.model.udp:Udp": {"way": "path"},
-    "multicast_harness.engine.model.simulation:Simulation": {"udp": "multicast_harness._compat._model:udp"},
-    "multicast_harness.engine.netns.switches.data_plane:DataPlane": {
+    "multicast_harness._internal.engine.model.udp:Udp": {"way": "path"},
+    "multicast_harness._internal.engine.model.simulation:Simulation": {
+        "udp": "multicast_harness._compat._model:udp"
+    },
+    "multicast_harness._internal.engine.netns.switches.data_plane:DataPlane": {
         "groups": "multicast_harness._compat._netlink:groups",
         "member_macs": "multicast_harness._compat._netlink:member_macs",
         "members": "multicast_harness._compat._netlink:members",
         "routers": "multicast_harness._compat._netlink:routers",
     },
-    "multicast_harness.engine.netns.network.devices:Devices": {
+    "multicast_harness._internal.engine.netns.network.devices:Devices": {
         "hush": "keep_reports_from_nodes",
         "is_certain": "multicast_harness._compat._lab:is_certain",
         "knows": "multicast_harness._compat._lab:knows",
@@ -234,74 +244,86 @@ CLASS_MEMBERS: dict[str, dict[str, str]] = {
         "reported": "multicast_harness._compat._lab:reported",
         "set_link": "multicast_harness._compat._lab:set_link",
     },
-    "multicast_harness.engine.netns.network.devices:SwitchDriver": {"hush": "keep_reports_from_nodes"},
-    "multicast_harness.engine.netns.switches.kernel_bridge:KernelBridge": {"hush": "keep_reports_from_nodes"},
-    "multicast_harness.engine.netns.switches.open_vswitch:OpenVSwitch": {"hush": "keep_reports_from_nodes"},
-    "multicast_harness.engine.netns.switches.emulated:EmulatedSwitch": {"hush": "keep_reports_from_nodes"},
-    "multicast_harness.engine.common.probe_records:HostToolRecorder": {
+    "multicast_harness._internal.engine.netns.network.devices:SwitchDriver": {
+        "hush": "keep_reports_from_nodes"
+    },
+    "multicast_harness._internal.engine.netns.switches.kernel_bridge:KernelBridge": {
+        "hush": "keep_reports_from_nodes"
+    },
+    "multicast_harness._internal.engine.netns.switches.open_vswitch:OpenVSwitch": {
+        "hush": "keep_reports_from_nodes"
+    },
+    "multicast_harness._internal.engine.netns.switches.emulated:EmulatedSwitch": {
+        "hush": "keep_reports_from_nodes"
+    },
+    "multicast_harness._internal.engine.common.probe_records:HostToolRecorder": {
         "joined": "multicast_harness._compat._records:joined"
     },
-    "multicast_harness.analysis.comparison.deliveries:Deliveries": {"partings": "differences"},
-    "multicast_harness.analysis.comparison.model:Agreement": {"PARTED": "DIFFERENT"},
-    "multicast_harness.analysis.comparison.model:Comparison": {"partings": "differences"},
-    "multicast_harness.analysis.comparison.divergence:PathsOfRuns": {"stretch": "where_lost"},
-    "multicast_harness.diagnostics.diagnosis.patterns:LossShape": {
+    "multicast_harness._internal.analysis.comparison.deliveries:Deliveries": {"partings": "differences"},
+    "multicast_harness._internal.analysis.comparison.model:Agreement": {"PARTED": "DIFFERENT"},
+    "multicast_harness._internal.analysis.comparison.model:Comparison": {"partings": "differences"},
+    "multicast_harness._internal.analysis.comparison.divergence:PathsOfRuns": {"stretch": "where_lost"},
+    "multicast_harness._internal.diagnostics.diagnosis.patterns:LossShape": {
         "DIED": "STOPPED",
         "LATE": "BEGAN_LATE",
         "PART": "SOME_LOST",
     },
-    "multicast_harness.analysis.explanation.subject:BridgeAssumption": {"AS_TOLD": "AS_RECORDED"},
-    "multicast_harness.analysis.explanation.subject:TracedDatagram": {"way": "path_between"},
-    "multicast_harness.analysis.explanation.network_state:NetworkState": {"askers": "queriers"},
-    "multicast_harness.analysis.observations.probe_log:ToolLog": {
+    "multicast_harness._internal.analysis.explanation.subject:BridgeAssumption": {"AS_TOLD": "AS_RECORDED"},
+    "multicast_harness._internal.analysis.explanation.subject:TracedDatagram": {"way": "path_between"},
+    "multicast_harness._internal.analysis.explanation.network_state:NetworkState": {"askers": "queriers"},
+    "multicast_harness._internal.analysis.observations.probe_log:ToolLog": {
         "answered": "all_heard",
         "asked": "requests",
         "asks": "all_requests",
     },
-    "multicast_harness.plan.types.devices:PlanHost": {"machines": "multicast_harness._compat._plan:machines"},
-    "multicast_harness.plan.types.model:Plan": {"askers": "querying_hosts"},
-    "multicast_harness.plan.resolve.names:ErrorCollector": {"add_told": "add_reported"},
-    "multicast_harness.plan.types.tools:PlanTool": {"tool": "multicast_harness._compat._plan:tool"},
-    "multicast_harness.net.protocols.last_member_queries:LastMemberQueries": {
+    "multicast_harness._internal.plan.types.devices:PlanHost": {
+        "machines": "multicast_harness._compat._plan:machines"
+    },
+    "multicast_harness._internal.plan.types.model:Plan": {"askers": "querying_hosts"},
+    "multicast_harness._internal.plan.resolve.names:ErrorCollector": {"add_told": "add_reported"},
+    "multicast_harness._internal.plan.types.tools:PlanTool": {"tool": "multicast_harness._compat._plan:tool"},
+    "multicast_harness._internal.net.protocols.last_member_queries:LastMemberQueries": {
         "ask_group": "query_group",
         "ask_sources": "query_sources",
     },
-    "multicast_harness.net.protocols.learning:MemberLearning": {"is_plain": "only_joins"},
-    "multicast_harness.net.protocols.querier:Querier": {"ask_at_once": "query_at_once"},
-    "multicast_harness.net.protocols.querier_config:QuerierConfig": {"asks_for_sources": "names_sources"},
-    "multicast_harness.net.protocols.snooping:SnoopingSwitch": {"plain": "meaning"},
-    "multicast_harness.net.protocols.suppression:ReportSuppression": {
+    "multicast_harness._internal.net.protocols.learning:MemberLearning": {"is_plain": "only_joins"},
+    "multicast_harness._internal.net.protocols.querier:Querier": {"ask_at_once": "query_at_once"},
+    "multicast_harness._internal.net.protocols.querier_config:QuerierConfig": {
+        "asks_for_sources": "names_sources"
+    },
+    "multicast_harness._internal.net.protocols.snooping:SnoopingSwitch": {"plain": "meaning"},
+    "multicast_harness._internal.net.protocols.suppression:ReportSuppression": {
         "asked": "multicast_harness._compat._protocols:asked"
     },
-    "multicast_harness.engine.runner.recorder:RunMonitor": {"walk": "run"},
+    "multicast_harness._internal.engine.runner.recorder:RunMonitor": {"walk": "run"},
 }
 """Maps a current class to its old methods, properties, fields or enum members and their successors."""
 
 KEYWORDS: dict[str, dict[str, str]] = {
-    "multicast_harness.engine.model.udp:Udp.lets_out": {"way": "path"},
-    "multicast_harness.engine.model.udp:Udp.send": {"way": "path"},
-    "multicast_harness.engine.netns.network.devices:Devices.hush": {"hushed": "kept"},
-    "multicast_harness.engine.netns.network.devices:SwitchDriver.hush": {"hushed": "kept"},
-    "multicast_harness.engine.netns.switches.emulated:EmulatedSwitch.hush": {"hushed": "kept"},
-    "multicast_harness.engine.netns.switches.kernel_bridge:KernelBridge.hush": {"hushed": "kept"},
-    "multicast_harness.engine.netns.switches.open_vswitch:OpenVSwitch.hush": {"hushed": "kept"},
-    "multicast_harness.analysis.comparison.deliveries:Deliveries.__init__": {"ways": "paths"},
-    "multicast_harness.analysis.comparison.model:Comparison.__init__": {"partings": "differences"},
-    "multicast_harness.analysis.observations.probe_log:PeerAnswers.loss": {"asked": "requests"},
-    "multicast_harness.analysis.observations.probe_log:PeerAnswers.sent": {"asked": "requests"},
-    "multicast_harness.net.protocols.membership:MembershipTable.end": {"questions": "queries"},
-    "multicast_harness.net.protocols.snooping:SnoopingSwitch.refresh_again": {"plain": "meaning"},
+    "multicast_harness._internal.engine.model.udp:Udp.lets_out": {"way": "path"},
+    "multicast_harness._internal.engine.model.udp:Udp.send": {"way": "path"},
+    "multicast_harness._internal.engine.netns.network.devices:Devices.hush": {"hushed": "kept"},
+    "multicast_harness._internal.engine.netns.network.devices:SwitchDriver.hush": {"hushed": "kept"},
+    "multicast_harness._internal.engine.netns.switches.emulated:EmulatedSwitch.hush": {"hushed": "kept"},
+    "multicast_harness._internal.engine.netns.switches.kernel_bridge:KernelBridge.hush": {"hushed": "kept"},
+    "multicast_harness._internal.engine.netns.switches.open_vswitch:OpenVSwitch.hush": {"hushed": "kept"},
+    "multicast_harness._internal.analysis.comparison.deliveries:Deliveries.__init__": {"ways": "paths"},
+    "multicast_harness._internal.analysis.comparison.model:Comparison.__init__": {"partings": "differences"},
+    "multicast_harness._internal.analysis.observations.probe_log:PeerAnswers.loss": {"asked": "requests"},
+    "multicast_harness._internal.analysis.observations.probe_log:PeerAnswers.sent": {"asked": "requests"},
+    "multicast_harness._internal.net.protocols.membership:MembershipTable.end": {"questions": "queries"},
+    "multicast_harness._internal.net.protocols.snooping:SnoopingSwitch.refresh_again": {"plain": "meaning"},
 }
 """Maps a method to its old parameter names and their successors. It is applied after ``CLASS_MEMBERS``."""
 
 DECORATORS = {
-    "multicast_harness.engine.model.sockets:Sockets.__init__": (
+    "multicast_harness._internal.engine.model.sockets:Sockets.__init__": (
         "multicast_harness._compat._model:accept_old_network"
     ),
-    "multicast_harness.engine.netns.switches.data_plane:DataPlane.set_mode": (
+    "multicast_harness._internal.engine.netns.switches.data_plane:DataPlane.set_mode": (
         "multicast_harness._compat._protocols:accept_separate_settings"
     ),
-    "multicast_harness.net.protocols.forwarding_rules:ForwardingTables.__init__": (
+    "multicast_harness._internal.net.protocols.forwarding_rules:ForwardingTables.__init__": (
         "multicast_harness._compat._protocols:accept_separate_settings"
     ),
 }

@@ -11,17 +11,27 @@ from typing import Any
 
 from pyroute2.netlink.nfnetlink.nftsocket import NFT_MSG_GETSETELEM, nft_rule_msg, nft_set_elem_list_msg
 
-from multicast_harness.engine.netns.linux.link_states import LinkState as CurrentLinkState
-from multicast_harness.engine.netns.linux.link_states import link_state as current_link_state
-from multicast_harness.engine.netns.linux.netlink import HEADER, NLM_F_DUMP, NetlinkSocket, RefusedError
-from multicast_harness.engine.netns.linux.netlink import attributes as parse_attributes
-from multicast_harness.engine.netns.linux.nft import NFPROTO_BRIDGE, attribute, attributes, message
-from multicast_harness.engine.netns.switches.data_plane import TABLE, DataPlane
-from multicast_harness.engine.netns.switches.forwarding import LAYERS, Entry, Layer, SetName
-from multicast_harness.net.protocols.dialect import Dialect
-from multicast_harness.net.protocols.effects import ANY_SOURCE, FilterMode, SourceFilter, Unregistered
-from multicast_harness.net.protocols.snooping_config import ForwardingSettings, Lookup
-from multicast_harness.net.wire.membership import Address
+from multicast_harness._internal.engine.netns.linux.link_states import LinkState as CurrentLinkState
+from multicast_harness._internal.engine.netns.linux.link_states import link_state as current_link_state
+from multicast_harness._internal.engine.netns.linux.netlink import (
+    HEADER,
+    NLM_F_DUMP,
+    NetlinkSocket,
+    RefusedError,
+)
+from multicast_harness._internal.engine.netns.linux.netlink import attributes as parse_attributes
+from multicast_harness._internal.engine.netns.linux.nft import NFPROTO_BRIDGE, attribute, attributes, message
+from multicast_harness._internal.engine.netns.switches.data_plane import TABLE, DataPlane
+from multicast_harness._internal.engine.netns.switches.forwarding import LAYERS, Entry, Layer, SetName
+from multicast_harness._internal.net.protocols.dialect import Dialect
+from multicast_harness._internal.net.protocols.effects import (
+    ANY_SOURCE,
+    FilterMode,
+    SourceFilter,
+    Unregistered,
+)
+from multicast_harness._internal.net.protocols.snooping_config import ForwardingSettings, Lookup
+from multicast_harness._internal.net.wire.membership import Address
 
 _IFINFOMSG_SIZE = 16
 _IFLA_STATS64 = 23

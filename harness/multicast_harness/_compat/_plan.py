@@ -4,13 +4,13 @@ from __future__ import annotations
 
 from enum import Enum
 
-from multicast_harness.net.protocols.dialect import Dialect
-from multicast_harness.net.protocols.host_config import HostConfig
-from multicast_harness.net.wire.membership import Address
-from multicast_harness.plan.topology.cables import describe_loop
-from multicast_harness.plan.types.model import Plan, PlanHost
-from multicast_harness.plan.types.tools import PlanTool
-from multicast_harness.plan.workloads.ssmping import SsmpingdClients
+from multicast_harness._internal.net.protocols.dialect import Dialect
+from multicast_harness._internal.net.protocols.host_config import HostConfig
+from multicast_harness._internal.net.wire.membership import Address
+from multicast_harness._internal.plan.topology.cables import describe_loop
+from multicast_harness._internal.plan.types.model import Plan, PlanHost
+from multicast_harness._internal.plan.types.tools import PlanTool
+from multicast_harness._internal.plan.workloads.ssmping import SsmpingdClients
 
 
 class Tool(Enum):

@@ -7,9 +7,9 @@ import math
 from collections.abc import Callable
 from typing import Any
 
-from multicast_harness.net.protocols.snooping_config import ForwardingSettings
-from multicast_harness.net.protocols.suppression import ReportSuppression
-from multicast_harness.net.wire.membership import Address
+from multicast_harness._internal.net.protocols.snooping_config import ForwardingSettings
+from multicast_harness._internal.net.protocols.suppression import ReportSuppression
+from multicast_harness._internal.net.wire.membership import Address
 
 
 def asked(self: ReportSuppression, group: Address | None) -> None:

@@ -6,15 +6,15 @@ from collections.abc import Callable
 from dataclasses import replace
 from typing import TypeVar, cast
 
-from multicast_harness.analysis.observations.causes import parse_cause
-from multicast_harness.analysis.observations.model import Igmp, Mode, TableUpdate
-from multicast_harness.engine.common.base import Emit
-from multicast_harness.engine.common.probe_records import HostToolRecorder
-from multicast_harness.engine.common.protocol_records import Journal as DeviceJournal
-from multicast_harness.engine.model.event_queue import EventQueue
-from multicast_harness.net.protocols.dialect import Dialect
-from multicast_harness.net.protocols.effects import ForwardingMode, MessageSeen, TableChange
-from multicast_harness.net.wire.membership import Address
+from multicast_harness._internal.analysis.observations.causes import parse_cause
+from multicast_harness._internal.analysis.observations.model import Igmp, Mode, TableUpdate
+from multicast_harness._internal.engine.common.base import Emit
+from multicast_harness._internal.engine.common.probe_records import HostToolRecorder
+from multicast_harness._internal.engine.common.protocol_records import Journal as DeviceJournal
+from multicast_harness._internal.engine.model.event_queue import EventQueue
+from multicast_harness._internal.net.protocols.dialect import Dialect
+from multicast_harness._internal.net.protocols.effects import ForwardingMode, MessageSeen, TableChange
+from multicast_harness._internal.net.wire.membership import Address
 
 _Effect = TypeVar("_Effect", TableChange, ForwardingMode)
 

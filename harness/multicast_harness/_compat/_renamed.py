@@ -1,4 +1,4 @@
-"""The public names of release e6dbee6 that have since been renamed."""
+"""The public names of release e6dbee6 that have since been renamed, by their module in ``_internal``."""
 
 RENAMED_SINCE_E6DBEE6: dict[str, dict[str, str]] = {
     "analysis.comparison.randomness": {

@@ -4,22 +4,30 @@ from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
 
-from multicast_harness.analysis.explanation.firewalls import drops_datagram, drops_queries, drops_reports
-from multicast_harness.analysis.explanation.hosts import explain_unanswered_queries as current_unanswered
-from multicast_harness.analysis.explanation.hosts import receiver_hop as current_receiver_hop
-from multicast_harness.analysis.explanation.model import Hop
-from multicast_harness.analysis.explanation.receiver_groups import explain_not_wanted as why_not_wanted
-from multicast_harness.analysis.explanation.subject import TracedDatagram
-from multicast_harness.analysis.verdicts.finding import Finding, Violation
-from multicast_harness.analysis.verdicts.finding import compose as current_compose
-from multicast_harness.analysis.verdicts.finding import matrix_of as current_matrix_of
-from multicast_harness.analysis.verdicts.model import Matrix
-from multicast_harness.analysis.verdicts.pairs import Selection
-from multicast_harness.diagnostics.diagnosis.causes import Cause
-from multicast_harness.diagnostics.diagnosis.fact_index import ProbePair
-from multicast_harness.diagnostics.diagnosis.findings import join_names
-from multicast_harness.diagnostics.diagnosis.rules import Weight
-from multicast_harness.net.protocols.firewall.packet import Direction
+from multicast_harness._internal.analysis.explanation.firewalls import (
+    drops_datagram,
+    drops_queries,
+    drops_reports,
+)
+from multicast_harness._internal.analysis.explanation.hosts import (
+    explain_unanswered_queries as current_unanswered,
+)
+from multicast_harness._internal.analysis.explanation.hosts import receiver_hop as current_receiver_hop
+from multicast_harness._internal.analysis.explanation.model import Hop
+from multicast_harness._internal.analysis.explanation.receiver_groups import (
+    explain_not_wanted as why_not_wanted,
+)
+from multicast_harness._internal.analysis.explanation.subject import TracedDatagram
+from multicast_harness._internal.analysis.verdicts.finding import Finding, Violation
+from multicast_harness._internal.analysis.verdicts.finding import compose as current_compose
+from multicast_harness._internal.analysis.verdicts.finding import matrix_of as current_matrix_of
+from multicast_harness._internal.analysis.verdicts.model import Matrix
+from multicast_harness._internal.analysis.verdicts.pairs import Selection
+from multicast_harness._internal.diagnostics.diagnosis.causes import Cause
+from multicast_harness._internal.diagnostics.diagnosis.fact_index import ProbePair
+from multicast_harness._internal.diagnostics.diagnosis.findings import join_names
+from multicast_harness._internal.diagnostics.diagnosis.rules import Weight
+from multicast_harness._internal.net.protocols.firewall.packet import Direction
 
 
 def likeness(cause: Cause) -> str:

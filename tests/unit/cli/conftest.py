@@ -6,8 +6,8 @@ from dataclasses import dataclass
 from pathlib import Path
 
 import pytest
-from multicast_harness import cli
-from multicast_harness.errors import ExitCode
+from multicast_harness._internal import cli
+from multicast_harness._internal.errors import ExitCode
 
 sys.path.insert(0, str(Path(__file__).parents[2] / "plugin"))
 

@@ -5,7 +5,7 @@ from pathlib import Path
 from xml.etree import ElementTree as ET
 
 import pytest
-from multicast_harness.errors import ExitCode
+from multicast_harness._internal.errors import ExitCode
 
 FILE = "acl.scenario.yaml"
 SCENARIO = """\

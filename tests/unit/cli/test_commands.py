@@ -12,8 +12,8 @@ from typing import Any
 
 import multicast_harness
 import pytest
-from multicast_harness.cli import _COMMANDS
-from multicast_harness.errors import ExitCode
+from multicast_harness._internal.cli import _COMMANDS
+from multicast_harness._internal.errors import ExitCode
 
 Mcast = Callable[..., Any]
 Scenario = Callable[..., Path]
@@ -198,8 +198,8 @@ def test_doctor_finds_what_it_tried(mcast: Mcast) -> None:
 def test_help_imports_nothing_heavy() -> None:
     script = "\n".join(
         (
-            "import sys, multicast_harness.cli",
-            "multicast_harness.cli.execute(['--help'])",
+            "import sys, multicast_harness._internal.cli",
+            "multicast_harness._internal.cli.execute(['--help'])",
             "heavy = {'pydantic', 'pyroute2', 'networkx', 'yaml'} & set(sys.modules)",
             "sys.exit(f'imported {sorted(heavy)}' if heavy else 0)",
         )
@@ -212,9 +212,9 @@ def test_help_imports_nothing_heavy() -> None:
 def test_a_mistake_of_ours_exits_3_and_keeps_its_traceback(tmp_path: Path) -> None:
     script = "\n".join(
         (
-            "import multicast_harness.cli",
-            "multicast_harness.cli.execute = lambda arguments: 1 // 0",
-            "multicast_harness.cli.main()",
+            "import multicast_harness._internal.cli",
+            "multicast_harness._internal.cli.execute = lambda arguments: 1 // 0",
+            "multicast_harness._internal.cli.main()",
         )
     )
     environment = os.environ | {"TMPDIR": str(tmp_path)}

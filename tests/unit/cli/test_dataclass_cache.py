@@ -4,8 +4,8 @@ import dataclasses
 import sys
 
 import pytest
-from multicast_harness.cli import _dataclass_cache
-from multicast_harness.cli._dataclass_cache import cached_dataclasses
+from multicast_harness._internal.cli import dataclass_cache
+from multicast_harness._internal.cli.dataclass_cache import cached_dataclasses
 
 
 @pytest.fixture
@@ -21,7 +21,7 @@ def define(path, default=1):
 
 def test_the_second_start_compiles_nothing_and_keeps_its_own_defaults(path, monkeypatch):
     assert define(path)(0).y == 1
-    monkeypatch.setattr(_dataclass_cache, "compile", pytest.fail, raising=False)
+    monkeypatch.setattr(dataclass_cache, "compile", pytest.fail, raising=False)
     point = define(path, default=2)
     assert (repr(point(0)), point(0) == point(0, 2)) == ("Point(x=0, y=2)", True)
     with pytest.raises(dataclasses.FrozenInstanceError):
@@ -32,10 +32,10 @@ def test_the_second_start_compiles_nothing_and_keeps_its_own_defaults(path, monk
 @pytest.mark.parametrize("damage", [lambda data: b"", lambda data: data[:-9], lambda data: b"xx" + data[2:]])
 def test_a_damaged_cache_is_replaced(path, damage):
     define(path)
-    entries = _dataclass_cache._read(path)
+    entries = dataclass_cache._read(path)
     path.write_bytes(damage(path.read_bytes()))
     assert define(path)(0).y == 1
-    assert _dataclass_cache._read(path).keys() == entries.keys() != set()
+    assert dataclass_cache._read(path).keys() == entries.keys() != set()
 
 
 def test_a_cache_that_cannot_be_written_is_not_an_error(path):

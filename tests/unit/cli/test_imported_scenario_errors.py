@@ -3,8 +3,8 @@
 from pathlib import Path
 
 import pytest
-from multicast_harness.cli.configs._fix_inputs import scenario_argument
-from multicast_harness.errors import Problem, ScenarioError
+from multicast_harness._internal.cli.configs.fix_inputs import scenario_argument
+from multicast_harness._internal.errors import Problem, ScenarioError
 
 SWITCH = """\
 hostname sw1

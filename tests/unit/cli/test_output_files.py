@@ -8,8 +8,8 @@ import sys
 from pathlib import Path
 
 import pytest
-from multicast_harness._output import check_output
-from multicast_harness.errors import ExitCode, HostError
+from multicast_harness._internal.errors import ExitCode, HostError
+from multicast_harness._internal.output import check_output
 
 SCENARIO = """\
 # <svg <testsuite <meta name="generator" content="multicast-harness">

@@ -8,8 +8,8 @@ from pathlib import Path
 from typing import Any
 
 import pytest
-from multicast_harness.diagnostics.diagnosis.causes import KNOWN_CAUSES
-from multicast_harness.errors import ExitCode
+from multicast_harness._internal.diagnostics.diagnosis.causes import KNOWN_CAUSES
+from multicast_harness._internal.errors import ExitCode
 
 Mcast = Callable[..., Any]
 Scenario = Callable[..., Path]

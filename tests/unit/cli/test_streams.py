@@ -10,7 +10,7 @@ from collections.abc import Callable
 from pathlib import Path
 
 import pytest
-from multicast_harness.errors import ExitCode
+from multicast_harness._internal.errors import ExitCode
 
 COMMANDS = (
     "--help",

@@ -8,7 +8,7 @@ import sys
 from pathlib import Path
 
 import pytest
-from multicast_harness.errors import ExitCode
+from multicast_harness._internal.errors import ExitCode
 
 TITLE = "\x1b]0;another title\x07"
 SCENARIO = """\

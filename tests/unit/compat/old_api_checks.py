@@ -70,7 +70,7 @@ def check_every_table_entry_is_applied_and_hides_nothing():
 
 
 def check_current_imports_have_no_old_names():
-    from multicast_harness.analysis.comparison import model
+    from multicast_harness._internal.analysis.comparison import model
 
     assert not hasattr(model, "Parting")
     assert not hasattr(model.Comparison, "partings")
@@ -80,7 +80,7 @@ def check_current_imports_have_no_old_names():
 def check_renamed_classes_fields_and_enum_members():
     from harness.comparison.model import Agreement, Comparison, Parting, Subject
     from harness.diagnosis import closing
-    from multicast_harness.analysis.comparison.model import Difference
+    from multicast_harness._internal.analysis.comparison.model import Difference
 
     parting = Parting(subject=Subject.TABLE, at_s=1.0, until_s=2.0, hop="sw1", left="a", right="b")
     assert type(parting) is Difference

@@ -17,10 +17,11 @@ TABLE = {
     "probe_commands": "land.field",
 }
 FILES = {
+    "__init__.py": "",
     "land/__init__.py": "",
     "land/common/__init__.py": "",
     "land/common/barn.py": "print('barn runs as', __name__)\nclass Hay: pass",
-    "land/field/__init__.py": "from multicast_harness.land.field.plough import plough\nSIZE = 3",
+    "land/field/__init__.py": "from multicast_harness._internal.land.field.plough import plough\nSIZE = 3",
     "land/field/__main__.py": "print('field runs as', __name__)",
     "land/field/plough.py": "def plough(): pass",
     "land/field/crop.py": "",
@@ -45,8 +46,8 @@ def python(request, tmp_path):
     with (root / "_compat" / "_modules.py").open("a", encoding="utf-8") as file:
         file.write(f"MOVED_SINCE_E6DBEE6 = {TABLE!r}\n")
     for name, text in FILES.items():
-        (root / name).parent.mkdir(parents=True, exist_ok=True)
-        (root / name).write_text(text, "utf-8")
+        (root / "_internal" / name).parent.mkdir(parents=True, exist_ok=True)
+        (root / "_internal" / name).write_text(text, "utf-8")
     if request.param == "stale directories":
         (root / "farm" / "field" / "__pycache__").mkdir(parents=True)
 
@@ -64,29 +65,32 @@ def python(request, tmp_path):
         ("farm.field.gate", "land.field.fences.gate"),
         ("farm.field.crop", "land.field.crop"),
         ("town.hall", "town.centre.hall"),
+        ("land.field.crop", "land.field.crop"),
+        ("land.field._crop", "land.field.crop"),
     ],
 )
 def test_an_old_path_yields_the_current_module(python, old, new):
     package, _, module = old.rpartition(".")
     code = (
         f"from multicast_harness.{package} import {module} as first\n"
-        f"import multicast_harness.{old} as second, multicast_harness.{new} as new, harness.{old} as third\n"
+        f"import multicast_harness.{old} as second, harness.{old} as third\n"
+        f"import multicast_harness._internal.{new} as new\n"
         "print(first is second is third is new, new.__spec__.name)"
     )
-    assert python("-c", code) == [f"True multicast_harness.{new}"]
+    assert python("-c", code) == [f"True multicast_harness._internal.{new}"]
 
 
 def test_the_table_applies_after_that_of_the_first_release(python):
     code = "import multicast_harness; from harness.tools import crop; print(crop.__name__)"
-    assert python("-c", code) == ["multicast_harness.land.field.crop"]
+    assert python("-c", code) == ["multicast_harness._internal.land.field.crop"]
 
 
 def test_an_old_pickle_loads_and_the_module_runs_once(python):
     code = (
         "import pickle; hay = pickle.loads(b'cmulticast_harness.farm.barn\\nHay\\n)R.')\n"
-        "from multicast_harness.land.common.barn import Hay; print(type(hay) is Hay)"
+        "from multicast_harness._internal.land.common.barn import Hay; print(type(hay) is Hay)"
     )
-    assert python("-c", code) == ["barn runs as multicast_harness.land.common.barn", "True"]
+    assert python("-c", code) == ["barn runs as multicast_harness._internal.land.common.barn", "True"]
 
 
 def test_an_old_path_runs_as_a_program(python):
@@ -98,7 +102,7 @@ def test_an_old_package_shares_attributes_and_data_with_the_current_one(python):
     code = (
         "import multicast_harness.farm.field.plough, importlib.resources\n"
         "from multicast_harness.farm import field as old\n"
-        "from multicast_harness.land import field as new\n"
+        "from multicast_harness._internal.land import field as new\n"
         "from multicast_harness.farm.field import *\n"
         "old.SIZE = 4\n"
         "print(SIZE, new.SIZE, old.plough is new.plough, callable(old.plough))\n"
@@ -119,7 +123,8 @@ def test_an_import_error_in_the_current_module_is_not_hidden(python):
 
 def test_current_paths_do_not_load_the_tables_of_old_paths(python):
     code = (
-        "import sys, multicast_harness.town.centre.hall; print(*(n for n in sys.modules if '_compat' in n))"
+        "import sys, multicast_harness._internal.town.centre.hall\n"
+        "print(*(n for n in sys.modules if '_compat' in n))"
     )
     (loaded,) = python("-c", code)
     assert set(loaded.split()) == {
@@ -129,4 +134,4 @@ def test_current_paths_do_not_load_the_tables_of_old_paths(python):
 
 def test_the_root_package_imports_without_the_compatibility_package(python, tmp_path):
     shutil.rmtree(tmp_path / "multicast_harness" / "_compat")
-    assert python("-c", "import multicast_harness.town; print('imported')") == ["imported"]
+    assert python("-c", "import multicast_harness._internal.town; print('imported')") == ["imported"]

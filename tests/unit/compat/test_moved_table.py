@@ -6,7 +6,7 @@ from pathlib import Path
 import multicast_harness
 from multicast_harness._compat._modules import MOVED_SINCE_E6DBEE6
 
-PACKAGE = Path(multicast_harness.__file__).parent
+PACKAGE = Path(multicast_harness.__file__).parent / "_internal"
 
 
 def source_of(module):

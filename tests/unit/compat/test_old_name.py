@@ -20,11 +20,11 @@ def python(*arguments, cwd):
 def test_what_is_imported_by_the_old_name_is_the_same(in_checkout, tmp_path):
     cwd = ROOT if in_checkout else tmp_path
     code = (
-        "import harness.plan.build as old, multicast_harness.plan.build as new, harness; "
+        "import harness.plan.build as old, multicast_harness._internal.plan.build as new, harness; "
         "from harness.errors import ExitCode; "
         "print(old is new, new.__spec__.name, harness.__version__, ExitCode.FAILED.value)"
     )
-    assert python("-c", code, cwd=cwd) == "True multicast_harness.plan.build 0.3.0 1\n"
+    assert python("-c", code, cwd=cwd) == "True multicast_harness._internal.plan.build 0.3.0 1\n"
     assert python("-m", "harness", "--version", cwd=cwd) == "mcast, version 0.3.0\n"
     assert python("-m", "harness.tools", "omping", "-V", cwd=cwd).startswith("omping version")
 

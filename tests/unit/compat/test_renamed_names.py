@@ -12,8 +12,8 @@ import multicast_harness
 import pytest
 from multicast_harness._compat import _aliases
 from multicast_harness._compat._renamed import RENAMED_SINCE_E6DBEE6
-from multicast_harness.ingest.outputs.base.output_format import Block
-from multicast_harness.ingest.outputs.base.text import Line
+from multicast_harness._internal.ingest.outputs.base.output_format import Block
+from multicast_harness._internal.ingest.outputs.base.text import Line
 
 EXAMPLE = """\
 class Timer:
@@ -61,7 +61,7 @@ def test_old_code_calls_an_override_of_the_new_name(example):
 
 def test_every_alias_in_the_table_is_applied():
     for name, renamed in RENAMED_SINCE_E6DBEE6.items():
-        module = import_module(f"multicast_harness.{name}")
+        module = import_module(f"multicast_harness._internal.{name}")
         for old, new in renamed.items():
             owner, _, member = old.rpartition(".")
             namespace = getattr(module, owner) if owner else module
@@ -79,7 +79,7 @@ def test_take_raises_the_released_exception(tmp_path):
 
 
 def test_no_alias_hides_a_current_name():
-    package = Path(multicast_harness.__file__).parent
+    package = Path(multicast_harness.__file__).parent / "_internal"
     for name, renamed in RENAMED_SINCE_E6DBEE6.items():
         path = package.joinpath(*name.split("."))
         source = path / "__init__.py" if path.is_dir() else path.with_suffix(".py")

@@ -9,7 +9,7 @@ from pathlib import Path
 
 import pytest
 import yaml
-from multicast_harness.engine.netns.linux import error_hints
+from multicast_harness._internal.engine.netns.linux import error_hints
 
 ROOT = Path(__file__).parents[3]
 PAGE = (ROOT / "docs/guides/ci.md").read_text(encoding="utf-8")

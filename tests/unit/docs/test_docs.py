@@ -9,15 +9,15 @@ from pathlib import Path
 
 import click
 import pytest
-from multicast_harness import pytest_plugin
-from multicast_harness.cli import cli, execute
-from multicast_harness.diagnostics.tools import listen, omping_arguments
-from multicast_harness.errors import ExitCode, ScenarioError
-from multicast_harness.plan.build import build
-from multicast_harness.scenario.loader import files, load
-from multicast_harness.scenario.profiles import read_profile
-from multicast_harness.scenario.schema import schema_for_scenarios
-from multicast_harness.scenario.source import read
+from multicast_harness._internal import pytest_plugin
+from multicast_harness._internal.cli import cli, execute
+from multicast_harness._internal.diagnostics.tools import listen, omping_arguments
+from multicast_harness._internal.errors import ExitCode, ScenarioError
+from multicast_harness._internal.plan.build import build
+from multicast_harness._internal.scenario.loader import files, load
+from multicast_harness._internal.scenario.profiles import read_profile
+from multicast_harness._internal.scenario.schema import schema_for_scenarios
+from multicast_harness._internal.scenario.source import read
 
 ROOT = Path(__file__).parents[3]
 DOCUMENTS = [

@@ -11,15 +11,20 @@ from pathlib import Path
 from typing import Any
 
 import pytest
-from multicast_harness.analysis.comparison.model import Comparison, Difference, DifferenceKind, Tolerance
-from multicast_harness.analysis.observations.model import Record
-from multicast_harness.analysis.observations.record import KINDS
-from multicast_harness.cli import execute
-from multicast_harness.diagnostics.diagnosis.facts import DescribedFact, Fact
-from multicast_harness.net.protocols.causes import Cause
-from multicast_harness.reporting.text.comparison import as_data
-from multicast_harness.scenario.profiles import load
-from multicast_harness.workflows.platforms.table import HEADINGS, Row, data
+from multicast_harness._internal.analysis.comparison.model import (
+    Comparison,
+    Difference,
+    DifferenceKind,
+    Tolerance,
+)
+from multicast_harness._internal.analysis.observations.model import Record
+from multicast_harness._internal.analysis.observations.record import KINDS
+from multicast_harness._internal.cli import execute
+from multicast_harness._internal.diagnostics.diagnosis.facts import DescribedFact, Fact
+from multicast_harness._internal.net.protocols.causes import Cause
+from multicast_harness._internal.reporting.text.comparison import as_data
+from multicast_harness._internal.scenario.profiles import load
+from multicast_harness._internal.workflows.platforms.table import HEADINGS, Row, data
 
 PAGE = (Path(__file__).parents[3] / "docs/reference/formats.md").read_text(encoding="utf-8")
 

@@ -6,11 +6,11 @@ import textwrap
 from ipaddress import ip_address
 from pathlib import Path
 
-from multicast_harness.diagnostics.tools.listen import main
-from multicast_harness.net.protocols.dialect import Dialect
-from multicast_harness.net.wire import ethernet, ipv4
-from multicast_harness.net.wire.membership import Query, Report
-from multicast_harness.net.wire.pcap import PcapWriter
+from multicast_harness._internal.diagnostics.tools.listen import main
+from multicast_harness._internal.net.protocols.dialect import Dialect
+from multicast_harness._internal.net.wire import ethernet, ipv4
+from multicast_harness._internal.net.wire.membership import Query, Report
+from multicast_harness._internal.net.wire.pcap import PcapWriter
 
 DOCUMENT = Path(__file__).parents[3] / "docs/guides/listening.md"
 GROUP = ip_address("239.192.3.20")

@@ -3,10 +3,10 @@
 from pathlib import Path
 
 import pytest
-from multicast_harness.engine.netns.network.limits import refusals
-from multicast_harness.plan.build import build
-from multicast_harness.scenario.loader import files, load
-from multicast_harness.scenario.model import VariantRole
+from multicast_harness._internal.engine.netns.network.limits import refusals
+from multicast_harness._internal.plan.build import build
+from multicast_harness._internal.scenario.loader import files, load
+from multicast_harness._internal.scenario.model import VariantRole
 
 ROOT = Path(__file__).parents[3]
 SCHEMA = "# yaml-language-server: $schema="

@@ -3,7 +3,7 @@
 import textwrap
 
 import pytest
-from multicast_harness.plan.build import build_all
+from multicast_harness._internal.plan.build import build_all
 
 
 @pytest.fixture

@@ -4,11 +4,11 @@ import json
 import textwrap
 
 import pytest
-from multicast_harness.engine.runner import plan_file
-from multicast_harness.engine.runner.predict import predict
-from multicast_harness.errors import ScenarioError
-from multicast_harness.plan.build import build_all
-from multicast_harness.scenario.cluster_config import keys
+from multicast_harness._internal.engine.runner import plan_file
+from multicast_harness._internal.engine.runner.predict import predict
+from multicast_harness._internal.errors import ScenarioError
+from multicast_harness._internal.plan.build import build_all
+from multicast_harness._internal.scenario.cluster_config import keys
 
 HEAD = """\
 scenario: A cluster of three

@@ -1,10 +1,10 @@
 """Kronosnet and quorum settings reach the plan from scenario keys and from an embedded corosync.conf."""
 
 import pytest
-from multicast_harness.engine.runner import plan_file
-from multicast_harness.errors import ScenarioError
-from multicast_harness.plan.build import build_all
-from multicast_harness.scenario.cluster_config.model import LinkMode
+from multicast_harness._internal.engine.runner import plan_file
+from multicast_harness._internal.errors import ScenarioError
+from multicast_harness._internal.plan.build import build_all
+from multicast_harness._internal.scenario.cluster_config.model import LinkMode
 
 from tests.unit.plan.test_cluster_assumptions import embedded
 

@@ -1,8 +1,8 @@
 """The name of a node's default interface, such as n1.eth0, is accepted wherever the node's name is."""
 
 import pytest
-from multicast_harness.errors import ScenarioError
-from multicast_harness.plan.serialize.text import describe
+from multicast_harness._internal.errors import ScenarioError
+from multicast_harness._internal.plan.serialize.text import describe
 
 from tests.model.predicted import plan_of
 

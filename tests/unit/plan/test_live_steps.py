@@ -3,10 +3,10 @@ from __future__ import annotations
 from pathlib import Path
 
 import pytest
-from multicast_harness.name_matching import UnknownNameError
-from multicast_harness.plan.live_steps import LiveScenario, StepError, all_link_ends
-from multicast_harness.plan.types.model import ActionKind
-from multicast_harness.scenario.loader import load
+from multicast_harness._internal.name_matching import UnknownNameError
+from multicast_harness._internal.plan.live_steps import LiveScenario, StepError, all_link_ends
+from multicast_harness._internal.plan.types.model import ActionKind
+from multicast_harness._internal.scenario.loader import load
 
 SCENARIO = """\
 scenario: Two switches with a spanning tree

@@ -3,10 +3,10 @@
 import json
 
 import pytest
-from multicast_harness.assumptions import Assumption, AssumptionKind
-from multicast_harness.engine.runner import plan_file
-from multicast_harness.errors import ScenarioError
-from multicast_harness.plan.serialize.text import digest
+from multicast_harness._internal.assumptions import Assumption, AssumptionKind
+from multicast_harness._internal.engine.runner import plan_file
+from multicast_harness._internal.errors import ScenarioError
+from multicast_harness._internal.plan.serialize.text import digest
 
 SCENARIO = """\
     scenario: Two nodes on one switch

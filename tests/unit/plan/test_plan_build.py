@@ -11,15 +11,21 @@ from pathlib import Path
 import hypothesis.strategies as st
 import pytest
 from hypothesis import HealthCheck, example, given, settings
-from multicast_harness.errors import ScenarioError
-from multicast_harness.net.protocols.dialect import Dialect
-from multicast_harness.net.protocols.effects import Unregistered
-from multicast_harness.net.protocols.snooping_config import FloodUntil
-from multicast_harness.plan.build import build
-from multicast_harness.plan.resolve.addresses import AddressPlan, node_mac, port_mac, router_mac, switch_mac
-from multicast_harness.plan.serialize.text import as_json, describe, digest
-from multicast_harness.plan.types.model import ActionKind, Cast, ExpectDelivery, ExpectHeal, Plan
-from multicast_harness.scenario.loader import load
+from multicast_harness._internal.errors import ScenarioError
+from multicast_harness._internal.net.protocols.dialect import Dialect
+from multicast_harness._internal.net.protocols.effects import Unregistered
+from multicast_harness._internal.net.protocols.snooping_config import FloodUntil
+from multicast_harness._internal.plan.build import build
+from multicast_harness._internal.plan.resolve.addresses import (
+    AddressPlan,
+    node_mac,
+    port_mac,
+    router_mac,
+    switch_mac,
+)
+from multicast_harness._internal.plan.serialize.text import as_json, describe, digest
+from multicast_harness._internal.plan.types.model import ActionKind, Cast, ExpectDelivery, ExpectHeal, Plan
+from multicast_harness._internal.scenario.loader import load
 
 ROOT = Path(__file__).parents[3]
 RESOLVED = ROOT / "tests" / "golden" / "resolved" / "in.scenario.yaml"
@@ -291,7 +297,7 @@ def test_graph() -> None:
 
 
 def test_planning_does_not_load_networkx() -> None:
-    modules = "multicast_harness.plan.build, multicast_harness.plan.serialize.text"
+    modules = "multicast_harness._internal.plan.build, multicast_harness._internal.plan.serialize.text"
     code = f"import sys, {modules}; sys.exit('networkx' in sys.modules)"
     assert subprocess.run([sys.executable, "-c", code], cwd=ROOT, check=False).returncode == 0
 

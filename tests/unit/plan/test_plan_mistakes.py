@@ -8,10 +8,10 @@ from pathlib import Path
 from typing import Any
 
 import pytest
-from multicast_harness.errors import ScenarioError
-from multicast_harness.plan.build import build_all
-from multicast_harness.scenario.loader import load
-from multicast_harness.scenario.source import read, to_data
+from multicast_harness._internal.errors import ScenarioError
+from multicast_harness._internal.plan.build import build_all
+from multicast_harness._internal.scenario.loader import load
+from multicast_harness._internal.scenario.source import read, to_data
 
 GOLDEN = Path(__file__).parents[2] / "golden"
 NOBODY = {"deliver": "xyzzy", "result": "all"}

@@ -1,14 +1,19 @@
 """The ``programs`` section: planning, the checks before a run, stored secrets and verdicts."""
 
 import pytest
-from multicast_harness.analysis.observations.model import Ended, ProgramExited, ProgramOutput, ProgramStarted
-from multicast_harness.analysis.verdicts.judge import judge
-from multicast_harness.cli import execute
-from multicast_harness.engine.runner import plan_file
-from multicast_harness.engine.runner._scenario_copy import scenario_copy
-from multicast_harness.errors import ExitCode, ScenarioError
-from multicast_harness.plan.build import build_all
-from multicast_harness.reporting.timeline.builder import build_timeline
+from multicast_harness._internal.analysis.observations.model import (
+    Ended,
+    ProgramExited,
+    ProgramOutput,
+    ProgramStarted,
+)
+from multicast_harness._internal.analysis.verdicts.judge import judge
+from multicast_harness._internal.cli import execute
+from multicast_harness._internal.engine.runner import plan_file
+from multicast_harness._internal.engine.runner.scenario_copy import scenario_copy
+from multicast_harness._internal.errors import ExitCode, ScenarioError
+from multicast_harness._internal.plan.build import build_all
+from multicast_harness._internal.reporting.timeline.builder import build_timeline
 
 BASE = """\
 scenario: Programs

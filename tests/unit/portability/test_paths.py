@@ -5,8 +5,8 @@ import os
 import pickle
 from pathlib import Path, PureWindowsPath
 
-from multicast_harness.engine.batch.dask_cluster import _portable_pickle
-from multicast_harness.engine.runner import _paths
+from multicast_harness._internal.engine.batch.dask_cluster import _portable_pickle
+from multicast_harness._internal.engine.runner import paths
 
 
 class WindowsPath(PureWindowsPath):
@@ -17,8 +17,8 @@ class WindowsPath(PureWindowsPath):
 def test_a_path_on_another_drive_stays_absolute(monkeypatch):
     with monkeypatch.context() as patch:
         patch.setattr(os.path, "relpath", ntpath.relpath)
-        patch.setattr(_paths, "Path", WindowsPath)
-        found = [str(_paths.relative_path(r"C:\a\b.yaml", start)) for start in (r"C:\c", r"D:\c")]
+        patch.setattr(paths, "Path", WindowsPath)
+        found = [str(paths.relative_path(r"C:\a\b.yaml", start)) for start in (r"C:\c", r"D:\c")]
 
     assert found == [r"..\a\b.yaml", r"C:\a\b.yaml"]
 

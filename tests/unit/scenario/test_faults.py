@@ -5,7 +5,7 @@ from __future__ import annotations
 import re
 from pathlib import Path
 
-from multicast_harness.scenario.faults import render_catalogue
+from multicast_harness._internal.scenario.faults import render_catalogue
 
 ROOT = Path(__file__).parents[3]
 

@@ -5,10 +5,10 @@ from __future__ import annotations
 from pathlib import Path
 
 import pytest
-from multicast_harness.errors import ScenarioError
-from multicast_harness.scenario.loader import LoadedFile, files, load
-from multicast_harness.scenario.model import VariantRole
-from multicast_harness.scenario.traffic import Stream
+from multicast_harness._internal.errors import ScenarioError
+from multicast_harness._internal.scenario.loader import LoadedFile, files, load
+from multicast_harness._internal.scenario.model import VariantRole
+from multicast_harness._internal.scenario.traffic import Stream
 
 HEAD = "scenario: A title\nsource: RFC 4541\n"
 

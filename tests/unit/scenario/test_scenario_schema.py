@@ -7,7 +7,7 @@ from pathlib import Path
 from typing import Any
 
 import pytest
-from multicast_harness.scenario.schema import schema_for_scenarios, schema_for_topologies, texts
+from multicast_harness._internal.scenario.schema import schema_for_scenarios, schema_for_topologies, texts
 
 ROOT = Path(__file__).parents[3]
 SHIPPED = sorted(
@@ -20,7 +20,7 @@ SHIPPED = sorted(
 @pytest.mark.parametrize("name", sorted(texts()))
 def test_schemas_are_fresh(name: str) -> None:
     shipped = (ROOT / "schema" / name).read_text(encoding="utf-8")
-    assert shipped == texts()[name], "run: python -m multicast_harness.scenario.schema"
+    assert shipped == texts()[name], "run: python -m multicast_harness._internal.scenario.schema"
 
 
 @pytest.mark.parametrize("path", SHIPPED, ids=lambda path: path.relative_to(ROOT).as_posix())

@@ -5,7 +5,7 @@ from __future__ import annotations
 from ipaddress import IPv4Address, IPv4Network
 
 import pytest
-from multicast_harness.scenario import values
+from multicast_harness._internal.scenario import values
 
 
 @pytest.mark.parametrize(

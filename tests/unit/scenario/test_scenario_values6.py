@@ -5,7 +5,7 @@ from __future__ import annotations
 from ipaddress import IPv4Address, IPv6Address, IPv6Network
 
 import pytest
-from multicast_harness.scenario import values, values6
+from multicast_harness._internal.scenario import values, values6
 
 
 def test_the_family_of_a_group_follows_from_how_it_is_written() -> None:

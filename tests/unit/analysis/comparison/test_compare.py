@@ -4,10 +4,10 @@ from dataclasses import replace
 
 import pytest
 from factory import GROUP, before, node, nothing, plan, run, started, stream, switch, traffic, two_switches
-from multicast_harness.analysis.comparison.compare import compare
-from multicast_harness.analysis.comparison.model import Agreement, DifferenceKind
-from multicast_harness.analysis.observations.causes import parse_cause
-from multicast_harness.analysis.observations.model import (
+from multicast_harness._internal.analysis.comparison.compare import compare
+from multicast_harness._internal.analysis.comparison.model import Agreement, DifferenceKind
+from multicast_harness._internal.analysis.observations.causes import parse_cause
+from multicast_harness._internal.analysis.observations.model import (
     Ended,
     HostDisturbance,
     Mode,
@@ -15,12 +15,12 @@ from multicast_harness.analysis.observations.model import (
     StepExecuted,
     TableUpdate,
 )
-from multicast_harness.net.protocols.dialect import Dialect
-from multicast_harness.net.protocols.host_config import HostConfig
-from multicast_harness.net.protocols.snooping import SnoopingConfig
-from multicast_harness.plan.types.by_protocol import ByProtocol
-from multicast_harness.plan.types.impairment import Impairment
-from multicast_harness.plan.types.model import (
+from multicast_harness._internal.net.protocols.dialect import Dialect
+from multicast_harness._internal.net.protocols.host_config import HostConfig
+from multicast_harness._internal.net.protocols.snooping import SnoopingConfig
+from multicast_harness._internal.plan.types.by_protocol import ByProtocol
+from multicast_harness._internal.plan.types.impairment import Impairment
+from multicast_harness._internal.plan.types.model import (
     Audience,
     End,
     ExpectDelivery,
@@ -30,7 +30,7 @@ from multicast_harness.plan.types.model import (
     PeerKind,
     PlanLink,
 )
-from multicast_harness.plan.types.model import Subject as Asked
+from multicast_harness._internal.plan.types.model import Subject as Asked
 
 PLAN = plan(3, speed=1.0, duration_s=300.0)
 """Nobody asks, so hosts repeat a join within a second: chance explains little."""
@@ -139,7 +139,7 @@ def test_filters_router_ports_queriers_and_modes_are_compared():
 
 def test_the_mode_of_a_genuine_switch_is_not_compared():
     mode = Mode(at_s=0.0, switch="sw1", snooping=True, unregistered="flood", cause=parse_cause("configured"))
-    from multicast_harness.scenario.profiles import DataPlane  # noqa: PLC0415
+    from multicast_harness._internal.scenario.profiles import DataPlane  # noqa: PLC0415
 
     genuine = replace(PLAN, switches=(replace(PLAN.switches[0], data_plane=DataPlane.LINUX_BRIDGE),))
     assert two([mode], [replace(mode, snooping=False)], genuine).agreement is Agreement.ALIKE

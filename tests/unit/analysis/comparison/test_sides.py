@@ -5,10 +5,10 @@ from __future__ import annotations
 from pathlib import Path
 
 import pytest
-from multicast_harness.analysis.comparison.randomness import LossyLinkSides, find_random_impairments
-from multicast_harness.plan.build import build
-from multicast_harness.plan.types.model import Plan
-from multicast_harness.scenario.loader import load
+from multicast_harness._internal.analysis.comparison.randomness import LossyLinkSides, find_random_impairments
+from multicast_harness._internal.plan.build import build
+from multicast_harness._internal.plan.types.model import Plan
+from multicast_harness._internal.scenario.loader import load
 
 NETWORK = """\
 scenario: A cable that loses some frames

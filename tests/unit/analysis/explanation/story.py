@@ -8,14 +8,21 @@ from dataclasses import replace
 from ipaddress import IPv4Address
 
 from factory import GROUP, plan, run, traffic
-from multicast_harness.analysis.explanation import HopKind, explain
-from multicast_harness.analysis.observations.causes import parse_cause
-from multicast_harness.analysis.observations.history import History
-from multicast_harness.analysis.observations.model import Igmp, Mode, StepExecuted, TableUpdate
-from multicast_harness.net.protocols.dialect import Dialect
-from multicast_harness.net.protocols.querier import QuerierConfig
-from multicast_harness.plan.types.by_protocol import ByProtocol
-from multicast_harness.plan.types.model import Action, ActionKind, End, HostQuerier, ImpairedEnd, PeerKind
+from multicast_harness._internal.analysis.explanation import HopKind, explain
+from multicast_harness._internal.analysis.observations.causes import parse_cause
+from multicast_harness._internal.analysis.observations.history import History
+from multicast_harness._internal.analysis.observations.model import Igmp, Mode, StepExecuted, TableUpdate
+from multicast_harness._internal.net.protocols.dialect import Dialect
+from multicast_harness._internal.net.protocols.querier import QuerierConfig
+from multicast_harness._internal.plan.types.by_protocol import ByProtocol
+from multicast_harness._internal.plan.types.model import (
+    Action,
+    ActionKind,
+    End,
+    HostQuerier,
+    ImpairedEnd,
+    PeerKind,
+)
 
 SPEED_ONE = plan(speed=1.0, duration_s=400.0)
 WITH_ROUTER = plan(speed=1.0, duration_s=400.0, router=True)

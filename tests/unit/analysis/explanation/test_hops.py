@@ -5,13 +5,19 @@ from ipaddress import IPv4Address, IPv6Address
 
 import pytest
 from factory import GROUP, plan, run, stream, traffic, two_switches
-from multicast_harness.analysis.explanation import HopKind, explain
-from multicast_harness.analysis.explanation.path import exits
-from multicast_harness.analysis.observations.history import History
-from multicast_harness.analysis.observations.model import HostDisturbance, Membership, Sent
-from multicast_harness.net.protocols.snooping_config import Lookup
-from multicast_harness.plan.types.impairment import FrameKind, Impairment
-from multicast_harness.plan.types.model import ActionKind, Cast, FirewallCommand, ImpairedEnd, PlanLink
+from multicast_harness._internal.analysis.explanation import HopKind, explain
+from multicast_harness._internal.analysis.explanation.path import exits
+from multicast_harness._internal.analysis.observations.history import History
+from multicast_harness._internal.analysis.observations.model import HostDisturbance, Membership, Sent
+from multicast_harness._internal.net.protocols.snooping_config import Lookup
+from multicast_harness._internal.plan.types.impairment import FrameKind, Impairment
+from multicast_harness._internal.plan.types.model import (
+    ActionKind,
+    Cast,
+    FirewallCommand,
+    ImpairedEnd,
+    PlanLink,
+)
 from story import (
     SPEED_ONE,
     acted,

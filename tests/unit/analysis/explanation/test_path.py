@@ -5,12 +5,12 @@ from __future__ import annotations
 from pathlib import Path
 
 import pytest
-from multicast_harness.analysis.explanation.network_state import NetworkState
-from multicast_harness.analysis.explanation.path import exits, path_between
-from multicast_harness.analysis.observations.history import History
-from multicast_harness.plan.build import build
-from multicast_harness.plan.types.model import Plan
-from multicast_harness.scenario.loader import load
+from multicast_harness._internal.analysis.explanation.network_state import NetworkState
+from multicast_harness._internal.analysis.explanation.path import exits, path_between
+from multicast_harness._internal.analysis.observations.history import History
+from multicast_harness._internal.plan.build import build
+from multicast_harness._internal.plan.types.model import Plan
+from multicast_harness._internal.scenario.loader import load
 
 NETWORK = """\
 scenario: Four switches, two ways

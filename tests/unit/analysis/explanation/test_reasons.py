@@ -5,16 +5,16 @@ from ipaddress import IPv4Address, IPv6Address
 
 import pytest
 from factory import GROUP, stream
-from multicast_harness.analysis.observations.model import Igmp, Membership
-from multicast_harness.net.protocols.dialect import Dialect
-from multicast_harness.net.protocols.host_config import HostConfig, IgnoredQuery
-from multicast_harness.net.protocols.querier import QuerierConfig
-from multicast_harness.net.protocols.snooping_config import FloodUntil, HeaderCheck, RelayTo
-from multicast_harness.net.wire.membership import Query
-from multicast_harness.plan.types.by_protocol import ByProtocol
-from multicast_harness.plan.types.impairment import FrameKind, Impairment
-from multicast_harness.plan.types.model import ActionKind, FirewallCommand, Forgery, PeerKind
-from multicast_harness.scenario.profiles import DataPlane
+from multicast_harness._internal.analysis.observations.model import Igmp, Membership
+from multicast_harness._internal.net.protocols.dialect import Dialect
+from multicast_harness._internal.net.protocols.host_config import HostConfig, IgnoredQuery
+from multicast_harness._internal.net.protocols.querier import QuerierConfig
+from multicast_harness._internal.net.protocols.snooping_config import FloodUntil, HeaderCheck, RelayTo
+from multicast_harness._internal.net.wire.membership import Query
+from multicast_harness._internal.plan.types.by_protocol import ByProtocol
+from multicast_harness._internal.plan.types.impairment import FrameKind, Impairment
+from multicast_harness._internal.plan.types.model import ActionKind, FirewallCommand, Forgery, PeerKind
+from multicast_harness._internal.scenario.profiles import DataPlane
 from story import (
     ASKS,
     NOBODY,

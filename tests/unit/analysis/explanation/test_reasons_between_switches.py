@@ -3,7 +3,7 @@
 from dataclasses import replace
 
 from factory import two_switches
-from multicast_harness.plan.types.impairment import FrameKind, Impairment
+from multicast_harness._internal.plan.types.impairment import FrameKind, Impairment
 from story import (
     AGED_ROUTER,
     ASKS,

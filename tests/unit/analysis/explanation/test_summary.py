@@ -2,10 +2,10 @@
 
 from dataclasses import replace
 
-from multicast_harness.net.protocols.dialect import Dialect
-from multicast_harness.net.protocols.host_config import HostConfig
-from multicast_harness.net.protocols.snooping_config import RelayTo
-from multicast_harness.plan.types.by_protocol import ByProtocol
+from multicast_harness._internal.net.protocols.dialect import Dialect
+from multicast_harness._internal.net.protocols.host_config import HostConfig
+from multicast_harness._internal.net.protocols.snooping_config import RelayTo
+from multicast_harness._internal.plan.types.by_protocol import ByProtocol
 from story import (
     ASKS,
     WITH_ROUTER,

@@ -3,10 +3,15 @@
 import json
 
 import pytest
-from multicast_harness.analysis.observations.causes import after_colon, format_cause, in_brackets, parse_cause
-from multicast_harness.analysis.observations.model import Mode
-from multicast_harness.analysis.observations.record import Recorder, read
-from multicast_harness.net.protocols.causes import NO_CAUSE, UNEXPLAINED, Cause, CauseKind
+from multicast_harness._internal.analysis.observations.causes import (
+    after_colon,
+    format_cause,
+    in_brackets,
+    parse_cause,
+)
+from multicast_harness._internal.analysis.observations.model import Mode
+from multicast_harness._internal.analysis.observations.record import Recorder, read
+from multicast_harness._internal.net.protocols.causes import NO_CAUSE, UNEXPLAINED, Cause, CauseKind
 
 HOST, ROUTER6 = "10.77.0.3", "fe80::9"
 FORMAT_1 = {

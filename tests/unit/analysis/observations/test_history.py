@@ -4,9 +4,9 @@ from dataclasses import replace
 
 import pytest
 from factory import GROUP, plan, run, stream, traffic
-from multicast_harness.analysis.observations.causes import parse_cause
-from multicast_harness.analysis.observations.history import History
-from multicast_harness.analysis.observations.model import (
+from multicast_harness._internal.analysis.observations.causes import parse_cause
+from multicast_harness._internal.analysis.observations.history import History
+from multicast_harness._internal.analysis.observations.model import (
     Arrived,
     Ended,
     HostDisturbance,
@@ -16,7 +16,7 @@ from multicast_harness.analysis.observations.model import (
     StepExecuted,
     TableUpdate,
 )
-from multicast_harness.plan.types.model import Action, ActionKind
+from multicast_harness._internal.plan.types.model import Action, ActionKind
 
 PLAN = plan(speed=1.0)
 

@@ -9,8 +9,8 @@ from pathlib import Path
 import pytest
 from hypothesis import given, settings
 from hypothesis import strategies as st
-from multicast_harness.analysis.observations.causes import parse_cause
-from multicast_harness.analysis.observations.model import (
+from multicast_harness._internal.analysis.observations.causes import parse_cause
+from multicast_harness._internal.analysis.observations.model import (
     Arrived,
     Ended,
     HostDisturbance,
@@ -21,9 +21,9 @@ from multicast_harness.analysis.observations.model import (
     StepExecuted,
     TableUpdate,
 )
-from multicast_harness.analysis.observations.record import FILE_NAME, KINDS, Recorder, read
-from multicast_harness.errors import HostError, ScenarioError
-from multicast_harness.net.protocols.causes import Cause
+from multicast_harness._internal.analysis.observations.record import FILE_NAME, KINDS, Recorder, read
+from multicast_harness._internal.errors import HostError, ScenarioError
+from multicast_harness._internal.net.protocols.causes import Cause
 
 SENT = Sent(at_s=1.0, stream=1, sender="n1", first=0, count=2)
 ARRIVED = Arrived(at_s=1.25, stream=1, sender="n1", sequence=0, hosts=("n2", "n2"), flooded=("n3",))

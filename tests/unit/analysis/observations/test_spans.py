@@ -7,8 +7,14 @@ import pytest
 from factory import stream
 from hypothesis import given, settings
 from hypothesis import strategies as st
-from multicast_harness.analysis.observations.schedule import due, first_due, near
-from multicast_harness.analysis.observations.spans import Spans, intersect, normalise, size, subtract
+from multicast_harness._internal.analysis.observations.schedule import due, first_due, near
+from multicast_harness._internal.analysis.observations.spans import (
+    Spans,
+    intersect,
+    normalise,
+    size,
+    subtract,
+)
 
 ranges = st.lists(st.tuples(st.integers(0, 30), st.integers(0, 30)), max_size=6)
 

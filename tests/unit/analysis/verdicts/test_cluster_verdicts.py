@@ -2,15 +2,15 @@
 
 import pytest
 from factory import run
-from multicast_harness.analysis.observations.model import (
+from multicast_harness._internal.analysis.observations.model import (
     ClusterFormed,
     HostDisturbance,
     ToolCrashed,
     ToolEnded,
 )
-from multicast_harness.analysis.verdicts.judge import Status, judge
-from multicast_harness.plan.build import build
-from multicast_harness.scenario.loader import load
+from multicast_harness._internal.analysis.verdicts.judge import Status, judge
+from multicast_harness._internal.plan.build import build
+from multicast_harness._internal.scenario.loader import load
 
 SCENARIO = """\
 scenario: A cluster of three nodes

@@ -2,10 +2,10 @@
 
 import pytest
 from factory import before, everything, nothing, plan, run, subject, traffic, where
-from multicast_harness.analysis.observations.model import HostDisturbance
-from multicast_harness.analysis.verdicts import phrases
-from multicast_harness.analysis.verdicts.judge import Status, judge
-from multicast_harness.plan.types.model import ExpectDelivery
+from multicast_harness._internal.analysis.observations.model import HostDisturbance
+from multicast_harness._internal.analysis.verdicts import phrases
+from multicast_harness._internal.analysis.verdicts.judge import Status, judge
+from multicast_harness._internal.plan.types.model import ExpectDelivery
 
 PLAN = plan(3)
 RING = 'Multicast traffic of stream "ring"'

@@ -4,9 +4,15 @@ from dataclasses import replace
 
 import pytest
 from factory import before, everything, nothing, plan, run, since, stream, subject, traffic, where
-from multicast_harness.analysis.observations.model import Membership, Sent, StepExecuted
-from multicast_harness.analysis.verdicts.judge import OffendingDatagram, Reception, Status, judge, overall
-from multicast_harness.plan.types.model import (
+from multicast_harness._internal.analysis.observations.model import Membership, Sent, StepExecuted
+from multicast_harness._internal.analysis.verdicts.judge import (
+    OffendingDatagram,
+    Reception,
+    Status,
+    judge,
+    overall,
+)
+from multicast_harness._internal.plan.types.model import (
     Action,
     ActionKind,
     Audience,

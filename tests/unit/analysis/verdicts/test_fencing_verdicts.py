@@ -6,12 +6,12 @@ Pacemaker manual.
 
 import pytest
 from factory import run
-from multicast_harness.analysis.observations.model import ClusterFormed, ClusterQuorum, ToolReplies
-from multicast_harness.analysis.verdicts.judge import Status, judge
-from multicast_harness.errors import ScenarioError
-from multicast_harness.plan.build import build
-from multicast_harness.reporting.text import as_json, render
-from multicast_harness.scenario.loader import load
+from multicast_harness._internal.analysis.observations.model import ClusterFormed, ClusterQuorum, ToolReplies
+from multicast_harness._internal.analysis.verdicts.judge import Status, judge
+from multicast_harness._internal.errors import ScenarioError
+from multicast_harness._internal.plan.build import build
+from multicast_harness._internal.reporting.text import as_json, render
+from multicast_harness._internal.scenario.loader import load
 
 PASSED, FAILED, INCONCLUSIVE = Status.PASSED, Status.FAILED, Status.INCONCLUSIVE
 END_S = 200.0

@@ -20,15 +20,20 @@ from factory import (
 )
 from hypothesis import given, settings
 from hypothesis import strategies as st
-from multicast_harness.analysis.observations.causes import parse_cause
-from multicast_harness.analysis.observations.model import Arrived, HostDisturbance, Mode, TableUpdate
-from multicast_harness.analysis.verdicts import phrases as words
-from multicast_harness.analysis.verdicts.judge import Status, judge
-from multicast_harness.net.protocols.causes import NO_CAUSE
-from multicast_harness.net.protocols.dialect import Dialect
-from multicast_harness.plan.types.by_protocol import ByProtocol
-from multicast_harness.plan.types.impairment import Impairment
-from multicast_harness.plan.types.model import (
+from multicast_harness._internal.analysis.observations.causes import parse_cause
+from multicast_harness._internal.analysis.observations.model import (
+    Arrived,
+    HostDisturbance,
+    Mode,
+    TableUpdate,
+)
+from multicast_harness._internal.analysis.verdicts import phrases as words
+from multicast_harness._internal.analysis.verdicts.judge import Status, judge
+from multicast_harness._internal.net.protocols.causes import NO_CAUSE
+from multicast_harness._internal.net.protocols.dialect import Dialect
+from multicast_harness._internal.plan.types.by_protocol import ByProtocol
+from multicast_harness._internal.plan.types.impairment import Impairment
+from multicast_harness._internal.plan.types.model import (
     Audience,
     End,
     ExpectDelivery,

@@ -8,10 +8,10 @@ from dataclasses import replace
 import pytest
 from factory import plan as plan_of
 from factory import where
-from multicast_harness.analysis.comparison.model import DifferenceKind
-from multicast_harness.analysis.comparison.reports import report_differences
-from multicast_harness.analysis.observations.history import History
-from multicast_harness.analysis.observations.model import (
+from multicast_harness._internal.analysis.comparison.model import DifferenceKind
+from multicast_harness._internal.analysis.comparison.reports import report_differences
+from multicast_harness._internal.analysis.observations.history import History
+from multicast_harness._internal.analysis.observations.model import (
     Ended,
     HostDisturbance,
     Membership,
@@ -21,11 +21,11 @@ from multicast_harness.analysis.observations.model import (
     ToolRequests,
     ToolStatistics,
 )
-from multicast_harness.analysis.verdicts.judge import judge
-from multicast_harness.analysis.verdicts.model import Reception, Status
-from multicast_harness.plan.types.model import UNBOUNDED, Cast, ExpectReport
-from multicast_harness.plan.workloads.mcfirst import PlanMcfirst
-from multicast_harness.plan.workloads.omping import PlanOmping
+from multicast_harness._internal.analysis.verdicts.judge import judge
+from multicast_harness._internal.analysis.verdicts.model import Reception, Status
+from multicast_harness._internal.plan.types.model import UNBOUNDED, Cast, ExpectReport
+from multicast_harness._internal.plan.workloads.mcfirst import PlanMcfirst
+from multicast_harness._internal.plan.workloads.omping import PlanOmping
 
 from tests.probe_tools import probe_tool
 

@@ -2,9 +2,9 @@
 
 import pytest
 from factory import before, everything, nothing, plan, run, since, subject, traffic, where
-from multicast_harness.analysis.observations.model import Sent, StepExecuted
-from multicast_harness.analysis.verdicts.judge import Status, judge
-from multicast_harness.plan.types.model import ExpectHeal, ExpectStop
+from multicast_harness._internal.analysis.observations.model import Sent, StepExecuted
+from multicast_harness._internal.analysis.verdicts.judge import Status, judge
+from multicast_harness._internal.plan.types.model import ExpectHeal, ExpectStop
 
 PLAN = plan(speed=1.0)
 

@@ -6,8 +6,8 @@ import os
 from pathlib import Path
 
 import pytest
-from multicast_harness.engine.control import client, local_exec
-from multicast_harness.errors import ExitCode
+from multicast_harness._internal.engine.control import client, local_exec
+from multicast_harness._internal.errors import ExitCode
 
 HEADER = bytes.fromhex("d4c3b2a1") + bytes(20)
 OLD = HEADER + b"old frame"

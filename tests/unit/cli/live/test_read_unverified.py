@@ -4,8 +4,8 @@ import json
 from pathlib import Path
 
 import pytest
-from multicast_harness.cli import execute
-from multicast_harness.errors import ExitCode
+from multicast_harness._internal.cli import execute
+from multicast_harness._internal.errors import ExitCode
 
 
 @pytest.fixture

@@ -6,9 +6,9 @@ import subprocess
 import sys
 
 import pytest
-from multicast_harness.cli import execute
-from multicast_harness.diagnostics.tools.__main__ import TOOLS
-from multicast_harness.errors import ExitCode
+from multicast_harness._internal.cli import execute
+from multicast_harness._internal.diagnostics.tools.__main__ import TOOLS
+from multicast_harness._internal.errors import ExitCode
 
 pytestmark = pytest.mark.xdist_group("one file with the tools")
 

@@ -3,8 +3,8 @@
 import json
 
 import pytest
-from multicast_harness.cli import execute
-from multicast_harness.errors import ExitCode
+from multicast_harness._internal.cli import execute
+from multicast_harness._internal.errors import ExitCode
 
 FILE = """\
 scenario: A cluster without a querier

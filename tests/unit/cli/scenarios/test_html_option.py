@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from multicast_harness.errors import ExitCode
+from multicast_harness._internal.errors import ExitCode
 
 
 def test_all_that_ran_is_on_the_page(scenario, mcast, tmp_path):

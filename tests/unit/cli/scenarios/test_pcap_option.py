@@ -4,9 +4,9 @@ from pathlib import Path
 
 import click
 import pytest
-from multicast_harness.cli.shared.selection import resolve_captures
-from multicast_harness.plan.build import build
-from multicast_harness.scenario.loader import load
+from multicast_harness._internal.cli.shared.selection import resolve_captures
+from multicast_harness._internal.plan.build import build
+from multicast_harness._internal.scenario.loader import load
 
 SCENARIO = """\
 scenario: Two switches with a trunk

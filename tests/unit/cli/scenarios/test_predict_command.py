@@ -8,9 +8,9 @@ from typing import Any
 
 import fake_lab
 import pytest
-from multicast_harness.engine.batch import processes
-from multicast_harness.engine.runner import backends
-from multicast_harness.errors import ExitCode
+from multicast_harness._internal.engine.batch import processes
+from multicast_harness._internal.engine.runner import backends
+from multicast_harness._internal.errors import ExitCode
 
 Mcast = Callable[..., Any]
 Scenario = Callable[..., Path]

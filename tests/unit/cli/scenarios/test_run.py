@@ -7,8 +7,8 @@ from pathlib import Path
 from typing import Any
 
 import pytest
-from multicast_harness.engine.runner.pool import Pool
-from multicast_harness.errors import ExitCode
+from multicast_harness._internal.engine.runner.pool import Pool
+from multicast_harness._internal.errors import ExitCode
 
 Mcast = Callable[..., Any]
 Scenario = Callable[..., Path]

@@ -12,7 +12,7 @@ import xml.etree.ElementTree as ET
 from pathlib import Path
 
 import pytest
-from multicast_harness.errors import ExitCode
+from multicast_harness._internal.errors import ExitCode
 
 FAKE = ("run", "--backend", "fake", "--folder", "runs")
 

@@ -8,8 +8,8 @@ from pathlib import Path
 from typing import Any
 
 import pytest
-from multicast_harness.cli.scenarios import what_if
-from multicast_harness.errors import ExitCode
+from multicast_harness._internal.cli.scenarios import what_if
+from multicast_harness._internal.errors import ExitCode
 
 Mcast = Callable[..., Any]
 

@@ -6,10 +6,10 @@ from pathlib import Path
 from typing import Any
 
 import pytest
-from multicast_harness.errors import ExitCode
-from multicast_harness.net.protocols.dialect import Dialect
-from multicast_harness.plan.build import build_all
-from multicast_harness.scenario import profiles
+from multicast_harness._internal.errors import ExitCode
+from multicast_harness._internal.net.protocols.dialect import Dialect
+from multicast_harness._internal.plan.build import build_all
+from multicast_harness._internal.scenario import profiles
 
 Mcast = Callable[..., Any]
 Scenario = Callable[..., Path]

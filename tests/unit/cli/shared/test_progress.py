@@ -3,9 +3,9 @@ from __future__ import annotations
 import io
 
 import pytest
-from multicast_harness.cli.shared import progress
-from multicast_harness.cli.shared.progress import ProgressLine
-from multicast_harness.engine.runner.events import PhaseEntered, Progress
+from multicast_harness._internal.cli.shared import progress
+from multicast_harness._internal.cli.shared.progress import ProgressLine
+from multicast_harness._internal.engine.runner.events import PhaseEntered, Progress
 
 
 @pytest.fixture

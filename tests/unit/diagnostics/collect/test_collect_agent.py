@@ -6,8 +6,8 @@ import os
 from pathlib import Path
 
 import pytest
-from multicast_harness.diagnostics._collect import agent
-from multicast_harness.diagnostics._collect.items import file_items, request
+from multicast_harness._internal.diagnostics.collect import agent
+from multicast_harness._internal.diagnostics.collect.items import file_items, request
 
 
 def ask(operation, *timeout_s, **arguments):

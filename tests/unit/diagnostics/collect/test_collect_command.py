@@ -7,13 +7,13 @@ import tarfile
 from datetime import UTC, datetime
 
 import pytest
-from multicast_harness.cli import execute
-from multicast_harness.cli.configs.importing import command as import_command
-from multicast_harness.diagnostics._collect.archive import Collection, write_archive
-from multicast_harness.diagnostics._collect.items import Item, request
-from multicast_harness.diagnostics._collect.ssh import Connection, SshOptions
-from multicast_harness.diagnostics._collect.switches import SWITCHES
-from multicast_harness.errors import ExitCode
+from multicast_harness._internal.cli import execute
+from multicast_harness._internal.cli.configs.importing import command as import_command
+from multicast_harness._internal.diagnostics.collect.archive import Collection, write_archive
+from multicast_harness._internal.diagnostics.collect.items import Item, request
+from multicast_harness._internal.diagnostics.collect.ssh import Connection, SshOptions
+from multicast_harness._internal.diagnostics.collect.switches import SWITCHES
+from multicast_harness._internal.errors import ExitCode
 
 
 def fake_ssh(script):

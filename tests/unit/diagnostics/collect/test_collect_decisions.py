@@ -5,12 +5,12 @@ from concurrent.futures import ThreadPoolExecutor
 from datetime import UTC, datetime
 
 import pytest
-from multicast_harness.diagnostics._collect.firewall import collect_firewall
-from multicast_harness.diagnostics._collect.logs import LogLimits, collect_logs
-from multicast_harness.diagnostics._collect.node import Node
-from multicast_harness.diagnostics._collect.probes import ProbeOptions, collect_probes
-from multicast_harness.diagnostics._collect.rendezvous import Rendezvous
-from multicast_harness.diagnostics._collect.state import collect_network
+from multicast_harness._internal.diagnostics.collect.firewall import collect_firewall
+from multicast_harness._internal.diagnostics.collect.logs import LogLimits, collect_logs
+from multicast_harness._internal.diagnostics.collect.node import Node
+from multicast_harness._internal.diagnostics.collect.probes import ProbeOptions, collect_probes
+from multicast_harness._internal.diagnostics.collect.rendezvous import Rendezvous
+from multicast_harness._internal.diagnostics.collect.state import collect_network
 
 NOW = datetime(2027, 1, 1, 12, tzinfo=UTC)
 DEBIAN = {

@@ -4,16 +4,16 @@ import json
 
 import pytest
 import yaml
-from multicast_harness._secrets import (
+from multicast_harness._internal.diagnostics.collect.state import _FILES
+from multicast_harness._internal.ingest.configs.base.line_coverage import LineStatus
+from multicast_harness._internal.ingest.configs.read import read
+from multicast_harness._internal.secrets import (
     redact,
     scrub_configuration,
     scrub_firewall,
     scrub_interfaces,
     scrub_log,
 )
-from multicast_harness.diagnostics._collect.state import _FILES
-from multicast_harness.ingest.configs.base.line_coverage import LineStatus
-from multicast_harness.ingest.configs.read import read
 
 SECRET = "hunter2"
 KEY = "yAnz5TFlXXJte14tji3zlMNqhd2rYUIgJBgB3fBmk0A="

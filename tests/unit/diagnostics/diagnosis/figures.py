@@ -1,7 +1,7 @@
 """Figures of probes made by hand, short to write."""
 
-from multicast_harness.diagnostics.diagnosis.facts import ProbeFigures
-from multicast_harness.net.protocols.probes.program import Cast
+from multicast_harness._internal.diagnostics.diagnosis.facts import ProbeFigures
+from multicast_harness._internal.net.protocols.probes.program import Cast
 
 
 def answers(node, peer, came, *, of=600, cast=Cast.MULTICAST, **more):

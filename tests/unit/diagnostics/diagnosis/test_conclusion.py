@@ -3,9 +3,9 @@
 from figures import pair
 from hypothesis import given
 from hypothesis import strategies as st
-from multicast_harness.diagnostics.diagnosis import conclusion
-from multicast_harness.diagnostics.diagnosis.facts import NothingHeard, PeerSilent
-from multicast_harness.diagnostics.diagnosis.tally import MAX_RUNS, SequenceTracker
+from multicast_harness._internal.diagnostics.diagnosis import conclusion
+from multicast_harness._internal.diagnostics.diagnosis.facts import NothingHeard, PeerSilent
+from multicast_harness._internal.diagnostics.diagnosis.tally import MAX_RUNS, SequenceTracker
 
 ALL, NONE = range(1, 601), range(0)
 

@@ -7,9 +7,9 @@ import pytest
 from figures import answers, mesh, pair
 from hypothesis import given
 from hypothesis import strategies as st
-from multicast_harness.diagnostics.diagnosis import diagnose, verdict
-from multicast_harness.diagnostics.diagnosis.causes import CAUSES_BY_KEY, KNOWN_CAUSES
-from multicast_harness.diagnostics.diagnosis.facts import (
+from multicast_harness._internal.diagnostics.diagnosis import diagnose, verdict
+from multicast_harness._internal.diagnostics.diagnosis.causes import CAUSES_BY_KEY, KNOWN_CAUSES
+from multicast_harness._internal.diagnostics.diagnosis.facts import (
     ClusterLink,
     ClusterSeen,
     Family,
@@ -26,9 +26,9 @@ from multicast_harness.diagnostics.diagnosis.facts import (
     TableOverflow,
     TotemSettings,
 )
-from multicast_harness.diagnostics.diagnosis.probe_findings import is_link_local_alias
-from multicast_harness.diagnostics.diagnosis.rules import RULES
-from multicast_harness.net.protocols.probes.program import Cast
+from multicast_harness._internal.diagnostics.diagnosis.probe_findings import is_link_local_alias
+from multicast_harness._internal.diagnostics.diagnosis.rules import RULES
+from multicast_harness._internal.net.protocols.probes.program import Cast
 
 ALL, NONE = range(1, 601), range(0)
 FORGOTTEN = range(1, 263)

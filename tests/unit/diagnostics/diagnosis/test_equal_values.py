@@ -1,11 +1,11 @@
 """The diagnosis compares addresses and settings by value, whatever their spelling."""
 
 import pytest
-from multicast_harness.diagnostics.diagnosis import diagnose
-from multicast_harness.diagnostics.diagnosis._canonical import canonical_address
-from multicast_harness.diagnostics.diagnosis._review import review
-from multicast_harness.diagnostics.diagnosis.facts import ClusterSeen
-from multicast_harness.ingest.outputs.read import read
+from multicast_harness._internal.diagnostics.diagnosis import diagnose
+from multicast_harness._internal.diagnostics.diagnosis.canonical import canonical_address
+from multicast_harness._internal.diagnostics.diagnosis.facts import ClusterSeen
+from multicast_harness._internal.diagnostics.diagnosis.review import review
+from multicast_harness._internal.ingest.outputs.read import read
 
 
 def config(host, totem="", quorum="", address="fd00:a::{}"):

@@ -1,8 +1,8 @@
 """Rules that a firewall front end generated are changed through that front end."""
 
 import pytest
-from multicast_harness.diagnostics.diagnosis import diagnose
-from multicast_harness.ingest.outputs.read import read
+from multicast_harness._internal.diagnostics.diagnosis import diagnose
+from multicast_harness._internal.ingest.outputs.read import read
 from test_traffic_in_use import LOST, PORT, cluster, on_n1, ufw, zone
 
 IGMP = "host-firewall-igmp"

@@ -8,13 +8,13 @@ from dataclasses import replace
 from pathlib import Path
 
 import pytest
-from multicast_harness.diagnostics.diagnosis import _host_facts as h
-from multicast_harness.diagnostics.diagnosis import facts as f
-from multicast_harness.diagnostics.diagnosis._review import review
-from multicast_harness.diagnostics.diagnosis._traffic_facts import ClusterLayout
-from multicast_harness.diagnostics.diagnosis.diagnose import certainty, diagnose
-from multicast_harness.diagnostics.diagnosis.fact_index import FactIndex
-from multicast_harness.ingest.outputs.read import read
+from multicast_harness._internal.diagnostics.diagnosis import facts as f
+from multicast_harness._internal.diagnostics.diagnosis import host_facts as h
+from multicast_harness._internal.diagnostics.diagnosis.diagnose import certainty, diagnose
+from multicast_harness._internal.diagnostics.diagnosis.fact_index import FactIndex
+from multicast_harness._internal.diagnostics.diagnosis.review import review
+from multicast_harness._internal.diagnostics.diagnosis.traffic_facts import ClusterLayout
+from multicast_harness._internal.ingest.outputs.read import read
 
 READINGS = [
     read(path.read_text(encoding="utf-8"), path.name)

@@ -10,19 +10,19 @@ from io import BytesIO
 from pathlib import Path
 
 import pytest
-from multicast_harness.diagnostics.diagnosis import diagnose
-from multicast_harness.diagnostics.diagnosis._host_facts import Interface
-from multicast_harness.diagnostics.diagnosis._incident_types import Scope
-from multicast_harness.diagnostics.diagnosis._review import review
-from multicast_harness.diagnostics.diagnosis._traffic_facts import (
+from multicast_harness._internal.diagnostics.diagnosis import diagnose
+from multicast_harness._internal.diagnostics.diagnosis.fact_index import FactIndex
+from multicast_harness._internal.diagnostics.diagnosis.facts import HostAddress
+from multicast_harness._internal.diagnostics.diagnosis.host_facts import Interface
+from multicast_harness._internal.diagnostics.diagnosis.incident_types import Scope
+from multicast_harness._internal.diagnostics.diagnosis.review import review
+from multicast_harness._internal.diagnostics.diagnosis.traffic_facts import (
     ClusterLayout,
     ConfiguredNode,
     RunningDaemons,
 )
-from multicast_harness.diagnostics.diagnosis.fact_index import FactIndex
-from multicast_harness.diagnostics.diagnosis.facts import HostAddress
-from multicast_harness.ingest.outputs._log_stream import read_log
-from multicast_harness.ingest.outputs.read import read
+from multicast_harness._internal.ingest.outputs.log_stream import read_log
+from multicast_harness._internal.ingest.outputs.read import read
 
 RECORDED = Path(__file__).parent / "recorded_logs"
 START = datetime(2025, 3, 3, 12, tzinfo=UTC)

@@ -6,9 +6,9 @@ import re
 
 import pytest
 from multicast_harness import diagnose_case
-from multicast_harness.errors import ExitCode
-from multicast_harness.ingest._bundles import Unread
-from multicast_harness.workflows._case.reading import _is_essential
+from multicast_harness._internal.errors import ExitCode
+from multicast_harness._internal.ingest.bundles import Unread
+from multicast_harness._internal.workflows.case.reading import _is_essential
 
 NODES = {2: "ash", 5: "birch", 11: "cedar"}
 """The node IDs differ from the positions, and sort differently as text."""

@@ -1,9 +1,9 @@
 """keepalived drops the packets to a virtual address if accept mode is off, as it is in strict mode."""
 
 import pytest
-from multicast_harness.diagnostics.diagnosis import diagnose
-from multicast_harness.diagnostics.diagnosis._review import review
-from multicast_harness.ingest.outputs.read import read
+from multicast_harness._internal.diagnostics.diagnosis import diagnose
+from multicast_harness._internal.diagnostics.diagnosis.review import review
+from multicast_harness._internal.ingest.outputs.read import read
 
 NFT = (
     "root@lb1:~# nft list ruleset\ntable ip keepalived {\n set vips {\n  type ipv4_addr\n"

@@ -3,10 +3,10 @@
 import io
 
 import pytest
-from multicast_harness.diagnostics.diagnosis import diagnose
-from multicast_harness.diagnostics.diagnosis._review import review
-from multicast_harness.ingest.outputs._log_stream import read_log
-from multicast_harness.ingest.outputs.read import read
+from multicast_harness._internal.diagnostics.diagnosis import diagnose
+from multicast_harness._internal.diagnostics.diagnosis.review import review
+from multicast_harness._internal.ingest.outputs.log_stream import read_log
+from multicast_harness._internal.ingest.outputs.read import read
 
 MASTER, BACKUP, FAULT = (f"(web) Entering {state} STATE" for state in ("MASTER", "BACKUP", "FAULT"))
 START, FAILED, PASSED = "Starting Keepalived v2.2.7", "VRRP_Script(db) failed", "VRRP_Script(db) succeeded"

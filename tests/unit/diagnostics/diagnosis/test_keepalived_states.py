@@ -4,8 +4,8 @@ import json
 
 import pytest
 from multicast_harness import diagnose_case
-from multicast_harness.diagnostics.diagnosis.formatting import fact_data
-from multicast_harness.ingest.outputs.read import read
+from multicast_harness._internal.diagnostics.diagnosis.formatting import fact_data
+from multicast_harness._internal.ingest.outputs.read import read
 
 VIP = "10.1.0.9"
 MASTER, BACKUP, FAULT = (f"(web) Entering {state} STATE" for state in ("MASTER", "BACKUP", "FAULT"))

@@ -2,13 +2,18 @@
 
 from ipaddress import ip_address
 
-from multicast_harness.diagnostics.diagnosis import diagnose
-from multicast_harness.diagnostics.diagnosis.facts import Family, GroupFlooded, NoQuerier, QuerierSeen
-from multicast_harness.diagnostics.diagnosis.listener_facts import facts_from_summary
-from multicast_harness.net.protocols.dialect import Dialect
-from multicast_harness.net.protocols.listening.listener import Listener
-from multicast_harness.net.wire import ethernet, ipv4
-from multicast_harness.net.wire.membership import Query
+from multicast_harness._internal.diagnostics.diagnosis import diagnose
+from multicast_harness._internal.diagnostics.diagnosis.facts import (
+    Family,
+    GroupFlooded,
+    NoQuerier,
+    QuerierSeen,
+)
+from multicast_harness._internal.diagnostics.diagnosis.listener_facts import facts_from_summary
+from multicast_harness._internal.net.protocols.dialect import Dialect
+from multicast_harness._internal.net.protocols.listening.listener import Listener
+from multicast_harness._internal.net.wire import ethernet, ipv4
+from multicast_harness._internal.net.wire.membership import Query
 
 
 def query(source="10.0.0.254", **says):

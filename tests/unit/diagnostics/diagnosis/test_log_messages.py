@@ -7,14 +7,14 @@ from datetime import UTC, datetime, timedelta
 from io import BytesIO
 
 import pytest
-from multicast_harness.diagnostics.diagnosis import diagnose
-from multicast_harness.diagnostics.diagnosis._host_facts import Interface
-from multicast_harness.diagnostics.diagnosis._log_facts import NodeLog
-from multicast_harness.diagnostics.diagnosis._review import review
-from multicast_harness.diagnostics.diagnosis._traffic_facts import ClusterLayout, ConfiguredNode
-from multicast_harness.diagnostics.diagnosis.facts import HostAddress
-from multicast_harness.ingest.outputs._log_stream import read_log
-from multicast_harness.ingest.outputs.read import read
+from multicast_harness._internal.diagnostics.diagnosis import diagnose
+from multicast_harness._internal.diagnostics.diagnosis.facts import HostAddress
+from multicast_harness._internal.diagnostics.diagnosis.host_facts import Interface
+from multicast_harness._internal.diagnostics.diagnosis.log_facts import NodeLog
+from multicast_harness._internal.diagnostics.diagnosis.review import review
+from multicast_harness._internal.diagnostics.diagnosis.traffic_facts import ClusterLayout, ConfiguredNode
+from multicast_harness._internal.ingest.outputs.log_stream import read_log
+from multicast_harness._internal.ingest.outputs.read import read
 
 START = datetime(2025, 3, 3, 12, tzinfo=UTC)
 PCI = "0000:01:00.0"

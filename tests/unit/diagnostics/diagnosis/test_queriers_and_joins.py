@@ -6,9 +6,9 @@ from dataclasses import replace
 
 import pytest
 from figures import pair
-from multicast_harness.diagnostics.diagnosis import diagnose
-from multicast_harness.diagnostics.diagnosis.causes import KNOWN_CAUSES, Cause
-from multicast_harness.diagnostics.diagnosis.facts import (
+from multicast_harness._internal.diagnostics.diagnosis import diagnose
+from multicast_harness._internal.diagnostics.diagnosis.causes import KNOWN_CAUSES, Cause
+from multicast_harness._internal.diagnostics.diagnosis.facts import (
     Fact,
     Family,
     GroupJoined,
@@ -19,7 +19,7 @@ from multicast_harness.diagnostics.diagnosis.facts import (
     Snooping,
     TunnelGroup,
 )
-from multicast_harness.ingest.outputs.read import read
+from multicast_harness._internal.ingest.outputs.read import read
 
 ROUTER = QuerierSeen(family=Family.IGMP, address="10.9.0.9", version=3, vlan="20", interval_s=125.0)
 SWITCH = Snooping(where="sw1", family=Family.IGMP, on=True, vlan="20")

@@ -7,12 +7,12 @@ from typing import get_args
 
 import pytest
 from figures import pair
-from multicast_harness.diagnostics.diagnosis import conclusion, diagnose
-from multicast_harness.diagnostics.diagnosis import facts as f
-from multicast_harness.diagnostics.diagnosis._health import shows_health
-from multicast_harness.diagnostics.diagnosis._review import CONTEXT, NOT_EVALUATED, SUBJECTS, review
-from multicast_harness.diagnostics.diagnosis.fact_index import FactIndex
-from multicast_harness.ingest.outputs.read import read
+from multicast_harness._internal.diagnostics.diagnosis import conclusion, diagnose
+from multicast_harness._internal.diagnostics.diagnosis import facts as f
+from multicast_harness._internal.diagnostics.diagnosis.fact_index import FactIndex
+from multicast_harness._internal.diagnostics.diagnosis.health import shows_health
+from multicast_harness._internal.diagnostics.diagnosis.review import CONTEXT, NOT_EVALUATED, SUBJECTS, review
+from multicast_harness._internal.ingest.outputs.read import read
 
 TYPES = [kind for kind in get_args(f.Fact) if kind is not f.DescribedFact]
 SAMPLES = Path(__file__).parents[2] / "ingest" / "outputs" / "samples"
@@ -77,7 +77,7 @@ def test_every_field_is_evaluated_or_reported(monkeypatch):
         return object.__getattribute__(fact, name)
 
     with monkeypatch.context() as patch:
-        patch.setattr("multicast_harness.diagnostics.diagnosis._review.NOT_EVALUATED", {})
+        patch.setattr("multicast_harness._internal.diagnostics.diagnosis.review.NOT_EVALUATED", {})
         for kind in TYPES:
             patch.setattr(kind, "__getattribute__", record)
         for facts in cases:

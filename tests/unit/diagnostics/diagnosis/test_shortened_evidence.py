@@ -1,9 +1,9 @@
 """The diagnosis of shortened status output, unexplained symptoms and transient events."""
 
 import pytest
-from multicast_harness._api.diagnosing import diagnose_case
-from multicast_harness.diagnostics.diagnosis.causes import KNOWN_CAUSES
-from multicast_harness.ingest.outputs.read import read
+from multicast_harness._internal.api.diagnosing import diagnose_case
+from multicast_harness._internal.diagnostics.diagnosis.causes import KNOWN_CAUSES
+from multicast_harness._internal.ingest.outputs.read import read
 
 QUORUM = """Quorum information
 ------------------

@@ -1,15 +1,20 @@
 """The diagnosis evaluates firewalls and switches for the traffic that the cluster uses."""
 
 import pytest
-from multicast_harness.diagnostics.diagnosis import diagnose, verdict
-from multicast_harness.diagnostics.diagnosis._assessment import assess
-from multicast_harness.diagnostics.diagnosis._review import review
-from multicast_harness.diagnostics.diagnosis._traffic import Basis
-from multicast_harness.diagnostics.diagnosis._traffic_facts import CorosyncVersion, VrrpInUse
-from multicast_harness.diagnostics.diagnosis.fact_index import FactIndex
-from multicast_harness.diagnostics.diagnosis.facts import ClusterLink, ClusterSeen, Family, NoQuerier
-from multicast_harness.diagnostics.diagnosis.formatting import fact_data
-from multicast_harness.ingest.outputs.read import read
+from multicast_harness._internal.diagnostics.diagnosis import diagnose, verdict
+from multicast_harness._internal.diagnostics.diagnosis.assessment import assess
+from multicast_harness._internal.diagnostics.diagnosis.fact_index import FactIndex
+from multicast_harness._internal.diagnostics.diagnosis.facts import (
+    ClusterLink,
+    ClusterSeen,
+    Family,
+    NoQuerier,
+)
+from multicast_harness._internal.diagnostics.diagnosis.formatting import fact_data
+from multicast_harness._internal.diagnostics.diagnosis.review import review
+from multicast_harness._internal.diagnostics.diagnosis.traffic import Basis
+from multicast_harness._internal.diagnostics.diagnosis.traffic_facts import CorosyncVersion, VrrpInUse
+from multicast_harness._internal.ingest.outputs.read import read
 
 PORT, QDEVICE = "host-firewall-cluster-port", "host-firewall-qdevice"
 NODES = ("n1", "n2", "n3")

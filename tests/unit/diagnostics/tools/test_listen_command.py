@@ -9,12 +9,12 @@ from ipaddress import ip_address
 from pathlib import Path
 
 import pytest
-from multicast_harness.cli import execute
-from multicast_harness.diagnostics.tools.listen import main
-from multicast_harness.errors import ExitCode
-from multicast_harness.net.protocols.dialect import Dialect
-from multicast_harness.net.wire.membership import Query, Report
-from multicast_harness.net.wire.pcap import PcapWriter
+from multicast_harness._internal.cli import execute
+from multicast_harness._internal.diagnostics.tools.listen import main
+from multicast_harness._internal.errors import ExitCode
+from multicast_harness._internal.net.protocols.dialect import Dialect
+from multicast_harness._internal.net.wire.membership import Query, Report
+from multicast_harness._internal.net.wire.pcap import PcapWriter
 
 ROOT = Path(__file__).parents[4]
 CAPTURES = ROOT / "tests" / "unit" / "net" / "wire" / "captures"
@@ -205,6 +205,6 @@ def test_needs_the_standard_library_only(tmp_path):
 _ALONE = """\
 import sys
 sys.path.insert(0, sys.argv[1])
-from multicast_harness.diagnostics.tools.listen import main
+from multicast_harness._internal.diagnostics.tools.listen import main
 sys.exit(main(["--read", sys.argv[2]]))
 """

@@ -3,11 +3,11 @@
 from ipaddress import ip_address
 
 import pytest
-from multicast_harness.diagnostics.tools.listening import ProgressLine
-from multicast_harness.net.protocols.dialect import Dialect
-from multicast_harness.net.protocols.listening import formatting
-from multicast_harness.net.protocols.listening.listener import Listener
-from multicast_harness.net.wire.membership import Query, Report
+from multicast_harness._internal.diagnostics.tools.listening import ProgressLine
+from multicast_harness._internal.net.protocols.dialect import Dialect
+from multicast_harness._internal.net.protocols.listening import formatting
+from multicast_harness._internal.net.protocols.listening.listener import Listener
+from multicast_harness._internal.net.wire.membership import Query, Report
 
 
 def test_how_long_and_what_was_heard_so_far():

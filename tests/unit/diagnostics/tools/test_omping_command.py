@@ -9,27 +9,31 @@ from pathlib import Path
 
 import multicast_harness
 import pytest
-from multicast_harness.cli import execute
-from multicast_harness.diagnostics.tools import __main__ as tools
-from multicast_harness.diagnostics.tools import omping
-from multicast_harness.diagnostics.tools.omping_arguments import UsageError, build_config, parse_arguments
-from multicast_harness.diagnostics.tools.omping_result import OmpingResult
-from multicast_harness.errors import ExitCode
-from multicast_harness.net.protocols.probes.omping_config import (
+from multicast_harness._internal.cli import execute
+from multicast_harness._internal.diagnostics.tools import __main__ as tools
+from multicast_harness._internal.diagnostics.tools import omping
+from multicast_harness._internal.diagnostics.tools.omping_arguments import (
+    UsageError,
+    build_config,
+    parse_arguments,
+)
+from multicast_harness._internal.diagnostics.tools.omping_result import OmpingResult
+from multicast_harness._internal.errors import ExitCode
+from multicast_harness._internal.net.protocols.probes.omping_config import (
     OmpingConfig,
     OmpingRole,
     Peer,
     TransportMethod,
 )
-from multicast_harness.net.protocols.probes.program import (
+from multicast_harness._internal.net.protocols.probes.program import (
     AnswerReceived,
     Cast,
     OutputLine,
     PeerStatistics,
     RequestSent,
 )
-from multicast_harness.net.sockets.groups import InterfaceSelector
-from multicast_harness.net.sockets.local_addresses import OwnAddress, own_addresses
+from multicast_harness._internal.net.sockets.groups import InterfaceSelector
+from multicast_harness._internal.net.sockets.local_addresses import OwnAddress, own_addresses
 
 OWN = (
     OwnAddress(address=IPv4Address("127.0.0.1"), index=1, prefix_length=8),
@@ -41,9 +45,9 @@ OWN = (
 )
 IN_ZIP_FILES = (
     "__init__.py",
-    "_files.py",
-    "_secrets.py",
-    "_terminal.py",
+    "files.py",
+    "secrets.py",
+    "terminal.py",
     "assumptions.py",
     "errors.py",
     "diagnostics",
@@ -264,12 +268,13 @@ def test_tools_are_known_by_name(capsys):
 def test_tools_run_with_nothing_but_python(tmp_path):
     source = Path(multicast_harness.__file__).parent
     package = tmp_path / "multicast_harness"
-    package.mkdir()
+    (package / "_internal").mkdir(parents=True)
+    (package / "__init__.py").symlink_to(source / "__init__.py")
     for name in IN_ZIP_FILES:
-        (package / name).symlink_to(source / name)
+        (package / "_internal" / name).symlink_to(source / "_internal" / name)
     code = (
         "import sys; sys.path.insert(0, sys.argv.pop(1)); "
-        "from multicast_harness.diagnostics.tools.__main__ import main; sys.exit(main())"
+        "from multicast_harness._internal.diagnostics.tools.__main__ import main; sys.exit(main())"
     )
     ran = subprocess.run(
         [sys.executable, "-I", "-S", "-c", code, str(tmp_path), "omping", "--help"],

@@ -8,10 +8,10 @@ import os
 from ipaddress import ip_address
 
 import pytest
-from multicast_harness.cli import execute
-from multicast_harness.diagnostics.tools import __main__ as tools
-from multicast_harness.diagnostics.tools import asmping, mcfirst, ssmping, ssmping_output, ssmpingd
-from multicast_harness.diagnostics.tools.ssmping_arguments import (
+from multicast_harness._internal.cli import execute
+from multicast_harness._internal.diagnostics.tools import __main__ as tools
+from multicast_harness._internal.diagnostics.tools import asmping, mcfirst, ssmping, ssmping_output, ssmpingd
+from multicast_harness._internal.diagnostics.tools.ssmping_arguments import (
     ASMPING,
     MCFIRST,
     SSMPING,
@@ -22,8 +22,8 @@ from multicast_harness.diagnostics.tools.ssmping_arguments import (
     resolve_host,
     resolve_host_and_group,
 )
-from multicast_harness.net.protocols.probes.mcfirst import McFirst
-from multicast_harness.net.protocols.probes.program import (
+from multicast_harness._internal.net.protocols.probes.mcfirst import McFirst
+from multicast_harness._internal.net.protocols.probes.program import (
     AnswerReceived,
     Cast,
     Join,
@@ -31,8 +31,8 @@ from multicast_harness.net.protocols.probes.program import (
     PeerStatistics,
     ProgramExited,
 )
-from multicast_harness.net.protocols.probes.ssmping import SsmpingClient
-from multicast_harness.net.sockets.groups import InterfaceSelector
+from multicast_harness._internal.net.protocols.probes.ssmping import SsmpingClient
+from multicast_harness._internal.net.sockets.groups import InterfaceSelector
 
 HOST, GROUP = "127.0.0.1", "224.0.2.1"
 FORMS = (SSMPINGD, SSMPING, ASMPING, MCFIRST)

@@ -9,9 +9,9 @@ import pytest
 LIMIT_S = 30.0
 PROGRAM = """
 import sys
-from multicast_harness.net.protocols.probes.program import ProgramExited, OutputLine, SocketSpec
-from multicast_harness.net.sockets.groups import InterfaceSelector
-from multicast_harness.diagnostics.tools.runner import run, write
+from multicast_harness._internal.net.protocols.probes.program import ProgramExited, OutputLine, SocketSpec
+from multicast_harness._internal.net.sockets.groups import InterfaceSelector
+from multicast_harness._internal.diagnostics.tools.runner import run, write
 
 class Stubborn:
     sockets = SocketSpec(version=4, local=None)

@@ -3,12 +3,12 @@
 from __future__ import annotations
 
 import pytest
-from multicast_harness.caches import folder as folder_of
-from multicast_harness.engine.batch import cache, questions
-from multicast_harness.engine.batch.cache import Cache
-from multicast_harness.engine.batch.coordinator import Batch
-from multicast_harness.engine.runner.predict import predict
-from multicast_harness.workflows.what_if.answer import answers
+from multicast_harness._internal.caches import folder as folder_of
+from multicast_harness._internal.engine.batch import cache, questions
+from multicast_harness._internal.engine.batch.cache import Cache
+from multicast_harness._internal.engine.batch.coordinator import Batch
+from multicast_harness._internal.engine.runner.predict import predict
+from multicast_harness._internal.workflows.what_if.answer import answers
 
 AXES = ("seed=1..6", "switches.*.querier=on,off", "traffic.totem.start=0s,400s")
 PREDICTED = 12

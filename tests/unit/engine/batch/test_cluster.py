@@ -11,15 +11,16 @@ from pathlib import Path
 import distributed
 import pytest
 from distributed import Client
-from multicast_harness import __version__, cli
-from multicast_harness.engine.batch import cache
-from multicast_harness.engine.batch import dask_cluster as module
-from multicast_harness.engine.batch.cache import Cache
-from multicast_harness.engine.batch.coordinator import Batch
-from multicast_harness.engine.batch.dask_cluster import Cluster
-from multicast_harness.errors import HostError
-from multicast_harness.plan.build import build
-from multicast_harness.workflows.what_if.answer import answers
+from multicast_harness import __version__
+from multicast_harness._internal import cli
+from multicast_harness._internal.engine.batch import cache
+from multicast_harness._internal.engine.batch import dask_cluster as module
+from multicast_harness._internal.engine.batch.cache import Cache
+from multicast_harness._internal.engine.batch.coordinator import Batch
+from multicast_harness._internal.engine.batch.dask_cluster import Cluster
+from multicast_harness._internal.errors import HostError
+from multicast_harness._internal.plan.build import build
+from multicast_harness._internal.workflows.what_if.answer import answers
 
 from tests.dask_cluster import dask_cluster
 

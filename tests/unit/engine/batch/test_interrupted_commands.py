@@ -9,11 +9,11 @@ import sys
 import time
 
 import pytest
-from multicast_harness.errors import ExitCode
+from multicast_harness._internal.errors import ExitCode
 
 KEEPS_ALL = """\
 from multicast_harness import cli
-from multicast_harness.engine.batch import cache
+from multicast_harness._internal.engine.batch import cache
 cache.CACHE_AFTER_S = 0
 cli.main()
 """

@@ -6,27 +6,27 @@ from ipaddress import IPv4Address
 from pathlib import Path
 
 import pytest
-from multicast_harness.analysis.observations.model import HostDisturbance
-from multicast_harness.engine.common.corosync_log import (
+from multicast_harness._internal.analysis.observations.model import HostDisturbance
+from multicast_harness._internal.engine.common.corosync_log import (
     CorosyncLines,
     LinkLogged,
     MtuLogged,
     RingLogged,
     configuration,
 )
-from multicast_harness.engine.common.probe_programs import programs_of
-from multicast_harness.engine.common.probe_records import ToolRecords
-from multicast_harness.engine.netns.workloads.installed_programs import scheduled_command_line
-from multicast_harness.engine.netns.workloads.probe_output import ToolOutput
-from multicast_harness.ingest.outputs.probes.probe_lines import ParsedReply
-from multicast_harness.net.protocols._quorum.service import QuorumChanged
-from multicast_harness.net.protocols.probes.program import Join, RequestSentToAll
-from multicast_harness.net.protocols.totem.effects import GatherReason
-from multicast_harness.net.protocols.totem.program import RingLost
-from multicast_harness.plan.build import build
-from multicast_harness.plan.types.tools import Made
-from multicast_harness.plan.workloads.corosync import PlanCorosync
-from multicast_harness.scenario.cluster_config.model import (
+from multicast_harness._internal.engine.common.probe_programs import programs_of
+from multicast_harness._internal.engine.common.probe_records import ToolRecords
+from multicast_harness._internal.engine.netns.workloads.installed_programs import scheduled_command_line
+from multicast_harness._internal.engine.netns.workloads.probe_output import ToolOutput
+from multicast_harness._internal.ingest.outputs.probes.probe_lines import ParsedReply
+from multicast_harness._internal.net.protocols.probes.program import Join, RequestSentToAll
+from multicast_harness._internal.net.protocols.quorum.service import QuorumChanged
+from multicast_harness._internal.net.protocols.totem.effects import GatherReason
+from multicast_harness._internal.net.protocols.totem.program import RingLost
+from multicast_harness._internal.plan.build import build
+from multicast_harness._internal.plan.types.tools import Made
+from multicast_harness._internal.plan.workloads.corosync import PlanCorosync
+from multicast_harness._internal.scenario.cluster_config.model import (
     KnetLink,
     KnetSettings,
     LinkMode,
@@ -35,8 +35,8 @@ from multicast_harness.scenario.cluster_config.model import (
     Times,
     Transport,
 )
-from multicast_harness.scenario.cluster_config.read import read
-from multicast_harness.scenario.loader import load
+from multicast_harness._internal.scenario.cluster_config.read import read
+from multicast_harness._internal.scenario.loader import load
 
 ADDRESSES = tuple(IPv4Address(f"10.77.0.{number}") for number in (1, 2, 3))
 RING = PlanCorosync(

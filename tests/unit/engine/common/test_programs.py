@@ -5,14 +5,14 @@ from dataclasses import fields, replace
 from ipaddress import IPv4Address, IPv6Address
 
 import pytest
-from multicast_harness.engine.common.host_programs import ProgramRole, address_of
-from multicast_harness.engine.common.omping import broadcast_of
-from multicast_harness.engine.common.probe_programs import programs_of
-from multicast_harness.net.protocols.probes.program import Join, RequestSent, Transmit
-from multicast_harness.plan.build import build_all
-from multicast_harness.plan.workloads.mcfirst import PlanMcfirst
-from multicast_harness.plan.workloads.omping import PlanOmping
-from multicast_harness.plan.workloads.ssmping import PlanAsmping, PlanSsmping
+from multicast_harness._internal.engine.common.host_programs import ProgramRole, address_of
+from multicast_harness._internal.engine.common.omping import broadcast_of
+from multicast_harness._internal.engine.common.probe_programs import programs_of
+from multicast_harness._internal.net.protocols.probes.program import Join, RequestSent, Transmit
+from multicast_harness._internal.plan.build import build_all
+from multicast_harness._internal.plan.workloads.mcfirst import PlanMcfirst
+from multicast_harness._internal.plan.workloads.omping import PlanOmping
+from multicast_harness._internal.plan.workloads.ssmping import PlanAsmping, PlanSsmping
 
 from tests.probe_tools import GROUP, probe_tool
 

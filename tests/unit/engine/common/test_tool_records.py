@@ -3,7 +3,7 @@
 from ipaddress import IPv4Address, IPv6Address
 
 import pytest
-from multicast_harness.analysis.observations.model import (
+from multicast_harness._internal.analysis.observations.model import (
     Membership,
     ToolEnded,
     ToolOutputLine,
@@ -11,9 +11,9 @@ from multicast_harness.analysis.observations.model import (
     ToolRequests,
     ToolStatistics,
 )
-from multicast_harness.engine.common.probe_records import ToolRecords, names_by_address
-from multicast_harness.net.protocols.effects import ANY_SOURCE, FilterMode, SourceFilter
-from multicast_harness.net.protocols.probes.program import (
+from multicast_harness._internal.engine.common.probe_records import ToolRecords, names_by_address
+from multicast_harness._internal.net.protocols.effects import ANY_SOURCE, FilterMode, SourceFilter
+from multicast_harness._internal.net.protocols.probes.program import (
     AnswerReceived,
     Cast,
     Join,
@@ -24,7 +24,7 @@ from multicast_harness.net.protocols.probes.program import (
     RequestSent,
     RequestSentToAll,
 )
-from multicast_harness.plan.types.model import PeerKind, PlanHost
+from multicast_harness._internal.plan.types.model import PeerKind, PlanHost
 
 from tests.probe_tools import probe_tool
 

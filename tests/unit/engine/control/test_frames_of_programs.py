@@ -2,7 +2,7 @@
 
 import socket
 
-from multicast_harness.engine.control.frames import Frames, Kind
+from multicast_harness._internal.engine.control.frames import Frames, Kind
 
 
 def test_what_came_before_the_end_is_received_though_nothing_can_be_sent():

@@ -4,9 +4,9 @@ import os
 import socket
 
 import pytest
-from multicast_harness.engine.control import addresses
-from multicast_harness.engine.control.addresses import NameTakenError, NoLabError
-from multicast_harness.name_matching import UnknownNameError, resolve_name
+from multicast_harness._internal.engine.control import addresses
+from multicast_harness._internal.engine.control.addresses import NameTakenError, NoLabError
+from multicast_harness._internal.name_matching import UnknownNameError, resolve_name
 
 
 @pytest.mark.parametrize(

@@ -6,11 +6,11 @@ import tarfile
 from dataclasses import replace
 
 import pytest
-from multicast_harness.cli import execute
-from multicast_harness.engine.kernels import building, cache
-from multicast_harness.engine.kernels.patching import Change, change
-from multicast_harness.engine.runner.backends import create
-from multicast_harness.errors import ExitCode, HostError, LabError
+from multicast_harness._internal.cli import execute
+from multicast_harness._internal.engine.kernels import building, cache
+from multicast_harness._internal.engine.kernels.patching import Change, change
+from multicast_harness._internal.engine.runner.backends import create
+from multicast_harness._internal.errors import ExitCode, HostError, LabError
 
 
 @pytest.fixture(autouse=True)

@@ -3,8 +3,8 @@
 import sys
 
 import pytest
-from multicast_harness.engine.mininet import MininetBackend, installed
-from multicast_harness.errors import HostError
+from multicast_harness._internal.engine.mininet import MininetBackend, installed
+from multicast_harness._internal.errors import HostError
 
 
 @pytest.fixture

@@ -13,10 +13,11 @@ def told(code):
 
 def test_a_lab_loads_neither_the_scenario_language_nor_sockets_of_others():
     loaded = told(
-        "import sys, multicast_harness.engine.netns.lab, multicast_harness.engine.virtual.guest_init;"
+        "import sys, multicast_harness._internal.engine.netns.lab;"
+        "import multicast_harness._internal.engine.virtual.guest_init;"
         "print(*sys.modules)"
     )
-    own = "multicast_harness."
+    own = "multicast_harness._internal."
     assert own + "engine.netns.linux.messages" in loaded
     unwanted = {"pydantic", "yaml", "networkx", "asyncio", "sqlite3", "pyroute2.ndb", "pyroute2.iproute"}
     unwanted |= {
@@ -28,10 +29,10 @@ def test_a_lab_loads_neither_the_scenario_language_nor_sockets_of_others():
     assert unwanted & set(loaded) == set()
 
 
-@pytest.mark.parametrize("first", ["multicast_harness.engine.netns.lab", "pyroute2"])
+@pytest.mark.parametrize("first", ["multicast_harness._internal.engine.netns.lab", "pyroute2"])
 def test_pyroute2_is_whole_for_whoever_else_uses_it(first):
     code = (
-        f"import {first}, multicast_harness.engine.netns.lab, pyroute2;"
+        f"import {first}, multicast_harness._internal.engine.netns.lab, pyroute2;"
         "from pyroute2 import NDB, netlink;"
         "print(pyroute2.IPRoute.__name__, NDB.__name__, netlink.nla.__name__, hasattr(pyroute2, 'nothing'))"
     )

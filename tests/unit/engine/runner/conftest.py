@@ -6,10 +6,10 @@ from dataclasses import replace
 from pathlib import Path
 
 import pytest
-from multicast_harness.net.protocols.dialect import Dialect
-from multicast_harness.net.protocols.snooping_config import SnoopingConfig
-from multicast_harness.plan.types.by_protocol import ByProtocol
-from multicast_harness.plan.types.model import ExpectDelivery, Origin, Plan
+from multicast_harness._internal.net.protocols.dialect import Dialect
+from multicast_harness._internal.net.protocols.snooping_config import SnoopingConfig
+from multicast_harness._internal.plan.types.by_protocol import ByProtocol
+from multicast_harness._internal.plan.types.model import ExpectDelivery, Origin, Plan
 
 sys.path.insert(0, str(Path(__file__).parents[3] / "plugin"))
 sys.path.append(str(Path(__file__).parents[2] / "analysis" / "verdicts"))

@@ -1,8 +1,8 @@
 """Which backend is taken where nobody has named one."""
 
 import pytest
-from multicast_harness.engine.runner import backends
-from multicast_harness.errors import HostError
+from multicast_harness._internal.engine.runner import backends
+from multicast_harness._internal.errors import HostError
 
 
 class Backend:

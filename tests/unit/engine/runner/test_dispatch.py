@@ -7,12 +7,12 @@ from collections.abc import Callable
 from pathlib import Path
 
 import pytest
-from multicast_harness.analysis.observations.model import Arrived
-from multicast_harness.analysis.verdicts.judge import Status
-from multicast_harness.engine.runner.dispatch import Runs, observe
-from multicast_harness.engine.runner.session import RunRequest
-from multicast_harness.errors import LabError
-from multicast_harness.plan.types.model import Plan
+from multicast_harness._internal.analysis.observations.model import Arrived
+from multicast_harness._internal.analysis.verdicts.judge import Status
+from multicast_harness._internal.engine.runner.dispatch import Runs, observe
+from multicast_harness._internal.engine.runner.session import RunRequest
+from multicast_harness._internal.errors import LabError
+from multicast_harness._internal.plan.types.model import Plan
 
 MakePlan = Callable[..., Plan]
 LAB, COMPUTED = "fake", "fake-virtual"

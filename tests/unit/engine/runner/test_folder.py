@@ -4,13 +4,13 @@ from collections.abc import Callable
 from pathlib import Path
 
 import pytest
-from multicast_harness.engine.runner.folder import claim, name_of
-from multicast_harness.engine.runner.pool import Pool
-from multicast_harness.engine.runner.session import RunRequest, run_plan
-from multicast_harness.engine.runner.stored_runs import folders as run_folders
-from multicast_harness.engine.runner.stored_runs import load
-from multicast_harness.errors import HostError
-from multicast_harness.plan.types.model import Plan
+from multicast_harness._internal.engine.runner.folder import claim, name_of
+from multicast_harness._internal.engine.runner.pool import Pool
+from multicast_harness._internal.engine.runner.session import RunRequest, run_plan
+from multicast_harness._internal.engine.runner.stored_runs import folders as run_folders
+from multicast_harness._internal.engine.runner.stored_runs import load
+from multicast_harness._internal.errors import HostError
+from multicast_harness._internal.plan.types.model import Plan
 
 
 def test_the_name_says_what_was_run(make_plan: Callable[..., Plan]) -> None:

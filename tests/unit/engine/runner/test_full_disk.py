@@ -11,11 +11,11 @@ from pathlib import Path
 from types import SimpleNamespace
 
 import pytest
-from multicast_harness.analysis.observations import record
-from multicast_harness.engine.runner.pool import Pool
-from multicast_harness.engine.runner.session import RunRequest, run_plan
-from multicast_harness.errors import ExitCode, HostError
-from multicast_harness.plan.types.model import Plan
+from multicast_harness._internal.analysis.observations import record
+from multicast_harness._internal.engine.runner.pool import Pool
+from multicast_harness._internal.engine.runner.session import RunRequest, run_plan
+from multicast_harness._internal.errors import ExitCode, HostError
+from multicast_harness._internal.plan.types.model import Plan
 
 BLOCK = 512
 """The unit of ``ulimit -f`` (POSIX)."""

@@ -6,10 +6,10 @@ from dataclasses import replace
 from pathlib import Path
 
 import pytest
-from multicast_harness.engine.runner.backends import create
-from multicast_harness.engine.runner.limit_locations import check_supported
-from multicast_harness.errors import ScenarioError
-from multicast_harness.plan.build import build_all
+from multicast_harness._internal.engine.runner.backends import create
+from multicast_harness._internal.engine.runner.limit_locations import check_supported
+from multicast_harness._internal.errors import ScenarioError
+from multicast_harness._internal.plan.build import build_all
 
 FILE = """\
 scenario: Timers that a lab cannot hold

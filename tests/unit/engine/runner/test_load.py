@@ -6,8 +6,8 @@ from dataclasses import replace
 from pathlib import Path
 
 import pytest
-from multicast_harness.engine.runner import load
-from multicast_harness.plan.types.model import Plan
+from multicast_harness._internal.engine.runner import load
+from multicast_harness._internal.plan.types.model import Plan
 
 
 def test_the_busy_share_is_that_since_the_mark(tmp_path: Path) -> None:

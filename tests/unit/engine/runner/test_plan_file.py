@@ -5,13 +5,13 @@ from collections.abc import Callable
 from pathlib import Path
 
 import pytest
-from multicast_harness.engine.runner import plan_file
-from multicast_harness.errors import ScenarioError
-from multicast_harness.net.protocols.dialect import Dialect
-from multicast_harness.plan.types.model import Action, ActionKind, End, ExpectTables, Plan
-from multicast_harness.plan.workloads.mcfirst import PlanMcfirst
-from multicast_harness.plan.workloads.omping import PlanOmping
-from multicast_harness.plan.workloads.ssmping import PlanAsmping, PlanSsmping
+from multicast_harness._internal.engine.runner import plan_file
+from multicast_harness._internal.errors import ScenarioError
+from multicast_harness._internal.net.protocols.dialect import Dialect
+from multicast_harness._internal.plan.types.model import Action, ActionKind, End, ExpectTables, Plan
+from multicast_harness._internal.plan.workloads.mcfirst import PlanMcfirst
+from multicast_harness._internal.plan.workloads.omping import PlanOmping
+from multicast_harness._internal.plan.workloads.ssmping import PlanAsmping, PlanSsmping
 
 from tests.probe_tools import probe_tool
 

@@ -10,10 +10,10 @@ from dataclasses import replace
 from pathlib import Path
 
 import pytest
-from multicast_harness.analysis.verdicts.judge import Status
-from multicast_harness.engine.runner import load, plan_file
-from multicast_harness.engine.runner import pool as pool_module
-from multicast_harness.engine.runner.events import (
+from multicast_harness._internal.analysis.verdicts.judge import Status
+from multicast_harness._internal.engine.runner import load, plan_file
+from multicast_harness._internal.engine.runner import pool as pool_module
+from multicast_harness._internal.engine.runner.events import (
     Event,
     Finished,
     LabLeftRunning,
@@ -21,11 +21,11 @@ from multicast_harness.engine.runner.events import (
     Progress,
     Queued,
 )
-from multicast_harness.engine.runner.pool import Pool
-from multicast_harness.engine.runner.session import RunRequest
-from multicast_harness.errors import ExitCode, HostError, LabError, ScenarioError
-from multicast_harness.net.sockets.system_calls import pidfd_open
-from multicast_harness.plan.types.model import Plan
+from multicast_harness._internal.engine.runner.pool import Pool
+from multicast_harness._internal.engine.runner.session import RunRequest
+from multicast_harness._internal.errors import ExitCode, HostError, LabError, ScenarioError
+from multicast_harness._internal.net.sockets.system_calls import pidfd_open
+from multicast_harness._internal.plan.types.model import Plan
 
 MakePlan = Callable[..., Plan]
 LIMIT_S = 20.0
@@ -387,9 +387,9 @@ _PARENT = """
 import sys, time, pathlib
 sys.path[:0] = {paths!r}
 import fake_lab
-from multicast_harness.engine.runner import plan_file
-from multicast_harness.engine.runner.pool import Pool
-from multicast_harness.engine.runner.session import RunRequest
+from multicast_harness._internal.engine.runner import plan_file
+from multicast_harness._internal.engine.runner.pool import Pool
+from multicast_harness._internal.engine.runner.session import RunRequest
 fake_lab.register()
 plan = plan_file.load(pathlib.Path({plan!r}))
 def listen(event):

@@ -4,14 +4,14 @@ from collections.abc import Callable
 from pathlib import Path
 
 import pytest
-from multicast_harness.analysis.observations.model import Ended, Started
-from multicast_harness.analysis.observations.record import read
-from multicast_harness.analysis.verdicts.judge import Status
-from multicast_harness.engine.runner.events import Event, PhaseEntered
-from multicast_harness.engine.runner.predict import predict
-from multicast_harness.engine.runner.session import RunRequest, run_plan
-from multicast_harness.errors import ExitCode, LabError, ScenarioError
-from multicast_harness.plan.types.model import Plan
+from multicast_harness._internal.analysis.observations.model import Ended, Started
+from multicast_harness._internal.analysis.observations.record import read
+from multicast_harness._internal.analysis.verdicts.judge import Status
+from multicast_harness._internal.engine.runner.events import Event, PhaseEntered
+from multicast_harness._internal.engine.runner.predict import predict
+from multicast_harness._internal.engine.runner.session import RunRequest, run_plan
+from multicast_harness._internal.errors import ExitCode, LabError, ScenarioError
+from multicast_harness._internal.plan.types.model import Plan
 
 MakePlan = Callable[..., Plan]
 VIRTUAL = "fake-virtual"

@@ -4,13 +4,13 @@ from dataclasses import replace
 from pathlib import Path
 
 import pytest
-from multicast_harness.analysis.comparison.compare import compare
-from multicast_harness.analysis.comparison.model import Agreement
-from multicast_harness.analysis.observations.model import TableUpdate
-from multicast_harness.engine.runner.predict import predict
-from multicast_harness.engine.runner.reseeding import compare_with_reseeding
-from multicast_harness.plan.build import build
-from multicast_harness.scenario.loader import load
+from multicast_harness._internal.analysis.comparison.compare import compare
+from multicast_harness._internal.analysis.comparison.model import Agreement
+from multicast_harness._internal.analysis.observations.model import TableUpdate
+from multicast_harness._internal.engine.runner.predict import predict
+from multicast_harness._internal.engine.runner.reseeding import compare_with_reseeding
+from multicast_harness._internal.plan.build import build
+from multicast_harness._internal.scenario.loader import load
 
 SCENARIOS = Path(__file__).parents[4] / "scenarios"
 

@@ -7,15 +7,15 @@ from dataclasses import replace
 
 import pytest
 from fake_lab import HostlessBackend, InVirtualTime
-from multicast_harness.analysis.verdicts.judge import Status
-from multicast_harness.engine.runner import backends, retry
-from multicast_harness.engine.runner.events import Event, Queued
-from multicast_harness.engine.runner.outcome import Outcome
-from multicast_harness.engine.runner.pool import Pool
-from multicast_harness.engine.runner.retry import is_final, plan_retry
-from multicast_harness.engine.runner.session import RunRequest, run_plan
-from multicast_harness.errors import LabError
-from multicast_harness.plan.types.model import Plan
+from multicast_harness._internal.analysis.verdicts.judge import Status
+from multicast_harness._internal.engine.runner import backends, retry
+from multicast_harness._internal.engine.runner.events import Event, Queued
+from multicast_harness._internal.engine.runner.outcome import Outcome
+from multicast_harness._internal.engine.runner.pool import Pool
+from multicast_harness._internal.engine.runner.retry import is_final, plan_retry
+from multicast_harness._internal.engine.runner.session import RunRequest, run_plan
+from multicast_harness._internal.errors import LabError
+from multicast_harness._internal.plan.types.model import Plan
 
 MakePlan = Callable[..., Plan]
 

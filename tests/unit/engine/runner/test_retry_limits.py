@@ -12,7 +12,7 @@ from pathlib import Path
 import pytest
 from fake_lab import FakeBackend
 from multicast_harness import run_scenario
-from multicast_harness.analysis.observations.model import (
+from multicast_harness._internal.analysis.observations.model import (
     HostDisturbance,
     ProgramExited,
     ProgramOutput,
@@ -20,15 +20,15 @@ from multicast_harness.analysis.observations.model import (
     Record,
     ToolCrashed,
 )
-from multicast_harness.analysis.observations.record import read
-from multicast_harness.analysis.verdicts.judge import Status
-from multicast_harness.engine.runner import backends, stored_runs
-from multicast_harness.engine.runner import pool as pool_module
-from multicast_harness.engine.runner.outcome import Outcome
-from multicast_harness.engine.runner.pool import Pool
-from multicast_harness.engine.runner.session import RunRequest
-from multicast_harness.errors import ExitCode, LabError
-from multicast_harness.plan.build import build_all
+from multicast_harness._internal.analysis.observations.record import read
+from multicast_harness._internal.analysis.verdicts.judge import Status
+from multicast_harness._internal.engine.runner import backends, stored_runs
+from multicast_harness._internal.engine.runner import pool as pool_module
+from multicast_harness._internal.engine.runner.outcome import Outcome
+from multicast_harness._internal.engine.runner.pool import Pool
+from multicast_harness._internal.engine.runner.session import RunRequest
+from multicast_harness._internal.errors import ExitCode, LabError
+from multicast_harness._internal.plan.build import build_all
 
 SCENARIO = """\
 scenario: A program on one node

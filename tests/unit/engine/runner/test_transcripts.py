@@ -4,10 +4,10 @@ from __future__ import annotations
 
 from pathlib import Path
 
-from multicast_harness.analysis.observations.model import ToolOutputLine
-from multicast_harness.analysis.observations.record import Recorder, read
-from multicast_harness.engine.runner.transcripts import Transcripts
-from multicast_harness.plan.build import build_all
+from multicast_harness._internal.analysis.observations.model import ToolOutputLine
+from multicast_harness._internal.analysis.observations.record import Recorder, read
+from multicast_harness._internal.engine.runner.transcripts import Transcripts
+from multicast_harness._internal.plan.build import build_all
 
 ROOT = Path(__file__).parents[4]
 

@@ -5,9 +5,9 @@ import shutil
 from pathlib import Path
 
 import pytest
-from multicast_harness.cli import execute
-from multicast_harness.engine.runner import stored_runs
-from multicast_harness.errors import ExitCode, ScenarioError
+from multicast_harness._internal.cli import execute
+from multicast_harness._internal.engine.runner import stored_runs
+from multicast_harness._internal.errors import ExitCode, ScenarioError
 
 SCENARIO = """\
 scenario: the run continues after its last expectation

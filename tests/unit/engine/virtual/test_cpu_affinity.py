@@ -5,7 +5,7 @@ import subprocess
 from contextlib import ExitStack
 
 import pytest
-from multicast_harness.engine.virtual import cpu_affinity
+from multicast_harness._internal.engine.virtual import cpu_affinity
 
 
 @pytest.fixture

@@ -8,8 +8,8 @@ import termios
 from contextlib import suppress
 
 import pytest
-from multicast_harness.engine.virtual.multiplexer import Multiplexer
-from multicast_harness.errors import LabError
+from multicast_harness._internal.engine.virtual.multiplexer import Multiplexer
+from multicast_harness._internal.errors import LabError
 
 HOLDS = 4096 - 128
 """From here on a terminal tells its line to wait (drivers/tty/n_tty.c)."""

@@ -6,12 +6,12 @@ import pytest
 import yaml
 from bundle_samples import COROSYNC, INTERFACES, IPTABLES, SWITCH, collected, link, tar, write
 from multicast_harness import check_change, import_configurations, predict
-from multicast_harness._api.importing import imported_text
-from multicast_harness.cli.configs._fix_inputs import _is_scenario
-from multicast_harness.errors import ExitCode
-from multicast_harness.ingest._bundles import InputFileError
-from multicast_harness.ingest.configs.linux._state_listing import transcribe
-from multicast_harness.ingest.outputs.read import read
+from multicast_harness._internal.api.importing import imported_text
+from multicast_harness._internal.cli.configs.fix_inputs import _is_scenario
+from multicast_harness._internal.errors import ExitCode
+from multicast_harness._internal.ingest.bundles import InputFileError
+from multicast_harness._internal.ingest.configs.linux.state_listing import transcribe
+from multicast_harness._internal.ingest.outputs.read import read
 
 TRUNKS = SWITCH.replace("switchport access vlan 40", "switchport mode trunk")
 UCI = "config device\n\toption name 'br-lan'\n\toption type 'bridge'\n"

@@ -7,7 +7,7 @@ import tarfile
 
 import pytest
 from bundle_samples import COROSYNC, INTERFACES, SWITCH, collected, tar, write, zipped
-from multicast_harness.ingest._bundles import InputFileError, MemberKind, limits, open_inputs
+from multicast_harness._internal.ingest.bundles import InputFileError, MemberKind, limits, open_inputs
 
 SITE = {"a/sw1.cfg": SWITCH, "corosync.conf": COROSYNC}
 PADDED_RULES = (

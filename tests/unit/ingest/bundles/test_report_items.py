@@ -2,10 +2,10 @@
 
 import pytest
 from bundle_samples import COROSYNC, INTERFACES, SWITCH, collected, tar, write
-from multicast_harness._api.diagnosing import diagnose_case
-from multicast_harness.cli import execute
-from multicast_harness.errors import ExitCode
-from multicast_harness.ingest._bundles import limits, open_inputs
+from multicast_harness._internal.api.diagnosing import diagnose_case
+from multicast_harness._internal.cli import execute
+from multicast_harness._internal.errors import ExitCode
+from multicast_harness._internal.ingest.bundles import limits, open_inputs
 
 STATUS = (
     "Quorum information\n------------------\nNodes:            2\nQuorate:          Yes\n\n"

@@ -6,9 +6,9 @@ import random
 from pathlib import Path
 
 import pytest
-from multicast_harness.ingest.configs.data import device_data
-from multicast_harness.ingest.configs.read import read
-from multicast_harness.ingest.configs.switches import comware, junos, routeros
+from multicast_harness._internal.ingest.configs.data import device_data
+from multicast_harness._internal.ingest.configs.read import read
+from multicast_harness._internal.ingest.configs.switches import comware, junos, routeros
 
 CASES = Path(__file__).parents[3] / "golden" / "configurations"
 PLATFORMS = [one.name for one in (*junos.PLATFORMS, *routeros.PLATFORMS, *comware.PLATFORMS)]

@@ -1,11 +1,11 @@
 """What ``mcast read`` learns from a switch's configuration."""
 
 import pytest
-from multicast_harness.diagnostics.diagnosis import diagnose
-from multicast_harness.diagnostics.diagnosis.facts import Snooping
-from multicast_harness.ingest.configs.facts import with_configuration
-from multicast_harness.ingest.configs.read import read as read_configuration
-from multicast_harness.ingest.outputs.read import read
+from multicast_harness._internal.diagnostics.diagnosis import diagnose
+from multicast_harness._internal.diagnostics.diagnosis.facts import Snooping
+from multicast_harness._internal.ingest.configs.facts import with_configuration
+from multicast_harness._internal.ingest.configs.read import read as read_configuration
+from multicast_harness._internal.ingest.outputs.read import read
 
 CONFIGURATION = """hostname access-1
 ip igmp snooping

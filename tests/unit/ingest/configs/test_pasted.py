@@ -3,19 +3,19 @@
 from pathlib import Path
 
 import pytest
-from multicast_harness.diagnostics.diagnosis._gaps import GapKind
-from multicast_harness.diagnostics.diagnosis._port_table import PortTable
-from multicast_harness.diagnostics.diagnosis.facts import (
+from multicast_harness._internal.diagnostics.diagnosis.facts import (
     Family,
     HostAddress,
     ProbeFigures,
     Snooping,
     TotemSettings,
 )
-from multicast_harness.diagnostics.diagnosis.formatting import describe_fact
-from multicast_harness.ingest.configs.facts import facts
-from multicast_harness.ingest.configs.read import read as read_configuration
-from multicast_harness.ingest.outputs.read import read
+from multicast_harness._internal.diagnostics.diagnosis.formatting import describe_fact
+from multicast_harness._internal.diagnostics.diagnosis.gaps import GapKind
+from multicast_harness._internal.diagnostics.diagnosis.port_table import PortTable
+from multicast_harness._internal.ingest.configs.facts import facts
+from multicast_harness._internal.ingest.configs.read import read as read_configuration
+from multicast_harness._internal.ingest.outputs.read import read
 
 BRIDGE = "auto vmbr0\niface vmbr0 inet static\n    address 10.1.0.1/24\n    bridge-ports eno1\n"
 NETPLAN = (

@@ -3,13 +3,13 @@
 import json
 
 import pytest
-from multicast_harness.diagnostics.diagnosis import diagnose, verdict
-from multicast_harness.diagnostics.diagnosis._review import review
-from multicast_harness.diagnostics.diagnosis.formatting import fact_data
-from multicast_harness.ingest.configs.base import _transcribed
-from multicast_harness.ingest.configs.read import read as read_configuration
-from multicast_harness.ingest.input_files import ParsedInputs, parse_input_file
-from multicast_harness.ingest.outputs.read import read
+from multicast_harness._internal.diagnostics.diagnosis import diagnose, verdict
+from multicast_harness._internal.diagnostics.diagnosis.formatting import fact_data
+from multicast_harness._internal.diagnostics.diagnosis.review import review
+from multicast_harness._internal.ingest.configs.base import transcribed
+from multicast_harness._internal.ingest.configs.read import read as read_configuration
+from multicast_harness._internal.ingest.input_files import ParsedInputs, parse_input_file
+from multicast_harness._internal.ingest.outputs.read import read
 
 SWITCH = """version 15.2
 hostname {name}
@@ -56,7 +56,7 @@ PROFILE = f"{NODE}ip igmp filter 1\nip igmp profile 1\n range {{}}"
 
 @pytest.fixture(autouse=True)
 def _all_features_are_transcribed(monkeypatch):
-    monkeypatch.setattr(_transcribed, "TRANSCRIBED", frozenset(_transcribed.PortFeature))
+    monkeypatch.setattr(transcribed, "TRANSCRIBED", frozenset(transcribed.PortFeature))
 
 
 def examine(**texts):

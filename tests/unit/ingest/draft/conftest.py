@@ -4,8 +4,8 @@ from pathlib import Path
 
 import pytest
 from click.testing import CliRunner
-from multicast_harness.cli.configs.importing import command
-from multicast_harness.scenario.source import parse, to_data
+from multicast_harness._internal.cli.configs.importing import command
+from multicast_harness._internal.scenario.source import parse, to_data
 
 CLUSTER = """\
 totem {

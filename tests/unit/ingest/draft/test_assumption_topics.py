@@ -1,11 +1,11 @@
 """The importer tags the assumptions that ``check-change`` must recognise regardless of their wording."""
 
 import pytest
-from multicast_harness.assumptions import AssumptionTopic
-from multicast_harness.ingest.configs.read import read_all
-from multicast_harness.ingest.draft._redaction import redact_draft
-from multicast_harness.ingest.draft._repair import fit_to_scenario
-from multicast_harness.ingest.draft.network import draft
+from multicast_harness._internal.assumptions import AssumptionTopic
+from multicast_harness._internal.ingest.configs.read import read_all
+from multicast_harness._internal.ingest.draft.network import draft
+from multicast_harness._internal.ingest.draft.redaction import redact_draft
+from multicast_harness._internal.ingest.draft.repair import fit_to_scenario
 
 CONTROL, VXLAN = AssumptionTopic.MULTICAST_CONTROL, AssumptionTopic.VXLAN
 IOS = "hostname core\nvlan 44\ninterface GigabitEthernet1/0/1\n description n1\n switchport access vlan 44\n"

@@ -4,14 +4,14 @@ import re
 from pathlib import Path
 
 import pytest
-from multicast_harness.cli import execute
-from multicast_harness.ingest.configs.read import read as read_configuration
-from multicast_harness.plan.build import build_all
-from multicast_harness.plan.resolve.reachability import breadth_first_search
-from multicast_harness.plan.topology.next_hops import Routes
-from multicast_harness.scenario.loader import load
-from multicast_harness.scenario.source import read, to_data
-from multicast_harness.workflows.fix.candidates import candidate_changes
+from multicast_harness._internal.cli import execute
+from multicast_harness._internal.ingest.configs.read import read as read_configuration
+from multicast_harness._internal.plan.build import build_all
+from multicast_harness._internal.plan.resolve.reachability import breadth_first_search
+from multicast_harness._internal.plan.topology.next_hops import Routes
+from multicast_harness._internal.scenario.loader import load
+from multicast_harness._internal.scenario.source import read, to_data
+from multicast_harness._internal.workflows.fix.candidates import candidate_changes
 
 OUTPUT = Path("out.scenario.yaml")
 NODES = (1, 2)

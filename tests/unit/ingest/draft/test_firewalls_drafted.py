@@ -2,7 +2,7 @@
 
 import pytest
 from click.testing import CliRunner
-from multicast_harness.cli.configs.importing import command
+from multicast_harness._internal.cli.configs.importing import command
 
 from tests.unit.ingest.draft.conftest import switch
 

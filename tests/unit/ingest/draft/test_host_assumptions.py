@@ -4,15 +4,21 @@ from dataclasses import fields, replace
 from pathlib import Path
 
 import pytest
-from multicast_harness.ingest.configs.base.model import Bridge, Port, RoutedInterface, Tunnel, VlanInterface
-from multicast_harness.ingest.configs.linux import bridge_settings, ovs_settings
-from multicast_harness.ingest.configs.read import read
-from multicast_harness.ingest.draft._host_assumptions import host_assumptions
-from multicast_harness.ingest.draft.model import DraftNode
-from multicast_harness.ingest.draft.mtus import with_mtus
-from multicast_harness.ingest.draft.network import draft
-from multicast_harness.ingest.draft.uplinks import uplink
-from multicast_harness.scenario.cluster_config.read import read as read_cluster
+from multicast_harness._internal.ingest.configs.base.model import (
+    Bridge,
+    Port,
+    RoutedInterface,
+    Tunnel,
+    VlanInterface,
+)
+from multicast_harness._internal.ingest.configs.linux import bridge_settings, ovs_settings
+from multicast_harness._internal.ingest.configs.read import read
+from multicast_harness._internal.ingest.draft.host_assumptions import host_assumptions
+from multicast_harness._internal.ingest.draft.model import DraftNode
+from multicast_harness._internal.ingest.draft.mtus import with_mtus
+from multicast_harness._internal.ingest.draft.network import draft
+from multicast_harness._internal.ingest.draft.uplinks import uplink
+from multicast_harness._internal.scenario.cluster_config.read import read as read_cluster
 
 from tests.unit.ingest.draft.conftest import CLUSTER
 

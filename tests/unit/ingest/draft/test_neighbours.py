@@ -1,8 +1,8 @@
 """Tables of neighbours: every form is read, and names that are cut, long or foreign lead to nobody else."""
 
 import pytest
-from multicast_harness.ingest.draft.outputs import outputs
-from multicast_harness.ingest.outputs.base.text import numbered_lines
+from multicast_harness._internal.ingest.draft.outputs import outputs
+from multicast_harness._internal.ingest.outputs.base.text import numbered_lines
 
 from tests.unit.ingest.draft.conftest import switch
 

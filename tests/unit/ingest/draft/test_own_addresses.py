@@ -2,8 +2,8 @@
 
 import pytest
 from click.testing import CliRunner
-from multicast_harness.cli.configs.importing import command
-from multicast_harness.plan.build import build_all
+from multicast_harness._internal.cli.configs.importing import command
+from multicast_harness._internal.plan.build import build_all
 
 SWITCH = """\
 hostname {name}

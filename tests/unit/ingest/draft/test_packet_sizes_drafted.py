@@ -4,8 +4,8 @@ import re
 from pathlib import Path
 
 import pytest
-from multicast_harness.cli import execute
-from multicast_harness.scenario.source import read, to_data
+from multicast_harness._internal.cli import execute
+from multicast_harness._internal.scenario.source import read, to_data
 
 from tests.unit.ingest.draft.conftest import CLUSTER
 

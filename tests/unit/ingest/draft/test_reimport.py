@@ -6,12 +6,12 @@ from pathlib import Path
 
 import pytest
 import yaml
-from multicast_harness.assumptions import Assumption, AssumptionKind
-from multicast_harness.cli import execute
-from multicast_harness.ingest.configs.read import read
-from multicast_harness.ingest.draft._import_record import merge_assumptions
-from multicast_harness.scenario.source import read as read_yaml
-from multicast_harness.scenario.source import to_data
+from multicast_harness._internal.assumptions import Assumption, AssumptionKind
+from multicast_harness._internal.cli import execute
+from multicast_harness._internal.ingest.configs.read import read
+from multicast_harness._internal.ingest.draft.import_record import merge_assumptions
+from multicast_harness._internal.scenario.source import read as read_yaml
+from multicast_harness._internal.scenario.source import to_data
 
 from tests.unit.ingest.draft.conftest import CLUSTER
 

@@ -3,7 +3,7 @@
 from pathlib import Path
 
 from click.testing import CliRunner
-from multicast_harness.cli.configs.importing import command
+from multicast_harness._internal.cli.configs.importing import command
 
 CATALYST = """\
 hostname core

@@ -3,7 +3,7 @@
 from pathlib import Path
 
 import pytest
-from multicast_harness.scenario.source import parse, to_data
+from multicast_harness._internal.scenario.source import parse, to_data
 
 SWITCH = """\
 hostname {0}

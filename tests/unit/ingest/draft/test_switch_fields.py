@@ -6,17 +6,9 @@ from dataclasses import fields
 from pathlib import Path
 
 import pytest
-from multicast_harness.ingest import configs
-from multicast_harness.ingest.configs._unmodelled import (
-    CONSUMED,
-    DERIVED,
-    PER_PORT,
-    UNMODELLED,
-    all_settings,
-    report_unmodelled,
-)
-from multicast_harness.ingest.configs.base.line_coverage import LineStatus
-from multicast_harness.ingest.configs.base.model import (
+from multicast_harness._internal.ingest import configs
+from multicast_harness._internal.ingest.configs.base.line_coverage import LineStatus
+from multicast_harness._internal.ingest.configs.base.model import (
     AclEntry,
     Device,
     Port,
@@ -26,9 +18,17 @@ from multicast_harness.ingest.configs.base.model import (
     StormLimit,
     Vlan,
 )
-from multicast_harness.ingest.configs.read import read
-from multicast_harness.ingest.draft.network import draft
-from multicast_harness.ingest.draft.text import network_text
+from multicast_harness._internal.ingest.configs.read import read
+from multicast_harness._internal.ingest.configs.unmodelled import (
+    CONSUMED,
+    DERIVED,
+    PER_PORT,
+    UNMODELLED,
+    all_settings,
+    report_unmodelled,
+)
+from multicast_harness._internal.ingest.draft.network import draft
+from multicast_harness._internal.ingest.draft.text import network_text
 
 GOLDEN = Path(__file__).parents[3] / "golden" / "configurations"
 SWITCH = """\

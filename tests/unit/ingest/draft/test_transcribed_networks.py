@@ -3,14 +3,14 @@
 from pathlib import Path
 
 import pytest
-from multicast_harness.analysis.verdicts.model import Status
-from multicast_harness.cli import execute
-from multicast_harness.engine.runner.predict import predict
-from multicast_harness.ingest.configs.read import read
-from multicast_harness.ingest.draft.model import DraftNode
-from multicast_harness.ingest.draft.network import draft
-from multicast_harness.plan.build import build_all
-from multicast_harness.scenario.source import parse, to_data
+from multicast_harness._internal.analysis.verdicts.model import Status
+from multicast_harness._internal.cli import execute
+from multicast_harness._internal.engine.runner.predict import predict
+from multicast_harness._internal.ingest.configs.read import read
+from multicast_harness._internal.ingest.draft.model import DraftNode
+from multicast_harness._internal.ingest.draft.network import draft
+from multicast_harness._internal.plan.build import build_all
+from multicast_harness._internal.scenario.source import parse, to_data
 
 SCENARIO = Path("site.scenario.yaml")
 NODE, UPLINK, MEMBERS = "interface Gi1/0/1\n", "interface Port-channel1\n", ("Gi1/0/23", "Gi1/0/24")

@@ -1,10 +1,10 @@
 """A switch address in the subnet of a corosync link determines the VLAN of that link."""
 
 import pytest
-from multicast_harness.ingest.configs.base.line_coverage import LineStatus
-from multicast_harness.ingest.configs.read import read
-from multicast_harness.ingest.draft.network import draft
-from multicast_harness.ingest.draft.vlan import _by_address
+from multicast_harness._internal.ingest.configs.base.line_coverage import LineStatus
+from multicast_harness._internal.ingest.configs.read import read
+from multicast_harness._internal.ingest.draft.network import draft
+from multicast_harness._internal.ingest.draft.vlan import _by_address
 
 NODES = {"n1": "10.40.0.11", "n2": "10.40.0.12"}
 OWN, OTHER = "10.40.0.1 255.255.255.0", "10.9.0.1 255.255.255.0"

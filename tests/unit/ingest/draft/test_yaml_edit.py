@@ -7,9 +7,9 @@ from pathlib import Path
 
 import pytest
 import yaml
-from multicast_harness.errors import ScenarioError
-from multicast_harness.ingest.draft._yaml_edit import edited, normalized
-from multicast_harness.scenario.source import parse, to_data
+from multicast_harness._internal.errors import ScenarioError
+from multicast_harness._internal.ingest.draft.yaml_edit import edited, normalized
+from multicast_harness._internal.scenario.source import parse, to_data
 
 KEYS = ["a", "b", "c", "d", "e"]
 SCALARS = ["x", "größe 😀", "with # sign", "two\nlines\n", 1, 44, None]

@@ -3,9 +3,9 @@
 import textwrap
 
 import pytest
-from multicast_harness.diagnostics.diagnosis import diagnose
-from multicast_harness.diagnostics.diagnosis.facts import Members, RouterPorts, Snooping
-from multicast_harness.ingest.outputs.read import read
+from multicast_harness._internal.diagnostics.diagnosis import diagnose
+from multicast_harness._internal.diagnostics.diagnosis.facts import Members, RouterPorts, Snooping
+from multicast_harness._internal.ingest.outputs.read import read
 
 LLDP = """\
 Local Intf: Gi1/0/24

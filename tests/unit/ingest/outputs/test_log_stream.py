@@ -4,14 +4,14 @@ from datetime import UTC, datetime, timedelta, timezone
 from io import BytesIO
 
 import pytest
-from multicast_harness.diagnostics.diagnosis._log_facts import EventKind, NodeLog
-from multicast_harness.diagnostics.diagnosis._log_kinds import LineOrder
-from multicast_harness.diagnostics.diagnosis.facts import HostFilter
-from multicast_harness.ingest.outputs import _log_stream
-from multicast_harness.ingest.outputs._log_stream import read_log
-from multicast_harness.ingest.outputs.cluster._logs import recorder
-from multicast_harness.ingest.outputs.cluster._logs.recorder import MAX_STATE_EVENTS
-from multicast_harness.ingest.outputs.read import read
+from multicast_harness._internal.diagnostics.diagnosis.facts import HostFilter
+from multicast_harness._internal.diagnostics.diagnosis.log_facts import EventKind, NodeLog
+from multicast_harness._internal.diagnostics.diagnosis.log_kinds import LineOrder
+from multicast_harness._internal.ingest.outputs import log_stream
+from multicast_harness._internal.ingest.outputs.cluster.logs import recorder
+from multicast_harness._internal.ingest.outputs.cluster.logs.recorder import MAX_STATE_EVENTS
+from multicast_harness._internal.ingest.outputs.log_stream import read_log
+from multicast_harness._internal.ingest.outputs.read import read
 
 COLLECTED = datetime(2025, 3, 10, tzinfo=timezone(timedelta(hours=1)))
 LOGGED_S = datetime(2025, 3, 9, 2, 0, 10, tzinfo=UTC).timestamp()
@@ -114,7 +114,7 @@ def test_kernel_messages(prefix, message, kind, interface):
     [("utf-16", "{}\r\n"), ("utf-8-sig", "{}\n"), ("utf-8", "\x1b[0;1m{}\x1b[0m\n"), ("utf-8", "\0\0\0{}\n")],
 )
 def test_saved_files_are_read_across_chunk_boundaries(monkeypatch, encoding, template):
-    monkeypatch.setattr(_log_stream, "_CHUNK_BYTES", 37)
+    monkeypatch.setattr(log_stream, "_CHUNK_BYTES", 37)
     reading = stream(template.format(PREFIX + DOWN) * 3, encoding)
     assert ([event.at.line for event in events(reading)], reading.quotes[3]) == ([1, 2, 3], PREFIX + DOWN)
 

@@ -3,10 +3,10 @@
 import re
 
 import pytest
-from multicast_harness.diagnostics.diagnosis import diagnose
-from multicast_harness.diagnostics.diagnosis._review import review
-from multicast_harness.diagnostics.diagnosis.formatting import describe_fact
-from multicast_harness.ingest.outputs.read import read
+from multicast_harness._internal.diagnostics.diagnosis import diagnose
+from multicast_harness._internal.diagnostics.diagnosis.formatting import describe_fact
+from multicast_harness._internal.diagnostics.diagnosis.review import review
+from multicast_harness._internal.ingest.outputs.read import read
 
 IOS = """\
 sw1#show etherchannel summary

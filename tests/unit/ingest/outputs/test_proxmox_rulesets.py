@@ -3,12 +3,12 @@
 from ipaddress import IPv4Address
 
 import pytest
-from multicast_harness.diagnostics.diagnosis._gaps import GapKind
-from multicast_harness.diagnostics.diagnosis.facts import HostFilter
-from multicast_harness.ingest.outputs.read import read
-from multicast_harness.net.protocols.firewall.outcomes import outcome
-from multicast_harness.net.protocols.firewall.packet import Packet
-from multicast_harness.net.protocols.firewall.pasted import nft_ruleset
+from multicast_harness._internal.diagnostics.diagnosis.facts import HostFilter
+from multicast_harness._internal.diagnostics.diagnosis.gaps import GapKind
+from multicast_harness._internal.ingest.outputs.read import read
+from multicast_harness._internal.net.protocols.firewall.outcomes import outcome
+from multicast_harness._internal.net.protocols.firewall.packet import Packet
+from multicast_harness._internal.net.protocols.firewall.pasted import nft_ruleset
 
 DATAGRAM = Packet(
     protocol=17,

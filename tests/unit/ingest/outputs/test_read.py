@@ -6,8 +6,8 @@ from pathlib import Path
 import pytest
 from hypothesis import given, settings
 from hypothesis import strategies as st
-from multicast_harness.diagnostics.diagnosis import conclusion, diagnose
-from multicast_harness.diagnostics.diagnosis.facts import (
+from multicast_harness._internal.diagnostics.diagnosis import conclusion, diagnose
+from multicast_harness._internal.diagnostics.diagnosis.facts import (
     Family,
     Filtered,
     HostFilter,
@@ -18,10 +18,10 @@ from multicast_harness.diagnostics.diagnosis.facts import (
     QuerierSeen,
     Snooping,
 )
-from multicast_harness.ingest.outputs.base.output_format import build_prefilter, parse_duration_s
-from multicast_harness.ingest.outputs.base.text import Prompt, parse_heading, parse_prompt
-from multicast_harness.ingest.outputs.read import FORMATS, read, resolve_omping_hosts
-from multicast_harness.net.protocols.probes.program import Cast
+from multicast_harness._internal.ingest.outputs.base.output_format import build_prefilter, parse_duration_s
+from multicast_harness._internal.ingest.outputs.base.text import Prompt, parse_heading, parse_prompt
+from multicast_harness._internal.ingest.outputs.read import FORMATS, read, resolve_omping_hosts
+from multicast_harness._internal.net.protocols.probes.program import Cast
 
 SAMPLES = sorted(
     path for path in (Path(__file__).parent / "samples").iterdir() if path.suffix in {".txt", ".json"}
@@ -299,7 +299,7 @@ def test_an_unverified_form_is_marked(monkeypatch):
     """No form is unverified now; where one is, its facts say so."""
     from dataclasses import replace  # noqa: PLC0415
 
-    from multicast_harness.ingest.outputs import read as module  # noqa: PLC0415
+    from multicast_harness._internal.ingest.outputs import read as module  # noqa: PLC0415
 
     doubted = tuple(replace(shape, verified=False) for shape in FORMATS)
     monkeypatch.setattr(module, "FORMATS", doubted)

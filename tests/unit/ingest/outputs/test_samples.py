@@ -7,10 +7,10 @@ import re
 from pathlib import Path
 
 import pytest
-from multicast_harness.diagnostics.diagnosis import diagnose, verdict
-from multicast_harness.diagnostics.diagnosis.facts import HostAddress, NoQuerier, RouterPorts
-from multicast_harness.diagnostics.diagnosis.formatting import describe_fact
-from multicast_harness.ingest.outputs.read import FORMATS, read
+from multicast_harness._internal.diagnostics.diagnosis import diagnose, verdict
+from multicast_harness._internal.diagnostics.diagnosis.facts import HostAddress, NoQuerier, RouterPorts
+from multicast_harness._internal.diagnostics.diagnosis.formatting import describe_fact
+from multicast_harness._internal.ingest.outputs.read import FORMATS, read
 
 HERE = Path(__file__).parent
 SAMPLES = sorted(path for path in (HERE / "samples").iterdir() if path.suffix in {".txt", ".json"})

@@ -4,8 +4,8 @@ from __future__ import annotations
 
 from ipaddress import IPv4Address
 
-from multicast_harness.net.protocols.dialect import Dialect
-from multicast_harness.net.protocols.effects import (
+from multicast_harness._internal.net.protocols.dialect import Dialect
+from multicast_harness._internal.net.protocols.effects import (
     Effect,
     ForwardingMode,
     MessageSeen,
@@ -13,11 +13,11 @@ from multicast_harness.net.protocols.effects import (
     Table,
     TableChange,
 )
-from multicast_harness.net.protocols.querier_config import QuerierConfig
-from multicast_harness.net.protocols.snooping import SnoopingSwitch
-from multicast_harness.net.protocols.snooping_config import SnoopingConfig
-from multicast_harness.net.wire import membership, pim
-from multicast_harness.net.wire.membership import Address, GroupRecord, RecordReport, RecordType
+from multicast_harness._internal.net.protocols.querier_config import QuerierConfig
+from multicast_harness._internal.net.protocols.snooping import SnoopingSwitch
+from multicast_harness._internal.net.protocols.snooping_config import SnoopingConfig
+from multicast_harness._internal.net.wire import membership, pim
+from multicast_harness._internal.net.wire.membership import Address, GroupRecord, RecordReport, RecordType
 
 GROUP = IPv4Address("239.192.1.1")
 OTHER_GROUP = IPv4Address("239.192.1.2")

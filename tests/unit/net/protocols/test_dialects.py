@@ -9,19 +9,19 @@ from ipaddress import IPv4Address, IPv6Address, ip_address
 import pytest
 from hypothesis import given, settings
 from hypothesis import strategies as st
-from multicast_harness.net.protocols.dialect import (
+from multicast_harness._internal.net.protocols.dialect import (
     Dialect,
     can_have_members,
     never_pruned,
     never_reported,
     source_specific,
 )
-from multicast_harness.net.protocols.effects import Effect, MessageSeen, Send
-from multicast_harness.net.protocols.querier import Querier
-from multicast_harness.net.protocols.querier_config import QuerierConfig
-from multicast_harness.net.protocols.snooping_config import SnoopingConfig
-from multicast_harness.net.wire import membership, pim
-from multicast_harness.net.wire.membership import Query, RecordType, Report
+from multicast_harness._internal.net.protocols.effects import Effect, MessageSeen, Send
+from multicast_harness._internal.net.protocols.querier import Querier
+from multicast_harness._internal.net.protocols.querier_config import QuerierConfig
+from multicast_harness._internal.net.protocols.snooping_config import SnoopingConfig
+from multicast_harness._internal.net.wire import membership, pim
+from multicast_harness._internal.net.wire.membership import Query, RecordType, Report
 from switch_bench import HOST_MAC, PORTS, Bench, said, sent
 from switch_stories import configs, stories
 

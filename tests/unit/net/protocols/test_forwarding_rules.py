@@ -5,11 +5,11 @@ from __future__ import annotations
 from ipaddress import IPv4Address, IPv6Address
 
 import pytest
-from multicast_harness.net.protocols.causes import NO_CAUSE
-from multicast_harness.net.protocols.effects import ForwardingMode, Table, TableChange, Unregistered
-from multicast_harness.net.protocols.forwarding_rules import ForwardingRule, ForwardingTables
-from multicast_harness.net.protocols.snooping_config import ForwardingSettings, Lookup
-from multicast_harness.net.wire.membership import Address
+from multicast_harness._internal.net.protocols.causes import NO_CAUSE
+from multicast_harness._internal.net.protocols.effects import ForwardingMode, Table, TableChange, Unregistered
+from multicast_harness._internal.net.protocols.forwarding_rules import ForwardingRule, ForwardingTables
+from multicast_harness._internal.net.protocols.snooping_config import ForwardingSettings, Lookup
+from multicast_harness._internal.net.wire.membership import Address
 
 
 @pytest.mark.parametrize("lookup", Lookup)

@@ -7,11 +7,23 @@ from ipaddress import IPv4Address, ip_address
 
 import pytest
 from host_bench import GROUP, OTHER, OTHER_GROUP, OTHER_MAC, OWN, OWN_MAC, HostBench, record
-from multicast_harness.net.protocols.effects import ANY_SOURCE, FilterMode, MessageSeen, SourceFilter
-from multicast_harness.net.protocols.host import MembershipHost
-from multicast_harness.net.protocols.host_config import HostConfig, IgnoredQuery
-from multicast_harness.net.wire import igmp
-from multicast_harness.net.wire.membership import GroupRecord, Leave, Query, RecordReport, RecordType, Report
+from multicast_harness._internal.net.protocols.effects import (
+    ANY_SOURCE,
+    FilterMode,
+    MessageSeen,
+    SourceFilter,
+)
+from multicast_harness._internal.net.protocols.host import MembershipHost
+from multicast_harness._internal.net.protocols.host_config import HostConfig, IgnoredQuery
+from multicast_harness._internal.net.wire import igmp
+from multicast_harness._internal.net.wire.membership import (
+    GroupRecord,
+    Leave,
+    Query,
+    RecordReport,
+    RecordType,
+    Report,
+)
 
 A, B, C = (IPv4Address(f"10.0.0.{number}") for number in (1, 2, 3))
 

@@ -6,9 +6,9 @@ from random import Random
 
 import pytest
 from host_bench import GROUP, OTHER, OTHER_GROUP, OTHER_MAC, ROUTER, ROUTER_MAC, HostBench
-from multicast_harness.net.protocols.dialect import Dialect
-from multicast_harness.net.protocols.effects import ANY_SOURCE, FilterMode, Send, SourceFilter
-from multicast_harness.net.wire.membership import Message, Query, Report
+from multicast_harness._internal.net.protocols.dialect import Dialect
+from multicast_harness._internal.net.protocols.effects import ANY_SOURCE, FilterMode, Send, SourceFilter
+from multicast_harness._internal.net.wire.membership import Message, Query, Report
 
 ONE_SOURCE = SourceFilter(mode=FilterMode.INCLUDE, sources=(OTHER,))
 CONFIGS = (

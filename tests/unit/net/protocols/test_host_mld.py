@@ -7,12 +7,19 @@ from ipaddress import IPv4Address, IPv6Address
 
 import pytest
 from host_bench import OWN_MAC, ROUTER_MAC
-from multicast_harness.net.protocols.dialect import Dialect
-from multicast_harness.net.protocols.effects import FilterMode, MessageSeen, Send, SourceFilter
-from multicast_harness.net.protocols.host import MembershipHost
-from multicast_harness.net.protocols.host_config import HostConfig, IgnoredQuery
-from multicast_harness.net.wire import mld
-from multicast_harness.net.wire.membership import GroupRecord, Leave, Query, RecordReport, RecordType, Report
+from multicast_harness._internal.net.protocols.dialect import Dialect
+from multicast_harness._internal.net.protocols.effects import FilterMode, MessageSeen, Send, SourceFilter
+from multicast_harness._internal.net.protocols.host import MembershipHost
+from multicast_harness._internal.net.protocols.host_config import HostConfig, IgnoredQuery
+from multicast_harness._internal.net.wire import mld
+from multicast_harness._internal.net.wire.membership import (
+    GroupRecord,
+    Leave,
+    Query,
+    RecordReport,
+    RecordType,
+    Report,
+)
 
 GROUP = IPv6Address("ff15::1")
 OWN = IPv6Address("fe80::ff:fe00:1")

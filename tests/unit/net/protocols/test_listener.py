@@ -4,9 +4,9 @@ from ipaddress import ip_address
 
 import pytest
 from listener_frames import ROUTER_MAC, datagram, leave, query, records, report
-from multicast_harness.net.protocols.dialect import Dialect
-from multicast_harness.net.protocols.listening import formatting
-from multicast_harness.net.protocols.listening.events import (
+from multicast_harness._internal.net.protocols.dialect import Dialect
+from multicast_harness._internal.net.protocols.listening import formatting
+from multicast_harness._internal.net.protocols.listening.events import (
     GroupLeft,
     GroupReported,
     MalformedReceived,
@@ -17,14 +17,14 @@ from multicast_harness.net.protocols.listening.events import (
     RouterSeen,
     StreamStarted,
 )
-from multicast_harness.net.protocols.listening.limits import (
+from multicast_harness._internal.net.protocols.listening.limits import (
     MAX_HOSTS,
     MAX_NETWORKS,
     MAX_QUERIERS,
     MAX_STREAMS,
 )
-from multicast_harness.net.protocols.listening.listener import Listener
-from multicast_harness.net.wire import pim
+from multicast_harness._internal.net.protocols.listening.listener import Listener
+from multicast_harness._internal.net.wire import pim
 
 G = ip_address("239.192.1.1")
 IGMP = (Dialect.IGMP,)

@@ -6,14 +6,14 @@ from dataclasses import replace
 from ipaddress import IPv4Address, IPv6Address
 
 import pytest
-from multicast_harness.net.protocols.dialect import Dialect
-from multicast_harness.net.protocols.effects import ForwardingMode, Send
-from multicast_harness.net.protocols.querier_config import QuerierConfig
-from multicast_harness.net.protocols.snooping import SnoopingSwitch
-from multicast_harness.net.protocols.snooping_config import FloodUntil, SnoopingConfig
-from multicast_harness.net.wire import pim
-from multicast_harness.net.wire.igmp import igmp_frame
-from multicast_harness.net.wire.membership import (
+from multicast_harness._internal.net.protocols.dialect import Dialect
+from multicast_harness._internal.net.protocols.effects import ForwardingMode, Send
+from multicast_harness._internal.net.protocols.querier_config import QuerierConfig
+from multicast_harness._internal.net.protocols.snooping import SnoopingSwitch
+from multicast_harness._internal.net.protocols.snooping_config import FloodUntil, SnoopingConfig
+from multicast_harness._internal.net.wire import pim
+from multicast_harness._internal.net.wire.igmp import igmp_frame
+from multicast_harness._internal.net.wire.membership import (
     GroupRecord,
     Leave,
     Message,
@@ -22,7 +22,7 @@ from multicast_harness.net.wire.membership import (
     RecordType,
     Report,
 )
-from multicast_harness.net.wire.mld import mld_frame
+from multicast_harness._internal.net.wire.mld import mld_frame
 
 PORTS = ("p1", "p2", "p3")
 GROUP, OTHER = IPv4Address("239.192.0.1"), IPv4Address("239.192.0.2")

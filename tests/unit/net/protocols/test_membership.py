@@ -8,10 +8,10 @@ from ipaddress import IPv4Address
 import pytest
 from hypothesis import given, settings
 from hypothesis import strategies as st
-from multicast_harness.net.protocols.causes import Cause, CauseKind
-from multicast_harness.net.protocols.effects import FilterMode, SourceFilter
-from multicast_harness.net.protocols.membership import MembershipTable, Queries
-from multicast_harness.net.wire.membership import RecordType
+from multicast_harness._internal.net.protocols.causes import Cause, CauseKind
+from multicast_harness._internal.net.protocols.effects import FilterMode, SourceFilter
+from multicast_harness._internal.net.protocols.membership import MembershipTable, Queries
+from multicast_harness._internal.net.wire.membership import RecordType
 
 GROUP, PORT = IPv4Address("239.192.1.1"), "p1"
 ENTRY = (GROUP, PORT)

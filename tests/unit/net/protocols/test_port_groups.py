@@ -5,12 +5,12 @@ from __future__ import annotations
 from ipaddress import IPv4Address
 
 import pytest
-from multicast_harness.net.protocols.causes import CauseKind
-from multicast_harness.net.protocols.effects import ForwardingMode, Table, Unregistered
-from multicast_harness.net.protocols.forwarding_rules import ForwardingRule, ForwardingTables
-from multicast_harness.net.protocols.port_groups import RefusedGroups, StaticGroup
-from multicast_harness.net.protocols.snooping_config import ForwardingSettings, SnoopingConfig
-from multicast_harness.net.wire.membership import GroupRecord, RecordReport, RecordType
+from multicast_harness._internal.net.protocols.causes import CauseKind
+from multicast_harness._internal.net.protocols.effects import ForwardingMode, Table, Unregistered
+from multicast_harness._internal.net.protocols.forwarding_rules import ForwardingRule, ForwardingTables
+from multicast_harness._internal.net.protocols.port_groups import RefusedGroups, StaticGroup
+from multicast_harness._internal.net.protocols.snooping_config import ForwardingSettings, SnoopingConfig
+from multicast_harness._internal.net.wire.membership import GroupRecord, RecordReport, RecordType
 from switch_bench import GROUP, OTHER_GROUP, Bench, changes, host, querier, sent_to
 
 STATIC = (StaticGroup(group=GROUP, port="p1"),)

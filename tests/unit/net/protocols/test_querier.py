@@ -3,10 +3,10 @@
 from ipaddress import IPv4Address, IPv6Address
 
 import pytest
-from multicast_harness.net.protocols.effects import Effect, MessageSeen, Send
-from multicast_harness.net.protocols.querier import Querier
-from multicast_harness.net.wire import igmp, membership
-from multicast_harness.net.wire.membership import RecordType
+from multicast_harness._internal.net.protocols.effects import Effect, MessageSeen, Send
+from multicast_harness._internal.net.protocols.querier import Querier
+from multicast_harness._internal.net.wire import igmp, membership
+from multicast_harness._internal.net.wire.membership import RecordType
 from switch_bench import GROUP, HOST_MAC, SWITCH, changes, querier, said, sent_to
 
 LOWER, HIGHER = IPv4Address("10.77.0.1"), IPv4Address("10.77.0.250")

@@ -6,10 +6,10 @@ from ipaddress import IPv4Address
 
 from hypothesis import given
 from hypothesis import strategies as st
-from multicast_harness.net.protocols.dialect import Dialect
-from multicast_harness.net.protocols.effects import MessageSeen
-from multicast_harness.net.protocols.querier import Querier
-from multicast_harness.net.wire.membership import Leave, Query, RecordType, Report
+from multicast_harness._internal.net.protocols.dialect import Dialect
+from multicast_harness._internal.net.protocols.effects import MessageSeen
+from multicast_harness._internal.net.protocols.querier import Querier
+from multicast_harness._internal.net.wire.membership import Leave, Query, RecordType, Report
 from switch_bench import GROUP, HOST_MAC, OTHER_GROUP, SWITCH, host, querier, record
 
 groups = st.sampled_from([GROUP, OTHER_GROUP])

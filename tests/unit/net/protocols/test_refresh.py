@@ -4,9 +4,9 @@ from __future__ import annotations
 
 from hypothesis import given, settings
 from hypothesis import strategies as st
-from multicast_harness.net.protocols.effects import MessageSeen, Send
-from multicast_harness.net.protocols.port_groups import StaticGroup
-from multicast_harness.net.wire.membership import GroupRecord, RecordReport, RecordType, Report
+from multicast_harness._internal.net.protocols.effects import MessageSeen, Send
+from multicast_harness._internal.net.protocols.port_groups import StaticGroup
+from multicast_harness._internal.net.wire.membership import GroupRecord, RecordReport, RecordType, Report
 from switch_bench import GROUP, HOST_MAC, Bench, host
 from switch_stories import GROUPS, configs, play, ports, stories
 

@@ -9,9 +9,9 @@ import pytest
 from host_bench import HostBench
 from hypothesis import given
 from hypothesis import strategies as st
-from multicast_harness.net.protocols.dialect import Dialect
-from multicast_harness.net.protocols.report_size import reports
-from multicast_harness.net.wire.membership import GroupRecord, RecordReport, RecordType
+from multicast_harness._internal.net.protocols.dialect import Dialect
+from multicast_harness._internal.net.protocols.report_size import reports
+from multicast_harness._internal.net.wire.membership import GroupRecord, RecordReport, RecordType
 
 ETHERNET = 14
 EXCLUDES = {RecordType.IS_EX, RecordType.TO_EX}

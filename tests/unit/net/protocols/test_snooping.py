@@ -3,11 +3,11 @@
 from ipaddress import IPv4Address
 
 import pytest
-from multicast_harness.net.protocols.causes import Cause, CauseKind
-from multicast_harness.net.protocols.effects import MessageSeen, Send, Table, TableChange
-from multicast_harness.net.protocols.snooping_config import RelayTo
-from multicast_harness.net.wire import igmp, ipv4, membership
-from multicast_harness.net.wire.membership import RecordReport, RecordType
+from multicast_harness._internal.net.protocols.causes import Cause, CauseKind
+from multicast_harness._internal.net.protocols.effects import MessageSeen, Send, Table, TableChange
+from multicast_harness._internal.net.protocols.snooping_config import RelayTo
+from multicast_harness._internal.net.wire import igmp, ipv4, membership
+from multicast_harness._internal.net.wire.membership import RecordReport, RecordType
 from switch_bench import (
     GROUP,
     HOST_MAC,

@@ -4,10 +4,10 @@ from dataclasses import replace
 from ipaddress import IPv4Address
 
 import pytest
-from multicast_harness.net.protocols.causes import Cause, CauseKind
-from multicast_harness.net.protocols.effects import ForwardingMode, Table, Unregistered
-from multicast_harness.net.protocols.snooping import SnoopingSwitch
-from multicast_harness.net.protocols.snooping_config import FloodUntil, SnoopingConfig
+from multicast_harness._internal.net.protocols.causes import Cause, CauseKind
+from multicast_harness._internal.net.protocols.effects import ForwardingMode, Table, Unregistered
+from multicast_harness._internal.net.protocols.snooping import SnoopingSwitch
+from multicast_harness._internal.net.protocols.snooping_config import FloodUntil, SnoopingConfig
 from switch_bench import (
     GROUP,
     PORTS,

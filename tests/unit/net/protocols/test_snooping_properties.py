@@ -8,12 +8,12 @@ from ipaddress import IPv4Address
 import pytest
 from hypothesis import given, settings
 from hypothesis import strategies as st
-from multicast_harness.analysis.observations.causes import format_cause, parse_cause
-from multicast_harness.net.protocols.causes import NO_CAUSE
-from multicast_harness.net.protocols.effects import ForwardingMode, Send, Table
-from multicast_harness.net.protocols.snooping import SnoopingSwitch
-from multicast_harness.net.protocols.snooping_config import SnoopingConfig
-from multicast_harness.net.wire import igmp, membership
+from multicast_harness._internal.analysis.observations.causes import format_cause, parse_cause
+from multicast_harness._internal.net.protocols.causes import NO_CAUSE
+from multicast_harness._internal.net.protocols.effects import ForwardingMode, Send, Table
+from multicast_harness._internal.net.protocols.snooping import SnoopingSwitch
+from multicast_harness._internal.net.protocols.snooping_config import SnoopingConfig
+from multicast_harness._internal.net.wire import igmp, membership
 from switch_bench import HOST_MAC, PORTS, SWITCH, Bench, changes
 from switch_stories import GROUPS, MEMBERSHIP_S, any_source_events, configs, play, stories
 

@@ -4,18 +4,18 @@ from dataclasses import replace
 from ipaddress import IPv4Address
 
 import pytest
-from multicast_harness.net.protocols.causes import Cause, CauseKind
-from multicast_harness.net.protocols.effects import MessageSeen, Table
-from multicast_harness.net.protocols.router_ports import MAX_NEIGHBOURS
-from multicast_harness.net.protocols.snooping_config import (
+from multicast_harness._internal.net.protocols.causes import Cause, CauseKind
+from multicast_harness._internal.net.protocols.effects import MessageSeen, Table
+from multicast_harness._internal.net.protocols.router_ports import MAX_NEIGHBOURS
+from multicast_harness._internal.net.protocols.snooping_config import (
     FloodUntil,
     GroupLimit,
     HeaderCheck,
     RelayTo,
     TopologyChange,
 )
-from multicast_harness.net.wire import ethernet, igmp, ipv4, membership
-from multicast_harness.net.wire.membership import RecordType
+from multicast_harness._internal.net.wire import ethernet, igmp, ipv4, membership
+from multicast_harness._internal.net.wire.membership import RecordType
 from switch_bench import (
     GROUP,
     HOST_MAC,

@@ -4,10 +4,10 @@ from dataclasses import replace
 from ipaddress import IPv4Address
 
 import pytest
-from multicast_harness.net.protocols.causes import Cause, CauseKind
-from multicast_harness.net.protocols.effects import ANY_SOURCE, FilterMode, SourceFilter, Table
-from multicast_harness.net.wire import membership
-from multicast_harness.net.wire.membership import RecordType
+from multicast_harness._internal.net.protocols.causes import Cause, CauseKind
+from multicast_harness._internal.net.protocols.effects import ANY_SOURCE, FilterMode, SourceFilter, Table
+from multicast_harness._internal.net.wire import membership
+from multicast_harness._internal.net.wire.membership import RecordType
 from switch_bench import GROUP, OTHER_GROUP, Bench, changes, host, querier, record, said, sent
 
 A, B = "10.0.0.1", "10.0.0.2"

@@ -5,9 +5,9 @@ from __future__ import annotations
 from ipaddress import IPv6Address
 
 import pytest
-from multicast_harness.net.protocols.dialect import Dialect
-from multicast_harness.net.protocols.effects import MessageSeen
-from multicast_harness.net.wire.membership import Leave, Query, RecordType, Report
+from multicast_harness._internal.net.protocols.dialect import Dialect
+from multicast_harness._internal.net.protocols.effects import MessageSeen
+from multicast_harness._internal.net.wire.membership import Leave, Query, RecordType, Report
 from switch_bench import GROUP, ROUTER, Bench, querier, sent_to
 
 

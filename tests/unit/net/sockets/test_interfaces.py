@@ -3,8 +3,8 @@
 import socket
 import struct
 
-from multicast_harness.net.sockets import interfaces as module
-from multicast_harness.net.sockets.interfaces import Interface, interfaces, upper_interfaces
+from multicast_harness._internal.net.sockets import interfaces as module
+from multicast_harness._internal.net.sockets.interfaces import Interface, interfaces, upper_interfaces
 
 
 def attribute(kind, value):

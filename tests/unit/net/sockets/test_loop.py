@@ -3,8 +3,8 @@
 import os
 
 import pytest
-from multicast_harness.errors import LabError
-from multicast_harness.net.sockets.loop import Loop
+from multicast_harness._internal.errors import LabError
+from multicast_harness._internal.net.sockets.loop import Loop
 
 
 @pytest.fixture

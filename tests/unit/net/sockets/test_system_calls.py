@@ -6,7 +6,7 @@ import subprocess
 from pathlib import Path
 
 import pytest
-from multicast_harness.net.sockets import system_calls
+from multicast_harness._internal.net.sockets import system_calls
 
 
 @pytest.fixture(autouse=True)

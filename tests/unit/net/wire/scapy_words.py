@@ -6,7 +6,14 @@ out as such here, by the formula of RFC 9776 section 4.1.7 in other words than t
 
 from ipaddress import IPv4Address, IPv6Address
 
-from multicast_harness.net.wire.membership import GroupRecord, Leave, Query, RecordReport, RecordType, Report
+from multicast_harness._internal.net.wire.membership import (
+    GroupRecord,
+    Leave,
+    Query,
+    RecordReport,
+    RecordType,
+    Report,
+)
 from scapy.layers.igmp import IGMP_MQ, IGMP_MR, IGMPv2_LG, IGMPv2_MR, IGMPv3_MQ, IGMPv3_MR, IGMPv3_MR_Group
 from scapy.layers.inet import IP, IPOption_Router_Alert
 from scapy.layers.inet6 import (

@@ -5,10 +5,10 @@ from ipaddress import IPv4Address
 import pytest
 from hypothesis import given, settings
 from hypothesis import strategies as st
-from multicast_harness.net.wire import ethernet, igmp, ipv6, mld, pim
-from multicast_harness.net.wire.checksum import pseudo_header, with_checksum
-from multicast_harness.net.wire.malformed import Malformed
-from multicast_harness.net.wire.membership import ControlFrame, Query, Report
+from multicast_harness._internal.net.wire import ethernet, igmp, ipv6, mld, pim
+from multicast_harness._internal.net.wire.checksum import pseudo_header, with_checksum
+from multicast_harness._internal.net.wire.malformed import Malformed
+from multicast_harness._internal.net.wire.membership import ControlFrame, Query, Report
 from wire_messages import ADDRESSES_V4, ADDRESSES_V6, IGMP_MESSAGES, MLD_MESSAGES
 
 MAC = bytes.fromhex("52cccccccc03")

@@ -3,8 +3,8 @@
 import pytest
 from hypothesis import given
 from hypothesis import strategies as st
-from multicast_harness.net.wire.discovery import MINIMUM_SIZE, DiscoveryMessage, pack, parse
-from multicast_harness.net.wire.malformed import Malformed
+from multicast_harness._internal.net.wire.discovery import MINIMUM_SIZE, DiscoveryMessage, pack, parse
+from multicast_harness._internal.net.wire.malformed import Malformed
 
 
 @given(st.booleans(), st.integers(0, 2**32 - 1), st.integers(MINIMUM_SIZE, 2000))

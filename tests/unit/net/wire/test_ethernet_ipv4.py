@@ -7,9 +7,9 @@ from ipaddress import IPv4Address, ip_address
 import pytest
 from hypothesis import given
 from hypothesis import strategies as st
-from multicast_harness.net.wire import ethernet, igmp, ipv4, mld, pim
-from multicast_harness.net.wire.checksum import checksum
-from multicast_harness.net.wire.malformed import Malformed
+from multicast_harness._internal.net.wire import ethernet, igmp, ipv4, mld, pim
+from multicast_harness._internal.net.wire.checksum import checksum
+from multicast_harness._internal.net.wire.malformed import Malformed
 
 addresses = st.integers(0, 0xFFFFFFFF).map(IPv4Address)
 packets = st.builds(

@@ -5,10 +5,10 @@ from ipaddress import IPv4Address, IPv6Address
 import pytest
 from hypothesis import given
 from hypothesis import strategies as st
-from multicast_harness.net.wire import ethernet, igmp
-from multicast_harness.net.wire.checksum import with_checksum
-from multicast_harness.net.wire.malformed import Malformed, UnknownType
-from multicast_harness.net.wire.membership import (
+from multicast_harness._internal.net.wire import ethernet, igmp
+from multicast_harness._internal.net.wire.checksum import with_checksum
+from multicast_harness._internal.net.wire.malformed import Malformed, UnknownType
+from multicast_harness._internal.net.wire.membership import (
     ControlFrame,
     GroupRecord,
     Leave,

@@ -4,8 +4,8 @@ import contextlib
 import random
 
 import pytest
-from multicast_harness.net.wire import knet
-from multicast_harness.net.wire.malformed import Malformed
+from multicast_harness._internal.net.wire import knet
+from multicast_harness._internal.net.wire.malformed import Malformed
 
 PLAIN = knet.Crypto.named("none", "none")
 AES = knet.Crypto.named("aes256", "sha256")

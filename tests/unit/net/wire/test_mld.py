@@ -5,10 +5,17 @@ from ipaddress import IPv4Address, IPv6Address
 import pytest
 from hypothesis import given
 from hypothesis import strategies as st
-from multicast_harness.net.wire import ethernet, ipv6, mld
-from multicast_harness.net.wire.checksum import checksum, pseudo_header, with_checksum
-from multicast_harness.net.wire.malformed import Malformed, UnknownType
-from multicast_harness.net.wire.membership import GroupRecord, Leave, Query, RecordReport, RecordType, Report
+from multicast_harness._internal.net.wire import ethernet, ipv6, mld
+from multicast_harness._internal.net.wire.checksum import checksum, pseudo_header, with_checksum
+from multicast_harness._internal.net.wire.malformed import Malformed, UnknownType
+from multicast_harness._internal.net.wire.membership import (
+    GroupRecord,
+    Leave,
+    Query,
+    RecordReport,
+    RecordType,
+    Report,
+)
 from wire_messages import ADDRESSES_V6, MLD_MESSAGES
 
 GROUP = IPv6Address("ff15::db8:1")

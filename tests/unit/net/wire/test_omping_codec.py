@@ -6,9 +6,9 @@ from pathlib import Path
 import pytest
 from hypothesis import given
 from hypothesis import strategies as st
-from multicast_harness.net.wire import omping, pcap, tlv
-from multicast_harness.net.wire.malformed import Malformed
-from multicast_harness.net.wire.omping import Message, MessageType, Option, Prefix, Stamp
+from multicast_harness._internal.net.wire import omping, pcap, tlv
+from multicast_harness._internal.net.wire.malformed import Malformed
+from multicast_harness._internal.net.wire.omping import Message, MessageType, Option, Prefix, Stamp
 
 CAPTURE = Path(__file__).parent / "captures" / "omping-3-nodes.pcap"
 GROUP = IPv4Address("232.43.211.234")

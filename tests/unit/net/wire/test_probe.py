@@ -3,8 +3,8 @@
 import pytest
 from hypothesis import given
 from hypothesis import strategies as st
-from multicast_harness.net.wire import probe
-from multicast_harness.net.wire.malformed import Malformed
+from multicast_harness._internal.net.wire import probe
+from multicast_harness._internal.net.wire.malformed import Malformed
 
 u16 = st.integers(0, 2**16 - 1)
 

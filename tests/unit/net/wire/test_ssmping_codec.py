@@ -9,9 +9,15 @@ from pathlib import Path
 import pytest
 from hypothesis import given
 from hypothesis import strategies as st
-from multicast_harness.net.wire import ethernet, ipv4, pcap, ssmping
-from multicast_harness.net.wire.malformed import Malformed
-from multicast_harness.net.wire.ssmping import MAX_SIZE, SERVER_VERSION, Echo, RequestOptions, SsmpingRequest
+from multicast_harness._internal.net.wire import ethernet, ipv4, pcap, ssmping
+from multicast_harness._internal.net.wire.malformed import Malformed
+from multicast_harness._internal.net.wire.ssmping import (
+    MAX_SIZE,
+    SERVER_VERSION,
+    Echo,
+    RequestOptions,
+    SsmpingRequest,
+)
 
 CAPTURE = Path(__file__).parent / "captures" / "ssmping-and-asmping.pcap"
 PORT = (4321).to_bytes(2, "big")

@@ -3,7 +3,7 @@
 import pytest
 from hypothesis import given
 from hypothesis import strategies as st
-from multicast_harness.net.wire.timecode import LONG, SHORT, whole_units
+from multicast_harness._internal.net.wire.timecode import LONG, SHORT, whole_units
 
 
 @pytest.mark.parametrize(

@@ -4,9 +4,9 @@ import random
 from contextlib import suppress
 
 import pytest
-from multicast_harness.net.wire import totem
-from multicast_harness.net.wire.malformed import Malformed, UnknownType
-from multicast_harness.net.wire.totem import (
+from multicast_harness._internal.net.wire import totem
+from multicast_harness._internal.net.wire.malformed import Malformed, UnknownType
+from multicast_harness._internal.net.wire.totem import (
     CommitToken,
     HoldCancel,
     Join,

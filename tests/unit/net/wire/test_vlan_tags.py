@@ -3,7 +3,7 @@
 import pytest
 from hypothesis import given
 from hypothesis import strategies as st
-from multicast_harness.net.wire.ethernet import tagged, untagged
+from multicast_harness._internal.net.wire.ethernet import tagged, untagged
 
 FRAME = bytes(range(12)) + b"\x08\0payload"
 

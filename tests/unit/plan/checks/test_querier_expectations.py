@@ -6,10 +6,10 @@ from ipaddress import IPv4Address, IPv6Address
 from pathlib import Path
 
 import pytest
-from multicast_harness.errors import ScenarioError
-from multicast_harness.net.protocols.dialect import Dialect
-from multicast_harness.plan.build import build_all
-from multicast_harness.plan.types.model import (
+from multicast_harness._internal.errors import ScenarioError
+from multicast_harness._internal.net.protocols.dialect import Dialect
+from multicast_harness._internal.plan.build import build_all
+from multicast_harness._internal.plan.types.model import (
     UNBOUNDED,
     Expectation,
     ExpectQueries,

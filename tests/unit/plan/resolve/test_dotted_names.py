@@ -5,12 +5,12 @@ from __future__ import annotations
 from pathlib import Path
 
 import pytest
-from multicast_harness.errors import ScenarioError
-from multicast_harness.plan.build import build_all
-from multicast_harness.plan.types.model import ExpectTables, Plan
-from multicast_harness.scenario.loader import load
-from multicast_harness.scenario.values import split_vlan
-from multicast_harness.workflows.what_if.paths import parse
+from multicast_harness._internal.errors import ScenarioError
+from multicast_harness._internal.plan.build import build_all
+from multicast_harness._internal.plan.types.model import ExpectTables, Plan
+from multicast_harness._internal.scenario.loader import load
+from multicast_harness._internal.scenario.values import split_vlan
+from multicast_harness._internal.workflows.what_if.paths import parse
 
 SCENARIO = """\
 scenario: names with dots

@@ -8,16 +8,20 @@ from pathlib import Path
 from typing import Any
 
 import pytest
-from multicast_harness.engine.common.forged_frames import frame_of
-from multicast_harness.engine.runner import plan_file
-from multicast_harness.net.protocols.dialect import Dialect
-from multicast_harness.net.protocols.snooping_config import HeaderCheck
-from multicast_harness.net.wire import igmp, mld, pim
-from multicast_harness.net.wire.membership import Query
-from multicast_harness.plan.build import build_all
-from multicast_harness.plan.settings.hosts import LearningCertainty, count_initial_groups, learning_certainty
-from multicast_harness.plan.types.model import ActionKind, Plan, PlanSwitch
-from multicast_harness.scenario.profiles import DataPlane
+from multicast_harness._internal.engine.common.forged_frames import frame_of
+from multicast_harness._internal.engine.runner import plan_file
+from multicast_harness._internal.net.protocols.dialect import Dialect
+from multicast_harness._internal.net.protocols.snooping_config import HeaderCheck
+from multicast_harness._internal.net.wire import igmp, mld, pim
+from multicast_harness._internal.net.wire.membership import Query
+from multicast_harness._internal.plan.build import build_all
+from multicast_harness._internal.plan.settings.hosts import (
+    LearningCertainty,
+    count_initial_groups,
+    learning_certainty,
+)
+from multicast_harness._internal.plan.types.model import ActionKind, Plan, PlanSwitch
+from multicast_harness._internal.scenario.profiles import DataPlane
 
 GOLDEN = Path(__file__).parents[3] / "golden" / "hosts" / "in.scenario.yaml"
 GOLDEN6 = GOLDEN.parents[1] / "hosts6" / "in.scenario.yaml"

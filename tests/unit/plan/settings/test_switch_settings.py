@@ -8,12 +8,12 @@ from pathlib import Path
 from typing import Any
 
 import pytest
-from multicast_harness.engine.netns.switches.kernel_bridge import bridge_options
-from multicast_harness.errors import ScenarioError
-from multicast_harness.net.protocols.dialect import Dialect
-from multicast_harness.net.protocols.host_config import IgnoredQuery
-from multicast_harness.net.protocols.port_groups import RefusedGroups, StaticGroup
-from multicast_harness.net.protocols.snooping_config import (
+from multicast_harness._internal.engine.netns.switches.kernel_bridge import bridge_options
+from multicast_harness._internal.errors import ScenarioError
+from multicast_harness._internal.net.protocols.dialect import Dialect
+from multicast_harness._internal.net.protocols.host_config import IgnoredQuery
+from multicast_harness._internal.net.protocols.port_groups import RefusedGroups, StaticGroup
+from multicast_harness._internal.net.protocols.snooping_config import (
     GroupLimit,
     HeaderCheck,
     Lookup,
@@ -21,12 +21,12 @@ from multicast_harness.net.protocols.snooping_config import (
     SnoopingConfig,
     TopologyChange,
 )
-from multicast_harness.net.protocols.storm_control import PortLimit
-from multicast_harness.plan.build import build
-from multicast_harness.plan.serialize.text import describe
-from multicast_harness.plan.types.model import Plan
-from multicast_harness.scenario import profiles
-from multicast_harness.scenario.loader import load
+from multicast_harness._internal.net.protocols.storm_control import PortLimit
+from multicast_harness._internal.plan.build import build
+from multicast_harness._internal.plan.serialize.text import describe
+from multicast_harness._internal.plan.types.model import Plan
+from multicast_harness._internal.scenario import profiles
+from multicast_harness._internal.scenario.loader import load
 
 SCENARIO = """\
 scenario: settings of a switch

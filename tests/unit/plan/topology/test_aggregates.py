@@ -1,8 +1,8 @@
 """Bonds that are one port of their switch: what happens to their cables, and which frames that concerns."""
 
 import pytest
-from multicast_harness.errors import ScenarioError
-from multicast_harness.plan.types.model import End
+from multicast_harness._internal.errors import ScenarioError
+from multicast_harness._internal.plan.types.model import End
 
 SCENARIO = """\
     scenario: nodes with an aggregated link

@@ -5,12 +5,12 @@ from __future__ import annotations
 from pathlib import Path
 
 import pytest
-from multicast_harness.engine.netns.network.relay_limits import MAX_FRAMES_PER_SECOND, refusals
-from multicast_harness.errors import ScenarioError
-from multicast_harness.plan.build import build
-from multicast_harness.plan.types.impairment import FrameKind, Impairment
-from multicast_harness.plan.types.model import Plan
-from multicast_harness.scenario.loader import load
+from multicast_harness._internal.engine.netns.network.relay_limits import MAX_FRAMES_PER_SECOND, refusals
+from multicast_harness._internal.errors import ScenarioError
+from multicast_harness._internal.plan.build import build
+from multicast_harness._internal.plan.types.impairment import FrameKind, Impairment
+from multicast_harness._internal.plan.types.model import Plan
+from multicast_harness._internal.scenario.loader import load
 
 SCENARIO = """\
 scenario: cables

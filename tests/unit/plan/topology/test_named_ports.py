@@ -3,16 +3,16 @@
 import re
 
 import pytest
-from multicast_harness.cli import execute
-from multicast_harness.cli.shared.selection import resolve_captures
-from multicast_harness.errors import ScenarioError
-from multicast_harness.net.protocols.dialect import Dialect
-from multicast_harness.plan.live_steps import LiveScenario
-from multicast_harness.plan.serialize.text import describe
-from multicast_harness.plan.topology._separation import find_separating_faults
-from multicast_harness.plan.types.model import ActionKind
-from multicast_harness.reporting.diagram.devices import devices_of
-from multicast_harness.scenario.loader import load
+from multicast_harness._internal.cli import execute
+from multicast_harness._internal.cli.shared.selection import resolve_captures
+from multicast_harness._internal.errors import ScenarioError
+from multicast_harness._internal.net.protocols.dialect import Dialect
+from multicast_harness._internal.plan.live_steps import LiveScenario
+from multicast_harness._internal.plan.serialize.text import describe
+from multicast_harness._internal.plan.topology.separation import find_separating_faults
+from multicast_harness._internal.plan.types.model import ActionKind
+from multicast_harness._internal.reporting.diagram.devices import devices_of
+from multicast_harness._internal.scenario.loader import load
 
 SCENARIO = """\
 scenario: named ports

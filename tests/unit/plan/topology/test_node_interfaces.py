@@ -3,9 +3,9 @@
 import textwrap
 
 import pytest
-from multicast_harness.errors import ScenarioError
-from multicast_harness.plan.build import build_all
-from multicast_harness.plan.topology.next_hops import Routes
+from multicast_harness._internal.errors import ScenarioError
+from multicast_harness._internal.plan.build import build_all
+from multicast_harness._internal.plan.topology.next_hops import Routes
 
 TWO_LEGS = """\
     scenario: a node with two interfaces

@@ -7,13 +7,13 @@ from ipaddress import IPv4Address, IPv6Address, IPv6Network
 from pathlib import Path
 
 import pytest
-from multicast_harness.engine.runner import plan_file
-from multicast_harness.errors import ScenarioError
-from multicast_harness.net.protocols.dialect import Dialect
-from multicast_harness.plan.build import build_all
-from multicast_harness.plan.resolve import addresses6
-from multicast_harness.plan.serialize.text import describe
-from multicast_harness.plan.types.model import ActionKind, Plan
+from multicast_harness._internal.engine.runner import plan_file
+from multicast_harness._internal.errors import ScenarioError
+from multicast_harness._internal.net.protocols.dialect import Dialect
+from multicast_harness._internal.plan.build import build_all
+from multicast_harness._internal.plan.resolve import addresses6
+from multicast_harness._internal.plan.serialize.text import describe
+from multicast_harness._internal.plan.types.model import ActionKind, Plan
 
 BASE = """\
 scenario: IPv6

@@ -3,9 +3,9 @@
 from ipaddress import ip_address
 
 import pytest
-from multicast_harness.errors import ScenarioError
-from multicast_harness.plan.topology.next_hops import NextHops, Routes
-from multicast_harness.plan.types.routing import Routing
+from multicast_harness._internal.errors import ScenarioError
+from multicast_harness._internal.plan.topology.next_hops import NextHops, Routes
+from multicast_harness._internal.plan.types.routing import Routing
 
 SCENARIO = """\
     scenario: three networks in a row

@@ -1,7 +1,7 @@
 """VXLANs in the plan: a switch, its cables, and the membership of the hypervisors."""
 
 import pytest
-from multicast_harness.errors import ScenarioError
+from multicast_harness._internal.errors import ScenarioError
 
 SCENARIO = """\
     scenario: guests on two hypervisors

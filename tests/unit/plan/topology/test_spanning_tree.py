@@ -7,12 +7,12 @@ from pathlib import Path
 
 from hypothesis import given
 from hypothesis import strategies as st
-from multicast_harness.net.protocols.dialect import Dialect
-from multicast_harness.net.protocols.snooping_config import TopologyChange
-from multicast_harness.plan.build import build
-from multicast_harness.plan.topology.spanning_tree import Change, SpanningTree, TreeSettings, tree
-from multicast_harness.plan.types.model import ActionKind, Plan
-from multicast_harness.scenario.loader import load
+from multicast_harness._internal.net.protocols.dialect import Dialect
+from multicast_harness._internal.net.protocols.snooping_config import TopologyChange
+from multicast_harness._internal.plan.build import build
+from multicast_harness._internal.plan.topology.spanning_tree import Change, SpanningTree, TreeSettings, tree
+from multicast_harness._internal.plan.types.model import ActionKind, Plan
+from multicast_harness._internal.scenario.loader import load
 
 RING = (("sw1", "sw2"), ("sw2", "sw3"), ("sw1", "sw3"))
 SWITCHES = ("sw1", "sw2", "sw3")

@@ -6,10 +6,10 @@ from ipaddress import IPv4Address, IPv6Address
 from pathlib import Path
 
 import pytest
-from multicast_harness.errors import ScenarioError
-from multicast_harness.plan.build import build_all
-from multicast_harness.plan.types.model import ActionKind, ExpectDelivery, Plan
-from multicast_harness.scenario.groups import MAX_GROUPS, parse_groups
+from multicast_harness._internal.errors import ScenarioError
+from multicast_harness._internal.plan.build import build_all
+from multicast_harness._internal.plan.types.model import ActionKind, ExpectDelivery, Plan
+from multicast_harness._internal.scenario.groups import MAX_GROUPS, parse_groups
 
 SCENARIO = """\
 scenario: several groups

@@ -5,10 +5,10 @@ from __future__ import annotations
 from pathlib import Path
 
 import pytest
-from multicast_harness.errors import ScenarioError
-from multicast_harness.plan.build import build_all
-from multicast_harness.plan.types.model import Plan
-from multicast_harness.plan.workloads.shared_sockets import find_socket_sharing_streams
+from multicast_harness._internal.errors import ScenarioError
+from multicast_harness._internal.plan.build import build_all
+from multicast_harness._internal.plan.types.model import Plan
+from multicast_harness._internal.plan.workloads.shared_sockets import find_socket_sharing_streams
 
 FILE = """\
 scenario: a limit

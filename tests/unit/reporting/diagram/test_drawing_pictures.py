@@ -3,12 +3,12 @@ from itertools import combinations, pairwise
 from xml.etree import ElementTree as ET
 
 import pytest
-from multicast_harness.plan.build import build
-from multicast_harness.reporting.diagram.drawio import drawio
-from multicast_harness.reporting.diagram.graphviz import dot
-from multicast_harness.reporting.diagram.layout import lay_out
-from multicast_harness.reporting.diagram.svg import svg
-from multicast_harness.scenario.loader import load
+from multicast_harness._internal.plan.build import build
+from multicast_harness._internal.reporting.diagram.drawio import drawio
+from multicast_harness._internal.reporting.diagram.graphviz import dot
+from multicast_harness._internal.reporting.diagram.layout import lay_out
+from multicast_harness._internal.reporting.diagram.svg import svg
+from multicast_harness._internal.scenario.loader import load
 
 TITLE = 'a "b" <script>&amp; ]]> \\'
 NETWORKS = {

@@ -4,10 +4,10 @@ from itertools import combinations, pairwise
 from pathlib import Path
 
 import pytest
-from multicast_harness.plan.build import build
-from multicast_harness.reporting.diagram.layout import lay_out
-from multicast_harness.reporting.diagram.sizes import LINE_HEIGHT, text_width
-from multicast_harness.scenario.loader import load
+from multicast_harness._internal.plan.build import build
+from multicast_harness._internal.reporting.diagram.layout import lay_out
+from multicast_harness._internal.reporting.diagram.sizes import LINE_HEIGHT, text_width
+from multicast_harness._internal.scenario.loader import load
 
 from tests.unit.reporting.diagram.test_drawing_pictures import NETWORKS, plan_of
 

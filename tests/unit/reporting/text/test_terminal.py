@@ -5,13 +5,13 @@ from pathlib import Path
 
 import pytest
 from factory import GROUP, before, everything, nothing, plan, run, subject, traffic, where
-from multicast_harness.analysis.observations.causes import parse_cause
-from multicast_harness.analysis.observations.model import HostDisturbance, Igmp, Mode, TableUpdate
-from multicast_harness.analysis.verdicts.judge import judge
-from multicast_harness.net.protocols.dialect import Dialect
-from multicast_harness.plan.types.by_protocol import ByProtocol
-from multicast_harness.plan.types.model import ExpectDelivery, ExpectTables
-from multicast_harness.reporting.text import as_json, render, summary_line
+from multicast_harness._internal.analysis.observations.causes import parse_cause
+from multicast_harness._internal.analysis.observations.model import HostDisturbance, Igmp, Mode, TableUpdate
+from multicast_harness._internal.analysis.verdicts.judge import judge
+from multicast_harness._internal.net.protocols.dialect import Dialect
+from multicast_harness._internal.plan.types.by_protocol import ByProtocol
+from multicast_harness._internal.plan.types.model import ExpectDelivery, ExpectTables
+from multicast_harness._internal.reporting.text import as_json, render, summary_line
 
 GOLDEN = Path(__file__).parent / "golden"
 REPLAY = "mcast run scenarios/querier/querier-lost.scenario.yaml::as-shipped --backend netns --seed 7"

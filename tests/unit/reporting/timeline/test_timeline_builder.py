@@ -4,12 +4,12 @@ import itertools
 from pathlib import Path
 
 import pytest
-from multicast_harness.analysis.verdicts.model import Reception, Status
-from multicast_harness.engine.runner.predict import predict
-from multicast_harness.plan.build import build_all
-from multicast_harness.plan.types.model import Plan
-from multicast_harness.reporting.timeline.builder import build_timeline
-from multicast_harness.reporting.timeline.model import EventKind, LaneKind, RunTimeline
+from multicast_harness._internal.analysis.verdicts.model import Reception, Status
+from multicast_harness._internal.engine.runner.predict import predict
+from multicast_harness._internal.plan.build import build_all
+from multicast_harness._internal.plan.types.model import Plan
+from multicast_harness._internal.reporting.timeline.builder import build_timeline
+from multicast_harness._internal.reporting.timeline.model import EventKind, LaneKind, RunTimeline
 
 NOBODY_ASKS = """\
 scenario: Nobody asks

@@ -2,10 +2,10 @@
 
 from dataclasses import replace
 
-from multicast_harness.reporting.timeline.model import Event, EventKind, RunTimeline
-from multicast_harness.reporting.tui.keyboard import Key, parse_keys
-from multicast_harness.reporting.tui.lines import Lines
-from multicast_harness.reporting.tui.watch import Player, pace_for
+from multicast_harness._internal.reporting.timeline.model import Event, EventKind, RunTimeline
+from multicast_harness._internal.reporting.tui.keyboard import Key, parse_keys
+from multicast_harness._internal.reporting.tui.lines import Lines
+from multicast_harness._internal.reporting.tui.watch import Player, pace_for
 
 LOST = Event(at_s=40.0, lane="n1", kind=EventKind.LOST, text="no longer hears totem")
 STORY = RunTimeline(

@@ -5,9 +5,9 @@ from pathlib import Path
 
 import pytest
 from click.testing import CliRunner
-from multicast_harness.cli import cli
-from multicast_harness.engine.runner.session import RunRequest, run_plan
-from multicast_harness.plan.build import build_all
+from multicast_harness._internal.cli import cli
+from multicast_harness._internal.engine.runner.session import RunRequest, run_plan
+from multicast_harness._internal.plan.build import build_all
 
 from tests.unit.reporting.tui.terminal import Terminal
 

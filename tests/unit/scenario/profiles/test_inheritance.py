@@ -5,10 +5,10 @@ from __future__ import annotations
 from pathlib import Path
 
 import pytest
-from multicast_harness.errors import ScenarioError
-from multicast_harness.scenario import profiles
-from multicast_harness.scenario.profiles import DataPlane, Profile
-from multicast_harness.scenario.source import Mapping, read
+from multicast_harness._internal.errors import ScenarioError
+from multicast_harness._internal.scenario import profiles
+from multicast_harness._internal.scenario.profiles import DataPlane, Profile
+from multicast_harness._internal.scenario.source import Mapping, read
 
 LAB = """\
 name: lab

@@ -5,9 +5,9 @@ from __future__ import annotations
 from pathlib import Path
 
 import pytest
-from multicast_harness.errors import ScenarioError
-from multicast_harness.scenario.source import find, parse, read, to_data
-from multicast_harness.scenario.source.decoding import decode
+from multicast_harness._internal.errors import ScenarioError
+from multicast_harness._internal.scenario.source import find, parse, read, to_data
+from multicast_harness._internal.scenario.source.decoding import decode
 
 FILE = Path("a.scenario.yaml")
 TEXT = """\

@@ -3,11 +3,11 @@
 import textwrap
 
 import pytest
-from multicast_harness.plan.build import build
-from multicast_harness.scenario.loader import load
-from multicast_harness.workflows.emit.hosts import commands_between
-from multicast_harness.workflows.fix.candidates import candidate_changes
-from multicast_harness.workflows.fix.search import apply_changes
+from multicast_harness._internal.plan.build import build
+from multicast_harness._internal.scenario.loader import load
+from multicast_harness._internal.workflows.emit.hosts import commands_between
+from multicast_harness._internal.workflows.fix.candidates import candidate_changes
+from multicast_harness._internal.workflows.fix.search import apply_changes
 
 NETWORK = """\
     scenario: much that can be changed

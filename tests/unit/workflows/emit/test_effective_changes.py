@@ -1,10 +1,10 @@
 """Every emitted step changes a setting, and its undo commands restore the earlier value."""
 
 import pytest
-from multicast_harness.scenario.network import Network
-from multicast_harness.scenario.profiles import load, names
-from multicast_harness.workflows.emit import data
-from multicast_harness.workflows.emit.network import commands_for_changes, commands_from_defaults
+from multicast_harness._internal.scenario.network import Network
+from multicast_harness._internal.scenario.profiles import load, names
+from multicast_harness._internal.workflows.emit import data
+from multicast_harness._internal.workflows.emit.network import commands_for_changes, commands_from_defaults
 
 PROFILES = [name for name in names() if data.platform_for_profile(name) is not None]
 

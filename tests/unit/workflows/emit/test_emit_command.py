@@ -5,9 +5,9 @@ import textwrap
 
 import pytest
 from click.testing import CliRunner
-from multicast_harness.cli.configs.emit import command as emit
-from multicast_harness.cli.configs.fix import command as fix
-from multicast_harness.errors import ExitCode
+from multicast_harness._internal.cli.configs.emit import command as emit
+from multicast_harness._internal.cli.configs.fix import command as fix
+from multicast_harness._internal.errors import ExitCode
 
 FORGETS = """\
     scenario: two switches that forget

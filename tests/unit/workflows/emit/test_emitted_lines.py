@@ -3,16 +3,16 @@
 from ipaddress import IPv4Network
 
 import pytest
-from multicast_harness.ingest.configs.read import PLATFORMS, read
-from multicast_harness.ingest.draft.switch_settings import vlan_settings
-from multicast_harness.scenario.profiles import load
-from multicast_harness.scenario.profiles import names as profiles
-from multicast_harness.scenario.switches import Switch
-from multicast_harness.workflows.emit import data
-from multicast_harness.workflows.emit.model import Kind
-from multicast_harness.workflows.emit.settings import settings_of
-from multicast_harness.workflows.emit.steps import describe_setting, steps_between
-from multicast_harness.workflows.emit.substitution import TemplateValues, template_fields
+from multicast_harness._internal.ingest.configs.read import PLATFORMS, read
+from multicast_harness._internal.ingest.draft.switch_settings import vlan_settings
+from multicast_harness._internal.scenario.profiles import load
+from multicast_harness._internal.scenario.profiles import names as profiles
+from multicast_harness._internal.scenario.switches import Switch
+from multicast_harness._internal.workflows.emit import data
+from multicast_harness._internal.workflows.emit.model import Kind
+from multicast_harness._internal.workflows.emit.settings import settings_of
+from multicast_harness._internal.workflows.emit.steps import describe_setting, steps_between
+from multicast_harness._internal.workflows.emit.substitution import TemplateValues, template_fields
 
 WITHOUT_LINES = {"class-a", "class-b", "class-c", "class-d", "rfc-4541", "netiron", "vmware-vss"}
 """Profiles of no platform, of one whose lines nobody has read, and of a switch that has no settings."""

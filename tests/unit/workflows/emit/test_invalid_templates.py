@@ -3,10 +3,10 @@
 import shutil
 
 import pytest
-from multicast_harness.cli import execute
-from multicast_harness.errors import ExitCode, ScenarioError
-from multicast_harness.workflows.emit import data
-from multicast_harness.workflows.emit.rollout import disable_bridge_snooping
+from multicast_harness._internal.cli import execute
+from multicast_harness._internal.errors import ExitCode, ScenarioError
+from multicast_harness._internal.workflows.emit import data
+from multicast_harness._internal.workflows.emit.rollout import disable_bridge_snooping
 
 SCENARIO = """\
 scenario: One switch with a querier

@@ -2,11 +2,11 @@
 
 from ipaddress import IPv4Network
 
-from multicast_harness.scenario.switches import Switch
-from multicast_harness.workflows.emit import data
-from multicast_harness.workflows.emit.model import Kind
-from multicast_harness.workflows.emit.settings import Setting, settings_of
-from multicast_harness.workflows.emit.steps import steps_between
+from multicast_harness._internal.scenario.switches import Switch
+from multicast_harness._internal.workflows.emit import data
+from multicast_harness._internal.workflows.emit.model import Kind
+from multicast_harness._internal.workflows.emit.settings import Setting, settings_of
+from multicast_harness._internal.workflows.emit.steps import steps_between
 
 CISCO = data.platform("cisco-ios")
 

@@ -3,13 +3,13 @@
 from pathlib import Path
 
 import pytest
-from multicast_harness.engine.batch.coordinator import Batch
-from multicast_harness.plan.build import build
-from multicast_harness.scenario.loader import load
-from multicast_harness.workflows.emit._cluster_steps import cluster_steps
-from multicast_harness.workflows.fix._cluster_candidates import setting_changes
-from multicast_harness.workflows.fix._cluster_guard import ClusterGuard
-from multicast_harness.workflows.fix.search import apply_changes, find_fixes, is_healthy
+from multicast_harness._internal.engine.batch.coordinator import Batch
+from multicast_harness._internal.plan.build import build
+from multicast_harness._internal.scenario.loader import load
+from multicast_harness._internal.workflows.emit.cluster_steps import cluster_steps
+from multicast_harness._internal.workflows.fix.cluster_candidates import setting_changes
+from multicast_harness._internal.workflows.fix.cluster_guard import ClusterGuard
+from multicast_harness._internal.workflows.fix.search import apply_changes, find_fixes, is_healthy
 
 SCENARIOS = Path(__file__).parents[4] / "scenarios" / "fencing"
 SCENARIO = """\

@@ -4,12 +4,12 @@ import textwrap
 
 import pytest
 from click.testing import CliRunner
-from multicast_harness.cli.configs.fix import command
-from multicast_harness.errors import ExitCode
-from multicast_harness.plan.build import build
-from multicast_harness.scenario.loader import load
-from multicast_harness.workflows.fix.candidates import Risk, candidate_changes
-from multicast_harness.workflows.fix.search import find_fixes
+from multicast_harness._internal.cli.configs.fix import command
+from multicast_harness._internal.errors import ExitCode
+from multicast_harness._internal.plan.build import build
+from multicast_harness._internal.scenario.loader import load
+from multicast_harness._internal.workflows.fix.candidates import Risk, candidate_changes
+from multicast_harness._internal.workflows.fix.search import find_fixes
 
 FORGETS = """\
     scenario: a switch that forgets

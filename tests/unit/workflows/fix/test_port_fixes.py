@@ -3,10 +3,10 @@
 from pathlib import Path
 
 import pytest
-from multicast_harness.plan.build import build
-from multicast_harness.scenario.loader import load
-from multicast_harness.workflows.emit.hosts import commands_between
-from multicast_harness.workflows.fix.search import apply_changes, find_fixes
+from multicast_harness._internal.plan.build import build
+from multicast_harness._internal.scenario.loader import load
+from multicast_harness._internal.workflows.emit.hosts import commands_between
+from multicast_harness._internal.workflows.fix.search import apply_changes, find_fixes
 
 SCENARIOS = Path(__file__).parents[4] / "scenarios"
 SHARED_STATE = """\

@@ -4,7 +4,7 @@ import json
 
 import pytest
 from click.testing import CliRunner
-from multicast_harness.cli.configs.fix import command
+from multicast_harness._internal.cli.configs.fix import command
 
 SCENARIO = """\
 scenario: a cluster behind bridges

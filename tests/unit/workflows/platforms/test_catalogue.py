@@ -1,10 +1,10 @@
 """Situations become ordinary scenario files, for every profile and at a speed that a backend can hold."""
 
 import pytest
-from multicast_harness.engine.runner import backends
-from multicast_harness.errors import ScenarioError
-from multicast_harness.scenario import profiles
-from multicast_harness.workflows.platforms.catalogue import SITUATIONS, plan_of, write_scenario
+from multicast_harness._internal.engine.runner import backends
+from multicast_harness._internal.errors import ScenarioError
+from multicast_harness._internal.scenario import profiles
+from multicast_harness._internal.workflows.platforms.catalogue import SITUATIONS, plan_of, write_scenario
 
 
 @pytest.mark.parametrize("name", profiles.names())

@@ -6,8 +6,8 @@ from itertools import pairwise
 import pytest
 from hypothesis import given
 from hypothesis import strategies as st
-from multicast_harness.plan.types.model import Cast, PlanStream
-from multicast_harness.workflows.platforms.outcome import (
+from multicast_harness._internal.plan.types.model import Cast, PlanStream
+from multicast_harness._internal.workflows.platforms.outcome import (
     TOLERANCE_S,
     Interval,
     _intervals,

@@ -2,8 +2,8 @@
 
 from dataclasses import replace
 
-from multicast_harness._api.changes import check_change
-from multicast_harness.cli.configs._change_formats import format_junit
+from multicast_harness._internal.api.changes import check_change
+from multicast_harness._internal.cli.configs.change_formats import format_junit
 
 NODE = "node {{\nname: n{0}\nnodeid: {0}\nring0_addr: 10.40.0.1{0}\n{1}}}\n"
 ALLOWED = "switchport trunk allowed vlan"

@@ -5,10 +5,10 @@ from pathlib import Path
 
 import pytest
 from click.testing import CliRunner
-from multicast_harness.cli.configs.check_change import command
-from multicast_harness.errors import ExitCode
-from multicast_harness.workflows.rollout._gate import ChangeCheck
-from multicast_harness.workflows.rollout._snapshot_files import read_snapshots
+from multicast_harness._internal.cli.configs.check_change import command
+from multicast_harness._internal.errors import ExitCode
+from multicast_harness._internal.workflows.rollout.gate import ChangeCheck
+from multicast_harness._internal.workflows.rollout.snapshot_files import read_snapshots
 
 from benchmarks.change_scale import LAYOUTS, Size, write_site
 

@@ -2,8 +2,8 @@
 
 import pytest
 from click.testing import CliRunner
-from multicast_harness.cli.configs.check_change import command
-from multicast_harness.errors import ExitCode
+from multicast_harness._internal.cli.configs.check_change import command
+from multicast_harness._internal.errors import ExitCode
 
 SWITCH = """\
 hostname {0}

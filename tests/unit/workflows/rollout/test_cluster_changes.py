@@ -3,8 +3,8 @@
 from pathlib import Path
 
 import pytest
-from multicast_harness._api.changes import check_change
-from multicast_harness.errors import ArgumentError
+from multicast_harness._internal.api.changes import check_change
+from multicast_harness._internal.errors import ArgumentError
 
 SWITCH = """\
 hostname sw1

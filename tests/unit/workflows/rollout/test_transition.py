@@ -1,10 +1,10 @@
 """What is lost at the moment of a change."""
 
 import pytest
-from multicast_harness.plan.build import build
-from multicast_harness.scenario.loader import load
-from multicast_harness.workflows.rollout.formatting import format_transition
-from multicast_harness.workflows.rollout.transition import Precaution, predict_transitions
+from multicast_harness._internal.plan.build import build
+from multicast_harness._internal.scenario.loader import load
+from multicast_harness._internal.workflows.rollout.formatting import format_transition
+from multicast_harness._internal.workflows.rollout.transition import Precaution, predict_transitions
 
 NODES = """\
 scenario: a bridge at each node

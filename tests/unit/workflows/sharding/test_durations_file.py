@@ -9,7 +9,7 @@ import sys
 from pathlib import Path
 
 import pytest
-from multicast_harness.workflows.sharding import durations
+from multicast_harness._internal.workflows.sharding import durations
 
 KNOWN = {"scenarios/größe.scenario.yaml::lost[netns]": 3.25, "b::fine[model]": 0.5}
 
@@ -110,7 +110,8 @@ def test_a_link_stays_one(file):
 def test_processes_that_write_at_once_lose_nothing(tmp_path):
     file = tmp_path / "durations.json"
     code = (
-        "import sys; from pathlib import Path; from multicast_harness.workflows.sharding import durations\n"
+        "import sys; from pathlib import Path\n"
+        "from multicast_harness._internal.workflows.sharding import durations\n"
         "for one in range(20): assert not durations.enter(Path(sys.argv[1]), {f'{sys.argv[2]} {one}': 1})"
     )
     writers = [subprocess.Popen([sys.executable, "-c", code, file, name]) for name in "ab"]

@@ -4,11 +4,11 @@ from __future__ import annotations
 
 from pathlib import Path
 
-from multicast_harness.errors import ExitCode
-from multicast_harness.reporting.html.grid import Result
-from multicast_harness.workflows.sharding.merge import merge
-from multicast_harness.workflows.sharding.partition import Shard
-from multicast_harness.workflows.sharding.record import Record, RunResult
+from multicast_harness._internal.errors import ExitCode
+from multicast_harness._internal.reporting.html.grid import Result
+from multicast_harness._internal.workflows.sharding.merge import merge
+from multicast_harness._internal.workflows.sharding.partition import Shard
+from multicast_harness._internal.workflows.sharding.record import Record, RunResult
 
 CUT = (("a", "b"), ("c",), ("d",))
 

@@ -5,7 +5,7 @@ from __future__ import annotations
 import pytest
 from hypothesis import given
 from hypothesis import strategies as st
-from multicast_harness.workflows.sharding.partition import (
+from multicast_harness._internal.workflows.sharding.partition import (
     MAX_SHARDS,
     Shard,
     parse_shard,

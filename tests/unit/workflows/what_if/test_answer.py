@@ -4,12 +4,12 @@ import multiprocessing
 from collections.abc import Callable
 
 import pytest
-from multicast_harness.analysis.verdicts.model import Status
-from multicast_harness.engine.batch import processes, questions
-from multicast_harness.engine.runner.outcome import Outcome
-from multicast_harness.engine.runner.predict import Prediction
-from multicast_harness.workflows.what_if.answer import Row, answers
-from multicast_harness.workflows.what_if.question import Question
+from multicast_harness._internal.analysis.verdicts.model import Status
+from multicast_harness._internal.engine.batch import processes, questions
+from multicast_harness._internal.engine.runner.outcome import Outcome
+from multicast_harness._internal.engine.runner.predict import Prediction
+from multicast_harness._internal.workflows.what_if.answer import Row, answers
+from multicast_harness._internal.workflows.what_if.question import Question
 
 Ask = Callable[..., Question]
 

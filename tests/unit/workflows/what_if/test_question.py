@@ -3,8 +3,8 @@ from __future__ import annotations
 from collections.abc import Callable
 
 import pytest
-from multicast_harness.scenario.loader import LoadedVariant
-from multicast_harness.workflows.what_if.question import Question, VaryError, read_axes
+from multicast_harness._internal.scenario.loader import LoadedVariant
+from multicast_harness._internal.workflows.what_if.question import Question, VaryError, read_axes
 
 Ask = Callable[..., Question]
 

@@ -1,8 +1,8 @@
 from __future__ import annotations
 
 import pytest
-from multicast_harness.scenario.loader import LoadedVariant
-from multicast_harness.workflows.what_if.paths import PathError, parse
+from multicast_harness._internal.scenario.loader import LoadedVariant
+from multicast_harness._internal.workflows.what_if.paths import PathError, parse
 
 
 def places(text: str, variant: LoadedVariant) -> list[str]:

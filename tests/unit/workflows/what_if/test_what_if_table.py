@@ -7,9 +7,9 @@ from collections.abc import Callable
 from dataclasses import replace
 
 import pytest
-from multicast_harness.workflows.what_if.answer import answers
-from multicast_harness.workflows.what_if.question import Question
-from multicast_harness.workflows.what_if.table import ResultTable, as_csv, as_data, text
+from multicast_harness._internal.workflows.what_if.answer import answers
+from multicast_harness._internal.workflows.what_if.question import Question
+from multicast_harness._internal.workflows.what_if.table import ResultTable, as_csv, as_data, text
 
 Ask = Callable[..., Question]
 

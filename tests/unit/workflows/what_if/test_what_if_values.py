@@ -3,8 +3,8 @@ from __future__ import annotations
 from pathlib import Path
 
 import pytest
-from multicast_harness.scenario.source import to_data
-from multicast_harness.workflows.what_if.values import MAX_VALUES, ValuesError, read
+from multicast_harness._internal.scenario.source import to_data
+from multicast_harness._internal.workflows.what_if.values import MAX_VALUES, ValuesError, read
 
 PLACE = Path("--vary a=b")
 

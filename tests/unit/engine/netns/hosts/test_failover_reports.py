@@ -1,7 +1,7 @@
 """Which version of IGMP a kernel speaks, by its own table."""
 
 import pytest
-from multicast_harness.engine.netns.hosts.failover_reports import igmp_version
+from multicast_harness._internal.engine.netns.hosts.failover_reports import igmp_version
 
 TABLE = """\
 Idx\tDevice    : Count Querier\tGroup    Users Timer\tReporter

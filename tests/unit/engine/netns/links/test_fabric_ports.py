@@ -5,10 +5,10 @@ from __future__ import annotations
 from ipaddress import IPv4Address
 
 import pytest
-from multicast_harness.engine.netns.links.cabling import MAX_PORTS
-from multicast_harness.engine.netns.links.fabric import Fabric
-from multicast_harness.engine.netns.links.wiring import HostSpec, LinkSpec, SwitchSpec
-from multicast_harness.errors import LabError
+from multicast_harness._internal.engine.netns.links.cabling import MAX_PORTS
+from multicast_harness._internal.engine.netns.links.fabric import Fabric
+from multicast_harness._internal.engine.netns.links.wiring import HostSpec, LinkSpec, SwitchSpec
+from multicast_harness._internal.errors import LabError
 
 SWITCHES = [SwitchSpec(name=name, mac="02:00:00:01:00:01") for name in ("sw1", "sw2")]
 

@@ -4,10 +4,10 @@ from __future__ import annotations
 
 from ipaddress import IPv4Address, IPv6Address, IPv6Interface
 
-from multicast_harness.engine.netns.linux import host_ipv6, sockets
-from multicast_harness.engine.netns.linux.host_ipv6 import HostIPv6
-from multicast_harness.net.sockets.groups import sockaddr
-from multicast_harness.net.wire import ipv6
+from multicast_harness._internal.engine.netns.linux import host_ipv6, sockets
+from multicast_harness._internal.engine.netns.linux.host_ipv6 import HostIPv6
+from multicast_harness._internal.net.sockets.groups import sockaddr
+from multicast_harness._internal.net.wire import ipv6
 from pyroute2.netlink.rtnl.ifaddrmsg import ifaddrmsg
 
 HOST = HostIPv6(link_local=IPv6Address("fe80::12"), address=IPv6Address("fd77::12"), prefix_length=48)

@@ -6,9 +6,9 @@ from ipaddress import IPv4Address, IPv4Interface
 from typing import Any
 
 import pytest
-from multicast_harness.engine.netns.linux import link_states, messages
-from multicast_harness.engine.netns.linux.link_states import OperState, PortState
-from multicast_harness.engine.netns.linux.messages import HostSettings, Template, VethEnd
+from multicast_harness._internal.engine.netns.linux import link_states, messages
+from multicast_harness._internal.engine.netns.linux.link_states import OperState, PortState
+from multicast_harness._internal.engine.netns.linux.messages import HostSettings, Template, VethEnd
 from pyroute2.netlink.rtnl.ifaddrmsg import ifaddrmsg
 from pyroute2.netlink.rtnl.ifinfmsg import ifinfmsg
 from pyroute2.netlink.rtnl.ndmsg import ndmsg

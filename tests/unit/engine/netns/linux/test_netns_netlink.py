@@ -5,8 +5,13 @@ from __future__ import annotations
 import errno
 
 import pytest
-from multicast_harness.engine.netns.linux import link_states, messages
-from multicast_harness.engine.netns.linux.netlink import NetlinkSocket, RefusedError, attributes, split
+from multicast_harness._internal.engine.netns.linux import link_states, messages
+from multicast_harness._internal.engine.netns.linux.netlink import (
+    NetlinkSocket,
+    RefusedError,
+    attributes,
+    split,
+)
 
 ABSENT_INDEX = 0x7FFFFFF0
 

@@ -3,8 +3,16 @@
 import struct
 
 import pytest
-from multicast_harness.engine.netns.linux import nft
-from multicast_harness.engine.netns.linux.nft import NFPROTO_BRIDGE, Base, Cmp, Hook, Meta, Regs, SetKind
+from multicast_harness._internal.engine.netns.linux import nft
+from multicast_harness._internal.engine.netns.linux.nft import (
+    NFPROTO_BRIDGE,
+    Base,
+    Cmp,
+    Hook,
+    Meta,
+    Regs,
+    SetKind,
+)
 from pyroute2.netlink.nfnetlink.nftsocket import (
     nft_chain_msg,
     nft_rule_msg,

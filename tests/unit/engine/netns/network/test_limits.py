@@ -3,9 +3,9 @@
 import textwrap
 
 import pytest
-from multicast_harness.engine.netns.network.limits import refusals
-from multicast_harness.plan.build import build
-from multicast_harness.scenario.loader import load
+from multicast_harness._internal.engine.netns.network.limits import refusals
+from multicast_harness._internal.plan.build import build
+from multicast_harness._internal.scenario.loader import load
 
 SCENARIO = """\
 scenario: limits of a backend

@@ -3,8 +3,8 @@
 from types import SimpleNamespace
 
 import pytest
-from multicast_harness.engine.netns.persistent.live_traffic import Deliveries, LiveTraffic
-from multicast_harness.plan.build import build_all
+from multicast_harness._internal.engine.netns.persistent.live_traffic import Deliveries, LiveTraffic
+from multicast_harness._internal.plan.build import build_all
 
 SCENARIO = """\
 scenario: One stream

@@ -11,8 +11,8 @@ from contextlib import contextmanager
 from pathlib import Path
 
 import pytest
-from multicast_harness.engine.netns.switches.json_rpc import JsonRpc
-from multicast_harness.errors import LabError
+from multicast_harness._internal.engine.netns.switches.json_rpc import JsonRpc
+from multicast_harness._internal.errors import LabError
 
 LIMIT_S = 5.0
 Serve = Callable[[socket.socket], None]

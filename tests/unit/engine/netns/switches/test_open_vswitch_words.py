@@ -6,13 +6,13 @@ from dataclasses import replace
 from ipaddress import IPv4Address, IPv6Address
 
 import pytest
-from multicast_harness.engine.netns.switches import vswitchd
-from multicast_harness.engine.netns.switches.open_vswitch import bridge_settings, parse_groups
-from multicast_harness.errors import HostError
-from multicast_harness.net.protocols.dialect import Dialect
-from multicast_harness.net.protocols.effects import Unregistered
-from multicast_harness.net.protocols.snooping_config import RelayTo
-from multicast_harness.scenario.profiles import DataPlane
+from multicast_harness._internal.engine.netns.switches import vswitchd
+from multicast_harness._internal.engine.netns.switches.open_vswitch import bridge_settings, parse_groups
+from multicast_harness._internal.errors import HostError
+from multicast_harness._internal.net.protocols.dialect import Dialect
+from multicast_harness._internal.net.protocols.effects import Unregistered
+from multicast_harness._internal.net.protocols.snooping_config import RelayTo
+from multicast_harness._internal.scenario.profiles import DataPlane
 
 from tests.unit.analysis.verdicts.factory import plan
 

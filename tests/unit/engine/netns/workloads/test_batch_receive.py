@@ -4,7 +4,7 @@ import select
 import socket
 
 import pytest
-from multicast_harness.engine.netns.workloads import batch_receive
+from multicast_harness._internal.engine.netns.workloads import batch_receive
 
 
 @pytest.fixture

@@ -4,17 +4,17 @@ import textwrap
 from dataclasses import replace
 
 import pytest
-from multicast_harness.engine.common.host_programs import ProgramRole
-from multicast_harness.engine.netns.workloads import installed_programs
-from multicast_harness.engine.netns.workloads.installed_programs import check_tools, command_line
-from multicast_harness.errors import HostError
-from multicast_harness.plan.build import build_all
-from multicast_harness.plan.types.tools import Made
-from multicast_harness.plan.workloads.corosync import PlanCorosync
-from multicast_harness.plan.workloads.mcfirst import PlanMcfirst
-from multicast_harness.plan.workloads.omping import PlanOmping
-from multicast_harness.plan.workloads.ssmping import PlanAsmping, PlanSsmping
-from multicast_harness.scenario.cluster_config.model import Transport
+from multicast_harness._internal.engine.common.host_programs import ProgramRole
+from multicast_harness._internal.engine.netns.workloads import installed_programs
+from multicast_harness._internal.engine.netns.workloads.installed_programs import check_tools, command_line
+from multicast_harness._internal.errors import HostError
+from multicast_harness._internal.plan.build import build_all
+from multicast_harness._internal.plan.types.tools import Made
+from multicast_harness._internal.plan.workloads.corosync import PlanCorosync
+from multicast_harness._internal.plan.workloads.mcfirst import PlanMcfirst
+from multicast_harness._internal.plan.workloads.omping import PlanOmping
+from multicast_harness._internal.plan.workloads.ssmping import PlanAsmping, PlanSsmping
+from multicast_harness._internal.scenario.cluster_config.model import Transport
 
 from tests.probe_tools import probe_tool
 

@@ -3,19 +3,19 @@
 from ipaddress import IPv4Address
 
 import pytest
-from multicast_harness.engine.common.probe_programs import KINDS
-from multicast_harness.engine.netns.workloads.probe_output import ToolOutput
-from multicast_harness.net.protocols.probes.program import (
+from multicast_harness._internal.engine.common.probe_programs import KINDS
+from multicast_harness._internal.engine.netns.workloads.probe_output import ToolOutput
+from multicast_harness._internal.net.protocols.probes.program import (
     AnswerReceived,
     Cast,
     Join,
     OutputLine,
     PeerStatistics,
 )
-from multicast_harness.plan.types.tools import Made
-from multicast_harness.plan.workloads.mcfirst import PlanMcfirst
-from multicast_harness.plan.workloads.omping import PlanOmping
-from multicast_harness.plan.workloads.ssmping import PlanAsmping, PlanSsmping
+from multicast_harness._internal.plan.types.tools import Made
+from multicast_harness._internal.plan.workloads.mcfirst import PlanMcfirst
+from multicast_harness._internal.plan.workloads.omping import PlanOmping
+from multicast_harness._internal.plan.workloads.ssmping import PlanAsmping, PlanSsmping
 
 from tests.probe_tools import probe_tool
 

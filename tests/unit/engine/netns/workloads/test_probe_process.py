@@ -10,9 +10,9 @@ import time
 from pathlib import Path
 
 import pytest
-from multicast_harness.engine.netns.workloads.probe_process import ToolProcess
-from multicast_harness.errors import HostError
-from multicast_harness.net.sockets.loop import Loop
+from multicast_harness._internal.engine.netns.workloads.probe_process import ToolProcess
+from multicast_harness._internal.errors import HostError
+from multicast_harness._internal.net.sockets.loop import Loop
 
 pytestmark = pytest.mark.skipif(shutil.which("setpriv") is None, reason="needs setpriv (util-linux)")
 
@@ -125,8 +125,8 @@ def test_a_missing_program_is_told_and_leaves_nothing_open(loop, descriptors):
 def test_it_dies_with_the_process_that_started_it():
     text = """
         import os, signal
-        from multicast_harness.engine.netns.workloads.probe_process import ToolProcess
-        from multicast_harness.net.sockets.loop import Loop
+        from multicast_harness._internal.engine.netns.workloads.probe_process import ToolProcess
+        from multicast_harness._internal.net.sockets.loop import Loop
 
         loop, seen = Loop(), []
         tool = ToolProcess(

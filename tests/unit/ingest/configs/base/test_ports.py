@@ -3,7 +3,11 @@
 from __future__ import annotations
 
 import pytest
-from multicast_harness.ingest.configs.base.ports import expand_port_range, format_port_list, parse_port_list
+from multicast_harness._internal.ingest.configs.base.ports import (
+    expand_port_range,
+    format_port_list,
+    parse_port_list,
+)
 
 
 @pytest.mark.parametrize(

@@ -6,9 +6,16 @@ import random
 from pathlib import Path
 
 import pytest
-from multicast_harness.ingest.configs.data import device_data
-from multicast_harness.ingest.configs.read import read
-from multicast_harness.ingest.configs.switches import aos_cx, dell, dell_n, fastiron, fastpath, procurve
+from multicast_harness._internal.ingest.configs.data import device_data
+from multicast_harness._internal.ingest.configs.read import read
+from multicast_harness._internal.ingest.configs.switches import (
+    aos_cx,
+    dell,
+    dell_n,
+    fastiron,
+    fastpath,
+    procurve,
+)
 
 _PLATFORMS = [
     one.name for module in (aos_cx, dell, dell_n, fastiron, fastpath, procurve) for one in module.PLATFORMS

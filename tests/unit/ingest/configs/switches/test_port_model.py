@@ -3,11 +3,11 @@
 from ipaddress import IPv4Address, IPv4Network
 
 import pytest
-from multicast_harness.ingest.configs.base import _transcribed
-from multicast_harness.ingest.configs.base._switchports import switchports
-from multicast_harness.ingest.configs.base.line_coverage import LineStatus
-from multicast_harness.ingest.configs.base.model import AclEntry, StormLimit
-from multicast_harness.ingest.configs.read import read
+from multicast_harness._internal.ingest.configs.base import transcribed
+from multicast_harness._internal.ingest.configs.base.line_coverage import LineStatus
+from multicast_harness._internal.ingest.configs.base.model import AclEntry, StormLimit
+from multicast_harness._internal.ingest.configs.base.switchports import switchports
+from multicast_harness._internal.ingest.configs.read import read
 
 GI1 = "GigabitEthernet1/0/1"
 IOS = f"hostname sw\nvlan 40\ninterface {GI1}\n switchport access vlan 40\n"
@@ -16,7 +16,7 @@ JUNOS = "set interfaces ge-0/0/1 unit 0 family ethernet-switching "
 
 @pytest.fixture(autouse=True)
 def _all_features_are_transcribed(monkeypatch):
-    monkeypatch.setattr(_transcribed, "TRANSCRIBED", frozenset(_transcribed.PortFeature))
+    monkeypatch.setattr(transcribed, "TRANSCRIBED", frozenset(transcribed.PortFeature))
 
 
 class Parsed:
@@ -536,6 +536,6 @@ def test_access_lists_of_an_svi():
 
 
 def test_a_feature_is_an_assumption_until_drafts_transcribe_it(monkeypatch):
-    monkeypatch.setattr(_transcribed, "TRANSCRIBED", frozenset())
+    monkeypatch.setattr(transcribed, "TRANSCRIBED", frozenset())
     parsed = Parsed(f"access-list 7 deny any\n{IOS} switchport protected\n ip access-group 7 in")
     assert parsed.ignored == ["access-list 7 deny any", "switchport protected", "ip access-group 7 in"]

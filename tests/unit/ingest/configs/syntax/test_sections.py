@@ -4,10 +4,10 @@ from __future__ import annotations
 
 import re
 
-from multicast_harness.ingest.configs.base.line_coverage import LineCoverage
-from multicast_harness.ingest.configs.syntax.blocks import Statement
-from multicast_harness.ingest.configs.syntax.sections import Grammar, sections
-from multicast_harness.ingest.outputs.base.text import numbered_lines
+from multicast_harness._internal.ingest.configs.base.line_coverage import LineCoverage
+from multicast_harness._internal.ingest.configs.syntax.blocks import Statement
+from multicast_harness._internal.ingest.configs.syntax.sections import Grammar, sections
+from multicast_harness._internal.ingest.outputs.base.text import numbered_lines
 
 _HEADS = re.compile(r"(?:vlan \d|interface \S|hostname )")
 

@@ -3,7 +3,7 @@
 import pytest
 from hypothesis import given
 from hypothesis import strategies as st
-from multicast_harness.ingest.outputs.base.terminal_cleanup import displayed_lines
+from multicast_harness._internal.ingest.outputs.base.terminal_cleanup import displayed_lines
 
 
 @pytest.mark.parametrize(

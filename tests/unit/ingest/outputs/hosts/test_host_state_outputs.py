@@ -6,12 +6,12 @@ from dataclasses import replace
 from pathlib import Path
 
 import pytest
-from multicast_harness.diagnostics.diagnosis import _host_facts as h
-from multicast_harness.diagnostics.diagnosis._gaps import GapKind
-from multicast_harness.diagnostics.diagnosis._traffic_facts import NameAddress, VrrpInUse
-from multicast_harness.diagnostics.diagnosis.facts import JoinRefused
-from multicast_harness.ingest.outputs.base._commands import normalise_command
-from multicast_harness.ingest.outputs.read import read
+from multicast_harness._internal.diagnostics.diagnosis import host_facts as h
+from multicast_harness._internal.diagnostics.diagnosis.facts import JoinRefused
+from multicast_harness._internal.diagnostics.diagnosis.gaps import GapKind
+from multicast_harness._internal.diagnostics.diagnosis.traffic_facts import NameAddress, VrrpInUse
+from multicast_harness._internal.ingest.outputs.base.commands import normalise_command
+from multicast_harness._internal.ingest.outputs.read import read
 
 CAPTURES = sorted((Path(__file__).parent / "captured").glob("*.txt"))
 OUTPUTS = {

@@ -1,8 +1,8 @@
 """Which sizes pass, by what ``ping`` prints."""
 
 import pytest
-from multicast_harness.diagnostics.diagnosis import diagnose
-from multicast_harness.ingest.outputs.read import read
+from multicast_harness._internal.diagnostics.diagnosis import diagnose
+from multicast_harness._internal.ingest.outputs.read import read
 
 PING = """n1 $ ping -M do -s {data} -c 3 n2
 PING n2 (10.0.0.2) {data}({size}) bytes of data.

@@ -5,7 +5,7 @@ from pathlib import Path
 import pytest
 from hypothesis import given
 from hypothesis import strategies as st
-from multicast_harness.ingest.outputs.probes.probe_lines import (
+from multicast_harness._internal.ingest.outputs.probes.probe_lines import (
     JoinEvent,
     McFirstParser,
     McFirstStatistics,
@@ -19,7 +19,7 @@ from multicast_harness.ingest.outputs.probes.probe_lines import (
     SsmpingParser,
     WaitingForPeer,
 )
-from multicast_harness.net.protocols.probes.program import Cast
+from multicast_harness._internal.net.protocols.probes.program import Cast
 
 SAMPLES = Path(__file__).parents[1] / "samples"
 

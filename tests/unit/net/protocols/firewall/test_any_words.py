@@ -5,8 +5,8 @@ from ipaddress import ip_address, ip_interface
 
 from hypothesis import example, given
 from hypothesis import strategies as st
-from multicast_harness.net.protocols.firewall.host import HostFirewall, problems
-from multicast_harness.net.protocols.firewall.packet import Direction, Packet
+from multicast_harness._internal.net.protocols.firewall.host import HostFirewall, problems
+from multicast_harness._internal.net.protocols.firewall.packet import Direction, Packet
 
 OWN = (ip_interface("10.0.0.2/24"), ip_interface("fd00::2/64"))
 PACKETS = (

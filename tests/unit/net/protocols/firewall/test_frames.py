@@ -3,10 +3,10 @@
 from ipaddress import IPv4Address, IPv6Address, ip_address
 
 import pytest
-from multicast_harness.net.protocols.firewall.frames import packet_from_frame, udp_packet
-from multicast_harness.net.protocols.firewall.packet import ICMPV6, IGMP
-from multicast_harness.net.wire import igmp, mld
-from multicast_harness.net.wire.membership import Query, Report
+from multicast_harness._internal.net.protocols.firewall.frames import packet_from_frame, udp_packet
+from multicast_harness._internal.net.protocols.firewall.packet import ICMPV6, IGMP
+from multicast_harness._internal.net.wire import igmp, mld
+from multicast_harness._internal.net.wire.membership import Query, Report
 
 MAC = bytes(5) + b"\1"
 

@@ -4,9 +4,9 @@ import re
 from ipaddress import ip_address, ip_interface
 
 import pytest
-from multicast_harness.net.protocols.firewall.host import HostFirewall, problems
-from multicast_harness.net.protocols.firewall.packet import Direction, Packet
-from multicast_harness.plan.settings.firewall import read_rules
+from multicast_harness._internal.net.protocols.firewall.host import HostFirewall, problems
+from multicast_harness._internal.net.protocols.firewall.packet import Direction, Packet
+from multicast_harness._internal.plan.settings.firewall import read_rules
 
 OWN = (ip_interface("10.0.0.2/24"), ip_interface("fe80::2/64"))
 DATAGRAM = Packet(

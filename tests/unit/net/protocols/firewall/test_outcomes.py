@@ -6,10 +6,10 @@ from ipaddress import ip_address
 import pytest
 from hypothesis import given
 from hypothesis import strategies as st
-from multicast_harness.net.protocols.firewall.host import HostFirewall, problems
-from multicast_harness.net.protocols.firewall.outcomes import outcome
-from multicast_harness.net.protocols.firewall.packet import Direction, Packet
-from multicast_harness.net.protocols.firewall.pasted import iptables_ruleset, nft_ruleset
+from multicast_harness._internal.net.protocols.firewall.host import HostFirewall, problems
+from multicast_harness._internal.net.protocols.firewall.outcomes import outcome
+from multicast_harness._internal.net.protocols.firewall.packet import Direction, Packet
+from multicast_harness._internal.net.protocols.firewall.pasted import iptables_ruleset, nft_ruleset
 
 QUERY = Packet(
     protocol=2, source=ip_address("10.0.0.9"), destination=ip_address("224.0.0.1"), message_type=0x11, size=32

@@ -4,11 +4,16 @@ from dataclasses import replace
 from ipaddress import IPv4Address
 
 import pytest
-from multicast_harness.net.protocols.knet.config import KnetConfig, LinkConfig, LinkPolicy, ping_timers
-from multicast_harness.net.protocols.knet.events import LinkChanged, MtuChanged
-from multicast_harness.net.protocols.knet.transport import KnetTransport
-from multicast_harness.net.protocols.probes.program import Endpoint, IncomingDatagram, Transmit
-from multicast_harness.net.wire.knet import Crypto
+from multicast_harness._internal.net.protocols.knet.config import (
+    KnetConfig,
+    LinkConfig,
+    LinkPolicy,
+    ping_timers,
+)
+from multicast_harness._internal.net.protocols.knet.events import LinkChanged, MtuChanged
+from multicast_harness._internal.net.protocols.knet.transport import KnetTransport
+from multicast_harness._internal.net.protocols.probes.program import Endpoint, IncomingDatagram, Transmit
+from multicast_harness._internal.net.wire.knet import Crypto
 
 AES = Crypto.named("aes256", "sha256")
 

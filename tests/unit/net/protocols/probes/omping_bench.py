@@ -3,9 +3,9 @@
 import random
 from ipaddress import ip_address
 
-from multicast_harness.net.protocols.probes.omping import Omping, OmpingConfig, Peer
-from multicast_harness.net.protocols.probes.program import OutputLine, PeerStatistics
-from multicast_harness.net.wire.membership import Address
+from multicast_harness._internal.net.protocols.probes.omping import Omping, OmpingConfig, Peer
+from multicast_harness._internal.net.protocols.probes.program import OutputLine, PeerStatistics
+from multicast_harness._internal.net.wire.membership import Address
 
 from tests import program_network
 from tests.program_network import Network

@@ -6,8 +6,8 @@ import errno
 from ipaddress import ip_address
 
 import pytest
-from multicast_harness.net.protocols.probes.discovery import Discovery, DiscoveryConfig
-from multicast_harness.net.protocols.probes.program import (
+from multicast_harness._internal.net.protocols.probes.discovery import Discovery, DiscoveryConfig
+from multicast_harness._internal.net.protocols.probes.program import (
     AnswerReceived,
     Cast,
     Endpoint,
@@ -18,7 +18,7 @@ from multicast_harness.net.protocols.probes.program import (
     RequestSentToAll,
     Transmit,
 )
-from multicast_harness.net.wire.discovery import DiscoveryMessage, pack, parse
+from multicast_harness._internal.net.wire.discovery import DiscoveryMessage, pack, parse
 
 OWN, PEER, STRANGER = (ip_address(f"10.0.0.{number}") for number in (1, 2, 9))
 GROUP = Endpoint(address=ip_address("224.2.2.3"), port=54327)

@@ -6,8 +6,8 @@ import errno
 from ipaddress import ip_address
 
 import pytest
-from multicast_harness.net.protocols.probes.mcfirst import McFirst, McFirstConfig
-from multicast_harness.net.protocols.probes.program import (
+from multicast_harness._internal.net.protocols.probes.mcfirst import McFirst, McFirstConfig
+from multicast_harness._internal.net.protocols.probes.program import (
     AnswerReceived,
     Cast,
     Endpoint,

@@ -9,9 +9,9 @@ from ipaddress import IPv4Address
 import pytest
 from hypothesis import given, settings
 from hypothesis import strategies as st
-from multicast_harness.net.protocols.probes.omping import Omping, OmpingConfig, Peer
-from multicast_harness.net.protocols.probes.omping_remote import ALLOWANCE_BYTES
-from multicast_harness.net.protocols.probes.program import (
+from multicast_harness._internal.net.protocols.probes.omping import Omping, OmpingConfig, Peer
+from multicast_harness._internal.net.protocols.probes.omping_remote import ALLOWANCE_BYTES
+from multicast_harness._internal.net.protocols.probes.program import (
     AnswerReceived,
     Cast,
     Endpoint,
@@ -19,9 +19,9 @@ from multicast_harness.net.protocols.probes.program import (
     ProgramExited,
     Transmit,
 )
-from multicast_harness.net.wire import omping as wire
-from multicast_harness.net.wire import tlv
-from multicast_harness.net.wire.omping import Message, MessageType, Option, Prefix, Stamp
+from multicast_harness._internal.net.wire import omping as wire
+from multicast_harness._internal.net.wire import tlv
+from multicast_harness._internal.net.wire.omping import Message, MessageType, Option, Prefix, Stamp
 from omping_bench import Network, mesh
 
 OWN, PEER, OTHER = (IPv4Address(f"10.77.0.{n}") for n in (1, 2, 3))

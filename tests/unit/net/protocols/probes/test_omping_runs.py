@@ -3,8 +3,13 @@
 from ipaddress import IPv4Address, IPv6Address
 
 import pytest
-from multicast_harness.net.protocols.probes.omping import OmpingConfig, OmpingRole, Peer, TransportMethod
-from multicast_harness.net.protocols.probes.program import (
+from multicast_harness._internal.net.protocols.probes.omping import (
+    OmpingConfig,
+    OmpingRole,
+    Peer,
+    TransportMethod,
+)
+from multicast_harness._internal.net.protocols.probes.program import (
     AnswerReceived,
     Cast,
     Endpoint,
@@ -16,7 +21,7 @@ from multicast_harness.net.protocols.probes.program import (
     SocketSpec,
     Transmit,
 )
-from multicast_harness.net.wire import omping as wire
+from multicast_harness._internal.net.wire import omping as wire
 from omping_bench import Network, Node, mesh
 
 GROUP = IPv4Address("232.43.211.234")

@@ -11,7 +11,7 @@ from pathlib import Path
 import pytest
 from hypothesis import given
 from hypothesis import strategies as st
-from multicast_harness.net.protocols.probes.program import (
+from multicast_harness._internal.net.protocols.probes.program import (
     AnswerReceived,
     Cast,
     Endpoint,
@@ -20,9 +20,9 @@ from multicast_harness.net.protocols.probes.program import (
     PeerStatistics,
     ProgramExited,
 )
-from multicast_harness.net.protocols.probes.ssmping import SsmpingClient, SsmpingConfig
-from multicast_harness.net.protocols.probes.ssmping_statistics import AnswerStatistics, square_root
-from multicast_harness.net.wire import ssmping
+from multicast_harness._internal.net.protocols.probes.ssmping import SsmpingClient, SsmpingConfig
+from multicast_harness._internal.net.protocols.probes.ssmping_statistics import AnswerStatistics, square_root
+from multicast_harness._internal.net.wire import ssmping
 from ssmping_bench import ASKER, SERVER, Bench, Loss, answer_lines, lines, statistics
 
 GROUP = ip_address("224.0.2.1")

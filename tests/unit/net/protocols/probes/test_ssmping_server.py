@@ -9,10 +9,15 @@ from ipaddress import IPv4Address, ip_address
 import pytest
 from hypothesis import given
 from hypothesis import strategies as st
-from multicast_harness.net.protocols.probes.program import Endpoint, IncomingDatagram, ProgramExited, Transmit
-from multicast_harness.net.protocols.probes.ssmping import SsmpingServer, SsmpingServerConfig
-from multicast_harness.net.wire import ssmping
-from multicast_harness.net.wire.ssmping import SsmpingRequest
+from multicast_harness._internal.net.protocols.probes.program import (
+    Endpoint,
+    IncomingDatagram,
+    ProgramExited,
+    Transmit,
+)
+from multicast_harness._internal.net.protocols.probes.ssmping import SsmpingServer, SsmpingServerConfig
+from multicast_harness._internal.net.wire import ssmping
+from multicast_harness._internal.net.wire.ssmping import SsmpingRequest
 from ssmping_bench import lines
 
 ASKER = ip_address("10.77.0.2")

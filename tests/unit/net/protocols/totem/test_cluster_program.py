@@ -3,7 +3,7 @@
 from ipaddress import IPv4Address
 
 import pytest
-from multicast_harness.net.protocols.probes.program import (
+from multicast_harness._internal.net.protocols.probes.program import (
     Cast,
     Endpoint,
     IncomingDatagram,
@@ -12,10 +12,10 @@ from multicast_harness.net.protocols.probes.program import (
     ProgramExited,
     Transmit,
 )
-from multicast_harness.net.protocols.totem.config import TotemConfig
-from multicast_harness.net.protocols.totem.packing import Assembler, fragment, payload_capacity
-from multicast_harness.net.protocols.totem.program import ClusterNode, ClusterNodeConfig, RingFormed
-from multicast_harness.net.wire import totem
+from multicast_harness._internal.net.protocols.totem.config import TotemConfig
+from multicast_harness._internal.net.protocols.totem.packing import Assembler, fragment, payload_capacity
+from multicast_harness._internal.net.protocols.totem.program import ClusterNode, ClusterNodeConfig, RingFormed
+from multicast_harness._internal.net.wire import totem
 
 NODES = tuple(IPv4Address(f"10.77.0.{number}") for number in (1, 2, 3))
 GROUP = IPv4Address("239.192.3.20")

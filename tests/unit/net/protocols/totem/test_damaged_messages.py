@@ -4,8 +4,8 @@ import random
 from ipaddress import IPv4Address
 
 import pytest
-from multicast_harness.net.protocols.totem.config import TotemConfig
-from multicast_harness.net.protocols.totem.program import ClusterNode, ClusterNodeConfig, RingFormed
+from multicast_harness._internal.net.protocols.totem.config import TotemConfig
+from multicast_harness._internal.net.protocols.totem.program import ClusterNode, ClusterNodeConfig, RingFormed
 
 from tests.program_network import DELAY_S, Network, Node
 

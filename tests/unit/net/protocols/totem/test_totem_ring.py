@@ -7,9 +7,9 @@ default settings (token 3.65 s, consensus 4.38 s).
 import random
 
 import pytest
-from multicast_harness.net.protocols.totem.config import TotemConfig
-from multicast_harness.net.protocols.totem.effects import GatherReason, Reopen, RetransmitRequested
-from multicast_harness.net.wire.totem import MergeDetect, Multicast, RingId
+from multicast_harness._internal.net.protocols.totem.config import TotemConfig
+from multicast_harness._internal.net.protocols.totem.effects import GatherReason, Reopen, RetransmitRequested
+from multicast_harness._internal.net.wire.totem import MergeDetect, Multicast, RingId
 from totem_ring import Cluster, everything
 
 

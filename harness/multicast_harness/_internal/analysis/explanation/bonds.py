@@ -1,0 +1,134 @@
+"""Explanations for bonds: which member link carried a datagram, and how a failover contributed to a loss."""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Iterable
+from typing import TYPE_CHECKING
+
+from multicast_harness._internal.analysis.explanation.reasons import root_cause
+from multicast_harness._internal.analysis.observations.phrases import format_time
+from multicast_harness._internal.net.protocols.firewall.frames import EPHEMERAL_PORT
+from multicast_harness._internal.net.protocols.link_aggregation import datagram_headers
+from multicast_harness._internal.net.wire.membership import Address
+from multicast_harness._internal.plan.resolve.addresses import mac_bytes
+from multicast_harness._internal.plan.resolve.device_names import bond_name, chassis_of, owner_of
+from multicast_harness._internal.plan.types.model import (
+    ActionKind,
+    Cast,
+    End,
+    Plan,
+    PlanHost,
+    PlanLink,
+    PlanStream,
+)
+
+if TYPE_CHECKING:
+    from multicast_harness._internal.analysis.explanation.network_state import Step
+
+_WITHOUT_VLAN = re.compile(r"fails over to (?P<interface>\S+), whose switch port does not carry the VLAN")
+"""A failover action has no ends both in this case and if all links are down. Only its text differs."""
+
+
+def is_standby(link: PlanLink, steps: Iterable[Step]) -> bool:
+    """Return whether a bond's member link is on standby after the given timeline steps."""
+    last = _last_change(link.a[0], steps)
+    if last is None:
+        return link.blocked
+    carrying = last.action.ends
+    return bool(carrying) and End(device=link.a[0], port=link.a[1]) not in carrying
+
+
+def describe_active_interface(bond: str, interface: str, steps: Iterable[Step]) -> str:
+    """Describe the interface that a bond has used since its last failover.
+
+    Empty if it has not failed over, or if no interface carries the VLAN.
+    """
+    last = _last_change(bond, steps)
+    if last is None or not last.action.ends:
+        return ""
+    since = f"since {format_time(last.at_s)} (line {last.action.line})"
+    return f"the bond on {owner_of(bond)} has been using {interface} {since}"
+
+
+def describe_failover_without_vlan(plan: Plan, bond: str, steps: Iterable[Step]) -> str:
+    """Describe a bond's last failover if the new switch port lacks the bond's VLAN, or else return ""."""
+    last = _last_change(bond, steps)
+    match = None if last is None else _WITHOUT_VLAN.search(last.action.text)
+    if last is None or match is None:
+        return ""
+    owner, interface = owner_of(bond), match["interface"]
+    faults = "; ".join(_faults_of_member(plan, bond, interface))
+    return (
+        f"the bond on {owner} failed over to {interface} at {format_time(last.at_s)} "
+        f"(line {last.action.line}), but {faults or 'the switch port of that link does not carry the VLAN'}"
+    )
+
+
+def _faults_of_member(plan: Plan, bond: str, interface: str) -> Iterable[str]:
+    """Return the settings that keep a bond's VLAN off one of its member links."""
+    owner, hosts = owner_of(bond), {host.name for host in plan.hosts}
+    bridges = {link.a[0] for link in plan.links if link.b[0] == bond}
+    vlans = {plan.switch(bridge).vlan for bridge in bridges}
+    # The link is in the plan only for the VLANs that it does carry.
+    switches = {
+        chassis_of(link.b[0])
+        for link in plan.links
+        if (chassis_of(link.a[0]), link.a[1]) == (chassis_of(bond), interface)
+    }
+    return dict.fromkeys(
+        str(fault)
+        for fault in plan.disconnections
+        if fault.peer
+        and (
+            (fault.domain in bridges and fault.peer not in hosts)
+            or (fault.peer == owner and (not bridges or fault.vlan in vlans))
+        )
+        and (not switches or switches & {fault.chassis, fault.peer})
+    )
+
+
+def last_failover(host: str, steps: Iterable[Step]) -> tuple[float, str] | None:
+    """Return the time of a host's last bond failover and the failover's effect on membership reports.
+
+    Return None if the bond has never failed over.
+    """
+    done = tuple(steps)
+    last = _last_change(bond_name(host), done)
+    if last is None:
+        return None
+    reported = any(
+        step.action.kind is ActionKind.REPORT_AGAIN and step.action.target == host and step.at_s >= last.at_s
+        for step in done
+    )
+    silent = "" if reported else " without resending its membership reports (resend_igmp: 0)"
+    return last.at_s, root_cause(
+        f"the bond on {host} failed over at {last.when}{silent}",
+        statement=f"the bond on {host} failed over at {format_time(last.at_s)}{silent}",
+    )
+
+
+def _last_change(bond: str, steps: Iterable[Step]) -> Step | None:
+    found = None
+    for step in steps:
+        if step.action.kind is ActionKind.CHANGE_OVER and step.action.target == bond:
+            found = step
+    return found
+
+
+def headers_of(stream: PlanStream, sender: PlanHost, receiver: PlanHost) -> bytes:
+    """Return the headers that a bond hashes to select a member link for a stream's datagrams."""
+    unicast, group = stream.cast is Cast.UNICAST, stream.group
+    source = sender.unicast_for(group) if unicast else sender.address_for(group)
+    before = 28 if group.version == 4 else 48
+    return datagram_headers(
+        (mac_bytes(sender.mac), mac_bytes(receiver.mac)),
+        (source, receiver.unicast_for(group) if unicast else group),
+        (stream.source_port or EPHEMERAL_PORT, stream.port) if stream.is_udp else (0, 0),
+        fragmented=stream.size + before > sender.mtu,
+    )
+
+
+def message_headers(mac: bytes, source: Address, destination: Address) -> bytes:
+    """Return the headers that a bond hashes for an IGMP or MLD message, which has no port numbers."""
+    return datagram_headers((mac, mac), (source, destination), (0, 0), fragmented=False)

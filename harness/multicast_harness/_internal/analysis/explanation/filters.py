@@ -1,0 +1,218 @@
+"""Explanations for frames that an ACL, port isolation, a bridge's firewall or total storm control drops."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from ipaddress import ip_address
+from typing import assert_never
+
+from multicast_harness._internal.analysis.explanation.model import Hop, HopKind
+from multicast_harness._internal.analysis.explanation.network_state import DirectedLink
+from multicast_harness._internal.analysis.explanation.reasons import root_cause, root_causes
+from multicast_harness._internal.analysis.explanation.subject import TracedDatagram
+from multicast_harness._internal.net.protocols.dialect import Dialect
+from multicast_harness._internal.net.protocols.firewall.frames import EPHEMERAL_PORT, udp_packet
+from multicast_harness._internal.net.protocols.firewall.packet import Packet
+from multicast_harness._internal.net.protocols.querier_config import QuerierConfig
+from multicast_harness._internal.plan.types.filtering import (
+    dropping_rule,
+    query_packet,
+    report_packet,
+    report_source,
+)
+from multicast_harness._internal.plan.types.filters import FilterKind, FilterRule, SwitchFilter
+from multicast_harness._internal.plan.types.model import Cast, End
+
+
+def filter_hop(case: TracedDatagram, came_in: End, port: str) -> Hop | None:
+    """Return a hop that explains why a switch's packet filters drop the traced datagram.
+
+    Return None if the filters permit the datagram.
+    """
+    stream, hosts = case.stream, case.scene.hosts
+    if stream.cast is Cast.UNICAST:
+        source, target = (hosts[name].unicast_for(stream.group) for name in (case.sender, case.receiver))
+    else:
+        source, target = ip_address(case.source), stream.group
+    source_port = _source_port(case)
+    packet = udp_packet(
+        source,
+        target,
+        stream.port,
+        stream.hops,
+        (case.packet,),
+        source_port=source_port,
+        protocol=stream.protocol,
+    )
+    traffic = _Traffic(case, packet, case.enters_at or case.sender, f"the datagrams from {case.sender}")
+    why = traffic.received(came_in) or traffic.sent(came_in.port, End(device=came_in.device, port=port))
+    if not why:
+        return None
+    cause = root_causes(case.scene, [why])
+    because = (f"{came_in.device} applies this filter regardless of its forwarding tables",)
+    return Hop(
+        kind=HopKind.SWITCH,
+        device=came_in.device,
+        port=port,
+        passes=False,
+        why=str(why),
+        because=because,
+        cause=cause,
+    )
+
+
+def _source_port(case: TracedDatagram) -> int:
+    """Return the UDP source port of the traced datagram.
+
+    With the multicast transport, corosync sends from port ``mcastport - 1``.
+    """
+    stream = case.stream
+    tool = next((tool for tool in case.scene.plan.tools if tool.name == stream.name), None)
+    if tool is not None:
+        from multicast_harness._internal.plan.workloads.corosync import PlanCorosync  # noqa: PLC0415  rarely needed
+
+        if isinstance(tool, PlanCorosync):
+            return stream.port - 1 if tool.transport.needs_multicast else stream.port
+    return stream.source_port or EPHEMERAL_PORT
+
+
+def explain_filtered_reports(
+    case: TracedDatagram, path: Sequence[DirectedLink], index: int, *, records: bool
+) -> str:
+    """Describe the packet filter that drops the receiver's membership reports at one link of a path.
+
+    Return an empty string if no filter drops the reports.
+    """
+    group = case.stream.group
+    packet = report_packet(report_source(case.scene.hosts[case.receiver], group), group, records=records)
+    subject = f"the membership reports from {case.receiver}"
+    return _Traffic(case, packet, case.receiver, subject).crossing(path, index)
+
+
+def explain_filtered_queries(
+    case: TracedDatagram, path: Sequence[DirectedLink], index: int, querier: QuerierConfig | None
+) -> str:
+    """Describe the packet filter that drops IGMP or MLD queries at one link of a path.
+
+    Return an empty string if no filter drops the queries.
+    """
+    if querier is None:
+        return ""
+    sender = path[0].near.device
+    return _Traffic(case, query_packet(querier.address), sender, f"the queries from {sender}").crossing(
+        path, index
+    )
+
+
+class _Traffic:
+    """Checks the packets from one device against the packet filters of the switches on their path.
+
+    Each method returns the reason why a filter drops the packets, or an empty string if no filter drops them.
+    """
+
+    def __init__(self, case: TracedDatagram, packet: Packet, sender: str, subject: str) -> None:
+        self._case = case
+        self._packet = packet
+        self._sender = sender
+        self._subject = subject
+
+    def crossing(self, path: Sequence[DirectedLink], index: int) -> str:
+        """Return the reason why a packet filter at either end of a link drops the packets, or an empty
+        string.
+        """
+        ingress = path[index - 1].far.port if index else ""
+        return self.sent(ingress, path[index].near) or self.received(path[index].far)
+
+    def received(self, end: End) -> str:
+        """Return the reason why a filter on a switch's ingress port drops the packets, or an empty string."""
+        switch = self._case.scene.switches.get(end.device)
+        if switch is None:
+            return ""
+        filters = [item for item in switch.filters if end.port in item.ingress and not item.egress]
+        return self._first_drop(end.device, filters, end.port, "") or self._blocked(end)
+
+    def sent(self, ingress: str, end: End) -> str:
+        """Return the reason why a filter on a switch's egress port drops the packets, or an empty string.
+
+        ``ingress`` is the ingress port, and is empty for packets that the switch itself generates.
+        """
+        switch = self._case.scene.switches.get(end.device)
+        if switch is None:
+            return ""
+        filters = [
+            item for item in switch.filters if end.port in item.egress and self._applies(item, ingress)
+        ]
+        return self._first_drop(end.device, filters, ingress, end.port)
+
+    def _applies(self, item: SwitchFilter, ingress: str) -> bool:
+        if item.ingress:
+            return ingress in item.ingress
+        return self._sender in item.senders if item.senders else bool(ingress)
+
+    def _blocked(self, end: End) -> str:
+        config = self._case.scene.behaviour(end.device, self._case.at_s, Dialect.IGMP.value)
+        limits = () if config is None or not self._packet.destination.is_multicast else config.storm_control
+        if not any(limit.port == end.port and not limit.rate_per_s for limit in limits):
+            return ""
+        place = describe_port(self._case, end.device, end.port, "storm_control")
+        return root_cause(
+            f"storm control on {place} of {end.device} has a "
+            f"limit of 0 and drops all incoming multicast, including {self._subject}"
+        )
+
+    def _first_drop(self, switch: str, filters: Sequence[SwitchFilter], ingress: str, egress: str) -> str:
+        for item in filters:
+            if (rule := dropping_rule(item.rules, self._packet)) is not None:
+                return root_cause(self._describe(switch, item, rule, ingress, egress))
+        return ""
+
+    def _describe(self, switch: str, item: SwitchFilter, rule: FilterRule, ingress: str, egress: str) -> str:
+        subject, last = self._subject, next((known.line for known in reversed(item.rules) if known.line), "")
+        after = f" (after the entry at {last})" if last else ""
+        entry = f'the entry "{rule.text}" ({rule.line})' if rule.text else f"its implicit deny{after}"
+        match item.kind:
+            case FilterKind.ACL_IN:
+                place = describe_port(self._case, switch, ingress, "acl_in")
+                return f"the inbound ACL {item.name} on {place} of {switch} drops {subject} by {entry}"
+            case FilterKind.ACL_OUT:
+                place = describe_port(self._case, switch, egress, "acl_out")
+                return f"the outbound ACL {item.name} on {place} of {switch} drops {subject} by {entry}"
+            case FilterKind.SVI_IN | FilterKind.SVI_OUT:
+                direction = "inbound" if item.kind is FilterKind.SVI_IN else "outbound"
+                return (
+                    f"the {direction} ACL {item.name} on the VLAN interface of {switch} ({item.line}) drops "
+                    f"{subject} by {entry}"
+                )
+            case FilterKind.PROTECTED:
+                first, second = (
+                    describe_port(self._case, switch, port, "protected") for port in (ingress, egress)
+                )
+                why = f"{switch} drops {subject} because {first} and {second} are both protected ports"
+                return f"{why} ({item.line})" if item.line else why
+            case FilterKind.PRIVATE_VLAN:
+                place = describe_port(self._case, switch, egress, "vlan", "vlans")
+                return (
+                    f"{switch} drops {subject} because {self._sender} is in private VLAN {item.name}, which "
+                    f"does not reach {place}; the private VLAN is defined at {item.line}"
+                )
+            case FilterKind.FIREWALL:
+                return (
+                    f"{switch} passes bridged packets to its host's firewall (br_netfilter), which drops "
+                    f"{subject} by `{rule.text}` ({item.line})"
+                )
+            case _:
+                assert_never(item.kind)
+
+
+def describe_port(case: TracedDatagram, switch: str, name: str, *keys: str) -> str:
+    """Format a switch port with the name of the connected device and a reference to a configuration line.
+
+    ``keys`` names port settings. The first setting whose configuration line is known provides the reference.
+    """
+    port = next(port for port in case.scene.switches[switch].ports if port.name == name)
+    lines = dict(port.lines)
+    line = next((lines[key] for key in keys if key in lines), port.line)
+    place = f"port {case.towards(switch, name)}"
+    if not line:
+        return place
+    return f"{place[:-1]}, {line})" if place.endswith(")") else f"{place} ({line})"

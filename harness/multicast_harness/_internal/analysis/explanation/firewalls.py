@@ -1,0 +1,138 @@
+"""Explains how a host's firewall affects the traced datagram, incoming queries and outgoing reports.
+
+``HostFirewall`` evaluates the user's rules. Unsupported rules are quoted without drawing a conclusion.
+"""
+
+from __future__ import annotations
+
+import re
+from dataclasses import replace
+from ipaddress import IPv6Address, IPv6Interface, ip_address
+
+from multicast_harness._internal.analysis.explanation.reasons import root_cause
+from multicast_harness._internal.analysis.explanation.subject import TracedDatagram
+from multicast_harness._internal.net.protocols.dialect import Dialect
+from multicast_harness._internal.net.protocols.firewall.frames import EPHEMERAL_PORT, udp_packet
+from multicast_harness._internal.net.protocols.firewall.host import HostFirewall, problems
+from multicast_harness._internal.net.protocols.firewall.packet import (
+    ICMPV6,
+    IGMP,
+    Direction,
+    OwnAddress,
+    Packet,
+    State,
+)
+from multicast_harness._internal.net.protocols.firewall.rules import UnsupportedRuleError
+from multicast_harness._internal.plan.types.model import Cast, PlanHost
+
+_MAX_QUOTED = 2
+_DROPS = re.compile(r"\b(drop|reject)\b", re.IGNORECASE)
+_IGMP_QUERY, _IGMP_RECORDS = 0x11, 0x22
+_MLD_QUERY, _MLD_RECORDS = 130, 143
+_TO_HOSTS = {"igmp": "224.0.0.1", "mld": "ff02::1"}
+_TO_ROUTERS = {"igmp": "224.0.0.22", "mld": "ff02::16"}
+
+
+def drops_datagram(
+    case: TracedDatagram, name: str, direction: Direction, state: State | None = None
+) -> str | None:
+    """Return the firewall rule that drops the datagram at a host.
+
+    ``state`` is the connection tracking state, which is NEW by default.
+    Return an empty string if the datagram passes, or None if the rules cannot be evaluated.
+    """
+    stream, receiver = case.stream, case.scene.hosts[case.receiver]
+    unicast = stream.cast is Cast.UNICAST
+    target = receiver.unicast_for(stream.group) if unicast else stream.group
+    packet = udp_packet(
+        ip_address(case.source),
+        target,
+        stream.port,
+        stream.ttl,
+        (case.packet,),
+        source_port=stream.source_port or EPHEMERAL_PORT,
+        state=state,
+        protocol=stream.protocol,
+    )
+    if not stream.is_udp and problems(case.scene.hosts[name].firewall, (stream.protocol,)):
+        return None
+    return _dropping_rule(case, name, direction, packet)
+
+
+def drops_queries(case: TracedDatagram, name: str, querier: str, group: str = "") -> str | None:
+    """Return the firewall rule that drops a querier's queries before they reach the host's stack.
+
+    This checks general queries, or group-specific queries if ``group`` is given. The special return values
+    are the same as for ``drops_datagram``.
+    """
+    kind = _IGMP_QUERY if case.protocol == "igmp" else _MLD_QUERY
+    return _dropping_rule(
+        case, name, Direction.IN, _message(case, querier, group or _TO_HOSTS[case.protocol], kind)
+    )
+
+
+def drops_reports(case: TracedDatagram, name: str) -> str | None:
+    """Return the firewall rule that drops a host's outgoing membership reports.
+
+    Return an empty string if the reports pass, or None if the rules cannot be evaluated.
+    """
+    host = case.scene.hosts[name]
+    source = host.address if case.protocol == "igmp" else host.link_local or IPv6Address(0)
+    kind = _IGMP_RECORDS if case.protocol == "igmp" else _MLD_RECORDS
+    target = _TO_ROUTERS[case.protocol]
+    if case.protocol == "igmp" and host.forced_version.get(Dialect.IGMP) in {1, 2}:
+        kind, target = 0x16, case.group
+    return _dropping_rule(case, name, Direction.OUT, _message(case, str(source), target, kind))
+
+
+def _message(case: TracedDatagram, source: str, target: str, kind: int) -> Packet:
+    four = case.protocol == "igmp"
+    return Packet(
+        protocol=IGMP if four else ICMPV6,
+        source=ip_address(source),
+        destination=ip_address(target),
+        message_type=kind,
+        size=case.messages.size,
+        hop_by_hop=not four,
+    )
+
+
+def _dropping_rule(case: TracedDatagram, name: str, direction: Direction, packet: Packet) -> str | None:
+    host = case.scene.hosts[name]
+    try:
+        firewall = HostFirewall.of(host.firewall, _addresses(case, host))
+    except UnsupportedRuleError:
+        return None
+    if firewall is None:
+        return ""
+    ruling = firewall.evaluate(direction, replace(packet, interface=host.interface))
+    return "" if ruling.passes else ruling.by
+
+
+def _addresses(case: TracedDatagram, host: PlanHost) -> tuple[OwnAddress, ...]:
+    plan = case.scene.plan
+    found: list[OwnAddress] = [plan.address_of(host)]
+    if host.address6 is not None:
+        found.append(IPv6Interface((host.address6, plan.prefix_length6)))
+    if host.link_local is not None:
+        found.append(IPv6Interface((host.link_local, 64)))
+    return tuple(found)
+
+
+def describe_firewall(host: PlanHost) -> str:
+    """Quote a host's firewall rules, preferring the rules that drop packets.
+
+    Return an empty string if the host has no firewall rules.
+    """
+    if not host.firewall:
+        return ""
+    dropping = [command for command in host.firewall if _DROPS.search(f"{command} {command.text}")]
+    found = dropping or host.firewall
+    rules = [f"`{command}`" if not command.text else f"a ruleset for {command.tool}" for command in found]
+    rest = len(rules) - _MAX_QUOTED
+    more = f" and {rest} more" if rest > 0 else ""
+    listed = f"{', '.join(rules[:_MAX_QUOTED])}{more}"
+    return root_cause(
+        f"{host.name} has firewall rules that could not be evaluated: {listed}",
+        statement=f"the firewall on {host.name} is a possible cause, but its rules could not be evaluated",
+    )

@@ -1,0 +1,256 @@
+"""Explains whether the end hosts send a datagram, accept the datagram and send membership reports.
+
+A host's firewall may block traffic even if the plan specifies that the host sends, receives or responds.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from dataclasses import replace
+from ipaddress import ip_address
+
+from multicast_harness._internal.analysis.explanation import rules
+from multicast_harness._internal.analysis.explanation.firewalls import (
+    describe_firewall,
+    drops_datagram,
+    drops_queries,
+    drops_reports,
+)
+from multicast_harness._internal.analysis.explanation.model import Hop, HopKind
+from multicast_harness._internal.analysis.explanation.reasons import root_cause, root_causes, sentences
+from multicast_harness._internal.analysis.explanation.receiver_groups import lacks_route
+from multicast_harness._internal.analysis.explanation.subject import TracedDatagram
+from multicast_harness._internal.analysis.observations.phrases import format_time, names
+from multicast_harness._internal.net.protocols.dialect import Dialect
+from multicast_harness._internal.net.protocols.firewall.packet import Direction
+from multicast_harness._internal.net.protocols.host_config import HostConfig, IgnoredQuery
+from multicast_harness._internal.net.protocols.snooping_config import HeaderCheck
+from multicast_harness._internal.plan.types.model import Cast
+from multicast_harness._internal.scenario.source.duration import text as seconds
+
+
+def sender_hop(case: TracedDatagram, number: int) -> Hop:
+    """Return the first hop of an explanation, which describes whether the sender sent the datagram.
+
+    ``number`` is the sequence number of the most recently scheduled datagram, or -1 if no datagram was
+    scheduled yet.
+    """
+    stream, sender = case.stream, case.sender
+    hop = Hop(kind=HopKind.SENDER, device=sender, port="eth0", passes=True, why=_describe_sending(case))
+    if sender not in stream.senders:
+        why = f"is not a sender of stream {stream.name} (senders: {names(stream.senders)})"
+        return _stopped_hop(case, hop, why)
+    if number < 0:
+        return _stopped_hop(case, hop, f"does not start sending until {format_time(stream.start_s)}")
+    flow = case.scene.history.flow(stream.number, sender)
+    if why := _missing_route(case):
+        return _stopped_hop(case, hop, why)
+    for first, end, error in flow.refused:
+        if first <= number < end:
+            rule = drops_datagram(case, sender, Direction.OUT)
+            firewall = describe_firewall(case.scene.hosts[sender]) if rule is None else ""
+            if rule:
+                firewall = root_cause(f"the firewall on {sender} drops the outgoing datagram (rule: {rule})")
+            why = f"could not send the datagram because the kernel returned an error: {error}"
+            return _stopped_hop(case, hop, why, firewall)
+    if not any(first <= number < end for first, end in flow.sent):
+        return _stopped_hop(case, hop, "did not send this datagram, according to the run's records")
+    why = "sends with TTL 0, so the IPv4 multicast datagram never leaves the host"
+    return _stopped_hop(case, hop, why) if stream.is_host_local else hop
+
+
+def _missing_route(case: TracedDatagram) -> str:
+    """Explain why the sender has no route for the datagram. Return an empty string if it has one."""
+    if case.stream.cast is Cast.MULTICAST and lacks_route(case, case.sender):
+        return f"cannot send to {case.group}: it has no default route and the program names no interface"
+    sender, receiver = case.scene.hosts[case.sender], case.scene.hosts[case.receiver]
+    is_unicast4 = case.stream.cast is Cast.UNICAST and case.stream.group.version == 4
+    if not is_unicast4 or not case.scene.routes.lacks_gateway(sender, receiver):
+        return ""
+    lacking = (
+        "it has no default route"
+        if case.scene.routes.lacks_route(sender, receiver)
+        else "no router leads there"
+    )
+    return f"has no interface in the subnet of {receiver.name} ({receiver.address}), and {lacking}"
+
+
+def _stopped_hop(case: TracedDatagram, hop: Hop, why: str, because: str = "") -> Hop:
+    reasons = (because,) if because else ()
+    cause = sentences(case.scene, f"{hop.device} {why}", root_causes(case.scene, reasons))
+    return replace(hop, passes=False, why=why, because=tuple(map(str, reasons)), cause=cause)
+
+
+def _describe_sending(case: TracedDatagram) -> str:
+    stream = case.stream
+    whole = stream.size + (28 if stream.group.version == 4 else 48)
+    mtu = case.scene.hosts[case.sender].mtu
+    parts = f", in fragments of at most {mtu} bytes" if whole > mtu else ""
+    target = case.group if stream.cast is Cast.MULTICAST else f"{case.receiver} by unicast"
+    return f"sends a packet of {whole} bytes to {target}{parts}"
+
+
+def receiver_hop(case: TracedDatagram, *, unwanted: str, reached: bool, delivered: bool | None) -> Hop:
+    """Return the last hop of an explanation, which describes whether the receiver accepted the datagram.
+
+    ``unwanted`` is the reason, if any, why the receiver does not want the datagram. If every earlier hop
+    forwards the datagram and it was not delivered, the remaining suspect is the receiver's firewall.
+    """
+    host = case.scene.hosts[case.receiver]
+    hop = Hop(kind=HopKind.RECEIVER, device=host.name, port="eth0", passes=True, why="")
+    if unwanted:
+        flooded = f"{unwanted}, but the datagram still reaches its interface"
+        return _stopped_hop(case, hop, flooded if delivered else unwanted)
+    if elsewhere := explain_reverse_path_drop(case, case.source):
+        return _stopped_hop(case, hop, f"drops the datagram because {elsewhere}")
+    rule = drops_datagram(case, host.name, Direction.IN)
+    if rule:
+        return _stopped_hop(case, hop, f"drops the datagram in its firewall (rule: {rule})")
+    if rule is None and reached and delivered is False:
+        why = "did not receive the datagram, although every earlier hop forwards it"
+        return _stopped_hop(case, hop, why, describe_firewall(host))
+    intervals = case.scene.history.members.intervals(case.stream.number, case.receiver)
+    since_s = max((start for start, end in intervals if start <= case.at_s < end), default=0.0)
+    member = f"has been a member of {case.group} {case.since(since_s)}"
+    why = "is listening" if case.stream.cast is Cast.UNICAST or case.is_broadcast else member
+    return Hop(kind=hop.kind, device=hop.device, port=hop.port, passes=True, why=why)
+
+
+def explain_reverse_path_drop(case: TracedDatagram, source: str) -> str:
+    """Explain why the receiver's reverse path filter drops packets from ``source``.
+
+    Return an empty string if the filter accepts the packets.
+    """
+    host = case.scene.hosts[case.receiver]
+    address = ip_address(source)
+    if not host.strict_reverse_path or case.scene.routes.answers(host, address):
+        return ""
+    by = case.scene.hosts[case.scene.routes.interface(host, address)].interface
+    return f"reverse path filtering is strict (rp_filter=1) and the route to {case.named(source)} uses {by}"
+
+
+# --- membership reports from the receiver -------------------------------------------------------------------
+
+
+def _host_config(case: TracedDatagram) -> HostConfig | None:
+    return case.scene.hosts[case.receiver].emulated.get(Dialect(case.protocol))
+
+
+def explain_no_reports(case: TracedDatagram) -> str:
+    """Explain why the receiver sends no membership reports.
+
+    Return an empty string if the receiver does send reports, or if this cannot be determined.
+    """
+    stack = _host_config(case)
+    if stack is not None:
+        silent = f"{case.receiver} never sends membership reports (host setting `reports: off`)"
+        return "" if stack.reports else root_cause(silent)
+    rule = drops_reports(case, case.receiver)
+    dropped = f"the firewall on {case.receiver} drops its outgoing membership reports (rule: {rule})"
+    return root_cause(dropped) if rule else ""
+
+
+def explain_failed_header_check(case: TracedDatagram, switch: str) -> str:
+    """Describe the IP header check on a switch that rejects the receiver's membership reports.
+
+    Return an empty string if the reports pass the switch's checks.
+    """
+    stack, config = _host_config(case), case.behaviour(switch)
+    if stack is None or config is None or not config.snooping:
+        return ""
+    if not config.recognises(router_alert=stack.router_alert):
+        return root_cause(
+            f"{switch} treats the membership reports from {case.receiver} as ordinary data "
+            "because they lack the Router Alert option",
+            rules.HEADERS[case.protocol],
+        )
+    for check in config.checks:
+        lacks = _header_defect(check, stack)
+        if lacks:
+            rule = rules.setting(case.scene.switches[switch], config, "checks")
+            section = rules.HEADERS[case.protocol]
+            return root_cause(
+                f"{switch} drops the membership reports from {case.receiver} because {lacks}",
+                f"{section}; {rule}",
+            )
+    return ""
+
+
+def _header_defect(check: HeaderCheck, stack: HostConfig) -> str:
+    match check:
+        case HeaderCheck.ROUTER_ALERT:
+            return "" if stack.router_alert else "they lack the Router Alert option"
+        case HeaderCheck.HOPS:
+            return "" if stack.hops == 1 else f"their TTL is {stack.hops} instead of 1"
+        case HeaderCheck.TRAFFIC_CLASS:
+            return ""
+        case HeaderCheck.DESTINATION:
+            wrong = stack.reports_to
+            return "" if wrong is None else f"they are sent to {wrong} instead of the group address"
+
+
+def explain_unanswered_queries(case: TracedDatagram, querier: str, group: str = "") -> Iterator[str]:
+    """Yield the reason why the receiver does not respond to a querier.
+
+    Yield nothing if the receiver is expected to respond. If ``group`` is given, the queries are
+    group-specific and addressed to that group (RFC 2236 section 9, RFC 2710 section 8).
+    """
+    stack, receiver = _host_config(case), case.receiver
+    named = case.named(querier)
+    if why := explain_no_reports(case):
+        yield why
+    elif stack is None:
+        if querier and (elsewhere := explain_reverse_path_drop(case, querier)):
+            yield root_cause(f"{receiver} drops the queries from {named} because {elsewhere}")
+            return
+        rule = drops_queries(case, receiver, querier, group) if querier else ""
+        queries = f"queries for {group}" if group else "queries"
+        if rule is None:
+            no_answer = f"{receiver} does not answer the {queries} from {named}"
+            yield root_cause(
+                f"{no_answer}; {describe_firewall(case.scene.hosts[receiver])}",
+                statement=f"{no_answer}, possibly because of firewall rules that could not be evaluated",
+            )
+        elif rule:
+            yield root_cause(f"the firewall on {receiver} drops the {queries} from {named} (rule: {rule})")
+        elif ignored := _why_ignored(case, None, querier):
+            yield ignored
+    elif not stack.answers_queries:
+        yield root_cause(f"{receiver} never answers queries (host setting `answers_queries: off`)")
+    elif ignored := _why_ignored(case, stack, querier):
+        yield ignored
+    elif delay := _answer_delay(case):
+        yield root_cause(f"{delay}, so they arrive too late" if group else delay)
+
+
+def _answer_delay(case: TracedDatagram) -> str:
+    """Describe the receiver's extra delay in answering queries.
+
+    Return an empty string if there is no delay.
+    """
+    stack = _host_config(case)
+    if stack is None or not stack.extra_delay_s:
+        return ""
+    return f"{case.receiver} delays its answers to queries by {seconds(stack.extra_delay_s)}"
+
+
+def _why_ignored(case: TracedDatagram, stack: HostConfig | None, querier: str) -> str:
+    """Explain why the receiver ignores a querier. ``stack`` is None if the host uses the kernel's stack."""
+    device = case.scene.device_with(querier)
+    config = case.scene.querier_of(device, case.at_s, case.protocol) if device else None
+    has_alert = config is None or config.router_alert
+    ignores = f"{case.receiver} ignores the queries from {case.named(querier)}"
+    no_alert = f"{ignores} because they lack the Router Alert option"
+    if not has_alert and case.protocol == "mld":
+        return root_cause(no_alert, rules.QUERIES_OF_MLD)
+    if stack is None:
+        return ""
+    nowhere = querier in {"0.0.0.0", "::"}  # noqa: S104  compares a recorded address; no socket is bound
+    for ignored in stack.ignores:
+        if ignored is IgnoredQuery.WITHOUT_ROUTER_ALERT and not has_alert:
+            return root_cause(no_alert)
+        if ignored is IgnoredQuery.FROM_ZERO and nowhere:
+            return root_cause(f"{ignores} because their source address is unspecified")
+        if ignored is IgnoredQuery.OFF_SUBNET and not nowhere:
+            return root_cause(f"{case.receiver} ignores queries whose source address is outside its subnet")
+    return ""

@@ -1,0 +1,43 @@
+"""Explanations of why a host received no query: either there is no querier or its queries are lost."""
+
+from __future__ import annotations
+
+from multicast_harness._internal.analysis.explanation.network_state import NetworkState
+from multicast_harness._internal.analysis.explanation.queriers import (
+    explain_never_queried,
+    explain_no_query_since,
+    lost_queries,
+)
+from multicast_harness._internal.analysis.explanation.shared_querier import explain_untagged_queries
+from multicast_harness._internal.analysis.explanation.subject import TracedDatagram
+from multicast_harness._internal.analysis.explanation.trace import hops_between
+from multicast_harness._internal.net.protocols.dialect import Dialect
+from multicast_harness._internal.plan.types.model import Cast
+
+
+def explain_missing_queries(scene: NetworkState, host: str, dialect: Dialect, at_s: float) -> tuple[str, ...]:
+    """Return the chain of reasons why a host received no query. Each reason explains the previous one.
+
+    The result is empty if the cause is unknown. The analysis needs a multicast stream, so the result is also
+    empty if the plan has no stream for this protocol.
+    """
+    streams = (stream for stream in scene.plan.streams if stream.cast is Cast.MULTICAST)
+    stream = next(
+        (candidate for candidate in streams if Dialect.of(candidate.group) is dialect and candidate.senders),
+        None,
+    )
+    if stream is None:
+        return ()
+    case = TracedDatagram(
+        scene=scene, stream=stream, sender=stream.senders[0], receiver=host, at_s=at_s, tracer=hops_between
+    )
+    switch = scene.hosts[host].switch
+    if lost := tuple(lost_queries(case, switch, host)):
+        return lost
+    if untagged := explain_untagged_queries(case, switch):
+        return (untagged,)
+    queries = case.queries(switch)
+    found = (
+        explain_no_query_since(case, switch, queries[-1]) if queries else explain_never_queried(case, switch)
+    )
+    return tuple(found)

@@ -1,0 +1,363 @@
+"""The state of the network at any given time: link status, link impairments and device configuration.
+
+The state is derived from the plan and from the timeline steps recorded as carried out, using their actual
+times. It is independent of any datagram.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from dataclasses import dataclass
+from functools import cached_property
+
+from multicast_harness._internal.analysis.explanation.bonds import describe_failover_without_vlan, is_standby
+from multicast_harness._internal.analysis.observations.history import History
+from multicast_harness._internal.analysis.observations.phrases import format_time
+from multicast_harness._internal.net.protocols.dialect import Dialect
+from multicast_harness._internal.net.protocols.querier_config import QuerierConfig
+from multicast_harness._internal.net.protocols.snooping_config import SnoopingConfig
+from multicast_harness._internal.plan.resolve.device_names import owner_of
+from multicast_harness._internal.plan.resolve.reachability import breadth_first_search
+from multicast_harness._internal.plan.steps.tree_actions import SPANNING_TREE_PREFIX
+from multicast_harness._internal.plan.topology.next_hops import NextHops, Routes
+from multicast_harness._internal.plan.types.impairment import FrameKind, Impairment, kinds_of
+from multicast_harness._internal.plan.types.model import (
+    Action,
+    ActionKind,
+    End,
+    PeerKind,
+    Plan,
+    PlanHost,
+    PlanLink,
+    PlanSwitch,
+)
+
+_IMPAIRS = frozenset({ActionKind.SILENCE, ActionKind.RESTORE, ActionKind.IMPAIR, ActionKind.REPAIR})
+_LINKS = frozenset({ActionKind.LINK_DOWN, ActionKind.LINK_UP})
+_QUERIERS = frozenset({ActionKind.START_QUERIER, ActionKind.STOP_QUERIER})
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class Step:
+    """A timeline step and the time at which it was actually carried out."""
+
+    at_s: float
+    action: Action
+
+    def __str__(self) -> str:
+        """Format the step: ``"r1: querier off" at 60.0 s (line 14)``."""
+        return f'"{self.action.text}" at {format_time(self.at_s)} (line {self.action.line})'
+
+    @property
+    def when(self) -> str:
+        """The time of a timeline step and its location in the scenario file: ``60.0 s ("r1: querier off",
+        line 14)``.
+        """
+        return f'{format_time(self.at_s)} ("{self.action.text}", line {self.action.line})'
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class DirectedLink:
+    """A link in one direction, from the ``near`` end to the ``far`` end.
+
+    Frames in this direction are subject to the impairments of the ``near`` end.
+    """
+
+    near: End
+    far: End
+
+    def __str__(self) -> str:
+        """Format the link: ``sw1:p9 - sw2:p9``. A host has one interface, so only its name is shown."""
+        return " - ".join(format_end(end) for end in (self.near, self.far))
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class Frames:
+    """The frame properties that determine whether a link impairment applies to a frame.
+
+    ``size`` is the size of the IP packet.
+    """
+
+    multicast: bool = True
+    broadcast: bool = False
+    protocol: str = ""
+    """The protocol of a membership message, "igmp" or "mld". The field is empty for all other frames."""
+    size: int = 0
+    hops: int = 1
+    headers: bytes = b""
+    """The packet headers that a bond hashes to select a member link.
+
+    If the headers are empty, impairments of individual member links are ignored.
+    """
+
+    def is_affected_by(self, impairment: Impairment) -> bool:
+        """Return whether a link impairment applies to frames with these properties."""
+        if impairment.cable is not None and not (self.headers and impairment.cable.takes(self.headers)):
+            return False
+        if impairment.larger_than is not None and self.size <= impairment.larger_than:
+            return False
+        if impairment.kind in {FrameKind.IGMP, FrameKind.MLD}:
+            return self.protocol == str(impairment.kind.value)
+        to = FrameKind.MULTICAST if self.multicast else FrameKind.UNICAST
+        return impairment.kind in kinds_of(None if self.broadcast else to, self.hops)
+
+
+def format_end(end: End) -> str:
+    """Format one end of a link: ``n1``, ``sw1:p3``."""
+    return end.device if end.port == "eth0" else f"{end.device}:{end.port}"
+
+
+def _down_since(step: Step) -> str:
+    """Describe since when a link has been down. The step is quoted only if it says more than that."""
+    text, since = step.action.text, f"since {format_time(step.at_s)} (line {step.action.line})"
+    if text.startswith(SPANNING_TREE_PREFIX):
+        return f"blocked by spanning tree {since}"
+    return (
+        f"down {since}" if text.startswith("link ") and text.endswith(" down") else f"down since {step.when}"
+    )
+
+
+def links_by_switch(plan: Plan) -> dict[str, tuple[DirectedLink, ...]]:
+    """Return each switch's links to other switches, in the order in which the links are defined."""
+    found: dict[str, list[DirectedLink]] = {switch.name: [] for switch in plan.switches}
+    for link in plan.links:
+        near, far = (End(device=name, port=port) for name, port in (link.a, link.b))
+        found[near.device].append(DirectedLink(near=near, far=far))
+        found[far.device].append(DirectedLink(near=far, far=near))
+    return {name: tuple(cables) for name, cables in found.items()}
+
+
+class NetworkState:
+    """The state of the plan's network at any time during a run."""
+
+    def __init__(self, history: History) -> None:
+        self.history = history
+        self.plan = history.plan
+        self.hosts: dict[str, PlanHost] = {host.name: host for host in self.plan.hosts}
+        self.switches: dict[str, PlanSwitch] = {switch.name: switch for switch in self.plan.switches}
+        self.steps = tuple(_carried_out(history))
+        self._far: dict[End, End] = {}
+        self._link_of: dict[End, PlanLink] = {}
+        for host in self.plan.hosts:
+            self._join(End(device=host.name, port="eth0"), End(device=host.switch, port=host.port))
+        for link in self.plan.links:
+            near, far = (End(device=name, port=port) for name, port in (link.a, link.b))
+            self._join(near, far)
+            self._link_of[near] = self._link_of[far] = link
+
+    def _join(self, near: End, far: End) -> None:
+        self._far[near], self._far[far] = far, near
+
+    # --- devices and their links ----------------------------------------------------------------------------
+
+    @cached_property
+    def labelled_chassis(self) -> frozenset[str]:
+        """The names of the physical switches whose ports have configured names, such as ``Gi1/0/3``."""
+        faults = (fault for fault in self.plan.disconnections if fault.port)
+        named = (switch.chassis for switch in self.plan.switches if any(port.label for port in switch.ports))
+        return frozenset((*named, *(name for fault in faults for name in (fault.chassis, fault.peer))))
+
+    def label(self, switch: str, port: str) -> str:
+        """Return the configured name of a port, or its internal name if it has none."""
+        return self.plan.port_label(switch, port)
+
+    @cached_property
+    def device_names(self) -> frozenset[str]:
+        """The names of all hosts and switches, and of the physical devices to which they belong."""
+        nodes = (host.node for host in self.plan.hosts if host.node)
+        chassis = (switch.chassis for switch in self.plan.switches)
+        return frozenset((*self.hosts, *self.switches, *nodes, *chassis))
+
+    @cached_property
+    def exits(self) -> dict[str, tuple[DirectedLink, ...]]:
+        """The inter-switch links of each switch, keyed by switch name and listed in the order of their
+        definition.
+        """
+        return links_by_switch(self.plan)
+
+    @cached_property
+    def routes(self) -> Routes:
+        """The routes that multihomed nodes use to select an interface."""
+        return Routes(self.plan.hosts, self.plan.switches, self.plan.links)
+
+    @cached_property
+    def next_hops(self) -> NextHops:
+        """The routers that carry unicast between networks."""
+        return NextHops(self.plan.hosts, self.plan.links)
+
+    def peer(self, device: str, port: str) -> str:
+        """Return the name of the device that is connected to a port.
+
+        If the port is connected to a bond, return the node that owns the bond. Return an empty string if the
+        port is unconnected.
+        """
+        far = self._far.get(End(device=device, port=port))
+        return "" if far is None else owner_of(far.device)
+
+    def link_at(self, device: str, port: str) -> DirectedLink | None:
+        """Return a port's link in the egress direction, or None if the port is unconnected."""
+        near = End(device=device, port=port)
+        far = self._far.get(near)
+        return None if far is None else DirectedLink(near=near, far=far)
+
+    def is_host(self, name: str) -> bool:
+        """Return whether the device is a node or a router."""
+        return name in self.hosts
+
+    def edge(self, host: str) -> End:
+        """Return the switch port to which a host is connected."""
+        return self._far[End(device=host, port="eth0")]
+
+    def mtu(self, end: End) -> int:
+        """Return the MTU at one end of a link."""
+        if end.device in self.hosts:
+            return self.hosts[end.device].mtu
+        ports = self.switches[end.device].ports
+        return next((port.mtu for port in ports if port.name == end.port), self.switches[end.device].mtu)
+
+    def domain(self, switch: str) -> frozenset[str]:
+        """Return a switch and all switches reachable from it, ignoring link state."""
+        return frozenset(
+            breadth_first_search(switch, lambda name: (cable.far.device for cable in self.exits[name]))
+        )
+
+    def device_with(self, address: str) -> str:
+        """Return the device that owns an address, or an empty string if there is none."""
+        return self._owners.get(address, "")
+
+    @cached_property
+    def _owners(self) -> dict[str, str]:
+        found: dict[str, str] = {}
+        for switch in self.plan.switches:
+            for ready in switch.querier_ready.values():
+                if not ready.address.is_unspecified:
+                    found.setdefault(str(ready.address), switch.name)
+        for host in self.plan.hosts:
+            for address in (host.address, host.address6, host.link_local):
+                if address is not None:
+                    found[str(address)] = host.name
+            for querier in host.querier.values():
+                found.setdefault(str(querier.config.address), host.name)
+        return found
+
+    # --- effects of the timeline ----------------------------------------------------------------------------
+
+    def until(self, at_s: float) -> Iterator[Step]:
+        """Yield the timeline steps that were executed at or before ``at_s``."""
+        return (step for step in self.steps if step.at_s <= at_s)
+
+    def down(self, cable: DirectedLink, at_s: float) -> str:
+        """Describe why a link is down or blocked at ``at_s``. Return an empty string if it is up."""
+        why = self._down_at_start(cable)
+        ends = {cable.near, cable.far}
+        for step in self.until(at_s):
+            if step.action.kind in _LINKS and ends & set(step.action.ends):
+                why = ""
+                if step.action.kind is ActionKind.LINK_DOWN:
+                    why = _down_since(step)
+        return why
+
+    def describe_outage(self, cable: DirectedLink, at_s: float) -> str:
+        """Return a clause that states why a link carries no frames at ``at_s``, or an empty string."""
+        link = self._link_of.get(cable.near)
+        if link is not None and self.switches[link.a[0]].is_bond:
+            failover = describe_failover_without_vlan(self.plan, link.a[0], self.until(at_s))
+            if failover:
+                return failover
+        why = self.down(cable, at_s)
+        return why and f"the link {cable} has been {why}"
+
+    def is_standby_link(self, cable: DirectedLink, at_s: float) -> bool:
+        """Return whether the link is a standby member of a bond at ``at_s``, regardless of its link state."""
+        link = self._link_of.get(cable.near)
+        return link is not None and self.switches[link.a[0]].is_bond and is_standby(link, self.until(at_s))
+
+    def _down_at_start(self, cable: DirectedLink) -> str:
+        link = self._link_of.get(cable.near)
+        if link is not None:
+            if link.blocked and not link.up:
+                return "blocked by spanning tree since the start"
+            return "" if link.up else self._inactive(cable, "down since the start")
+        host = self.hosts.get(cable.near.device) or self.hosts[cable.far.device]
+        return "" if host.up else self._inactive(cable, "unplugged since the start")
+
+    def _inactive(self, cable: DirectedLink, default: str) -> str:
+        """Describe a link that is inactive at the start of the run.
+
+        If a port setting makes the link inactive, the description includes that setting.
+        """
+        ends = {cable.near.device, cable.far.device}
+        devices = ends | {self.switches[name].chassis for name in ends if name in self.switches}
+        for fault in self.plan.disconnections:
+            if fault.peer in devices and (fault.domain in ends or fault.peer in self.hosts):
+                return f"inactive since the start: {fault}"
+        return default
+
+    def impairments(self, end: End, at_s: float) -> tuple[tuple[Impairment, ...], Step | None]:
+        """Return the egress impairments of an interface and the timeline step that set them.
+
+        The step is None if the impairments have been in place since the start of the run.
+        """
+        found = next(
+            (impaired_end.impairments for impaired_end in self.plan.impaired if impaired_end.end == end), ()
+        )
+        since: Step | None = None
+        for step in self.until(at_s):
+            if step.action.kind in _IMPAIRS:
+                for impaired_end in step.action.impaired:
+                    if impaired_end.end == end:
+                        found, since = impaired_end.impairments, step
+        return found, since
+
+    def behaviour(self, switch: str, at_s: float, protocol: str) -> SnoopingConfig | None:
+        """Return a switch's snooping configuration for "igmp" or "mld" at time ``at_s``.
+
+        Return None if the protocol is MLD and the switch does not support MLD.
+        """
+        dialect = Dialect(protocol)
+        found = self.switches[switch].behaviour.get(dialect)
+        for step in self.until(at_s):
+            if step.action.target == switch:
+                found = step.action.behaviour.get(dialect, found)
+        return found
+
+    def querier_of(self, device: str, at_s: float, protocol: str) -> QuerierConfig | None:
+        """Return the configuration of a device's querier at ``at_s``, or None if the device runs
+        no querier.
+        """
+        if device in self.switches:
+            config = self.behaviour(device, at_s, protocol)
+            return None if config is None else config.querier
+        own = self.hosts[device].querier.get(Dialect(protocol))
+        if own is None:
+            return None
+        last = self.last_querier_step(device, at_s, protocol)
+        on = own.on if last is None else last.action.kind is ActionKind.START_QUERIER
+        return own.config if on else None
+
+    def last_querier_step(self, device: str, at_s: float, protocol: str) -> Step | None:
+        """Return the last step that started or stopped a device's querier, or None."""
+        found = None
+        for step in self.until(at_s):
+            action = step.action
+            mine = action.target == device and action.kind in _QUERIERS
+            if mine and action.dialect is Dialect(protocol):
+                found = step
+        return found
+
+    def queriers(self) -> Iterator[str]:
+        """Yield the devices that may run a querier: routers first, then nodes, then all switches."""
+        for kind in (PeerKind.ROUTER, PeerKind.NODE):
+            yield from (host.name for host in self.plan.querying_hosts if host.kind is kind)
+        yield from self.switches
+
+
+def _carried_out(history: History) -> Iterator[Step]:
+    """Yield the timeline steps that a run executed, in chronological order and with their actual times."""
+    done = {(acted.at_s, acted.text): acted.at_s + acted.late_s for acted in history.steps}
+    steps = [
+        Step(at_s=done[action.at_s, action.text], action=action)
+        for action in history.plan.actions
+        if (action.at_s, action.text) in done
+    ]
+    yield from sorted(steps, key=lambda step: step.at_s)

@@ -1,0 +1,105 @@
+"""Find the path between two devices, preferring links that are up.
+
+A loop-free network has exactly one path between any two devices, and the spanning tree reduces a ring to a
+single path. If the only path includes a link that is blocked or down, that path is still returned so that the
+explanation can point out the link.
+"""
+
+from __future__ import annotations
+
+from collections import deque
+from collections.abc import Callable, Mapping
+
+from multicast_harness._internal.analysis.explanation.network_state import (
+    DirectedLink,
+    NetworkState,
+    links_by_switch,
+)
+from multicast_harness._internal.plan.types.model import End, Plan
+
+
+def path_between(scene: NetworkState, start: str, goal: str, at_s: float) -> tuple[DirectedLink, ...]:
+    """Return the links on the path from device ``start`` to device ``goal``, in order.
+
+    The result is empty if the devices are not connected or are the same switch. If there are several paths,
+    return the first path with the fewest links that are down or blocked.
+    """
+    first = () if start in scene.switches else (_out_of(scene, start),)
+    last = () if goal in scene.switches else (_reversed(_out_of(scene, goal)),)
+    begin = first[0].far.device if first else start
+    end = last[0].near.device if last else goal
+    between = _between(scene, begin, end, at_s)
+    return () if between is None else (*first, *between, *last)
+
+
+def _out_of(scene: NetworkState, host: str) -> DirectedLink:
+    return DirectedLink(near=End(device=host, port="eth0"), far=scene.edge(host))
+
+
+def _reversed(cable: DirectedLink) -> DirectedLink:
+    return DirectedLink(near=cable.far, far=cable.near)
+
+
+def reverse_path(cables: tuple[DirectedLink, ...]) -> tuple[DirectedLink, ...]:
+    """Return the path in the reverse direction."""
+    return tuple(_reversed(cable) for cable in reversed(cables))
+
+
+def exits(plan: Plan, sender: str, receiver: str) -> tuple[tuple[str, str], ...]:
+    """Return the egress (switch, port) pairs on the path between two hosts, ignoring link state.
+
+    The pairs are in path order. The result is empty if the hosts are not connected.
+    """
+    start, end = plan.host(sender), plan.host(receiver)
+    found = _shortest(links_by_switch(plan), start.switch, end.switch, lambda _: False)
+    if found is None:
+        return ()
+    return (*((cable.near.device, cable.near.port) for cable in found), (end.switch, end.port))
+
+
+def _between(scene: NetworkState, start: str, goal: str, at_s: float) -> tuple[DirectedLink, ...] | None:
+    """Return the path between two switches that has the fewest links that are down or blocked.
+
+    Return None if there is no path. Standby member links of a bond are never used, even if other links have
+    failed.
+    """
+    exits_of = {
+        name: tuple(cable for cable in cables if not scene.is_standby_link(cable, at_s))
+        for name, cables in scene.exits.items()
+    }
+    return _shortest(exits_of, start, goal, lambda cable: bool(scene.down(cable, at_s)))
+
+
+def _shortest(
+    exits_of: Mapping[str, tuple[DirectedLink, ...]],
+    start: str,
+    goal: str,
+    broken: Callable[[DirectedLink], bool],
+) -> tuple[DirectedLink, ...] | None:
+    """Return the path with the fewest broken links, preferring the shortest path if there is a tie.
+
+    Return None if there is no path.
+    """
+    came_by: dict[str, DirectedLink | None] = {}
+    reached: deque[tuple[str, DirectedLink | None]] = deque([(start, None)])
+    later: list[tuple[str, DirectedLink | None]] = []
+    while reached or later:
+        if not reached:
+            reached, later = deque(later), []
+        here, by = reached.popleft()
+        if here in came_by:
+            continue
+        came_by[here] = by
+        if here == goal:
+            break
+        for cable in exits_of[here]:
+            if cable.far.device not in came_by:
+                (later if broken(cable) else reached).append((cable.far.device, cable))
+    if goal not in came_by:
+        return None
+    found: list[DirectedLink] = []
+    cable_in = came_by[goal]
+    while cable_in is not None:
+        found.append(cable_in)
+        cable_in = came_by[cable_in.near.device]
+    return tuple(reversed(found))

@@ -1,0 +1,388 @@
+"""Explanations of missing queries: there is no querier, the querier has stopped, or its queries are lost.
+
+Hosts send reports when they join a group and when they are queried, so without queries all table entries
+expire (RFC 2236 section 3, RFC 2710 section 4). Each function yields a sequence of sentences, in which each
+sentence explains the previous sentence.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+
+from multicast_harness._internal.analysis.explanation import rules
+from multicast_harness._internal.analysis.explanation.filters import explain_filtered_queries
+from multicast_harness._internal.analysis.explanation.network_state import Step
+from multicast_harness._internal.analysis.explanation.path import path_between
+from multicast_harness._internal.analysis.explanation.port_faults import inactive_vlan_interface
+from multicast_harness._internal.analysis.explanation.reasons import root_cause
+from multicast_harness._internal.analysis.explanation.shared_querier import explain_untagged_queries
+from multicast_harness._internal.analysis.explanation.subject import TracedDatagram, link_effect
+from multicast_harness._internal.analysis.explanation.vxlans import lost_on_vxlan
+from multicast_harness._internal.analysis.observations.model import Igmp, TableUpdate
+from multicast_harness._internal.analysis.observations.phrases import format_time
+from multicast_harness._internal.net.protocols.dialect import source_specific
+from multicast_harness._internal.net.protocols.querier_config import QuerierConfig
+from multicast_harness._internal.net.protocols.snooping_config import HeaderCheck, SnoopingConfig
+from multicast_harness._internal.plan.types.model import ActionKind, Forgery
+from multicast_harness._internal.scenario.source.duration import text as seconds
+
+_DEFAULT_RESPONSE_S = 10.0
+"""The default Query Response Interval, in seconds (RFC 2236 section 8.3, RFC 2710 section 7.3)."""
+
+
+def explain_never_queried(case: TracedDatagram, switch: str) -> Iterator[str]:
+    """Explain why a switch has never received or sent a query."""
+    domain = case.scene.domain(switch)
+    running: list[str] = []
+    stopped: list[str] = []
+    elsewhere: list[str] = []
+    for device in case.scene.queriers():
+        place = device if device in case.scene.switches else case.scene.hosts[device].switch
+        runs = case.scene.querier_of(device, case.at_s, case.protocol) is not None
+        if place not in domain:
+            if runs:
+                elsewhere.append(device)
+        elif runs:
+            running.append(device)
+        elif case.scene.last_querier_step(device, case.at_s, case.protocol) is not None:
+            stopped.append(device)
+    if running:
+        yield from _queries_not_received(case, switch, running[0])
+        return
+    if stopped:
+        yield root_cause(f"the querier on {stopped[0]} was {describe_querier_change(case, stopped[0])}")
+    elif elsewhere:
+        yield root_cause(_other_domain(case, switch, elsewhere))
+    elif _other_protocol(case, domain):
+        present, missing = ("MLD", "IGMP") if case.protocol == "igmp" else ("IGMP", "MLD")
+        yield root_cause(f"the network has an {present} querier but no {missing} querier")
+    else:
+        yield root_cause(f"no switch, router or host in the network runs an {case.protocol.upper()} querier")
+
+
+def _other_domain(case: TracedDatagram, switch: str, devices: list[str]) -> str:
+    """Explain why the queriers in other broadcast domains do not serve a switch.
+
+    The plan omits VLANs that no host reaches, so a switch may run queriers in more VLANs than those listed.
+    """
+    scene, device = case.scene, devices[0]
+    there = device if device in scene.switches else scene.hosts[device].switch
+    place = device if device == there else f"{device} (attached to {there})"
+    here_vlan, there_vlan = scene.switches[switch].vlan, scene.switches[there].vlan
+    if here_vlan != there_vlan and there_vlan is not None:
+        here = "this network" if here_vlan is None else f"VLAN {here_vlan}"
+        if device == there:
+            chassis = scene.switches[device].chassis
+            domains = (scene.switches[name] for name in devices if name in scene.switches)
+            vlans = sorted({one.vlan for one in domains if one.chassis == chassis and one.vlan} - {here_vlan})
+            *others, last = map(str, vlans)
+            listed = f"VLANs {', '.join(others)} and {last}" if others else f"VLAN {last}"
+            return (
+                f"there is no querier in {here}; {chassis} runs a querier in {listed}, but a querier serves "
+                "only its own VLAN"
+            )
+        return f"there is no querier in {here}; the querier on {place} serves only VLAN {there_vlan}"
+    return (
+        f"there is no querier in the broadcast domain of {switch}; the querier on {place} is not linked to it"
+    )
+
+
+def _other_protocol(case: TracedDatagram, domain: frozenset[str]) -> bool:
+    other = "mld" if case.protocol == "igmp" else "igmp"
+    return any(
+        case.scene.querier_of(device, case.at_s, other) is not None
+        for device in case.scene.queriers()
+        if (device if device in case.scene.switches else case.scene.hosts[device].switch) in domain
+    )
+
+
+def describe_querier_change(case: TracedDatagram, device: str) -> str:
+    """Describe when a querier was stopped: ``stopped at 60.0 s ("r1: querier off", line 14)``."""
+    step = case.scene.last_querier_step(device, case.at_s, case.protocol)
+    if step is None:
+        return "disabled from the start"
+    return f"{'stopped' if step.action.kind is ActionKind.STOP_QUERIER else 'started'} at {step.when}"
+
+
+def _queries_not_received(case: TracedDatagram, switch: str, device: str) -> Iterator[str]:
+    """Explain why a switch does not receive the queries that another device's querier sends."""
+    if why := explain_untagged_queries(case, device, switch) or explain_silent_querier(case, device):
+        yield why
+        return
+    yield root_cause(f"the queries from {device} do not reach {switch}")
+    yield from lost_queries(case, device, switch)
+
+
+def explain_silent_querier(case: TracedDatagram, device: str) -> str:
+    """Explain why a device's querier sends no queries.
+
+    Return an empty string if the querier does send queries or if the cause is unknown.
+    """
+    querier = case.scene.querier_of(device, case.at_s, case.protocol)
+    if querier is None:
+        return ""
+    if device in case.scene.switches:
+        config = case.behaviour(device)
+        if config is not None and config.effective_querier() is None:
+            return _why_inactive(case, device, config)
+        if any(query.sent for query in case.queries(device)):
+            return ""
+    if querier.start_delay_s > case.at_s:
+        delay = seconds(querier.start_delay_s)
+        return root_cause(f"the querier on {device} waits {delay} before it sends its first query")
+    if (known := _other_querier(case, device, querier)) is not None:
+        return root_cause(
+            f"{device} sends no queries because it has treated {case.named(known.address)} as the elected "
+            f"querier {case.since(known.at_s)}",
+            rules.ELECTION[case.protocol],
+        )
+    return ""
+
+
+def _other_querier(case: TracedDatagram, device: str, own: QuerierConfig) -> TableUpdate | None:
+    """Return a device's latest querier table update if it shows that another device is the querier.
+
+    Otherwise, return None.
+    """
+    known = [line for line in case.querier_lines(device) if line.present]
+    return known[-1] if known and known[-1].address != str(own.address) else None
+
+
+def _standby(case: TracedDatagram, switch: str, gone: str) -> str:
+    """Explain why a standby querier has not taken over from the former querier ``gone``.
+
+    Return an empty string if there is no standby querier. A standby querier waits for the Other Querier
+    Present Interval (RFC 9776 section 8.5), or forever if that interval is 0.
+    """
+    domain = case.scene.domain(switch)
+    for device in case.scene.queriers():
+        place = device if device in case.scene.switches else case.scene.hosts[device].switch
+        querier = case.scene.querier_of(device, case.at_s, case.protocol)
+        if (
+            querier is None
+            or device == gone
+            or place not in domain
+            or not (why := explain_silent_querier(case, device))
+        ):
+            continue
+        known = _other_querier(case, device, querier)
+        if known is None or case.scene.device_with(known.address) != gone:
+            return why
+        query_times = [query.at_s for query in case.queries(place) if query.source == known.address]
+        interval_s = querier.other_querier_present_interval_s
+        until_s = max(query_times, default=known.at_s) + interval_s
+        until = f"until {format_time(until_s)}" if interval_s else "indefinitely"
+        return root_cause(
+            f"the standby querier on {device} has not taken over because it treats "
+            f"{case.named(known.address)} as the elected querier {until}",
+            rules.ELECTION[case.protocol],
+        )
+    return ""
+
+
+def _why_inactive(case: TracedDatagram, device: str, config: SnoopingConfig) -> str:
+    switch = case.scene.switches[device]
+    if not config.snooping:
+        return root_cause(f"the querier on {device} is inactive because snooping is disabled")
+    if config.querier_yields_to_router_port and config.static_router_ports:
+        port = case.towards(device, config.static_router_ports[0])
+        return root_cause(
+            (
+                f"the querier on {device} is inactive because port "
+                f"{case.scene.label(device, port)} is a static router port"
+            ),
+            rules.setting(switch, config, "querier_yields_to_router_port"),
+        )
+    if config.querier_needs_address and config.querier is not None and config.querier.address.is_unspecified:
+        if fault := inactive_vlan_interface(case.scene.plan, device):
+            return root_cause(f"the querier on {device} is inactive because {fault}")
+        return root_cause(
+            f"the querier on {device} is inactive because it has no IP address to send queries from",
+            rules.setting(switch, config, "querier_needs_address"),
+        )
+    return root_cause(f"the querier on {device} is inactive because hosts would reject its source address")
+
+
+def lost_queries(case: TracedDatagram, device: str, goal: str) -> Iterator[str]:
+    """Describe the link or switch, if any, that blocks queries from ``device`` to ``goal``."""
+    querier = case.scene.querier_of(device, case.at_s, case.protocol)
+    way = path_between(case.scene, device, goal, case.at_s)
+    for index, cable in enumerate(way):
+        before = way[index - 1].far
+        if index and (lost := lost_on_vxlan(case, before.device, before.port, cable.near.port)):
+            yield from lost
+            return
+        passes, words = link_effect(case, cable, case.queries_of(querier))
+        if passes is not True:
+            outcome = "are lost" if passes is False else "can be lost"
+            yield root_cause(f"queries {outcome} because {words}")
+            return
+        if why := explain_filtered_queries(case, way, index, querier):
+            yield why
+            return
+        if querier is not None and (why := _why_not_processed(case, device, querier, cable.far.device)):
+            yield why
+            return
+
+
+def _why_not_processed(case: TracedDatagram, device: str, querier: QuerierConfig, switch: str) -> str:
+    """Explain why a switch does not process a device's queries.
+
+    Return an empty string if the switch does process the queries, or if ``switch`` names a host.
+    """
+    config = case.behaviour(switch) if switch in case.scene.switches else None
+    if config is None or not config.snooping or querier.router_alert:
+        return ""
+    section = rules.HEADERS[case.protocol]
+    if not config.recognises(router_alert=False):
+        return root_cause(
+            f"{switch} treats the queries from {device} as ordinary data because they lack the "
+            "Router Alert option",
+            section,
+        )
+    if HeaderCheck.ROUTER_ALERT in config.checks:
+        rule = rules.setting(case.scene.switches[switch], config, "checks")
+        return root_cause(
+            f"{switch} drops the queries from {device} because they lack the Router Alert option",
+            f"{section}; {rule}",
+        )
+    return ""
+
+
+def ignores_any_source(case: TracedDatagram, switch: str) -> str:
+    """Explain that a switch ignores any-source joins for a group in the source-specific multicast range."""
+    return root_cause(
+        f"{switch} ignores any-source joins for {case.group} because the group is in the "
+        "source-specific multicast (SSM) range",
+        rules.SSM_RANGE,
+    )
+
+
+def explain_missing_sources(case: TracedDatagram, switch: str) -> Iterator[str]:
+    """Yield an explanation if a switch ignores the receiver's reports because the reports list no sources.
+
+    Hosts omit the source list when they receive queries of an older protocol version, even from a querier
+    that lost the election.
+    """
+    config = case.behaviour(switch)
+    wants_sources = config is not None and not config.any_source_in_ssm and source_specific(case.stream.group)
+    if not wants_sources or not case.stream.source_specific:
+        return
+    domain = case.scene.domain(switch)
+    for device in case.scene.queriers():
+        place = device if device in case.scene.switches else case.scene.hosts[device].switch
+        querier = case.scene.querier_of(device, case.at_s, case.protocol)
+        if (
+            place in domain
+            and querier is not None
+            and not querier.supports_sources
+            and not explain_silent_querier(case, device)
+        ):
+            version = f"{case.protocol.upper()}v{querier.version}"
+            yield root_cause(
+                f"{device} sends {version} queries, so {case.receiver} omits the sources from its reports",
+                rules.OLDER_QUERIER[case.protocol],
+            )
+            yield ignores_any_source(case, switch)
+            return
+
+
+# --- queries that have stopped ------------------------------------------------------------------------------
+
+
+def explain_no_query_since(case: TracedDatagram, switch: str, last: Igmp) -> Iterator[str]:
+    """Explain why a switch has received no further query since the query ``last``."""
+    if forged := forgery_of(case, last):
+        forger, line = forged.action.target, forged.action.line
+        yield root_cause(
+            f"{forger} forged a query from {last.source} at {format_time(last.at_s)} (line {line})"
+        )
+        yield from _real_querier_silent(case, switch)
+        return
+    device = switch if last.sent else case.scene.device_with(last.source)
+    if not device:
+        if last.source in {"0.0.0.0", "::"}:  # noqa: S104  compares a recorded address; no socket is bound
+            yield from _single_query(case, switch, last)
+        return
+    yield from _querier_silent_since(case, switch, device, last)
+    if standby := _standby(case, switch, device):
+        yield standby
+
+
+def _querier_silent_since(case: TracedDatagram, switch: str, device: str, last: Igmp) -> Iterator[str]:
+    if case.scene.querier_of(device, case.at_s, case.protocol) is None:
+        yield root_cause(f"the querier on {device} was {_describe_stop(case, device)}")
+        return
+    if why := explain_silent_querier(case, device):
+        yield why
+        return
+    restart = case.last_step(device, ActionKind.RESTART_NODE, ActionKind.RESTART_SWITCH)
+    if restart is not None and restart.at_s >= last.at_s:
+        yield root_cause(f"the querier {device} restarted at {restart.when}")
+        return
+    lost = tuple(lost_queries(case, device, switch))
+    if lost:
+        yield from lost
+    elif (querier := case.scene.querier_of(device, case.at_s, case.protocol)) is not None:
+        interval = f"the querier on {device} sends a query every {seconds(querier.query_interval_s)}"
+        if case.at_s - last.at_s <= querier.query_interval_s:
+            yield root_cause(f"{interval}, and the next query is not due yet")
+        else:
+            yield interval
+
+
+def _describe_stop(case: TracedDatagram, device: str) -> str:
+    """Describe the timeline step that stopped a device's querier, either directly or by reconfiguring the
+    switch.
+    """
+    own = case.scene.last_querier_step(device, case.at_s, case.protocol)
+    configured = case.last_step(device, ActionKind.CONFIGURE)
+    steps = [step for step in (own, configured) if step is not None]
+    if not steps:
+        return "never enabled"
+    return f"stopped at {max(steps, key=lambda step: step.at_s).when}"
+
+
+def _single_query(case: TracedDatagram, switch: str, last: Igmp) -> Iterator[str]:
+    """Explain the origin of a query whose source address is 0.0.0.0.
+
+    A switch sends such a query if it has no IP address, or after a topology change.
+    """
+    for device in sorted(case.scene.domain(switch)):
+        querier = case.scene.querier_of(device, case.at_s, case.protocol)
+        if querier is not None and querier.address.is_unspecified:
+            return
+    for device in sorted(case.scene.domain(switch)):
+        querier = case.scene.querier_of(device, last.at_s, case.protocol)
+        if querier is not None and querier.address.is_unspecified:
+            yield root_cause(f"the querier on {device} was {_describe_stop(case, device)}")
+            return
+    yield root_cause(f"the query from {last.source} was a one-off, and no querier sends from that address")
+
+
+def _real_querier_silent(case: TracedDatagram, switch: str) -> Iterator[str]:
+    domain = case.scene.domain(switch)
+    for device in case.scene.queriers():
+        place = device if device in case.scene.switches else case.scene.hosts[device].switch
+        if place in domain and (why := explain_silent_querier(case, device)):
+            yield why
+            return
+
+
+def forgery_of(case: TracedDatagram, query: Igmp) -> Step | None:
+    """Return the timeline step that forged a query, or None if the query was not forged."""
+    found = None
+    for step in case.scene.until(query.at_s + case.scene.history.guard_s):
+        forgery: Forgery | None = step.action.forgery
+        if forgery is not None and str(forgery.source) == query.source:
+            found = step
+    device = case.scene.device_with(query.source)
+    honest = bool(device) and case.scene.querier_of(device, query.at_s, case.protocol) is not None
+    return None if honest else found
+
+
+def response_time_s(case: TracedDatagram, source: str) -> float:
+    """Return the maximum response time of the querier at ``source``, or the RFC default if it is unknown."""
+    device = case.scene.device_with(source)
+    querier = case.scene.querier_of(device, case.at_s, case.protocol) if device else None
+    return _DEFAULT_RESPONSE_S if querier is None else querier.max_response_s

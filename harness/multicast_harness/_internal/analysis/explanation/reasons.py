@@ -1,0 +1,111 @@
+"""Summarises the cause of a datagram's loss from a list of reasons.
+
+The reasons lead from a switch's forwarding decision back through its snooping tables, membership reports and
+queries. All reasons are shown as evidence. The code that finds a reason also marks its role, because only
+that code knows whether the records prove the reason. A *root cause* is a setting or event that started the
+failure, and a *consequence* is the effect on a switch. Unmarked reasons are evidence only.
+"""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Iterable, Sequence
+from typing import TYPE_CHECKING
+
+from multicast_harness._internal.analysis.explanation.rules import in_brackets
+
+if TYPE_CHECKING:
+    from multicast_harness._internal.analysis.explanation.network_state import NetworkState
+
+
+class _RootCause(str):
+    """A line of evidence that identifies the root cause of a datagram's loss.
+
+    ``statement`` is the wording to use in the summary of the explanation.
+    """
+
+    __slots__ = ("includes_effect", "statement")
+    statement: str
+    includes_effect: bool
+
+
+class _Consequence(str):
+    """A line of evidence that describes how the root cause of a datagram's loss affected a switch.
+
+    ``statement`` is the wording to use in the summary of the explanation.
+    """
+
+    __slots__ = ("statement",)
+    statement: str
+
+
+def root_cause(text: str, rule: str = "", *, statement: str = "", includes_effect: bool = False) -> str:
+    """Append the citation for ``rule`` to ``text``, and mark the result as a root cause.
+
+    The summary of the explanation uses ``statement``, or ``text`` if no statement is given. Set
+    ``includes_effect`` if the statement already describes the effect, so that the summary does not repeat the
+    effect.
+    """
+    reason = _RootCause(text + in_brackets(rule))
+    reason.statement, reason.includes_effect = statement or text, includes_effect
+    return reason
+
+
+def consequence(text: str, rule: str = "", *, statement: str) -> str:
+    """Return ``text`` with its citation, marked as the consequence of a root cause.
+
+    The root cause appears later in the same list of reasons.
+    """
+    reason = _Consequence(text + in_brackets(rule))
+    reason.statement = statement
+    return reason
+
+
+def root_causes(scene: NetworkState, reasons: Iterable[str]) -> str:
+    """Return the root causes among the given reasons, formatted as sentences.
+
+    Return an empty string if no reason is marked as a root cause.
+    """
+    return sentences(scene, *(reason.statement for reason in reasons if isinstance(reason, _RootCause)))
+
+
+def cause_of_drop(scene: NetworkState, decision: str, reasons: Sequence[str]) -> str:
+    """State why a switch drops a datagram: the root causes, followed by their most direct consequence.
+
+    If ``reasons`` contains no root cause, state the switch's ``decision`` and add that the cause is unknown.
+    """
+    causes = [reason for reason in reasons if isinstance(reason, _RootCause)]
+    effects = [reason.statement for reason in reasons if isinstance(reason, _Consequence)]
+    if not causes:
+        return sentences(scene, decision, *effects[-1:], "the run's records do not show the root cause")
+    if not effects or causes[-1].includes_effect:
+        return root_causes(scene, causes)
+    return f"{root_causes(scene, causes)} As a result, {effects[-1]}."
+
+
+def sentences(scene: NetworkState, *clauses: str) -> str:
+    """Join the non-empty clauses as sentences. A device name or address at the start is not capitalised."""
+    return " ".join(_sentence(scene, clause) for clause in dict.fromkeys(clauses) if clause)
+
+
+def _sentence(scene: NetworkState, clause: str) -> str:
+    word = clause.partition(" ")[0]
+    if word.isalpha() and word not in scene.device_names:
+        clause = clause[0].upper() + clause[1:]
+    return clause if clause.endswith(".") else f"{clause}."
+
+
+def with_chassis_names(scene: NetworkState, text: str) -> str:
+    """Replace per-VLAN switch names such as ``core.52`` with ``core``, and mention each VLAN once."""
+    mentioned: set[int] = set()
+
+    def rename(match: re.Match[str]) -> str:
+        switch = scene.switches.get(match[0])
+        if switch is None or switch.vlan is None:
+            return match[0]
+        if switch.vlan in mentioned or f"VLAN {switch.vlan}" in text or text.startswith(" (", match.end()):
+            return switch.chassis
+        mentioned.add(switch.vlan)
+        return f"{switch.chassis} (VLAN {switch.vlan})"
+
+    return re.sub(r"[\w-]+\.\d+\b(?!:\w|\.\d)", rename, text)

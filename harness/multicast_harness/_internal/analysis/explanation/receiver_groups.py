@@ -1,0 +1,116 @@
+"""Determines from the receiver's group and stream memberships whether the receiver wants a datagram."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+
+from multicast_harness._internal.analysis.explanation.subject import TracedDatagram
+from multicast_harness._internal.analysis.observations.phrases import count, format_time, names
+from multicast_harness._internal.plan.types.model import Cast, PlanStream
+from multicast_harness._internal.plan.workloads.discovery import PlanDiscovery
+from multicast_harness._internal.plan.workloads.probe_replies import unicast_stream_number
+
+
+def explain_not_reported(case: TracedDatagram) -> str:
+    """Explain why the receiver's membership reports do not request the traced datagram.
+
+    Return an empty string if the reports do request the datagram. Reports cover all of a host's sockets, so
+    the host may have joined the group for another stream.
+    """
+    others = _other_memberships(case)
+    if _is_joined_by_stack(case) or any(_is_for_source(case, other) for other in others):
+        return ""
+    return f"{case.receiver} {unwanted}" if (unwanted := explain_not_wanted(case)) else ""
+
+
+def explain_not_wanted(case: TracedDatagram) -> str:
+    """Explain why the receiver does not want the traced stream, as a phrase without the receiver's name.
+
+    Return an empty string if the receiver does want the stream.
+    """
+    if case.stream.cast is Cast.UNICAST:
+        return _program_mismatch(case)
+    intervals = case.scene.history.members.intervals(case.stream.number, case.receiver)
+    if case.is_broadcast or any(start <= case.at_s < end for start, end in intervals):
+        return _join_error(case) or _program_mismatch(case)
+    return _missing_membership(case, intervals)
+
+
+def _missing_membership(case: TracedDatagram, intervals: Sequence[tuple[float, float]]) -> str:
+    """Explain why the receiver is not a member of the traced stream, given its membership intervals."""
+    other = f"has not joined stream {case.stream.name}"
+    if _is_joined_by_stack(case):
+        return f"{other} and is a member of {case.group} only for neighbour discovery"
+    if others := _other_memberships(case):
+        alike = [stream.name for stream in others if _is_for_source(case, stream)]
+        if alike:
+            return f"{other} and is a member of {case.group} only for {names(tuple(alike))}"
+        senders = dict.fromkeys(name for stream in others for name in stream.senders if name != case.receiver)
+        return f"{other} and accepts {case.group} only from {names(tuple(senders))}"
+    later = [start for start, _ in intervals if start > case.at_s]
+    before = [end for _, end in intervals if end <= case.at_s]
+    if before:
+        return f"left {case.group} at {format_time(max(before))}"
+    never = _no_route(case) if lacks_route(case, case.receiver) else f"never joins {case.group}"
+    return f"does not join {case.group} until {format_time(min(later))}" if later else never
+
+
+def lacks_route(case: TracedDatagram, host: str) -> bool:
+    """Return whether a host cannot use the traced group because it has no default route.
+
+    All tools except peer discovery specify an interface, so they do not need a route to the group.
+    """
+    tools = (tool for tool in case.scene.plan.tools if tool.number == case.stream.number)
+    names_interface = any(not isinstance(tool, PlanDiscovery) for tool in tools)
+    return case.scene.hosts[host].lacks_route_to(case.stream.group) and not names_interface
+
+
+def _no_route(case: TracedDatagram) -> str:
+    return f"could not join {case.group} because it has no default route and the program names no interface"
+
+
+def _join_error(case: TracedDatagram) -> str:
+    """Explain why the receiver's kernel rejected its join. Return an empty string if the join succeeded."""
+    if not case.scene.history.members.is_refused(case.stream.number, case.receiver, case.at_s):
+        return ""
+    if case.scene.hosts[case.receiver].lacks_route_to(case.stream.group):
+        return _no_route(case)
+    most = case.scene.hosts[case.receiver].most_memberships
+    return (
+        f"could not join {case.group} because its socket has reached the limit of {count(most, 'group')} "
+        "(net.ipv4.igmp_max_memberships)"
+    )
+
+
+def _program_mismatch(case: TracedDatagram) -> str:
+    """Describe the setting, if any, that prevents the receiving program from receiving the sender's
+    datagrams.
+    """
+    for tool in case.scene.plan.tools:
+        if case.stream.number in (tool.number, unicast_stream_number(tool.number)):
+            return tool.not_heard(case.sender, case.receiver)
+    return ""
+
+
+def _is_joined_by_stack(case: TracedDatagram) -> bool:
+    """Return whether the receiver's IP stack joins the group automatically."""
+    return case.stream.group in case.scene.hosts[case.receiver].own_groups
+
+
+def _other_memberships(case: TracedDatagram) -> tuple[PlanStream, ...]:
+    """Return the other streams for which the receiver is a member of the traced datagram's group at the
+    traced time.
+    """
+    members = case.scene.history.members
+    return tuple(
+        stream
+        for stream in case.scene.plan.streams
+        if (stream.cast, stream.group) == (Cast.MULTICAST, case.stream.group)
+        and stream.number != case.stream.number
+        and any(start <= case.at_s < end for start, end in members.intervals(stream.number, case.receiver))
+        and not members.is_refused(stream.number, case.receiver, case.at_s)
+    )
+
+
+def _is_for_source(case: TracedDatagram, stream: PlanStream) -> bool:
+    return not stream.source_specific or case.sender in stream.senders

@@ -1,0 +1,142 @@
+"""Explains the path of a routed datagram: the networks it crosses and the decisions of the routers.
+
+Each network is traced separately. The datagram enters a network through a router interface with its remaining
+TTL, and its destination in that network is the next router or the final receiver.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from dataclasses import dataclass, replace
+
+from multicast_harness._internal.analysis.explanation.model import Hop, HopKind
+from multicast_harness._internal.analysis.explanation.subject import TracedDatagram
+from multicast_harness._internal.plan.types.model import Cast, PlanHost, PlanStream
+from multicast_harness._internal.plan.types.routing import stays_on_link
+
+_LOCAL_GROUPS = {"igmp": "RFC 5771 section 4", "mld": "RFC 4291 section 2.7"}
+_TTL = "RFC 1812 section 5.3.1"
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class RouterCrossing:
+    """A router on a datagram's path, with its ingress interface (``heard``) and egress interface
+    (``out``).
+    """
+
+    heard: PlanHost
+    out: PlanHost
+
+
+def networks(case: TracedDatagram) -> tuple[tuple[TracedDatagram, RouterCrossing | None], ...]:
+    """Split a traced datagram into one trace for each network that the datagram crosses.
+
+    Each trace is paired with the router through which the datagram leaves that network. The router is None
+    for the last network.
+    """
+    found: list[tuple[TracedDatagram, RouterCrossing | None]] = []
+    here = case
+    for crossing in _crossings(case):
+        found.append((replace(here, receiver=crossing.heard.name), crossing))
+        stream = here.stream if case.stream.cast is Cast.UNICAST else _decrement_ttl(here)
+        here = replace(here, stream=stream, enters_at=crossing.out.name)
+    return (*found, (here, None))
+
+
+def _decrement_ttl(case: TracedDatagram) -> PlanStream:
+    return replace(case.stream, ttl=max(case.stream.ttl - 1, 0))
+
+
+def _crossings(case: TracedDatagram) -> tuple[RouterCrossing, ...]:
+    """Return the routers between the sender and the receiver.
+
+    The path follows the group's multicast routes if those routes reach the receiver. Otherwise, the shortest
+    path is used.
+    """
+    scene = case.scene
+    if not any(host.forwards for host in scene.plan.routers):
+        return ()
+    by_routes = None if case.stream.cast is Cast.UNICAST else _by_routes(case)
+    return tuple(_by_hops(case)) if by_routes is None else by_routes
+
+
+def _by_hops(case: TracedDatagram) -> Iterator[RouterCrossing]:
+    hosts = case.scene.hosts
+    switch, goal = hosts[case.sender].switch, hosts[case.receiver].switch
+    while (way := case.scene.next_hops.over(switch, goal)) is not None:
+        yield RouterCrossing(heard=way[0], out=way[1])
+        switch = way[1].switch
+
+
+def _by_routes(case: TracedDatagram) -> tuple[RouterCrossing, ...] | None:
+    """Return the routers that a datagram crosses when it follows multicast routes to the receiver's network.
+
+    The first path found is used. Return None if the multicast routes do not reach that network.
+    """
+    scene, group = case.scene, case.stream.group
+    goal = scene.domain(scene.hosts[case.receiver].switch)
+    waiting: list[tuple[str, tuple[RouterCrossing, ...]]] = [(scene.hosts[case.sender].switch, ())]
+    seen: set[str] = set()
+    for switch, way in waiting:
+        domain = scene.domain(switch)
+        if goal == domain:
+            return way
+        for route in scene.plan.routes:
+            ingress, out = scene.hosts[route.came_in], scene.hosts[route.goes_out]
+            if ingress.switch in domain and out.name not in seen and route.includes(group):
+                seen.add(out.name)
+                waiting.append((out.switch, (*way, RouterCrossing(heard=ingress, out=out))))
+    return None
+
+
+def router_hop(case: TracedDatagram, crossing: RouterCrossing) -> Hop:
+    """Return a router's forwarding decision for a datagram.
+
+    ``case`` is the trace of the datagram in the router's ingress network.
+    """
+    ingress, out = crossing.heard, crossing.out
+    router = ingress.node or ingress.name
+    between = f"from {ingress.interface} to {out.interface}"
+    why, rule = "", ""
+    if case.stream.cast is Cast.MULTICAST:
+        why, rule = _why_not_forwarded(case, crossing, between)
+    if not why and case.packet > out.mtu:
+        why = (
+            f"drops the packet because its {case.packet} bytes exceed the MTU of {out.mtu} on {out.interface}"
+        )
+    return Hop(
+        kind=HopKind.ROUTER,
+        device=router,
+        port=out.interface,
+        passes=not why,
+        why=why or f"routes the datagram {between}",
+        rule=rule,
+        cause=f"The router {router} {why}." if why else "",
+    )
+
+
+def _why_not_forwarded(case: TracedDatagram, crossing: RouterCrossing, between: str) -> tuple[str, str]:
+    """Return the reason why a router does not forward a datagram, and a citation of the applicable rule.
+
+    Both strings are empty if the router forwards the datagram.
+    """
+    group, ttl = case.stream.group, case.stream.ttl
+    hops = "TTL" if group.version == 4 else "hop limit"
+    if stays_on_link(group):
+        why = f"does not forward {group}, regardless of the {hops}, because the group has link-local scope"
+        return why, _LOCAL_GROUPS[case.protocol]
+    if ttl <= 1:
+        return f"drops the datagram because it arrives with a {hops} of {ttl}", _TTL
+    routes = [
+        route
+        for route in case.scene.plan.routes
+        if (route.came_in, route.goes_out) == (crossing.heard.name, crossing.out.name)
+        and route.includes(group)
+    ]
+    if not routes:
+        return f"has no multicast route for {group} {between}", ""
+    threshold = min(route.ttl_threshold for route in routes)
+    if ttl <= threshold:
+        why = f"drops the datagram because its {hops} of {ttl} does not exceed the threshold of {threshold}"
+        return f"{why} for the route {between}", ""
+    return "", ""

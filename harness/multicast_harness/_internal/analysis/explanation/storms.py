@@ -1,0 +1,44 @@
+"""Explanations for storm control, which drops incoming multicast above a rate limit."""
+
+from __future__ import annotations
+
+from multicast_harness._internal.analysis.explanation import rules
+from multicast_harness._internal.analysis.explanation.path import path_between
+from multicast_harness._internal.analysis.explanation.reasons import root_cause
+from multicast_harness._internal.analysis.explanation.subject import TracedDatagram
+from multicast_harness._internal.net.protocols.dialect import Dialect
+from multicast_harness._internal.plan.types.model import Cast, End, PlanStream
+
+
+def explain_storm_control(case: TracedDatagram, end: End) -> str:
+    """Explain why storm control drops some of the multicast that enters a switch port.
+
+    Return an empty string if storm control drops nothing. Probe tool traffic is not counted. If the plan has
+    probe tools, drops are therefore reported even when the counted rate is below the limit.
+    """
+    config = case.scene.behaviour(end.device, case.at_s, Dialect.IGMP.value)
+    limits = () if config is None else config.storm_control
+    limit = next((port_limit.rate_per_s for port_limit in limits if port_limit.port == end.port), None)
+    if limit is None or case.stream.cast is not Cast.MULTICAST:
+        return ""
+    comes_s = sum(_comes_in(case, stream, end) for stream in case.scene.plan.streams)
+    if comes_s <= limit and not case.scene.plan.tools:
+        return ""
+    place = case.towards(end.device, end.port)
+    if comes_s <= limit:
+        load = f"the streams send {comes_s:g} per second, and probe traffic may exceed the limit"
+    else:
+        load = f"{comes_s:g} arrive per second, so the excess is dropped"
+    return root_cause(
+        f"storm control on {end.device} limits port {place} to {limit:g} multicast packets per second "
+        f"(storm_control); {load}",
+        rules.SET_BY_SCENARIO,
+    )
+
+
+def _comes_in(case: TracedDatagram, stream: PlanStream, end: End) -> float:
+    """Return the number of a stream's datagrams that enter a switch port per second."""
+    if stream.cast is not Cast.MULTICAST or not stream.start_s <= case.at_s < stream.stop_s:
+        return 0.0
+    ways = (path_between(case.scene, sender, end.device, case.at_s) for sender in stream.senders)
+    return sum(bool(way) and way[-1].far == end for way in ways) / stream.period_s

@@ -1,0 +1,299 @@
+"""The datagram to be explained (sender, receiver, stream and time), and lookups in the switch logs.
+
+The lookups return facts from the run's records, such as the last table change or the last query. Other
+modules derive the reasons from these facts.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Iterator
+from dataclasses import dataclass, replace
+from enum import Enum
+
+from multicast_harness._internal.analysis.explanation.bonds import headers_of, message_headers
+from multicast_harness._internal.analysis.explanation.model import Hop
+from multicast_harness._internal.analysis.explanation.network_state import (
+    DirectedLink,
+    Frames,
+    NetworkState,
+    Step,
+)
+from multicast_harness._internal.analysis.explanation.path import path_between
+from multicast_harness._internal.analysis.observations.model import Igmp, TableUpdate
+from multicast_harness._internal.analysis.observations.phrases import format_time
+from multicast_harness._internal.analysis.observations.switch_log import Tables, protocol_of
+from multicast_harness._internal.net.protocols.querier_config import QuerierConfig
+from multicast_harness._internal.net.protocols.snooping_config import SnoopingConfig
+from multicast_harness._internal.net.wire.igmp import ALL_HOSTS, ALL_V3_ROUTERS
+from multicast_harness._internal.net.wire.mld import ALL_NODES, ALL_V2_ROUTERS
+from multicast_harness._internal.plan.resolve.addresses import mac_bytes
+from multicast_harness._internal.plan.types.model import ActionKind, Cast, End, PlanStream
+from multicast_harness._internal.scenario.profiles import DataPlane
+
+_HEADERS = {4: 28, 6: 48}
+"""Combined size of the IP and UDP headers in bytes (RFC 791 section 3.1, RFC 8200 section 3, RFC 768)."""
+
+
+class BridgeAssumption(Enum):
+    """An assumption about whether real Linux bridges flood multicast or forward it only to members.
+
+    The bridges do not report this state, so only the deliveries reveal it. AS_RECORDED infers the state from
+    the queries that the bridges received. Bridge timers can expire late by up to an eighth of their interval.
+    """
+
+    AS_RECORDED = "as recorded"
+    FLOODS = "floods"
+    PRUNES = "prunes"
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class TracedDatagram:
+    """A datagram of ``stream`` whose path through the network is to be explained.
+
+    The explanation uses the state of the switch tables and links at time ``at_s``.
+    """
+
+    scene: NetworkState
+    stream: PlanStream
+    sender: str
+    receiver: str
+    at_s: float
+    assumed: BridgeAssumption = BridgeAssumption.AS_RECORDED
+    enters_at: str = ""
+    """The router interface through which the datagram enters the network that is being traced.
+
+    The field is empty in the sender's own network.
+    """
+    tracer: Callable[[TracedDatagram], Iterator[Hop]] | None = None
+    """A callback that yields the hops of a datagram, used to trace the outer packet of a VXLAN.
+
+    If the callback is None, the outer packet is assumed to be delivered.
+    """
+
+    @property
+    def group(self) -> str:
+        """Return the address of the datagram's multicast group."""
+        return str(self.stream.group)
+
+    @property
+    def is_broadcast(self) -> bool:
+        """Return whether the stream's group is a broadcast address, which needs no membership."""
+        return self.stream.cast is Cast.MULTICAST and not self.stream.group.is_multicast
+
+    @property
+    def protocol(self) -> str:
+        """Return the group's membership protocol, "igmp" or "mld"."""
+        return protocol_of(self.group)
+
+    @property
+    def source(self) -> str:
+        """Return the sender's source address."""
+        return str(self.scene.hosts[self.sender].address_for(self.stream.group))
+
+    @property
+    def packet(self) -> int:
+        """Return the size in bytes of the IP packet, or of its largest fragment."""
+        whole = self.stream.size + _HEADERS[self.stream.group.version]
+        return min(whole, self.scene.hosts[self.sender].mtu)
+
+    @property
+    def frames(self) -> Frames:
+        """Return the datagram's frame properties, for matching against link impairments."""
+        return Frames(
+            multicast=self.stream.cast is Cast.MULTICAST,
+            broadcast=self.is_broadcast,
+            size=self.packet,
+            hops=self.stream.hops,
+            headers=headers_of(self.stream, self.scene.hosts[self.sender], self.scene.hosts[self.receiver]),
+        )
+
+    @property
+    def messages(self) -> Frames:
+        """Return the frame properties of the IGMP or MLD reports and queries for the datagram's group."""
+        return Frames(protocol=self.protocol, size=32 if self.protocol == "igmp" else 76)
+
+    def queries_of(self, querier: QuerierConfig | None) -> Frames:
+        """Return the frame properties of a querier's general queries."""
+        if querier is None:
+            return self.messages
+        everybody = ALL_HOSTS if self.protocol == "igmp" else ALL_NODES
+        return replace(self.messages, headers=message_headers(querier.mac, querier.address, everybody))
+
+    def reports(self, *, records: bool) -> Frames:
+        """Return the frame properties of the receiver's membership reports.
+
+        ``records`` selects IGMPv3 or MLDv2 reports instead of reports of an older version.
+        """
+        host, group = self.scene.hosts[self.receiver], self.stream.group
+        igmp = group.version == 4
+        routers = ALL_V3_ROUTERS if igmp else ALL_V2_ROUTERS
+        source = host.address if igmp or host.link_local is None else host.link_local
+        to = routers if records else group
+        return replace(self.messages, headers=message_headers(mac_bytes(host.mac), source, to))
+
+    def path_between(self) -> tuple[DirectedLink, ...]:
+        """Return the datagram's path from the sender to the receiver."""
+        return path_between(self.scene, self.enters_at or self.sender, self.receiver, self.at_s)
+
+    def behaviour(self, switch: str) -> SnoopingConfig | None:
+        """Return a switch's snooping configuration for the group's protocol at ``at_s``."""
+        return self.scene.behaviour(switch, self.at_s, self.protocol)
+
+    def tables(self, switch: str) -> Tables:
+        """Return a switch's snooping tables at the time when the traced datagram is sent.
+
+        A real Linux bridge does not report the expiry of a querier, so the expiry is inferred from the
+        timeout.
+        """
+        known = self.scene.history.switches.tables_at(switch, self.at_s, self.protocol)
+        if not self.is_native(switch) or self.assumed is BridgeAssumption.PRUNES:
+            return known
+        forgotten = self.assumed is BridgeAssumption.FLOODS or self._querier_is_forgotten(switch)
+        return replace(known, querier="") if forgotten else known
+
+    def is_native(self, switch: str) -> bool:
+        """Return whether a switch is a Linux bridge or Open vSwitch.
+
+        These switches log less than emulated switches.
+        """
+        return self.scene.switches[switch].data_plane is not DataPlane.EMULATED
+
+    def _querier_is_forgotten(self, switch: str) -> bool:
+        config = self.behaviour(switch)
+        if config is None or config.effective_querier() is not None:
+            return False
+        last_s = max((query.at_s for query in self.bridge_queries(switch)), default=0.0)
+        return self.at_s - last_s > config.other_querier_interval_s
+
+    # --- switch logs ----------------------------------------------------------------------------------------
+
+    def _lines(self, switch: str, table: str) -> Iterator[TableUpdate]:
+        for event in self.scene.history.switches.until(switch, self.at_s):
+            if isinstance(event, TableUpdate) and event.table == table and event.protocol == self.protocol:
+                yield event
+
+    def last_member_line(self, switch: str, port: str, group: str = "") -> TableUpdate | None:
+        """Return the last change to a switch port's membership of a group.
+
+        Return None if the port was never a member.
+        """
+        wanted = group or self.group
+        lines = [line for line in self._lines(switch, "member") if (line.port, line.group) == (port, wanted)]
+        return lines[-1] if lines else None
+
+    def last_router_line(self, switch: str, port: str) -> TableUpdate | None:
+        """Return the last table update that added or removed a switch port as a router port.
+
+        Return None if the port was never a router port.
+        """
+        lines = [line for line in self._lines(switch, "router-port") if line.port == port]
+        return lines[-1] if lines else None
+
+    def querier_lines(self, device: str) -> tuple[TableUpdate, ...]:
+        """Return the changes to a switch's or router's querier entry, in chronological order."""
+        return tuple(self._lines(device, "querier"))
+
+    def queries(self, switch: str, *, port: str | None = None) -> tuple[Igmp, ...]:
+        """Return the general queries that a switch received or sent up to ``at_s``, optionally at one port.
+
+        Queries that a native bridge delivers to its own host stack are recorded as sent, and are omitted.
+        """
+        return tuple(
+            event
+            for event in self.scene.history.switches.until(switch, self.at_s)
+            if isinstance(event, Igmp)
+            and (event.what, event.protocol) == ("query", self.protocol)
+            and (port is None or event.port == port)
+            and (not event.sent or self._may_send_from(switch, event.source))
+        )
+
+    def _may_send_from(self, switch: str, address: str) -> bool:
+        """Return whether a switch could have sent a query with the given source address.
+
+        This is the case if the owner of the address is unknown, is the switch itself, or is a VLAN that
+        shares the switch's querier.
+        """
+        owner, switches = self.scene.device_with(address), self.scene.switches
+        if owner in {"", switch}:
+            return True
+        group = switches[switch].querier_group if switch in switches else ""
+        return bool(group) and owner in switches and switches[owner].querier_group == group
+
+    def bridge_queries(self, switch: str) -> tuple[Igmp, ...]:
+        """Return the general queries of all VLANs on a bridge that share their querier state with
+        ``switch``.
+        """
+        config = self.behaviour(switch)
+        if config is None or config.vlan_snooping:
+            return self.queries(switch)
+        group = self.scene.switches[switch].querier_group
+        vlans = (vlan.name for vlan in self.scene.plan.switches if vlan.querier_group == group)
+        queries = (query for vlan in vlans for query in self.queries(vlan))
+        return tuple(sorted(queries, key=lambda query: query.at_s))
+
+    def messages_at(self, switch: str, port: str, start: str) -> tuple[Igmp, ...]:
+        """Return the reports or leave messages for the datagram's group that a switch port received.
+
+        ``start`` selects the message type, "report" or "leave". Reports that only refresh an existing entry
+        may be missing from the records.
+        """
+        return tuple(
+            event
+            for event in self.scene.history.switches.until(switch, self.at_s)
+            if isinstance(event, Igmp)
+            and event.port == port
+            and event.what.startswith(start)
+            and event.protocol == self.protocol
+            and event.group in ("", self.group)
+        )
+
+    def last_step(self, device: str, *kinds: ActionKind) -> Step | None:
+        """Return the last timeline step of the given kinds that was applied to a device, or None."""
+        found = None
+        for step in self.scene.until(self.at_s):
+            if step.action.kind in kinds and device in step.action.devices:
+                found = step
+        return found
+
+    def last_step_at(self, end: End, *kinds: ActionKind) -> Step | None:
+        """Return the last timeline step of the given kinds that was applied to one end of a link, or None."""
+        found = None
+        for step in self.scene.until(self.at_s):
+            if step.action.kind in kinds and end in step.action.ends:
+                found = step
+        return found
+
+    def named(self, address: str) -> str:
+        """Format an address with the name of its device: ``r1 (10.77.255.1)``."""
+        name = self.scene.device_with(address)
+        return f"{name} ({address})" if name else address
+
+    def towards(self, switch: str, port: str) -> str:
+        """Format a switch port with the name of the connected device, for example ``p9 (to sw2)``."""
+        peer, label = self.scene.peer(switch, port), self.scene.label(switch, port)
+        return f"{label} (to {peer})" if peer else label
+
+    def since(self, at_s: float) -> str:
+        """Format a start time as "since 20.0 s", or as "since the start" if it is not after time 0."""
+        return "since the start" if at_s <= 0 else f"since {format_time(at_s)}"
+
+
+def link_effect(case: TracedDatagram, cable: DirectedLink, frames: Frames) -> tuple[bool | None, str]:
+    """Return whether a link forwards the given frames, and a description of the link's effect on them.
+
+    The link is evaluated at the time of the traced datagram. The first value is None if only some frames
+    pass. The description is empty if the link has no effect.
+    """
+    if why := case.scene.describe_outage(cable, case.at_s):
+        return False, why
+    impairments, step = case.scene.impairments(cable.near, case.at_s)
+    since = f", starting at {format_time(step.at_s)} (line {step.action.line})" if step is not None else ""
+    concerned = [impairment for impairment in impairments if frames.is_affected_by(impairment)]
+    for impairment in concerned:
+        if impairment.loss == 1:
+            return False, f"the link {cable} drops all {impairment.frames or 'frames'}{since}"
+    if not concerned:
+        return True, ""
+    chance = any(impairment.loss or impairment.rate_bit_s for impairment in concerned)
+    effects = "; ".join(str(impairment) for impairment in concerned)
+    return (None if chance else True), f"the link {cable} is impaired ({effects}){since}"

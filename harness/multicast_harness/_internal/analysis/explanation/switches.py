@@ -1,0 +1,424 @@
+"""Explains a switch's forwarding decision for an egress port, using the history of its snooping tables.
+
+The tables at the time of the datagram are reconstructed from the records and loaded into
+``ForwardingTables``, which makes the decision. This module only describes the decision. A native Linux bridge
+floods until a querier is known but does not report this as a mode (docs/internals/kernel-quirks.md), so that
+behaviour is added here.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from dataclasses import replace
+from ipaddress import ip_address
+from typing import assert_never
+
+from multicast_harness._internal.analysis.explanation import rules
+from multicast_harness._internal.analysis.explanation.members import explain_missing_member
+from multicast_harness._internal.analysis.explanation.model import Hop, HopKind
+from multicast_harness._internal.analysis.explanation.queriers import (
+    describe_querier_change,
+    explain_never_queried,
+    response_time_s,
+)
+from multicast_harness._internal.analysis.explanation.reasons import (
+    cause_of_drop,
+    root_cause,
+    root_causes,
+    sentences,
+)
+from multicast_harness._internal.analysis.explanation.receiver_groups import (
+    explain_not_reported,
+    explain_not_wanted,
+)
+from multicast_harness._internal.analysis.explanation.routers import explain_missing_router_port
+from multicast_harness._internal.analysis.explanation.subject import TracedDatagram
+from multicast_harness._internal.analysis.observations.causes import in_brackets
+from multicast_harness._internal.analysis.observations.model import TableUpdate
+from multicast_harness._internal.analysis.observations.phrases import count, format_time, names
+from multicast_harness._internal.analysis.observations.switch_log import Tables
+from multicast_harness._internal.net.protocols.causes import NO_CAUSE, CauseKind
+from multicast_harness._internal.net.protocols.dialect import never_pruned
+from multicast_harness._internal.net.protocols.effects import (
+    ANY_SOURCE,
+    FilterMode,
+    ForwardingMode,
+    SourceFilter,
+    Table,
+    TableChange,
+    Unregistered,
+)
+from multicast_harness._internal.net.protocols.forwarding_rules import ForwardingRule, ForwardingTables
+from multicast_harness._internal.net.protocols.snooping_config import FloodUntil, Lookup, SnoopingConfig
+from multicast_harness._internal.net.wire.ethernet import multicast_mac
+from multicast_harness._internal.plan.types.model import PlanSwitch
+from multicast_harness._internal.scenario.profiles import DataPlane
+from multicast_harness._internal.scenario.source.duration import text as seconds
+
+Finding = tuple[str, Iterator[str], str]
+"""A switch's forwarding decision as a tuple: its description, the reasons for it, and the cited rule."""
+_MAX_REASONS = 5
+"""The maximum number of reasons that are shown as evidence for a switch's forwarding decision.
+
+The cause in the summary is derived from all reasons, including the reasons that are not shown.
+"""
+
+
+def switch_hop(case: TracedDatagram, switch: str, port: str) -> Hop:
+    """Return the switch's decision about forwarding the datagram through ``port``."""
+    config = case.behaviour(switch)
+    if config is None:
+        why = f"{switch} does not support MLD snooping and floods all IPv6 multicast"
+        return Hop(
+            kind=HopKind.SWITCH,
+            device=switch,
+            port=port,
+            passes=True,
+            why=why,
+            cause=sentences(case.scene, why),
+        )
+    tables = case.tables(switch)
+    plane = forwarding(case.scene.switches[switch], config, tables)
+    rule = plane.rule(case.stream.group, ip_address(case.source), port)
+    why, because, cited = _PortRules(case, switch, port, config, tables, plane).explain(rule)
+    reasons = tuple(because)
+    return Hop(
+        kind=HopKind.SWITCH,
+        device=switch,
+        port=port,
+        passes=rule.passes,
+        why=why,
+        because=tuple(map(str, reasons[:_MAX_REASONS])),
+        rule=cited,
+        knew=_summarise_tables(case, tables, plane),
+        cause=_cause(case, rule, why, reasons),
+    )
+
+
+def _cause(case: TracedDatagram, rule: ForwardingRule, why: str, reasons: tuple[str, ...]) -> str:
+    """State the cause of a switch's decision in complete sentences."""
+    scene = case.scene
+    causes = root_causes(scene, reasons)
+    if rule.passes or rule is ForwardingRule.SOURCE_REFUSED:
+        return sentences(scene, why, causes)
+    if rule is ForwardingRule.SPARED:  # the exclusion is a cause in itself
+        return sentences(scene, cause_of_drop(scene, why, reasons) if causes else "", why)
+    return cause_of_drop(scene, why, reasons)
+
+
+def forwarding(switch: PlanSwitch, config: SnoopingConfig, tables: Tables) -> ForwardingTables:
+    """Build the forwarding tables of a switch from a snapshot of its snooping tables."""
+    genuine_bridge = switch.data_plane is DataPlane.LINUX_BRIDGE
+    filters = config.source_filtering or genuine_bridge
+    plane = ForwardingTables(replace(config.forwarding, source_filtering=filters))
+    floods = genuine_bridge and config.flood_until is FloodUntil.QUERIER and not tables.querier
+    if tables.mode is not None:
+        mode = ForwardingMode(
+            snooping=tables.mode.snooping and not floods,
+            unregistered=Unregistered(tables.mode.unregistered),
+            cause=tables.mode.cause,
+        )
+        plane.set_mode(mode)
+    for port in tables.router_ports:
+        plane.change(TableChange(table=Table.ROUTER_PORT, present=True, port=port, cause=NO_CAUSE))
+    for group in tables.deserted:
+        plane.change(TableChange(table=Table.MEMBER, present=True, group=ip_address(group), cause=NO_CAUSE))
+    for group, ports in tables.groups.items():
+        for port in ports:
+            wanted = read_filter(tables.filters.get((group, port), ""))
+            plane.change(
+                TableChange(
+                    table=Table.MEMBER,
+                    present=True,
+                    port=port,
+                    group=ip_address(group),
+                    filter=wanted,
+                    cause=NO_CAUSE,
+                )
+            )
+    return plane
+
+
+def read_filter(text: str) -> SourceFilter:
+    """Parse a recorded source filter such as "include 10.77.0.3" or "exclude 10.77.0.3".
+
+    An empty string stands for a filter that accepts all sources.
+    """
+    if not text:
+        return ANY_SOURCE
+    mode, *sources = text.split()
+    return SourceFilter(mode=FilterMode(mode), sources=tuple(map(ip_address, sources)))
+
+
+def _summarise_tables(case: TracedDatagram, tables: Tables, plane: ForwardingTables) -> str:
+    """Summarise the tables for the group: ``member ports: p1 p4; router ports: none; querier: none``."""
+    if not plane.snooping:
+        return ""
+    members = tuple(
+        f"{port} ({text})" if (text := tables.filters.get((case.group, port))) else port
+        for port in tables.groups.get(case.group, ())
+    )
+    return (
+        f"member ports: {names(members)}; router ports: {names(tables.router_ports)}; "
+        f"querier: {tables.querier or 'none'}"
+    )
+
+
+class _PortRules:
+    """Explains which forwarding rules apply at one switch port, and why."""
+
+    def __init__(
+        self,
+        case: TracedDatagram,
+        switch: str,
+        port: str,
+        config: SnoopingConfig,
+        tables: Tables,
+        plane: ForwardingTables,
+    ) -> None:
+        self._case = case
+        self._switch = switch
+        self._port = port
+        self._config = config
+        self._tables = tables
+        self._plane = plane
+        self._planned = case.scene.switches[switch]
+        self._place = f"port {case.towards(switch, port)} on {switch}"
+        self._protocol = case.protocol
+
+    def explain(self, rule: ForwardingRule) -> Finding:
+        """Return the description, reasons and citation for a forwarding rule."""
+        match rule:
+            case ForwardingRule.NOT_SNOOPING:
+                found = self._floods()
+            case ForwardingRule.NEVER_PRUNED:
+                found = self._never_pruned()
+            case ForwardingRule.MEMBER:
+                found = self._member()
+            case ForwardingRule.ROUTER_PORT | ForwardingRule.NO_MEMBER:
+                found = self._router_port_or_not(rule)
+            case ForwardingRule.SOURCE_REFUSED:
+                found = self._source_excluded()
+            case ForwardingRule.SPARED:
+                found = self._excluded_from_flooding()
+            case (
+                ForwardingRule.UNREGISTERED_FLOODS
+                | ForwardingRule.UNREGISTERED_TO_ROUTERS
+                | ForwardingRule.UNREGISTERED_DROPPED
+            ):
+                found = self._without_members(rule)
+            case _:
+                assert_never(rule)
+        return found
+
+    def _router_port_or_not(self, rule: ForwardingRule) -> Finding:
+        cited = rules.MEMBERS_AND_ROUTERS[self._protocol]
+        if rule is ForwardingRule.ROUTER_PORT:
+            line = self._case.last_router_line(self._switch, self._port)
+            if line is not None and line.cause.kind is CauseKind.CROWDED:
+                return self._over_port_limit(line)
+            return f"{self._place} is a router port", self._since(line), cited
+        group = self._case.group
+        why = f"{self._place} is neither a member port for {group} nor a router port"
+        if group in self._tables.deserted:
+            why = (
+                f"{self._place} is not a router port, and {group} is forwarded only to router ports because "
+                "it remains registered for a while after its last member has left"
+            )
+        return why, self._why_not_egress(), cited
+
+    def _over_port_limit(self, line: TableUpdate) -> Finding:
+        limit = count(self._config.most_groups_per_port, "group")
+        why = (
+            f"{self._place} exceeded its limit of {limit} at "
+            f"{format_time(line.at_s)} and now receives all groups"
+        )
+        return why, iter(()), self._setting("most_groups_per_port")
+
+    def _without_members(self, rule: ForwardingRule) -> Finding:
+        no_members = f"{self._switch} has no members for {self._case.group}"
+        match rule:
+            case ForwardingRule.UNREGISTERED_FLOODS:
+                cited = self._setting("unregistered", "flood_until")
+                return f"{no_members} and floods unregistered groups", self._unregistered(), cited
+            case ForwardingRule.UNREGISTERED_TO_ROUTERS:
+                routers = names(self._tables.router_ports)
+                why = f"{no_members} and forwards unregistered groups only to router ports ({routers})"
+                return why, self._why_not_egress(), self._setting("unregistered")
+            case _:
+                why = f"{no_members} and drops unregistered groups"
+                return why, self._why_not_egress(), self._setting("unregistered")
+
+    def _setting(self, name: str, *more: str) -> str:
+        return rules.setting(self._planned, self._config, name, name, *more)
+
+    def _since(self, line: TableUpdate | None) -> Iterator[str]:
+        if line is not None and line.present:
+            yield f"the table entry has existed {self._case.since(line.at_s)}{in_brackets(line.cause)}"
+
+    def _floods(self) -> Finding:
+        mode, config, switch = self._tables.mode, self._config, self._switch
+        if not config.snooping:
+            why = f"{switch} floods all groups because {self._protocol.upper()} snooping is disabled"
+            return why, iter(()), self._setting("snooping")
+        if self._case.is_native(switch) and (hidden := self._inferred_flooding()):
+            return hidden, iter(()), self._setting("flood_until")
+        if self._waits_for_a_querier():
+            why = f"{switch} floods all groups until it detects a querier"
+            return why, self._no_querier(), self._setting("flood_until")
+        if mode is None:
+            return f"{switch} floods all groups because snooping has not started yet", iter(()), ""
+        return f"{switch} floods all groups{in_brackets(mode.cause)}", self._mode_since(), ""
+
+    def _inferred_flooding(self) -> str:
+        """Infer why a Linux bridge floods multicast although the bridge has not reported any flooding.
+
+        Return an empty string if no cause is found or no querier is known.
+        """
+        room, known = self._config.most_groups, len(self._tables.groups)
+        if 0 < room <= known:
+            limit = count(room, "group")
+            return f"{self._switch} floods all groups because its snooping table overflowed (limit: {limit})"
+        lines = self._case.querier_lines(self._switch)
+        if not lines or not lines[-1].present:
+            return ""
+        began_s = lines[-1].at_s
+        response_s = response_time_s(self._case, lines[-1].address)
+        if self._case.at_s - began_s > response_s + 1.0:
+            return ""
+        return (
+            f"{self._switch} floods all groups for {seconds(response_s)} while hosts answer the first query"
+        )
+
+    def _waits_for_a_querier(self) -> bool:
+        return self._config.flood_until is FloodUntil.QUERIER and not self._tables.querier
+
+    def _no_querier(self) -> Iterator[str]:
+        gone = [line for line in self._case.querier_lines(self._switch) if not line.present]
+        if gone:
+            last = gone[-1]
+            querier = self._case.named(last.address)
+            yield (
+                f"the querier {querier} has been absent since "
+                f"{format_time(last.at_s)}{in_brackets(last.cause)}"
+            )
+            device = self._case.scene.device_with(last.address)
+            if device and self._case.scene.querier_of(device, self._case.at_s, self._protocol) is None:
+                yield root_cause(f"the querier on {device} was {describe_querier_change(self._case, device)}")
+            return
+        yield from explain_never_queried(self._case, self._switch)
+
+    def _mode_since(self) -> Iterator[str]:
+        mode = self._tables.mode
+        if mode is not None and mode.at_s > 0:
+            yield f"flooding started at {format_time(mode.at_s)}"
+
+    def _never_pruned(self) -> Finding:
+        group = self._case.stream.group
+        why = f"{self._switch} floods {group} to every port because the group is in the link-local range"
+        if group.version == 6 and self._config.floods_link_groups:
+            return why, iter(()), self._setting("floods_link_groups")
+        if group.version == 6:
+            why = f"{self._switch} floods {group} because all nodes join that group without a report"
+        if self._config.lookup is Lookup.MAC and self._aliases_link_local():
+            mac = multicast_mac(group).hex(":")
+            flooded = "ff02::1" if group.version == 6 else "a group in 224.0.0.0/24"
+            why = (
+                f"{self._switch} forwards by MAC address, and {group} shares {mac} with {flooded}, "
+                "which is always flooded"
+            )
+            return why, iter(()), self._setting("lookup")
+        return why, iter(()), rules.LINK_GROUPS[self._protocol]
+
+    def _aliases_link_local(self) -> bool:
+        group = self._case.stream.group
+        return not never_pruned(group)
+
+    def _member(self) -> Finding:
+        case = self._case
+        if self._port in self._tables.groups.get(case.group, ()):
+            line = case.last_member_line(self._switch, self._port)
+            why = f"{self._place} is a member port for {case.group}"
+            return why, self._entry_history(line), rules.MEMBERS_AND_ROUTERS[self._protocol]
+        mac = multicast_mac(case.stream.group)
+        alias = next(
+            group
+            for group, ports in self._tables.groups.items()
+            if self._port in ports and multicast_mac(ip_address(group)) == mac
+        )
+        why = (
+            f"{self._place} is a member port for {alias}, which shares {mac.hex(':')} with {case.group}, "
+            "and the switch forwards by MAC address"
+        )
+        line = case.last_member_line(self._switch, self._port, alias)
+        return why, self._since(line), self._setting("lookup")
+
+    def _entry_history(self, line: TableUpdate | None) -> Iterator[str]:
+        """Describe when the switch port became a member port.
+
+        If the snooping entry has lasted longer than its timeout, also name the active querier.
+        """
+        yield from self._since(line)
+        lives_s, queries = self._config.membership_interval_s, self._case.queries(self._switch)
+        if line is not None and lives_s and self._case.at_s - line.at_s > lives_s and queries:
+            last = queries[-1]
+            querier = f"{self._switch} itself" if last.sent else self._case.named(last.source)
+            yield (
+                f"queries from {querier} keep the entry refreshed, most recently at {format_time(last.at_s)}"
+            )
+
+    def _source_excluded(self) -> Finding:
+        case = self._case
+        wanted = self._tables.filters.get((case.group, self._port), "")
+        mode, _, sources = wanted.partition(" ")
+        only = f"only from {sources}" if mode == "include" else f"from all sources except {sources}"
+        why = f"{self._place} accepts {case.group} {only}, but the sender is {case.named(case.source)}"
+        line = case.last_member_line(self._switch, self._port)
+        return why, self._since(line), rules.SOURCES[self._protocol]
+
+    def _excluded_from_flooding(self) -> Finding:
+        """Explain that the ``no_unregistered_ports`` setting excludes a switch port from
+        multicast flooding.
+        """
+        if not self._plane.snooping:
+            floods = "the switch is currently flooding all groups"
+        elif self._config.never_prunes(self._case.stream.group):
+            floods = f"the switch always floods {self._case.group}"
+        else:
+            floods = f"the switch floods {self._case.group} as an unregistered group"
+        why = f"{floods}, but {self._place} is excluded from flooding (no_unregistered_ports)"
+        return why, self._why_not_egress(), rules.SET_BY_SCENARIO
+
+    def _unregistered(self) -> Iterator[str]:
+        """Describe when the port stopped being a member port, if it ever was one, and why the switch still
+        floods the group.
+        """
+        line = self._case.last_member_line(self._switch, self._port)
+        if line is not None and not line.present:
+            yield (
+                f"{self._place} stopped being a member port at "
+                f"{format_time(line.at_s)}{in_brackets(line.cause)}"
+            )
+        if self._config.flood_until is FloodUntil.ROUTER_PORT:
+            yield f"{self._switch} floods unregistered groups until it learns a router port"
+
+    def _why_not_egress(self) -> Iterator[str]:
+        """Explain why the switch does not forward the datagram through this port.
+
+        If the port first stopped being a member port and later stopped being a router port, the loss of the
+        router port status is the cause.
+        """
+        case, switch, port = self._case, self._switch, self._port
+        if case.scene.hosts[case.receiver].forwards and explain_not_wanted(case):
+            yield from explain_missing_router_port(
+                case, switch, port
+            )  # a transit router receives without joining
+            return
+        router, member = case.last_router_line(switch, port), case.last_member_line(switch, port)
+        was_router = router is not None and not router.present
+        latest = member is None or (router is not None and router.at_s > member.at_s)
+        if was_router and latest and not explain_not_reported(case):
+            reasons = tuple(explain_missing_router_port(case, switch, port))
+        else:
+            reasons = tuple(explain_missing_member(case, switch, port))
+        yield from reasons or explain_missing_router_port(case, switch, port)

@@ -1,0 +1,376 @@
+"""Follow a datagram's path hop by hop and assemble the explanation.
+
+A datagram takes about a millisecond to cross a lab, so the switch tables may change between its scheduled
+send time and its arrival at a switch. If the tables contradict the observed outcome, the trace is also tried
+at slightly earlier and later times.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from dataclasses import replace
+
+from multicast_harness._internal.analysis.explanation.bonds import describe_active_interface
+from multicast_harness._internal.analysis.explanation.configured_names import (
+    with_configured_names,
+    with_port_names,
+)
+from multicast_harness._internal.analysis.explanation.filters import filter_hop
+from multicast_harness._internal.analysis.explanation.hosts import receiver_hop, sender_hop
+from multicast_harness._internal.analysis.explanation.knet import KnetTracer
+from multicast_harness._internal.analysis.explanation.model import Explanation, Hop, HopKind
+from multicast_harness._internal.analysis.explanation.network_state import (
+    DirectedLink,
+    NetworkState,
+    format_end,
+)
+from multicast_harness._internal.analysis.explanation.port_faults import (
+    access_port,
+    port_vlans,
+    separating_faults,
+)
+from multicast_harness._internal.analysis.explanation.reasons import (
+    root_causes,
+    sentences,
+    with_chassis_names,
+)
+from multicast_harness._internal.analysis.explanation.receiver_groups import explain_not_wanted
+from multicast_harness._internal.analysis.explanation.routed_path import networks, router_hop
+from multicast_harness._internal.analysis.explanation.storms import explain_storm_control
+from multicast_harness._internal.analysis.explanation.subject import (
+    BridgeAssumption,
+    TracedDatagram,
+    link_effect,
+)
+from multicast_harness._internal.analysis.explanation.switches import switch_hop
+from multicast_harness._internal.analysis.explanation.vxlans import vxlan_hop, vxlan_of
+from multicast_harness._internal.analysis.observations.history import History
+from multicast_harness._internal.analysis.observations.model import ClusterLink
+from multicast_harness._internal.analysis.observations.phrases import format_time
+from multicast_harness._internal.analysis.observations.schedule import first_due
+from multicast_harness._internal.net.wire.membership import Address
+from multicast_harness._internal.plan.resolve.device_names import chassis_of
+from multicast_harness._internal.plan.topology.bonds import HOST_PORT
+from multicast_harness._internal.plan.types.model import Cast, End, Plan, PlanStream
+from multicast_harness._internal.plan.workloads.corosync import PlanCorosync
+from multicast_harness._internal.plan.workloads.probe_replies import unicast_stream_number
+from multicast_harness._internal.scenario.cluster_config.model import Transport
+
+_TAG = 4
+"""The number of bytes by which a received frame may exceed the interface's MTU.
+
+The kernel allows this margin for a VLAN tag (measured on Linux 6.18).
+"""
+
+
+def explain(history: History, stream: PlanStream, sender: str, receiver: str, at_s: float) -> Explanation:
+    """Explain why the last datagram scheduled at or before ``at_s`` was or was not delivered.
+
+    If no datagram was scheduled by then, explain why. Raises KeyError if a host is not in the plan.
+    """
+    scene = NetworkState(history)
+    number = _number(history, stream, at_s)
+    due_s = max(stream.sent_at(number), 0.0) if number >= 0 else at_s
+    case = TracedDatagram(
+        scene=scene, stream=stream, sender=sender, receiver=receiver, at_s=due_s, tracer=hops_between
+    )
+    delivered = _delivered(case, number)
+    if number >= 0 and (cluster := _cluster_of(case)) and cluster.on(sender).transport is Transport.KNET:
+        return _explain_knet(case, cluster, delivered)
+    hops = _hops(case, number, delivered)
+    member = not explain_not_wanted(case)
+    if delivered is not None and delivered is not _reaches(hops, receiver_too=member):
+        for like in _alternatives(case):
+            other = _hops(like, number, delivered)
+            if _reaches(other, receiver_too=member) is delivered:
+                hops = other
+                break
+    return Explanation(
+        stream=stream.name,
+        group=str(stream.group) if stream.cast is Cast.MULTICAST else str(_unicast(case)),
+        sender=sender,
+        receiver=receiver,
+        at_s=due_s,
+        hops=tuple(with_configured_names(scene, hop) for hop in hops),
+        delivered=delivered,
+        summary=with_chassis_names(scene, with_port_names(scene, _summary(case, hops, delivered))),
+    )
+
+
+def explain_link_failure(history: History, cluster: PlanCorosync, from_s: float, until_s: float) -> str:
+    """State which kronosnet link went down first in a period, and why. Return "" if no link went down."""
+    changes = (record for record in history.tools.knet.records if isinstance(record, ClusterLink))
+    failures = (change for change in changes if change.tool == cluster.number and not change.up)
+    first = next((change for change in failures if from_s <= change.at_s <= until_s), None)
+    if first is None:
+        return ""
+    return explain_down_link(history, cluster, first.link, (first.host, first.peer), first.at_s)
+
+
+def explain_down_link(
+    history: History, cluster: PlanCorosync, number: int, ends: tuple[str, str], at_s: float
+) -> str:
+    """State why the first node in ``ends`` considers a kronosnet link to the second node to be down."""
+    scene = NetworkState(history)
+    node, peer = ends
+    case = TracedDatagram(
+        scene=scene,
+        stream=replace(cluster.answers()[0], cast=Cast.UNICAST),
+        sender=node,
+        receiver=peer,
+        at_s=at_s,
+        tracer=hops_between,
+    )
+    links = (*cluster.on(node).knet.links, *cluster.knet.links)
+    link = next(link for link in links if link.number == number)
+    cause = KnetTracer(case, cluster).trace_link_failure(link, node, peer).cause
+    changes = history.tools.knet.link_changes(cluster.number, node, peer, number, at_s)
+    if down := next((change for change in changes[-1:] if not change.up), None):
+        effect = f"{node} marked kronosnet link {number} to {peer} as down at {format_time(down.at_s)}"
+    else:
+        effect = f"kronosnet link {number} from {node} to {peer} has not come up"
+    return with_chassis_names(scene, with_port_names(scene, sentences(scene, cause, effect)))
+
+
+def _cluster_of(case: TracedDatagram) -> PlanCorosync | None:
+    """Return the cluster whose message is traced, or None for other traffic."""
+    for tool in case.scene.plan.tools:
+        if isinstance(tool, PlanCorosync) and case.stream.number in (
+            tool.number,
+            unicast_stream_number(tool.number),
+        ):
+            is_pair = case.sender != case.receiver and {case.sender, case.receiver} <= set(tool.hosts)
+            return tool if is_pair else None
+    return None
+
+
+def _explain_knet(case: TracedDatagram, cluster: PlanCorosync, delivered: bool | None) -> Explanation:
+    scene = case.scene
+    case = replace(case, stream=replace(case.stream, cast=Cast.UNICAST))
+    trace = KnetTracer(case, cluster).trace_message()
+    summary = trace.cause or _summary(case, trace.hops, delivered)
+    if delivered and trace.cause:
+        summary = f"{trace.cause} Totem delivered the message nevertheless, possibly by retransmitting it."
+    return Explanation(
+        stream=case.stream.name,
+        group=str(_unicast(case)),
+        sender=case.sender,
+        receiver=case.receiver,
+        at_s=case.at_s,
+        hops=tuple(with_configured_names(scene, hop) for hop in trace.hops),
+        delivered=delivered,
+        summary=with_chassis_names(scene, with_port_names(scene, summary)),
+    )
+
+
+def _alternatives(case: TracedDatagram) -> Iterator[TracedDatagram]:
+    """Yield variations of a traced datagram to try if the trace contradicts the observed outcome.
+
+    Each variation has a slightly different time, or a different assumption about whether Linux bridges flood
+    multicast.
+    """
+    for shift_s in (case.scene.history.guard_s, -case.scene.history.guard_s):
+        yield replace(case, at_s=case.at_s + shift_s)
+    if any(case.is_native(switch) for switch in case.scene.switches):
+        yield replace(case, assumed=BridgeAssumption.FLOODS)
+        yield replace(case, assumed=BridgeAssumption.PRUNES)
+
+
+def _unicast(case: TracedDatagram) -> Address:
+    return case.scene.hosts[case.receiver].unicast_for(case.stream.group)
+
+
+def _number(history: History, stream: PlanStream, at_s: float) -> int:
+    """Return the sequence number of the last datagram scheduled at or before ``at_s``.
+
+    Return -1 if no datagram is scheduled by then.
+    """
+    most = first_due(stream, min(stream.stop_s, history.plan.duration_s))
+    number = first_due(stream, at_s)
+    if number >= most or stream.sent_at(number) > at_s:
+        number -= 1
+    return min(number, most - 1)
+
+
+def _delivered(case: TracedDatagram, number: int) -> bool | None:
+    """Return whether the datagram reached the receiver's socket or interface.
+
+    Return None if the run did not observe the outcome.
+    """
+    history, stream = case.scene.history, case.stream
+    if number < 0 or case.sender not in stream.senders:
+        return None
+    flow = history.flow(stream.number, case.sender)
+    if not any(first <= number < end for first, end in flow.sent):
+        return None
+    rows = [
+        row for row in (flow.heard.get(case.receiver), flow.flooded.get(case.receiver)) if row is not None
+    ]
+    if any(row[number] for row in rows):
+        return True
+    watched = case.receiver in stream.watchers or case.receiver in stream.receivers
+    return False if watched and case.sender != case.receiver else None
+
+
+def _reaches(hops: tuple[Hop, ...], *, receiver_too: bool = False) -> bool:
+    """Return whether a datagram reaches the receiver's interface without being dropped by any hop.
+
+    With ``receiver_too``, the datagram must also reach the receiver's socket.
+    """
+    return all(hop.passes is not False for hop in hops if receiver_too or hop.kind is not HopKind.RECEIVER)
+
+
+def _hops(case: TracedDatagram, number: int, delivered: bool | None) -> tuple[Hop, ...]:
+    hops = [sender_hop(case, number)]
+    between = _between_cluster_interfaces(case)
+    hops += hops_between(between)
+    reached = _reaches(tuple(hops))
+    unwanted = explain_not_wanted(case)
+    hops.append(
+        receiver_hop(networks(between)[-1][0], unwanted=unwanted, reached=reached, delivered=delivered)
+    )
+    return tuple(hops)
+
+
+def _between_cluster_interfaces(case: TracedDatagram) -> TracedDatagram:
+    """Replace the sender and receiver with their interfaces on the cluster's first link.
+
+    Traffic that does not belong to a cluster is returned unchanged.
+    """
+    cluster = _cluster_of(case)
+    if cluster is None:
+        return case
+    interfaces = dict(zip(cluster.hosts, cluster.endpoints(cluster.knet.links[0]), strict=True))
+    return replace(case, sender=interfaces[case.sender], receiver=interfaces[case.receiver])
+
+
+def hops_between(case: TracedDatagram) -> Iterator[Hop]:
+    """Yield the hops between the sender's and the receiver's interfaces, including any routers."""
+    for within, crossing in networks(case):
+        yield from _hops_in_network(within)
+        if crossing is not None:
+            yield router_hop(within, crossing)
+
+
+def _hops_in_network(case: TracedDatagram) -> Iterator[Hop]:
+    """Yield the hops within one network, up to the receiver's interface or the next router."""
+    cables = case.path_between()
+    if not cables:
+        yield _no_path_hop(case)
+    for index, cable in enumerate(cables):
+        yield _cable_hop(case, cable)
+        if index + 1 < len(cables):
+            yield _switch(case, cable.far, cables[index + 1].near.port)
+
+
+def _switch(case: TracedDatagram, came_in: End, port: str) -> Hop:
+    switch = came_in.device
+    if case.scene.switches[switch].is_bond:
+        cable = came_in.port if port == HOST_PORT else port
+        why = describe_active_interface(switch, cable, case.scene.until(case.at_s))
+        return Hop(kind=HopKind.CABLE, device=switch, port=port, passes=True, why=why)
+    if (vxlan := vxlan_of(case, switch)) is not None:
+        return vxlan_hop(case, vxlan, came_in.port, port)
+    if (filtered := filter_hop(case, came_in, port)) is not None:
+        return filtered
+    if case.stream.cast is Cast.MULTICAST and not case.is_broadcast:
+        hop = switch_hop(case, switch, port)
+        storm = explain_storm_control(case, came_in) if hop.passes else ""
+        if storm:
+            return replace(
+                hop, passes=None, why=str(storm), because=(), rule="", cause=root_causes(case.scene, [storm])
+            )
+        return hop
+    why = f"{switch} forwards the datagram to port {case.towards(switch, port)} by destination MAC address"
+    if case.is_broadcast:
+        why = f"{switch} floods the broadcast, including to port {case.towards(switch, port)}"
+    return Hop(
+        kind=HopKind.SWITCH, device=switch, port=port, passes=True, why=why, cause=sentences(case.scene, why)
+    )
+
+
+def _cable_hop(case: TracedDatagram, cable: DirectedLink) -> Hop:
+    passes, why = link_effect(case, cable, case.frames)
+    if passes is not False:
+        for end in (cable.near, cable.far):
+            mtu = case.scene.mtu(end)
+            if case.packet > mtu + _TAG:
+                passes = False
+                why = (
+                    f"the packet of {case.packet} bytes exceeds the MTU of {mtu} on {format_end(end)} and is "
+                    "silently dropped"
+                )
+                break
+    return Hop(
+        kind=HopKind.CABLE,
+        device=cable.near.device,
+        port=cable.near.port,
+        passes=passes,
+        why=why,
+        cause=sentences(case.scene, why),
+    )
+
+
+def _no_path_hop(case: TracedDatagram) -> Hop:
+    """Return a hop which explains that there is no path between the sender's and the receiver's networks.
+
+    The two networks may be VLANs of one physical network.
+    """
+    scene = case.scene
+    here, there = scene.hosts[case.sender].switch, scene.hosts[case.receiver].switch
+    why, faults = f"there is no layer 2 path from {here} to {there}", separating_faults(case)
+    near, far = (access_port(scene, name).device for name in (case.sender, case.receiver))
+    reasons = faults or (*_why_unconnected(scene.plan, near, far), *port_vlans(case))
+    cause = sentences(scene, *(faults[:2] or reasons or (why,)))
+    return Hop(kind=HopKind.CABLE, device=here, passes=False, why=why, because=reasons, cause=cause)
+
+
+def _why_unconnected(plan: Plan, here: str, there: str) -> Iterator[str]:
+    near, far = plan.switch(here), plan.switch(there)
+    if near.vlan is None or far.vlan is None:
+        return
+    if near.vlan != far.vlan:
+        yield (
+            f"the sender is in VLAN {near.vlan} and the receiver is in VLAN {far.vlan}, and no router "
+            "forwards between them"
+        )
+        return
+    both = {near.chassis, far.chassis}
+    lanes = [link for link in plan.links if both & {chassis_of(link.a[0]), chassis_of(link.b[0])}]
+    carried = sorted({vlan for link in lanes if (vlan := plan.switch(link.a[0]).vlan) is not None})
+    if near.vlan in carried:
+        yield f"the links that carry VLAN {near.vlan} do not connect {near.chassis} to {far.chassis}"
+    elif carried:
+        listed = f"VLAN{'s' if len(carried) > 1 else ''} {', '.join(map(str, carried))}"
+        yield f"the trunks of {near.chassis} and {far.chassis} carry only {listed}, not VLAN {near.vlan}"
+
+
+def _summary(case: TracedDatagram, hops: tuple[Hop, ...], delivered: bool | None) -> str:
+    """Explain in complete sentences why the datagram was or was not delivered."""
+    stop = next((hop for hop in hops if hop.passes is False), None)
+    if delivered:
+        if stop is not None and stop is not hops[-1]:
+            return f"The datagram was delivered although the run's records indicate a drop. {stop.cause}"
+        return _last_deciding(hops).cause or "Every hop forwards the datagram."
+    if stop is not None:
+        return stop.cause
+    chance = next((hop for hop in hops if hop.passes is None), None)
+    if chance is not None:
+        outcome = (
+            "This datagram was probably lost there." if delivered is False else "Some datagrams may be lost."
+        )
+        return f"{chance.cause} {outcome}"
+    if delivered is False:
+        return sentences(
+            case.scene,
+            "The cause is unknown: according to the run's records, every hop forwards the datagram.",
+            "This host had dropped or delayed frames earlier in the run."
+            if case.scene.history.impaired_until(case.at_s)
+            else "",
+        )
+    return sentences(case.scene, "every hop forwards the datagram", _last_deciding(hops).cause)
+
+
+def _last_deciding(hops: tuple[Hop, ...]) -> Hop:
+    """Return the last switch hop, which forwarded the datagram onto the receiver's link."""
+    return next((hop for hop in reversed(hops) if hop.kind is HopKind.SWITCH), hops[0])

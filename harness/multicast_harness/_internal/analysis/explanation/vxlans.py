@@ -1,0 +1,107 @@
+"""Explanations for frames on a VXLAN, which depend on the outer packet reaching the other hypervisor.
+
+The outer packet is a datagram in the underlay network and is explained like any other.
+"""
+
+from __future__ import annotations
+
+from dataclasses import replace
+
+from multicast_harness._internal.analysis.explanation.model import Hop, HopKind
+from multicast_harness._internal.analysis.explanation.reasons import root_cause, sentences
+from multicast_harness._internal.analysis.explanation.subject import TracedDatagram
+from multicast_harness._internal.plan.types.model import Cast, PlanVxlan
+
+_BY_GROUP = "RFC 7348 section 4.2"
+
+
+def vxlan_of(case: TracedDatagram, switch: str) -> PlanVxlan | None:
+    """Return the VXLAN that a switch in the plan represents, or None for an ordinary switch."""
+    return next((vxlan for vxlan in case.scene.plan.vxlans if vxlan.name == switch), None)
+
+
+def vxlan_hop(case: TracedDatagram, vxlan: PlanVxlan, came_in: str, port: str) -> Hop:
+    """Return the hop for a datagram that crosses the VXLAN between two ports."""
+    to_many = case.stream.cast is Cast.MULTICAST
+    sender, receiver = vxlan.hosts[came_in], vxlan.hosts[port]
+    unknown = not to_many and not _know_each_other(case, vxlan, came_in, port)
+    stop = _underlay_drop(case, vxlan, came_in, port, to_many=to_many or unknown)
+    target = f"the underlay group {vxlan.group}" if to_many else receiver
+    why = f"{sender} encapsulates the datagram and sends it to {target}"
+    if unknown:
+        why = f"{sender} has not learned the MAC address of {case.receiver}, so it floods the datagram"
+        why += f" to the underlay group {vxlan.group}"
+    because: tuple[str, ...] = ()
+    cause = sentences(case.scene, why)
+    if stop is not None:
+        lost = "may not reach" if stop.passes is None else "does not reach"
+        why, because = f"{why}, but the outer packet {lost} {receiver}", _underlay_reasons(stop)
+        underlay = f"the VXLAN traffic from {sender} {lost} {receiver} across the underlay network"
+        cause = sentences(case.scene, underlay, stop.cause)
+    return Hop(
+        kind=HopKind.SWITCH,
+        device=vxlan.name,
+        port=port,
+        passes=True if stop is None else stop.passes,
+        why=why,
+        because=because,
+        rule=_BY_GROUP if to_many else "",
+        cause=cause,
+    )
+
+
+def lost_on_vxlan(case: TracedDatagram, switch: str, came_in: str, port: str) -> tuple[str, ...]:
+    """Return the reasons why a VXLAN loses membership reports and queries between two ports.
+
+    The result is empty if the VXLAN delivers these messages.
+    """
+    vxlan = vxlan_of(case, switch)
+    stop = None if vxlan is None else _underlay_drop(case, vxlan, came_in, port, to_many=True)
+    if vxlan is None or stop is None:
+        return ()
+    lost = "may not reach" if stop.passes is None else "do not reach"
+    text = (
+        f"the VXLAN {switch} loses reports and queries because packets from {vxlan.hosts[came_in]} to the "
+        f"underlay group {vxlan.group} {lost} {vxlan.hosts[port]}"
+    )
+    statement = sentences(case.scene, text, stop.cause)
+    return (root_cause(text, statement=statement, includes_effect=True), *_underlay_reasons(stop))
+
+
+def _know_each_other(case: TracedDatagram, vxlan: PlanVxlan, came_in: str, port: str) -> bool:
+    """Return whether the VXLAN's multicast group is delivered in at least one direction between two
+    hypervisors.
+
+    Both the start of the run and the time being explained are checked.
+    """
+    return any(
+        _underlay_drop(replace(case, at_s=at_s), vxlan, near, other, to_many=True) is None
+        for at_s in (0.0, case.at_s)
+        for near, other in ((came_in, port), (port, came_in))
+    )
+
+
+def _underlay_reasons(stop: Hop) -> tuple[str, ...]:
+    has_subject = stop.kind in {HopKind.CABLE, HopKind.SWITCH}
+    return (stop.why if has_subject else f"{stop.device} {stop.why}", *stop.because)
+
+
+def _underlay_drop(
+    case: TracedDatagram, vxlan: PlanVxlan, came_in: str, port: str, *, to_many: bool
+) -> Hop | None:
+    """Return the first hop in the underlay network that may drop the outer VXLAN packet, or None."""
+    stream = case.scene.plan.stream(vxlan.stream)
+    if not to_many:
+        stream = replace(stream, cast=Cast.UNICAST)
+    hosts = vxlan.hosts
+    receiver = hosts[port]
+    if to_many and receiver in vxlan.on_port:
+        why = (
+            f"joined {vxlan.group} on an interface that is a bridge port, so the bridge takes the packets "
+            "before the VXLAN device can receive them"
+        )
+        return Hop(kind=HopKind.RECEIVER, device=receiver, passes=False, why=why, cause=f"{receiver} {why}.")
+    if case.tracer is None:
+        return None
+    carrier = replace(case, stream=stream, sender=hosts[came_in], receiver=receiver, enters_at="")
+    return next((hop for hop in case.tracer(carrier) if not hop.passes), None)

@@ -1,0 +1,145 @@
+"""The members of each cluster node's corosync ring over time.
+
+As in corosync's own tools, a node that has lost its ring continues to list the old members until a new ring
+is formed. A node that has been shut down or has crashed is in no ring.
+"""
+
+from __future__ import annotations
+
+from bisect import bisect_right
+from collections.abc import Iterable, Iterator
+from dataclasses import replace
+from typing import TYPE_CHECKING
+
+from multicast_harness._internal.analysis.observations.model import (
+    ClusterFormed,
+    ClusterLost,
+    ClusterQuorum,
+    ToolEnded,
+    ToolRecord,
+    ToolReplies,
+    ToolRequests,
+)
+from multicast_harness._internal.plan.types.model import Plan
+from multicast_harness._internal.plan.types.outages import find_outages, is_running
+
+if TYPE_CHECKING:
+    from multicast_harness._internal.plan.workloads.corosync import PlanCorosync
+
+
+class ClusterLog:
+    """The corosync ring membership history of every cluster in a run."""
+
+    def __init__(self, records: Iterable[ToolRecord], plan: Plan | None = None) -> None:
+        self._outages = {} if plan is None else find_outages(plan.actions)
+        self._rings: dict[tuple[int, str], list[ClusterFormed]] = {}
+        self._quorum: dict[int, dict[str, list[ClusterQuorum]]] = {}
+        records = tuple(records)
+        self._failures = tuple(end for end in records if isinstance(end, ToolEnded) and end.status > 0)
+        for report in records:
+            if isinstance(report, ClusterQuorum):
+                self._quorum.setdefault(report.tool, {}).setdefault(report.host, []).append(report)
+        self.records = tuple(record for record in records if isinstance(record, ClusterFormed | ClusterLost))
+        """The ring formation and ring loss records of all cluster nodes, in their original order."""
+        for record in self.records:
+            if isinstance(record, ClusterFormed):
+                self._rings.setdefault((record.tool, record.host), []).append(record)
+
+    def is_running(self, node: str, at_s: float) -> bool:
+        """Return whether a node is powered on at ``at_s``."""
+        return is_running(self._outages, node, at_s)
+
+    def failures(self, cluster: int, at_s: float) -> tuple[ToolEnded, ...]:
+        """Return the exit records of a cluster's daemons that failed at or before ``at_s``.
+
+        A daemon is omitted if its node was powered off or rebooted between the exit and ``at_s``.
+        """
+        return tuple(
+            end
+            for end in self._failures
+            if end.tool == cluster and end.at_s <= at_s and not self._was_off(end.host, end.at_s, at_s)
+        )
+
+    def survives(self, record: ToolRecord, at_s: float) -> bool:
+        """Return whether the state in a record still applies at ``at_s``.
+
+        The state ends when the node stops, or when its corosync exits with an error.
+        """
+        for end in self._failures:
+            if (end.tool, end.host) == (record.tool, record.host) and record.at_s <= end.at_s <= at_s:
+                return False
+        return not self._was_off(record.host, record.at_s, at_s)
+
+    def _was_off(self, node: str, from_s: float, until_s: float) -> bool:
+        outages = self._outages.get(node, ())
+        return any(outage.from_s <= until_s and from_s < outage.until_s for outage in outages)
+
+    def members(self, cluster: int, node: str, at_s: float) -> tuple[str, ...]:
+        """Return the members of a node's corosync ring at ``at_s``, including the node itself.
+
+        The result is empty while the node is off, and until it has joined its first ring after starting.
+        """
+        rings = self._rings.get((cluster, node), ())
+        index = bisect_right(rings, at_s, key=lambda ring: ring.at_s)
+        return rings[index - 1].members if index and self.survives(rings[index - 1], at_s) else ()
+
+    def quorum_reports(self, cluster: int, node: str) -> tuple[ClusterQuorum, ...] | None:
+        """Return a node's quorum records in order, or None if the run has none for this cluster."""
+        return tuple(self._quorum[cluster].get(node, ())) if cluster in self._quorum else None
+
+    def is_quorate(self, cluster: PlanCorosync, node: str, at_s: float) -> bool:
+        """Return whether a node has quorum at ``at_s``. A node that is off has no quorum.
+
+        If the run has no quorum records, the votes of the node's ring are counted instead.
+        """
+        if cluster.number not in self._quorum:
+            return cluster.is_quorate(self.members(cluster.number, node, at_s))
+        report = self.quorum(cluster.number, node, at_s)
+        return report is not None and report.quorate
+
+    def quorum(self, cluster: int, node: str, at_s: float) -> ClusterQuorum | None:
+        """Return the quorum record that applies on a node at ``at_s``, or None if there is none."""
+        reports = self._quorum.get(cluster, {}).get(node, ())
+        index = bisect_right(reports, at_s, key=lambda report: report.at_s)
+        return reports[index - 1] if index and self.survives(reports[index - 1], at_s) else None
+
+    def together_s(self, cluster: int, node: str, other: str) -> float:
+        """Return the time at which ``other`` first became a member of the corosync ring of ``node``.
+
+        Return 0 if the two nodes never shared a ring.
+        """
+        rings = self._rings.get((cluster, node), ())
+        return next((ring.at_s for ring in rings if other in ring.members), 0.0)
+
+    def changes(self, cluster: int, node: str, from_s: float, until_s: float) -> tuple[float, ...]:
+        """Return the times in (from_s, until_s] at which a node joined a new ring."""
+        rings = self._rings.get((cluster, node), ())
+        return tuple(ring.at_s for ring in rings if from_s < ring.at_s <= until_s)
+
+
+def continue_numbers(records: Iterable[ToolRecord], plan: Plan) -> Iterator[ToolRecord]:
+    """Yield the records, renumbering the messages of each rebooted node as if it had never stopped.
+
+    A node restarts its sequence numbers at 1 after each boot. They must be continuous here, because the
+    scheduled time of a message is derived from its sequence number.
+    """
+    outages = find_outages(plan.actions)
+    if not outages:
+        yield from records
+        return
+    tools = {tool.number: tool for tool in plan.tools}
+
+    def skipped(record: ToolRecord, sender: str) -> int:
+        tool = tools[record.tool]
+        boots = [outage.until_s for outage in outages.get(sender, ()) if outage.until_s <= record.at_s]
+        if not boots or tool.program != "corosync":
+            return 0
+        return max(0, round((boots[-1] - tool.start_of(sender)) / tool.period_s))
+
+    for record in records:
+        if isinstance(record, ToolRequests):
+            yield replace(record, first=record.first + skipped(record, record.host))
+        elif isinstance(record, ToolReplies):
+            yield replace(record, sequence=record.sequence + skipped(record, record.peer))
+        else:
+            yield record

@@ -1,0 +1,271 @@
+"""An index of a run's records for evaluation: transmissions, deliveries and memberships over time.
+
+The index is built in one pass over the records. Deliveries are stored as one byte per datagram for each
+sender and receiver, so that they can be counted with ``bytes.count``. This module has no side effects and
+does not depend on expectations.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterable
+from dataclasses import dataclass, field
+
+from multicast_harness._internal.analysis.observations.cluster_log import ClusterLog, continue_numbers
+from multicast_harness._internal.analysis.observations.membership import MembershipLog
+from multicast_harness._internal.analysis.observations.model import (
+    VIRTUAL_TIME_BUFFER_S,
+    Arrived,
+    Ended,
+    HostDisturbance,
+    Igmp,
+    Membership,
+    Mode,
+    Phase,
+    ProgramRecord,
+    Queried,
+    Record,
+    Remark,
+    Sent,
+    Started,
+    StepExecuted,
+    TableUpdate,
+    ToolCrashed,
+    ToolEnded,
+    ToolRecord,
+)
+from multicast_harness._internal.analysis.observations.probe_log import ToolLog
+from multicast_harness._internal.analysis.observations.program_log import ProgramLog
+from multicast_harness._internal.analysis.observations.schedule import first_due, near
+from multicast_harness._internal.analysis.observations.spans import Spans, normalise
+from multicast_harness._internal.analysis.observations.switch_log import SwitchLog
+from multicast_harness._internal.plan.types.model import Cast, Plan, PlanStream
+from multicast_harness._internal.plan.workloads.probe_replies import all_reply_streams, unicast_stream_number
+
+GUARD_REAL_S = 0.001
+"""The real time, in seconds, that a frame needs to cross the lab.
+
+The order of two events that are closer together than this is undefined.
+"""
+REPORTED_EVERY_REAL_S = 0.2
+"""The maximum real time, in seconds, before a lab reports the arrival or loss of a datagram.
+
+The value is twice the lab's reporting interval.
+"""
+_MAX_COUNT = 255
+_INCREMENT = bytes(min(number + 1, _MAX_COUNT) for number in range(_MAX_COUNT + 1))
+"""A ``bytes.translate`` table that adds 1 to each datagram's delivery count, up to a maximum of 255."""
+
+
+@dataclass(slots=True)
+class Flow:
+    """The delivery results for one sender's datagrams of one stream.
+
+    ``heard[receiver][n]`` counts how often the receiver's socket got datagram n, saturating at 255.
+    ``flooded[host][n]`` counts how often it reached the interface of a host that had not joined. ``refused``
+    lists the ranges of datagrams that the kernel rejected, each with its error.
+    """
+
+    count: int
+    heard: dict[str, bytearray] = field(default_factory=dict)
+    flooded: dict[str, bytearray] = field(default_factory=dict)
+    sent: Spans = ()
+    refused: tuple[tuple[int, int, str], ...] = ()
+
+    def duplicates(self, receiver: str) -> int:
+        """Return how many datagrams the receiver's socket got more than once."""
+        row = self.heard.get(receiver)
+        return 0 if row is None else len(row) - row.count(0) - row.count(1)
+
+
+class History:
+    """An index of all observations of a run.
+
+    ``guard_s`` is the safety margin ``GUARD_REAL_S``, converted from real time to scenario time.
+    """
+
+    def __init__(self, records: Iterable[Record], plan: Plan) -> None:
+        self.plan = plan
+        self.guard_s = GUARD_REAL_S * plan.speed
+        self.started: Started | None = None
+        self.ended: Ended | None = None
+        self.queries: dict[str, list[Queried]] = {}
+        """The recorded IGMP and MLD queries, keyed by the name of the receiving host."""
+        self.steps: tuple[StepExecuted, ...] = ()
+        self.impairments: tuple[HostDisturbance, ...] = ()
+        self.programs = ProgramLog()
+        self.strays = 0
+        """The number of datagrams that match no stream of the plan."""
+        streams = (*plan.streams, *all_reply_streams(plan))
+        self._streams = {stream.number: stream for stream in streams}
+        self._flows = {
+            (stream.number, sender): Flow(count=first_due(stream, min(stream.stop_s, plan.duration_s)))
+            for stream in streams
+            for sender in stream.senders
+        }
+        self._asking_groups = frozenset(tool.number for tool in plan.tools if tool.asks_group)
+        self._read(records)
+        self._contested = {number: self._near_steps(stream) for number, stream in self._streams.items()}
+
+    def _read(self, records: Iterable[Record]) -> None:  # noqa: C901, PLR0912  one case per type of record
+        sent: dict[tuple[int, str], list[Sent]] = {}
+        members: list[Membership] = []
+        switch_events: list[TableUpdate | Mode | Igmp] = []
+        steps: list[StepExecuted] = []
+        impairments: list[HostDisturbance] = []
+        tools: list[ToolRecord] = []
+        last_s = 0.0
+        for record in records:
+            match record:
+                case Arrived():
+                    self._arrived(record)
+                case Sent():
+                    sent.setdefault((record.stream, record.sender), []).append(record)
+                case Queried():
+                    self.queries.setdefault(record.host, []).append(record)
+                case TableUpdate() | Mode() | Igmp():
+                    switch_events.append(record)
+                case Membership():
+                    members.append(record)
+                case StepExecuted():
+                    steps.append(record)
+                case HostDisturbance():
+                    impairments.append(record)
+                case Started() | Ended():
+                    self._take_frame(record)
+                case ProgramRecord():
+                    self.programs.add(record)
+                case Phase() | Remark():
+                    continue
+                case _:
+                    tools.append(record)
+            if not isinstance(record, Started) and record.at_s > last_s:
+                last_s = record.at_s
+        self.last_at_s = last_s
+        """The latest timestamp in the records."""
+        self._take_sent(sent)
+        self.steps = tuple(steps)
+        self.tools = ToolLog(continue_numbers(tools, self.plan))
+        self.clusters = ClusterLog(tools, self.plan)
+        self.tool_exits = tuple(record for record in tools if isinstance(record, ToolEnded | ToolCrashed))
+        self._take_tools()
+        self.impairments = tuple(impairments)
+        self.members = MembershipLog(self.plan, self._streams.values(), members, self.guard_s)
+        self.switches = SwitchLog(self.plan, switch_events)
+
+    def _take_frame(self, record: Started | Ended) -> None:
+        """Store the run's start or end record."""
+        if isinstance(record, Started):
+            self.started = record
+        else:
+            self.ended = record
+
+    def _arrived(self, record: Arrived) -> None:
+        flow = self._flows.get((record.stream, record.sender))
+        sequence, count = record.sequence, record.count
+        if flow is None or not 0 <= sequence < sequence + count <= flow.count:
+            self.strays += count
+            return
+        for rows, hosts in ((flow.heard, record.hosts), (flow.flooded, record.flooded)):
+            for host in hosts:
+                row = rows.get(host)
+                if row is None:
+                    rows[host] = row = bytearray(flow.count)
+                if count > 1:
+                    row[sequence : sequence + count] = row[sequence : sequence + count].translate(_INCREMENT)
+                elif row[sequence] < _MAX_COUNT:
+                    row[sequence] += 1
+
+    def _take_sent(self, sent: dict[tuple[int, str], list[Sent]]) -> None:
+        for key, records in sent.items():
+            flow = self._flows.get(key)
+            if flow is None:
+                self.strays += sum(record.count for record in records)
+                continue
+            flow.sent = normalise(
+                (record.first, record.first + record.count) for record in records if not record.error
+            )
+            flow.refused = tuple(
+                (record.first, record.first + record.count, record.error)
+                for record in records
+                if record.error
+            )
+
+    def _take_tools(self) -> None:
+        """Add the probe tools' requests and replies to the index of sent and delivered datagrams.
+
+        The replies of each probe tool are treated as a stream.
+        """
+        sent: dict[tuple[int, str], list[tuple[int, int]]] = {}
+        for (tool, host, peer), numbers in self.tools.all_requests():
+            spans = [(first - 1, end - 1) for first, end in numbers]
+            to_group = (tool, host if tool in self._asking_groups else peer)
+            for key in (to_group, (unicast_stream_number(tool), peer), (unicast_stream_number(tool), host)):
+                sent.setdefault(key, []).extend(spans)
+        for key, spans in sent.items():
+            if (flow := self._flows.get(key)) is not None:
+                flow.sent = normalise((first, min(end, flow.count)) for first, end in spans)
+        for (tool, host, cast, peer), replies in self.tools.all_replies():
+            number = unicast_stream_number(tool) if cast == Cast.UNICAST.value else tool
+            flow = self._flows.get((number, peer))
+            if flow is not None:
+                row = flow.heard.setdefault(host, bytearray(flow.count))
+                for first, end in replies.answers:
+                    row[first - 1 : end - 1] = b"\1" * (min(end - 1, flow.count) - (first - 1))
+
+    def _near_steps(self, stream: PlanStream) -> Spans:
+        spans = (
+            near(stream, step.at_s - self.guard_s, step.at_s + step.late_s + self.guard_s)
+            for step in self.steps
+        )
+        return normalise(span for found in spans for span in found)
+
+    def answers(self, tool: int, cast: Cast) -> PlanStream | None:
+        """Return the stream that represents a probe tool's multicast or unicast replies.
+
+        Return None if the tool has no such stream.
+        """
+        return self._streams.get(tool if cast is Cast.MULTICAST else unicast_stream_number(tool))
+
+    def flow(self, stream: int, sender: str) -> Flow:
+        """Return the delivery results for a sender.
+
+        Raises KeyError if the stream or sender is not in the plan.
+        """
+        return self._flows[stream, sender]
+
+    def contested(self, stream: int) -> Spans:
+        """Return the ranges of datagrams that were scheduled at almost the same time as a timeline step.
+
+        It is unknown whether these datagrams were sent before or after the step.
+        """
+        return self._contested[stream]
+
+    @property
+    def complete(self) -> bool:
+        """Return whether the run reached the end of its scenario."""
+        return self.ended is not None and self.ended.status == "complete"
+
+    @property
+    def known_until_s(self) -> float:
+        """Return the time up to which the records are complete."""
+        if self.complete:
+            return max(self.plan.duration_s, self.last_at_s)
+        behind_s = self.guard_s if self.ended is not None else REPORTED_EVERY_REAL_S * self.plan.speed
+        return max(0.0, self.last_at_s - behind_s - self._held_s)
+
+    @property
+    def _held_s(self) -> float:
+        """The extra delay, in seconds, with which a lab in virtual time reports its observations.
+
+        If such a lab is interrupted, the observations that are still buffered are lost.
+        """
+        virtual = self.started is not None and self.started.backend.partition(":")[0] == "virtual"
+        return VIRTUAL_TIME_BUFFER_S if virtual else 0.0
+
+    def impaired_until(self, at_s: float) -> tuple[HostDisturbance, ...]:
+        """Return the packet drops and scheduling delays that occurred on the test host up to ``at_s``.
+
+        Such events are recorded with a delay, so the result also includes slightly later records.
+        """
+        told_s = at_s + REPORTED_EVERY_REAL_S * self.plan.speed + self._held_s
+        return tuple(record for record in self.impairments if record.at_s <= told_s)

@@ -1,0 +1,418 @@
+"""The append-only records of a run, stored as one JSON object per line in ``run.jsonl``.
+
+Timestamps (``at_s``) are seconds of scenario time since the start. Records are written as they occur, so a
+run that was killed can be evaluated up to that point. Records are immutable and independent of expectations.
+``KINDS`` maps each short name used in the file ("t") to its class.
+"""
+
+from __future__ import annotations
+
+from dataclasses import dataclass, field
+
+from multicast_harness._internal.net.protocols.causes import NO_CAUSE, Cause
+
+VIRTUAL_TIME_BUFFER_S = 30.0
+"""The time, in seconds, for which a virtual-time lab buffers datagram arrivals and losses before reporting
+them.
+
+Buffering is used because each report costs many system calls.
+"""
+
+OUTPUT_LIMIT_EXCEEDED = "exceeded the output limit"
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class Started:
+    """The first record, which identifies the scenario, backend and seed.
+
+    ``version`` is the harness version.
+    """
+
+    scenario: str
+    variant: str
+    backend: str
+    seed: int
+    speed: float
+    kernel: str
+    version: str
+    wall_clock: str
+    plan_digest: str
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class Phase:
+    """A record that the run entered a phase: "build", "settle", "run" or "tear down".
+
+    ``real_s`` is the real time since the start of the run.
+    """
+
+    name: str
+    real_s: float
+    detail: str = ""
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class Sent:
+    """A record that ``count`` consecutive datagrams were sent, starting with sequence number ``first``.
+
+    The last datagram was sent at ``at_s``. ``late_s`` is the worst delay relative to the plan. If the kernel
+    rejected the send, ``error`` contains the kernel's error and the datagrams do not count as sent.
+    """
+
+    at_s: float
+    stream: int
+    sender: str
+    first: int
+    count: int
+    late_s: float = 0.0
+    error: str = ""
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class Arrived:
+    """The arrival of one datagram, or of ``count`` consecutive datagrams one stream period apart.
+
+    ``sequence`` and ``at_s`` refer to the first datagram. ``hosts`` lists the members that received it on
+    their socket, repeated for duplicates. ``flooded`` lists the hosts whose interface received it although no
+    socket had joined the group. Multiple records for one datagram are cumulative.
+    """
+
+    at_s: float
+    stream: int
+    sender: str
+    sequence: int
+    hosts: tuple[str, ...] = ()
+    flooded: tuple[str, ...] = ()
+    count: int = 1
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class Membership:
+    """A node's request to join or leave the group of a stream.
+
+    If the kernel rejected the join, ``error`` contains its error. The node then wants the group but has not
+    actually joined it.
+    """
+
+    at_s: float
+    node: str
+    stream: int
+    joined: bool
+    error: str = ""
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class Igmp:
+    """An IGMP or MLD message that a switch received on a port or sent itself.
+
+    If the switch sent the message, ``sent`` is True and ``port`` is empty. ``protocol`` is "igmp" or "mld",
+    as in the other record types.
+    """
+
+    at_s: float
+    switch: str
+    port: str
+    what: str
+    source: str
+    group: str = ""
+    sent: bool = False
+    protocol: str = "igmp"
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class Queried:
+    """A query received on a host's interface. ``group`` is empty for a general query.
+
+    Queries are recorded from time 0, and only at hosts covered by a ``queries`` expectation.
+    """
+
+    at_s: float
+    host: str
+    source: str
+    version: int
+    group: str = ""
+    protocol: str = "igmp"
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class TableUpdate:
+    """An entry was added to or removed from a switch's "member", "router-port" or "querier" table.
+
+    ``filter`` is a member's source filter, such as "include 10.77.0.3" or "exclude 10.77.0.3", and is empty
+    for all sources. When a filter changes, the member is recorded again with the new filter. A member entry
+    without a port represents a group that counts as registered although it has no members.
+    """
+
+    at_s: float
+    switch: str
+    table: str
+    present: bool
+    port: str = ""
+    group: str = ""
+    address: str = ""
+    cause: Cause = NO_CAUSE
+    filter: str = ""
+    protocol: str = "igmp"
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class Mode:
+    """A record of how a switch forwards multicast for groups that are not in its membership table.
+
+    See ``ForwardingMode``.
+    """
+
+    at_s: float
+    switch: str
+    snooping: bool
+    unregistered: str
+    cause: Cause
+    protocol: str = "igmp"
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class StepExecuted:
+    """A record that a timeline step was executed, ``late_s`` seconds after its scheduled time.
+
+    ``devices`` lists the affected switches and hosts. If the list is empty, any device may be affected.
+    """
+
+    at_s: float
+    text: str
+    name: str = ""
+    late_s: float = 0.0
+    devices: tuple[str, ...] = ()
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class HostDisturbance:
+    """A packet drop, delay or crash caused by the test host rather than by the scenario.
+
+    ``what`` is "backlog" (the kernel's per-CPU queue dropped ``count`` frames), "socket" (a receive buffer of
+    ``host`` overflowed), "capture", "late" (the lab's event loop ran ``late_s`` behind), or "aborted" (the
+    installed corosync on ``host`` aborted because of a race while the cluster was starting).
+    """
+
+    at_s: float
+    what: str
+    count: int = 0
+    host: str = ""
+    late_s: float = 0.0
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class Remark:
+    """A note about the run that must appear in its report. It does not affect any verdict."""
+
+    at_s: float
+    text: str
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class ToolRecord:
+    """Base class for the records that a probe tool produces on one host.
+
+    ``tool`` is the number that identifies the tool in the plan.
+    """
+
+    at_s: float
+    tool: int
+    host: str
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class ToolRequests(ToolRecord):
+    """A record that a probe tool sent ``count`` consecutive requests to ``peer``.
+
+    ``first`` is the sequence number of the first request, and ``at_s`` is the time of the last request.
+    """
+
+    peer: str
+    first: int
+    count: int
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class ToolReplies(ToolRecord):
+    """A probe tool on ``host`` received and counted ``count`` consecutive replies from ``peer``.
+
+    ``at_s`` and ``sequence`` refer to the first reply, and ``last_s`` is the arrival time of the last.
+    ``cast`` is "unicast", "multicast" or "broadcast". ``distance`` is in hops, or None if unknown. ``size``
+    is the UDP payload size in bytes.
+    """
+
+    last_s: float
+    peer: str
+    cast: str
+    sequence: int
+    size: int
+    count: int = 1
+    distance: int | None = None
+    duplicate: bool = False
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class ToolStatistics(ToolRecord):
+    """A probe tool's final statistics for the unicast, multicast or broadcast replies of one peer.
+
+    Round-trip times are in seconds on the tool's clock. ``first`` is the sequence number of the first reply.
+    ``received`` does not include ``duplicates``.
+    """
+
+    peer: str
+    cast: str
+    sent: int
+    received: int
+    duplicates: int = 0
+    first: int | None = None
+    least_s: float | None = None
+    mean_s: float | None = None
+    most_s: float | None = None
+    deviation_s: float | None = None
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class ToolOutputLine(ToolRecord):
+    """A line of output from a probe tool. ``error`` is True if the line was written to standard error."""
+
+    text: str
+    error: bool = False
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class ToolEnded(ToolRecord):
+    """A probe tool exited. If it was killed by a signal, ``status`` is the negated signal number."""
+
+    status: int
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class ToolCrashed(ToolRecord):
+    """A program of an installed tool exited, and neither a step nor its documented behaviour explains that.
+
+    ``status`` has the same meaning as in ``ToolEnded``.
+    """
+
+    program: str
+    status: int
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class ClusterFormed(ToolRecord):
+    """A record that a cluster node joined a new corosync ring.
+
+    ``members`` lists the nodes in the ring, and ``ring`` is the ring ID in corosync's format.
+    """
+
+    ring: str
+    members: tuple[str, ...]
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class ClusterLost(ToolRecord):
+    """A record that a cluster node left its corosync ring and is trying to form a new ring."""
+
+    why: str
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class ClusterQuorum(ToolRecord):
+    """A record that a cluster node's quorum state or vote counts changed."""
+
+    quorate: bool
+    votes: int
+    expected_votes: int
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class ClusterLink(ToolRecord):
+    """A record that a cluster node marked its kronosnet link to ``peer`` as up or down."""
+
+    peer: str
+    link: int
+    up: bool
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class ClusterMtu(ToolRecord):
+    """A record that a cluster node changed the maximum payload size of its kronosnet packets."""
+
+    size: int
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class ProgramRecord:
+    """Base class for the records of a user program on one host."""
+
+    at_s: float
+    program: str
+    host: str
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class ProgramStarted(ProgramRecord):
+    """A user program was started. Secrets have been removed from ``command``."""
+
+    command: str
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class ProgramOutput(ProgramRecord):
+    """A line of output from a user program.
+
+    A ``partial`` line has no newline yet. The next record of the same stream repeats and continues its text.
+    ``stderr`` is set only if the program's two output streams are separate.
+    """
+
+    text: str
+    partial: bool = False
+    stderr: bool = False
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class ProgramExited(ProgramRecord):
+    """A user program exited. If it was killed by a signal, ``status`` is the negated signal number.
+
+    ``problem`` is empty if the exit was requested or permitted.
+    """
+
+    status: int
+    problem: str = ""
+
+    @property
+    def exceeded_limit(self) -> bool:
+        """Whether the lab killed the program because it printed too much."""
+        return self.problem.startswith(OUTPUT_LIMIT_EXCEEDED)
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class Ended:
+    """The last record of a run, which states how the run ended.
+
+    ``status`` is "complete", "interrupted" or "broken" (with the reason in ``detail``).
+    """
+
+    at_s: float
+    status: str
+    detail: str = ""
+    real_s: float = 0.0
+    counters: dict[str, int] = field(default_factory=dict)
+
+
+Record = (
+    Started
+    | Phase
+    | Sent
+    | Arrived
+    | Membership
+    | Igmp
+    | Queried
+    | TableUpdate
+    | Mode
+    | StepExecuted
+    | HostDisturbance
+    | Remark
+    | ToolRecord
+    | ProgramRecord
+    | Ended
+)

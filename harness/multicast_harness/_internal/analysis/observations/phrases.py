@@ -1,0 +1,71 @@
+"""Formatting of times, table changes and names, shared by explanations and verdicts.
+
+Times are seconds of scenario time, shown with one to three decimal places.
+"""
+
+from __future__ import annotations
+
+from multicast_harness._internal.analysis.observations.causes import format_cause, in_brackets
+from multicast_harness._internal.analysis.observations.model import Mode, TableUpdate
+
+_UNREGISTERED = {
+    "flood": "unregistered groups are flooded",
+    "router-ports": "unregistered groups are forwarded only to router ports",
+    "drop": "unregistered groups are dropped",
+}
+
+
+def format_time(at_s: float) -> str:
+    """Format a time: ``25.0 s``, ``0.125 s``."""
+    whole, _, decimals = f"{at_s:.3f}".partition(".")
+    return f"{whole}.{decimals[0]}{decimals[1:].rstrip('0')} s"
+
+
+def count(number: int, word: str) -> str:
+    """Format a count with its noun: ``1 pair``, ``3 pairs``."""
+    return f"{number} {word}" if number == 1 else f"{number} {word}s"
+
+
+def names(found: tuple[str, ...], most: int = 8) -> str:
+    """Format at most ``most`` names: ``n1 n2 n3 and 4 more``. Return ``none`` if there are no names."""
+    if not found:
+        return "none"
+    rest = len(found) - most
+    return " ".join(found) if rest <= 0 else f"{' '.join(found[:most])} and {rest} more"
+
+
+def change(line: TableUpdate | Mode) -> str:
+    """Format a table change: ``20.1 s sw1: p2 is no longer a member port for 239.192.0.1 (...)``."""
+    return f"{format_time(line.at_s)} {line.switch}: {describe_change(line)}"
+
+
+def describe_change(line: TableUpdate | Mode) -> str:
+    """Format a table change like ``change``, but without the time and the switch name."""
+    description = _line(line) if isinstance(line, TableUpdate) else _mode(line)
+    return (
+        description if format_cause(line.cause) in description else f"{description}{in_brackets(line.cause)}"
+    )
+
+
+def _line(line: TableUpdate) -> str:
+    match line.table:
+        case "member" if not line.port:
+            state = "is now" if line.present else "is no longer"
+            return f"{line.group} {state} registered without members"
+        case "member":
+            of = f" ({line.filter})" if line.filter else ""
+            state = "became" if line.present else "is no longer"
+            return f"{line.port} {state} a member port for {line.group}{of}"
+        case "router-port":
+            of = "an MLD" if line.protocol == "mld" else "a"
+            return f"{line.port} {'became' if line.present else 'is no longer'} {of} router port"
+        case _:
+            of = "MLD querier" if line.protocol == "mld" else "querier"
+            return f"{of} {line.address} {'was learned' if line.present else 'is no longer present'}"
+
+
+def _mode(mode: Mode) -> str:
+    snooping = "MLD snooping" if mode.protocol == "mld" else "snooping"
+    if not mode.snooping:
+        return f"{snooping} is off"
+    return f"{snooping} is on, {_UNREGISTERED.get(mode.unregistered, mode.unregistered)}"

@@ -1,0 +1,208 @@
+"""Select the conditional assumptions that a verdict depends on.
+
+A conditional assumption is relevant only if certain conditions hold during a run.
+"""
+
+from __future__ import annotations
+
+from ipaddress import ip_address
+from typing import TYPE_CHECKING
+
+from multicast_harness._internal.analysis.observations.history import History
+from multicast_harness._internal.analysis.observations.model import ClusterLost
+from multicast_harness._internal.analysis.observations.program_groups import groups_of_programs
+from multicast_harness._internal.analysis.verdicts.host_load import end_time_s
+from multicast_harness._internal.analysis.verdicts.vendor_defaults import Domain, Evaluated
+from multicast_harness._internal.assumptions import Assumption
+from multicast_harness._internal.net.protocols.dialect import Dialect
+from multicast_harness._internal.net.protocols.totem.effects import GatherReason
+from multicast_harness._internal.plan.types.conditional import AssumptionCondition, ConditionalAssumption
+from multicast_harness._internal.plan.types.model import (
+    ActionKind,
+    Audience,
+    Cast,
+    Expectation,
+    ExpectCluster,
+    ExpectFound,
+    ExpectProgram,
+    ExpectQueries,
+    ExpectReport,
+    ExpectTables,
+    Plan,
+    Subject,
+)
+from multicast_harness._internal.plan.types.tools import Made, PlanTool
+
+if TYPE_CHECKING:
+    from multicast_harness._internal.plan.workloads.corosync import PlanCorosync
+
+_TOKEN_RETRANSMITS = 4.2
+"""The number by which corosync divides its token timeout to obtain the token retransmission interval."""
+
+
+class Selector:
+    """Selects the conditional assumptions that apply to each expectation of one run.
+
+    Expectations about the same traffic and time window share intermediate results.
+    """
+
+    def __init__(self, history: History) -> None:
+        self._history = history
+        self._plan = history.plan
+        self._domains: dict[tuple[Evaluated, str], Domain] = {}
+
+    def assumptions(self, expectation: Expectation) -> tuple[Assumption, ...]:
+        """Return the assumptions whose conditions hold for this expectation."""
+        candidates = self._plan.conditional_assumptions
+        tool = _tool_of(self._plan, expectation)
+        evaluated = _evaluated(self._history, expectation)
+
+        def holds(item: ConditionalAssumption) -> bool:
+            if item.condition is AssumptionCondition.DEFAULT_USED:
+                return self._uses_default(item, evaluated)
+            return (
+                tool is not None
+                and tool.name in item.subjects
+                and self._holds(item.condition, tool, expectation)
+            )
+
+        return tuple(dict.fromkeys(item.assumption for item in candidates if holds(item)))
+
+    def defaults_of_run(self, from_s: float = 0.0) -> tuple[Assumption, ...]:
+        """Return the unverified vendor defaults that affect the run's multicast traffic from ``from_s`` on.
+
+        This serves callers that measure delivery themselves instead of evaluating expectations.
+        """
+        plan = self._plan
+        streams = [*plan.streams, *(stream for tool in plan.tools for stream in tool.answers())]
+        multicast = [stream for stream in streams if stream.cast is Cast.MULTICAST]
+        evaluated = Evaluated(
+            groups=frozenset(stream.group for stream in multicast),
+            senders=frozenset(name for stream in multicast for name in stream.senders),
+            receivers=frozenset(name for stream in multicast for name in stream.receivers),
+            from_s=from_s,
+            until_s=plan.duration_s,
+        )
+        used = (item for item in plan.conditional_assumptions if self._uses_default(item, evaluated))
+        return tuple(dict.fromkeys(item.assumption for item in used))
+
+    def _uses_default(self, item: ConditionalAssumption, evaluated: Evaluated) -> bool:
+        if item.condition is not AssumptionCondition.DEFAULT_USED:
+            return False
+        domain = self._domain(evaluated, item.protocol)
+        return any(domain.depends_on(name, item.setting) for name in item.subjects)
+
+    def _domain(self, evaluated: Evaluated, protocol: str) -> Domain:
+        if (evaluated, protocol) not in self._domains:
+            self._domains[evaluated, protocol] = Domain(self._history, evaluated, Dialect[protocol.upper()])
+        return self._domains[evaluated, protocol]
+
+    def _holds(self, condition: AssumptionCondition, tool: PlanTool, expectation: Expectation) -> bool:
+        started = self._history.started
+        is_predicted = started is not None and started.backend == "model"
+        if condition in {AssumptionCondition.PREDICTED, AssumptionCondition.IN_LAB}:
+            return is_predicted == (condition is AssumptionCondition.PREDICTED)
+        from multicast_harness._internal.plan.workloads.corosync import PlanCorosync  # noqa: PLC0415  most plans have no cluster
+
+        assert isinstance(tool, PlanCorosync)
+        until_s = end_time_s(expectation)
+        if condition is AssumptionCondition.INCOMPLETE_START:
+            return self._started_alone(tool, until_s)
+        if tool.made is Made.SYSTEM and not is_predicted:
+            return False
+        if condition is AssumptionCondition.SLOW_ROTATION:
+            return len(tool.hosts) * tool.hop_s(self._plan.speed) * _TOKEN_RETRANSMITS > tool.token_s
+        return self._lost_multicast(tool, expectation)
+
+    def _started_alone(self, tool: PlanCorosync, until_s: float) -> bool:
+        clusters = self._history.clusters
+        restarted = any(action.kind is ActionKind.RESTART_NODE for action in self._plan.actions)
+        for host in tool.hosts:
+            if len(clusters.members(tool.number, host, until_s)) == 1:
+                changes = clusters.changes(tool.number, host, -1.0, until_s)
+                if restarted or all(len(clusters.members(tool.number, host, at_s)) == 1 for at_s in changes):
+                    return True
+        return False
+
+    def _lost_multicast(self, tool: PlanCorosync, expectation: Expectation) -> bool:
+        """Return whether a corosync ring that was once complete later lost multicast.
+
+        This is the case if a node left the ring because it failed to receive multicast, or if a switch
+        withheld the cluster's group.
+        """
+        until_s = end_time_s(expectation)
+        was_whole = False
+        for record in self._history.clusters.records:
+            if record.tool != tool.number or record.at_s > until_s:
+                continue
+            if not isinstance(record, ClusterLost):
+                was_whole |= len(record.members) == len(tool.hosts)
+            elif was_whole and record.why == GatherReason.FAILED_TO_RECEIVE.value:
+                return True
+        protocol = Dialect.of(tool.group).name.lower()
+        return was_whole and self._domain(_evaluated(self._history, expectation), protocol).withheld
+
+
+def _tool_of(plan: Plan, expectation: Expectation) -> PlanTool | None:
+    if isinstance(expectation, ExpectCluster | ExpectFound | ExpectReport):
+        return next((tool for tool in plan.tools if tool.number == expectation.tool), None)
+    return None
+
+
+def _evaluated(history: History, expectation: Expectation) -> Evaluated:
+    plan = history.plan
+    until_s = end_time_s(expectation)
+    match expectation:
+        case ExpectTables():
+            hosts = {host.name: host.switch for host in plan.querying_hosts}
+            return Evaluated(
+                groups=frozenset(group for group, _ in expectation.groups or ()),
+                inspected=frozenset({hosts.get(expectation.switch, expectation.switch)}),
+                from_s=until_s,
+                until_s=until_s,
+            )
+        case ExpectProgram():
+            parties = frozenset(run.started.host for run in history.programs.executions)
+            groups = frozenset(map(ip_address, groups_of_programs(history)))
+            return Evaluated(groups=groups, senders=parties, receivers=parties, from_s=0.0, until_s=until_s)
+        case ExpectQueries():
+            switches = frozenset(plan.host(name).switch for name in expectation.hosts)
+            return Evaluated(inspected=switches, from_s=expectation.from_s, until_s=until_s)
+        case ExpectCluster() | ExpectFound() | ExpectReport():
+            tool = _tool_of(plan, expectation)
+            by_unicast = isinstance(expectation, ExpectReport) and expectation.cast != Cast.MULTICAST.value
+            streams = [] if tool is None or by_unicast else tool.answers()
+            parties = frozenset(() if tool is None else tool.parties)
+            return Evaluated(
+                groups=frozenset(stream.group for stream in streams if stream.cast is Cast.MULTICAST),
+                senders=parties,
+                receivers=parties,
+                from_s=0.0 if tool is None else tool.start_s,
+                until_s=until_s,
+            )
+        case _:
+            return _of_subject(plan, expectation.subject)
+
+
+def _of_subject(plan: Plan, subject: Subject) -> Evaluated:
+    streams = [stream for stream in map(plan.stream, subject.streams) if stream.cast is Cast.MULTICAST]
+    members = {name for stream in streams for name in stream.receivers}
+    members |= {
+        action.target
+        for action in plan.actions
+        if action.kind is ActionKind.JOIN and action.stream in subject.streams
+    }
+    receivers = {
+        Audience.MEMBERS: members,
+        Audience.NON_MEMBERS: {name for stream in streams for name in stream.watchers},
+        Audience.ROUTER_PORTS: {router.name for router in plan.routers},
+        Audience.NAMED: set(subject.names),
+    }[subject.audience]
+    return Evaluated(
+        groups=frozenset(stream.group for stream in streams),
+        senders=frozenset(subject.senders),
+        receivers=frozenset(receivers),
+        receivers_are_members=subject.audience is not Audience.NON_MEMBERS and receivers <= members,
+        from_s=subject.from_s,
+        until_s=subject.until_s,
+    )

@@ -1,0 +1,170 @@
+"""The periods in which each node of a cluster is running, is without quorum, or delivers no messages.
+
+The computation time depends on the number of records, not on the length of the run, because one record covers
+any number of regular deliveries.
+"""
+
+from __future__ import annotations
+
+import math
+from collections.abc import Iterable
+from dataclasses import dataclass
+
+from multicast_harness._internal.analysis.observations.history import History
+from multicast_harness._internal.analysis.observations.model import ClusterFormed, ClusterLost
+from multicast_harness._internal.plan.types.outages import find_outages
+from multicast_harness._internal.plan.workloads.corosync import PlanCorosync
+
+Period = tuple[float, float]
+"""A start time and an end time, in seconds."""
+
+SETTLING_S = 1.0
+"""The time within which a node without a quorum device recomputes its quorum after joining a ring."""
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class Pause:
+    """A period in which a running node delivers no messages. An open pause lasts until the run ends."""
+
+    node: str
+    from_s: float
+    until_s: float
+    is_open: bool = False
+
+    @property
+    def length_s(self) -> float:
+        """The duration of the pause."""
+        return self.until_s - self.from_s
+
+
+def merged(periods: Iterable[Period], within_s: float = 0.0) -> list[Period]:
+    """Sort periods, and join those that are at most ``within_s`` apart."""
+    found: list[Period] = []
+    for from_s, until_s in sorted(periods):
+        if found and from_s - found[-1][1] <= within_s:
+            found[-1] = found[-1][0], max(found[-1][1], until_s)
+        else:
+            found.append((from_s, until_s))
+    return found
+
+
+def clipped(periods: Iterable[Period], from_s: float, until_s: float) -> list[Period]:
+    """Return the parts of the periods that lie between two times."""
+    parts = ((max(start_s, from_s), min(end_s, until_s)) for start_s, end_s in periods)
+    return [part for part in parts if part[0] < part[1]]
+
+
+def gaps(periods: Iterable[Period], from_s: float, until_s: float) -> list[Period]:
+    """Return the parts of the time between ``from_s`` and ``until_s`` that no period covers."""
+    edges = [-math.inf, *(edge for period in merged(periods) for edge in period), math.inf]
+    return clipped(zip(edges[::2], edges[1::2], strict=True), from_s, until_s)
+
+
+def uptime(history: History, cluster: PlanCorosync, node: str) -> list[Period]:
+    """Return the periods in which a node is powered on according to the timeline.
+
+    The last period ends at infinity if the node stays on. A node still counts as running after its corosync
+    process exits unexpectedly.
+    """
+    outages = find_outages(history.plan.actions).get(node, ())
+    return gaps(((outage.from_s, outage.until_s) for outage in outages), cluster.start_of(node), math.inf)
+
+
+class Availability:
+    """The delivery pauses and quorum losses of one cluster in one run."""
+
+    def __init__(self, history: History, cluster: PlanCorosync) -> None:
+        self.history = history
+        self.cluster = cluster
+        self.end_s = min(history.known_until_s, history.plan.duration_s, cluster.stop_s)
+        """The time up to which the cluster was observed."""
+        self.regular_s = cluster.period_s + cluster.uneven_s
+        """The longest time between two deliveries in a healthy ring."""
+        self._events: dict[str, list[ClusterFormed | ClusterLost]] = {node: [] for node in cluster.hosts}
+        for record in history.clusters.records:
+            if record.tool == cluster.number and record.host in self._events:
+                self._events[record.host].append(record)
+        self.running = {
+            node: clipped(uptime(history, cluster, node), 0.0, self.end_s) for node in cluster.hosts
+        }
+        self.pauses = {node: self._pauses(node) for node in cluster.hosts}
+
+    def overlaps(self, period: Period, since_s: float, until_s: float) -> bool:
+        """Return whether a period overlaps a time window significantly.
+
+        The period must either lie entirely inside the window or overlap it by more than ``regular_s``.
+        """
+        inside_s = min(period[1], until_s) - max(period[0], since_s)
+        return inside_s > self.regular_s or since_s <= period[0] <= period[1] <= until_s
+
+    def pauses_between(self, since_s: float, until_s: float) -> list[Pause]:
+        """Return all nodes' pauses that overlap a time window, without clipping them to the window."""
+        return [
+            Pause(node=node, from_s=period[0], until_s=period[1], is_open=period[1] >= self.end_s)
+            for node, periods in self.pauses.items()
+            for period in periods
+            if self.overlaps(period, since_s, until_s)
+        ]
+
+    def rings(self, node: str) -> list[tuple[Period, tuple[str, ...]]]:
+        """Return the period and the members of each ring that a node joined.
+
+        A period ends when the node joins its next ring, when the node stops, or when the run ends.
+        """
+        formed = [record for record in self._events[node] if isinstance(record, ClusterFormed)]
+        ends = [*(record.at_s for record in formed[1:]), self.end_s]
+        return [
+            ((record.at_s, min(end_s, off_s)), record.members)
+            for record, end_s in zip(formed, ends, strict=False)
+            for on_s, off_s in self.running[node]
+            if on_s <= record.at_s < off_s
+        ]
+
+    def quorate(self, node: str) -> list[Period]:
+        """Return the periods in which a node has quorum.
+
+        A node reports its previous quorum state until it has counted the votes of a new ring. A loss of
+        quorum during that delay is backdated to the time at which the ring formed.
+        """
+        rings = self.rings(node)
+        reports = self.history.clusters.quorum_reports(self.cluster.number, node)
+        if reports is None:
+            return merged(period for period, members in rings if self.cluster.is_quorate(members))
+        device = self.cluster.on(node).quorum.device
+        settling_s = SETTLING_S + (0.0 if device is None else device.sync_timeout_s)
+        found = []
+        for report, after in zip(reports, [*reports[1:], None], strict=False):
+            if not report.quorate:
+                continue
+            end_s = self.end_s if after is None else after.at_s
+            if after is not None and not after.quorate:
+                formed_s = max((period[0] for period, _ in rings if period[0] <= end_s), default=-math.inf)
+                end_s = formed_s if end_s - formed_s <= settling_s else end_s
+            for on_s, off_s in self.running[node]:
+                if on_s <= report.at_s < off_s:
+                    found += clipped([(report.at_s, end_s)], on_s, off_s)
+        return merged(found)
+
+    def has_split_brain(self) -> bool:
+        """Return whether two disjoint rings both have quorum just before the run ends."""
+        log, cluster, at_s = self.history.clusters, self.cluster, self.end_s - SETTLING_S
+        quorate = (node for node in cluster.hosts if log.is_quorate(cluster, node, at_s))
+        rings = {frozenset(log.members(cluster.number, node, at_s)) for node in quorate}
+        return any(ring.isdisjoint(other) for ring in rings for other in rings if ring and other)
+
+    def _pauses(self, node: str) -> list[Period]:
+        events = self._events[node]
+        delivering = self.history.tools.reply_periods(self.cluster.number, node)
+        ended = self.history.tools.ended(self.cluster.number, node)
+        found = []
+        for on_s, off_s in self.running[node]:
+            own = [record for record in events if on_s <= record.at_s < off_s]
+            alive_s = ended.at_s if ended is not None and own and own[-1].at_s <= ended.at_s else off_s
+            # A node's own messages are not recorded, and a ring of one node always delivers them.
+            alone = [
+                (record.at_s, alive_s if after is None else after.at_s)
+                for record, after in zip(own, [*own[1:], None], strict=False)
+                if isinstance(record, ClusterFormed) and len(record.members) == 1
+            ]
+            found += gaps([*delivering, *alone], own[0].at_s if own else on_s, off_s)
+        return [period for period in found if period[1] - period[0] > self.regular_s]

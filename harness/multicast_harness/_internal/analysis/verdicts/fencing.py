@@ -1,0 +1,316 @@
+"""Derive from a run's records which cluster nodes would be fenced, and the safety margin of the others.
+
+No fencing software runs. The rules follow the documented timers, which docs/reference/fencing.md lists.
+"""
+
+from __future__ import annotations
+
+import math
+from collections.abc import Iterator
+from dataclasses import dataclass
+
+from multicast_harness._internal.analysis.observations.history import History
+from multicast_harness._internal.analysis.verdicts import phrases
+from multicast_harness._internal.analysis.verdicts.availability import (
+    SETTLING_S,
+    Availability,
+    Pause,
+    Period,
+    clipped,
+    gaps,
+    merged,
+)
+from multicast_harness._internal.analysis.verdicts.model import FencingState, NodeFencing
+from multicast_harness._internal.plan.types.fencing import FencingKind, FencingPolicy
+from multicast_harness._internal.plan.workloads.corosync import PlanCorosync
+
+_RACE_S = 5.0
+"""The head start that a node needs to be certain of winning a fencing race, even with a slow fence device."""
+_QUORUM_DELAY_S = 5.0
+"""The time that Pacemaker waits for additional nodes after it gains quorum."""
+_SEVERITY = {state: number for number, state in enumerate(FencingState)}
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class ClusterAssessment:
+    """The delivery pauses of a cluster and, if it has a fencing policy, the outcome for each node."""
+
+    pauses: tuple[Pause, ...]
+    nodes: tuple[NodeFencing, ...]
+
+    @property
+    def longest_pause(self) -> Pause | None:
+        """The longest pause of any node, or None if delivery never paused."""
+        return max(self.pauses, key=lambda pause: pause.length_s, default=None)
+
+    @property
+    def fenced(self) -> tuple[str, ...]:
+        """The nodes that are certain to be fenced."""
+        return tuple(found.node for found in self.nodes if found.state is FencingState.FENCED)
+
+    @property
+    def at_risk(self) -> tuple[str, ...]:
+        """The nodes that may or may not be fenced."""
+        certain = {FencingState.SAFE, FencingState.FENCED}
+        return tuple(found.node for found in self.nodes if found.state not in certain)
+
+    @property
+    def worst(self) -> NodeFencing | None:
+        """The outcome for the node that is closest to being fenced, or None without a fencing policy."""
+        return max(self.nodes, key=severity, default=None)
+
+    @property
+    def summary(self) -> str:
+        """A phrase that states the smallest margin or, without a fencing policy, the longest pause."""
+        return describe_pause(self.longest_pause) if self.worst is None else self.worst.text
+
+
+def severity(found: NodeFencing) -> tuple[int, float]:
+    """Return a sort key that is greater for a node that is closer to being fenced."""
+    return _SEVERITY[found.state], found.outage_s
+
+
+def format_length(duration_s: float) -> str:
+    """Format a duration in whole seconds, or with one decimal place if it is short."""
+    return f"{round(duration_s, 1 if duration_s < 10 else None):g} s"
+
+
+def _format_time(at_s: float) -> str:
+    return phrases.format_time(round(at_s, 1))
+
+
+def describe_pause(pause: Pause | None) -> str:
+    """Describe a delivery pause, or the absence of any pause."""
+    if pause is None:
+        return "message delivery does not pause"
+    end = "the run ends" if pause.is_open else _format_time(pause.until_s)
+    return (
+        f"{pause.node} delivers no messages for {format_length(pause.length_s)}, "
+        f"from {_format_time(pause.from_s)} until {end}"
+    )
+
+
+def assess_cluster(
+    history: History,
+    cluster: PlanCorosync,
+    policy: FencingPolicy | None = None,
+    *,
+    since_s: float = 0.0,
+    until_s: float | None = None,
+    slack_s: float = 0.0,
+) -> ClusterAssessment:
+    """Assess the outages of a cluster that overlap a time window, which defaults to the whole run.
+
+    ``policy`` defaults to the cluster's fencing policy. ``slack_s`` is the uncertainty of the recorded times.
+    A node is not assessed while it is powered off by a timeline step.
+    """
+    observed = Availability(history, cluster)
+    window = since_s, observed.end_s if until_s is None else until_s
+    pauses = tuple(observed.pauses_between(*window))
+    policy = policy or cluster.fencing
+    if policy is None:
+        return ClusterAssessment(pauses=pauses, nodes=())
+    found: list[NodeFencing] = []
+    if policy.kind is not FencingKind.PACEMAKER:
+        watchdog = _Watchdog(observed, policy, window, slack_s)
+        found += (outcome for node in cluster.hosts for outcome in watchdog.outcomes(node))
+    if policy.kind is not FencingKind.PROXMOX:
+        found += _Pacemaker(observed, policy, window).outcomes(pauses)
+    nodes = (max((item for item in found if item.node == node), key=severity) for node in cluster.hosts)
+    return ClusterAssessment(pauses=pauses, nodes=tuple(nodes))
+
+
+@dataclass(frozen=True, slots=True)
+class _Watchdog:
+    """The rules by which a node resets itself: the Proxmox HA watchdog and diskless SBD."""
+
+    observed: Availability
+    policy: FencingPolicy
+    window: Period
+    slack_s: float
+
+    def outcomes(self, node: str) -> Iterator[NodeFencing]:
+        """Yield the fencing outcome of each of a node's outages, followed by a baseline outcome."""
+        policy, observed = self.policy, self.observed
+        if policy.nodes is not None and node not in policy.nodes:
+            text = f"{node} runs no HA services, so its watchdog is not active"
+            yield NodeFencing(node=node, state=FencingState.SAFE, text=text)
+            return
+        quorate = self._quorate(node)
+        pauses = observed.pauses[node] if policy.kind is FencingKind.PROXMOX else []
+        is_armed = False
+        for on_s, off_s in observed.running[node]:
+            inquorate = gaps(quorate, on_s, off_s)
+            working = gaps([*inquorate, *pauses], on_s, off_s)
+            if not working:
+                continue
+            is_armed = True
+            outages = gaps(working, working[0][0], off_s)
+            for series in merged(outages, policy.retry_s):
+                if observed.overlaps(series, *self.window):
+                    yield self._outcome(node, clipped(outages, *series), clipped(inquorate, *series))
+        if is_armed or not observed.running[node]:
+            text = f"{node} has no outage; {self._expiry}"
+            yield NodeFencing(node=node, state=FencingState.SAFE, margin_s=policy.safe_s, text=text)
+        else:
+            text = f"{node} never works with quorum, so the run does not show whether its watchdog is active"
+            yield NodeFencing(node=node, state=FencingState.UNDECIDED, text=text)
+
+    def _quorate(self, node: str) -> list[Period]:
+        quorate = self.observed.quorate(node)
+        if self.policy.kind is FencingKind.PROXMOX or not self.observed.cluster.on(node).two_node:
+            return quorate
+        together = [period for period, members in self.observed.rings(node) if len(members) > 1]
+        return merged(part for period in together for part in clipped(quorate, *period))
+
+    @property
+    def _expiry(self) -> str:
+        earliest_s, latest_s = self.policy.expiry_s
+        return f"its watchdog expires after {earliest_s:g} to {latest_s:g} s"
+
+    def _outcome(self, node: str, outages: list[Period], inquorate: list[Period]) -> NodeFencing:
+        """Assess a series of outages that are too close together for the watchdog to be fed reliably."""
+        policy = self.policy
+        from_s, until_s = outages[0][0], outages[-1][1]
+        length_s = until_s - from_s
+        unbroken_s = max(end_s - start_s for start_s, end_s in outages)
+        is_open = until_s >= self.observed.end_s
+        # A pause is measured between two deliveries, so it can begin one message interval too early.
+        if unbroken_s >= policy.expiry_s[1] + self.observed.cluster.period_s + self.slack_s:
+            state, remark = FencingState.FENCED, ""
+        elif length_s >= policy.safe_s - self.slack_s:
+            state = FencingState.POSSIBLE
+            remark = f", and only outages shorter than {policy.safe_s:g} s are safe"
+        else:
+            state, remark = (FencingState.UNDECIDED if is_open else FencingState.SAFE), ""
+        what = "is without quorum" if inquorate else "delivers no messages"
+        if inquorate and policy.kind is FencingKind.SBD and self.observed.cluster.on(node).two_node:
+            what = "is without its only peer"
+        if len(outages) > 1:
+            what = f"has {len(outages)} outages in quick succession"
+        end = ", until the run ends" if is_open else ""
+        return NodeFencing(
+            node=node,
+            state=state,
+            from_s=from_s,
+            outage_s=length_s,
+            margin_s=policy.safe_s - length_s,
+            text=f"{node} {what} for {format_length(length_s)}{end}; {self._expiry}{remark}",
+        )
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class _Request:
+    """A decision by the quorate node ``by`` to fence ``target``, which takes effect at ``due_s``."""
+
+    at_s: float
+    due_s: float
+    by: str
+    target: str
+    state: FencingState
+    why: str
+
+
+class _Pacemaker:
+    """The rules by which the quorate partition of a Pacemaker cluster fences the nodes outside it."""
+
+    def __init__(self, observed: Availability, policy: FencingPolicy, window: Period) -> None:
+        self._observed = observed
+        self._policy = policy
+        self._window = window
+
+    def outcomes(self, pauses: tuple[Pause, ...]) -> Iterator[NodeFencing]:
+        """Yield at least one outcome for each node."""
+        hosts = self._observed.cluster.hosts
+        for node in hosts:
+            yield self._without_request(node, [pause for pause in pauses if pause.node == node])
+        until_s = max([self._window[1], *(pause.until_s for pause in pauses)])
+        requests = sorted(
+            (found for node in hosts for found in self._requests(node) if found.at_s <= until_s),
+            key=lambda request: request.due_s,
+        )
+        first_s: dict[tuple[str, str], float] = {}
+        for request in requests:
+            first_s.setdefault((request.by, request.target), request.due_s)
+        fenced_s: dict[str, float] = {}
+        for request in requests:
+            is_current = request.at_s >= self._window[0]
+            if fenced_s.get(request.by, math.inf) <= request.due_s - _RACE_S or not is_current:
+                continue
+            state, text = request.state, f"{request.target} {request.why}"
+            if abs(first_s.get((request.target, request.by), math.inf) - request.due_s) < _RACE_S:
+                state = FencingState.RACE
+                text = (
+                    f"{request.target} and {request.by} both have quorum after the split at "
+                    f"{_format_time(request.at_s)}, and race to fence each other"
+                )
+            elif state is FencingState.FENCED:
+                fenced_s.setdefault(request.target, request.due_s)
+            yield NodeFencing(node=request.target, state=state, from_s=request.at_s, text=text)
+
+    def _without_request(self, node: str, pauses: list[Pause]) -> NodeFencing:
+        longest = max(pauses, key=lambda pause: (pause.is_open, pause.length_s), default=None)
+        rule = "Pacemaker fences a node as soon as a quorate ring forms without it"
+        if longest is None:
+            return NodeFencing(node=node, state=FencingState.SAFE, text=f"{node} has no outage; {rule}")
+        return NodeFencing(
+            node=node,
+            state=FencingState.UNDECIDED if longest.is_open else FencingState.SAFE,
+            from_s=longest.from_s,
+            outage_s=longest.length_s,
+            text=f"{describe_pause(longest)}; {rule}",
+        )
+
+    def _requests(self, node: str) -> Iterator[_Request]:
+        """Yield a fencing request for each period in which a running peer is missing from a quorate ring.
+
+        Only the rings of ``node`` are considered.
+        """
+        observed = self._observed
+        rings, quorate = observed.rings(node), observed.quorate(node)
+        for target in observed.cluster.peers_of(node):
+            without = merged(
+                part
+                for period, members in rings
+                if target not in members
+                for part in clipped(quorate, *period)
+            )
+            for number, (on_s, off_s) in enumerate(observed.running[target] if without else ()):
+                met = (period[0] for period, members in rings if target in members and period[0] >= on_s)
+                met_s = min(met, default=math.inf)
+                for period in clipped(without, on_s, off_s):
+                    if period[0] >= met_s:
+                        yield self._lost(node, target, period)
+                    elif number == 0 and (unseen := self._unseen(node, target, period)) is not None:
+                        yield unseen
+
+    def _lost(self, node: str, target: str, period: Period) -> _Request:
+        from_s, until_s = period
+        why = f"is missing from the quorate ring of {node} at {_format_time(from_s)}"
+        if until_s - from_s < SETTLING_S:
+            state, why = FencingState.POSSIBLE, f"{why} for less than {SETTLING_S:g} s"
+        else:
+            state, why = FencingState.FENCED, f"{why}; Pacemaker allows no grace period"
+        return self._request(from_s, node, target, state, why)
+
+    def _unseen(self, node: str, target: str, period: Period) -> _Request | None:
+        length_s, grace_s = period[1] - period[0], self._policy.startup_grace_s
+        waited_s = period[1] - self._observed.cluster.start_of(node)
+        if waited_s >= grace_s:
+            is_certain = length_s >= grace_s + _QUORUM_DELAY_S
+            state = FencingState.FENCED if is_certain else FencingState.POSSIBLE
+            if length_s < _QUORUM_DELAY_S and period[1] < self._observed.end_s:
+                return None
+        elif period[1] >= self._observed.end_s:
+            state = FencingState.UNDECIDED
+        else:
+            return None
+        why = (
+            f"does not join the quorate ring of {node} for {format_length(length_s)}; "
+            f"Pacemaker waits {grace_s:g} s at the start"
+        )
+        return self._request(period[0], node, target, state, why)
+
+    def _request(self, at_s: float, node: str, target: str, state: FencingState, why: str) -> _Request:
+        due_s = at_s + dict(self._policy.delays).get(target, 0.0)
+        return _Request(at_s=at_s, due_s=due_s, by=node, target=target, state=state, why=why)

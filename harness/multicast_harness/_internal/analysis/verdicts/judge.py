@@ -1,0 +1,254 @@
+"""Compute verdicts from a plan and the records of its run, without I/O, clocks or randomness.
+
+Evaluation checks that the run lasted long enough, that the observed datagrams meet the expectation, and that
+neither drops or delays on the test host nor the crash of an installed tool influenced the result. An
+unreliable result is always inconclusive and never a pass.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Sequence
+from dataclasses import replace
+from typing import assert_never
+
+from multicast_harness._internal.analysis.explanation import Explanation
+from multicast_harness._internal.analysis.observations.history import History
+from multicast_harness._internal.analysis.observations.model import Record, TableUpdate
+from multicast_harness._internal.analysis.verdicts import phrases
+from multicast_harness._internal.analysis.verdicts.crashes import describe_crashes
+from multicast_harness._internal.analysis.verdicts.delivery import evaluate_delivery, evaluate_matrix
+from multicast_harness._internal.analysis.verdicts.finding import Finding, Violation
+from multicast_harness._internal.analysis.verdicts.host_load import (
+    _describe_aborts,
+    describe_queue_overflow,
+    describe_token_timeout,
+    end_time_s,
+    lateness_s,
+    losses,
+    relax_timing,
+    scheduling_delay,
+)
+from multicast_harness._internal.analysis.verdicts.load import evaluate_load
+from multicast_harness._internal.analysis.verdicts.model import (
+    Matrix,
+    OffendingDatagram,
+    Reception,
+    Status,
+    Verdict,
+)
+from multicast_harness._internal.analysis.verdicts.queries import evaluate_queries
+from multicast_harness._internal.analysis.verdicts.reports import evaluate_report
+from multicast_harness._internal.analysis.verdicts.silence import evaluate_silence
+from multicast_harness._internal.analysis.verdicts.switch_tables import evaluate_tables, evaluated_protocols
+from multicast_harness._internal.analysis.verdicts.timing import evaluate_recovery, evaluate_stop
+from multicast_harness._internal.plan.types.model import (
+    Expectation,
+    ExpectCluster,
+    ExpectDelivery,
+    ExpectFound,
+    ExpectHeal,
+    ExpectLoad,
+    ExpectMatrix,
+    ExpectProgram,
+    ExpectQueries,
+    ExpectReport,
+    ExpectSilence,
+    ExpectStop,
+    ExpectTables,
+    Plan,
+)
+
+__all__ = [
+    "Matrix",
+    "OffendingDatagram",
+    "Reception",
+    "Status",
+    "Verdict",
+    "judge",
+    "judge_history",
+    "overall",
+]
+
+_SAME_S = 1e-9
+
+
+def judge(
+    plan: Plan, records: Iterable[Record], expectations: Sequence[Expectation] | None = None
+) -> tuple[Verdict, ...]:
+    """Evaluate expectations in order. By default, evaluate all expectations of the plan."""
+    return judge_history(History(records, plan), plan.expectations if expectations is None else expectations)
+
+
+def judge_history(history: History, expectations: Sequence[Expectation]) -> tuple[Verdict, ...]:
+    """Evaluate expectations in order against an existing ``History``."""
+    verdicts = tuple(_verdict(history, expectation) for expectation in expectations)
+    if not history.plan.conditional_assumptions:
+        return verdicts
+    from multicast_harness._internal.analysis.verdicts.assumptions import Selector  # noqa: PLC0415  many plans have none
+
+    selector = Selector(history)
+    return tuple(
+        replace(verdict, assumptions=selector.assumptions(verdict.expectation)) for verdict in verdicts
+    )
+
+
+def overall(verdicts: Iterable[Verdict]) -> Status:
+    """Combine verdicts into one status.
+
+    Return FAILED if any verdict failed, INCONCLUSIVE if any is inconclusive or there are none, and PASSED
+    otherwise.
+    """
+    found = {verdict.status for verdict in verdicts}
+    if Status.FAILED in found:
+        return Status.FAILED
+    return Status.PASSED if found == {Status.PASSED} else Status.INCONCLUSIVE
+
+
+def _verdict(history: History, expectation: Expectation) -> Verdict:
+    finding = _find(history, expectation)
+    if too_short := _too_short(history, expectation):
+        return Verdict(
+            expectation=expectation, status=Status.INCONCLUSIVE, expected=finding.expected, got=too_short
+        )
+    status, machine = finding.status, ""
+    aborts = _describe_aborts(history.impaired_until(end_time_s(expectation)))
+    crashes = "" if status is Status.FAILED else describe_crashes(history, end_time_s(expectation))
+    if doubt := crashes or aborts or _host_interference(history, expectation, finding):
+        status, machine = Status.INCONCLUSIVE, f"{doubt}, so the result is inconclusive"
+    first, cause = finding.first, finding.cause
+    explanation: Explanation | None = None
+    if first is not None:
+        explanation = _explained(history, first)
+        cause = f"{explanation.summary} {cause}".rstrip()
+    elif isinstance(expectation, ExpectTables) and finding.status is not Status.PASSED:
+        cause = _cause_of_tables(history, expectation)
+    return Verdict(
+        expectation=expectation,
+        status=status,
+        expected=finding.expected,
+        got=finding.got,
+        matrix=finding.matrix,
+        first_wrong=None if first is None else _wrong(first),
+        explanation=explanation,
+        cause=cause,
+        conclusion=finding.conclusion if status is Status.FAILED else "",
+        machine=machine,
+        notes=finding.notes if status is Status.PASSED else (),
+        fencing=finding.fencing,
+        longest_pause_s=finding.longest_pause_s,
+    )
+
+
+def _find(  # noqa: C901, PLR0911, PLR0912  one return per kind of expectation
+    history: History, expectation: Expectation, slack_s: float = 0.0
+) -> Finding:
+    match expectation:
+        case ExpectDelivery():
+            return evaluate_delivery(history, expectation)
+        case ExpectMatrix():
+            return evaluate_matrix(history, expectation)
+        case ExpectStop():
+            return evaluate_stop(history, expectation)
+        case ExpectHeal():
+            return evaluate_recovery(history, expectation)
+        case ExpectSilence():
+            return evaluate_silence(history, expectation)
+        case ExpectLoad():
+            return evaluate_load(history, expectation)
+        case ExpectTables():
+            return evaluate_tables(history, expectation, slack_s)
+        case ExpectQueries():
+            return evaluate_queries(history, expectation, slack_s)
+        case ExpectReport():
+            return evaluate_report(history, expectation, slack_s)
+        case ExpectCluster():
+            from multicast_harness._internal.analysis.verdicts.outages import evaluate_with_outages  # noqa: PLC0415  most plans have no cluster
+
+            return evaluate_with_outages(history, expectation, slack_s)
+        case ExpectProgram():
+            from multicast_harness._internal.analysis.verdicts.programs import evaluate_program  # noqa: PLC0415  most plans have no programs
+
+            return evaluate_program(history, expectation, slack_s)
+        case ExpectFound():
+            from multicast_harness._internal.analysis.verdicts.discovery import evaluate_discovery  # noqa: PLC0415  most plans have no discovery
+
+            return evaluate_discovery(history, expectation, slack_s)
+        case _:
+            assert_never(expectation)
+
+
+def _too_short(history: History, expectation: Expectation) -> str:
+    """Return a message if the run ended before the last time that the expectation examines.
+
+    Otherwise, return an empty string.
+    """
+    needed_s = end_time_s(expectation)
+    if history.complete or needed_s <= history.known_until_s + _SAME_S:
+        return ""
+    ended = history.ended
+    how = "the records are incomplete" if ended is None else ended.status
+    why = f": {ended.detail}" if ended is not None and ended.detail else ""
+    ended_at = phrases.format_time(history.last_at_s)
+    needed = phrases.format_time(needed_s)
+    return f"the run ended at {ended_at} ({how}{why}), but the expectation needs data up to {needed}"
+
+
+def _host_interference(history: History, expectation: Expectation, finding: Finding) -> str:
+    """Describe packet drops or delays on the test host that could have caused an evaluation result.
+
+    Return an empty string if there were no such drops or delays.
+    """
+    until_s = end_time_s(expectation)
+    match finding.status:
+        case Status.PASSED:
+            return losses(history, until_s, finding.receivers) if finding.rests_on_absence else ""
+        case Status.FAILED:
+            receivers = None if isinstance(expectation, ExpectTables) else finding.receivers
+            if finding.only_lost and (lost := losses(history, until_s, receivers)):
+                return lost
+            slack_s = lateness_s(history, until_s)
+            if (
+                slack_s
+                and _find(history, relax_timing(expectation, slack_s), slack_s).status is not Status.FAILED
+            ):
+                return scheduling_delay(slack_s)
+            if not slack_s or not finding.only_lost:
+                return ""
+            return describe_queue_overflow(history, slack_s) or describe_token_timeout(
+                history, expectation, slack_s
+            )
+        case Status.INCONCLUSIVE:
+            return ""
+        case _:
+            assert_never(finding.status)
+
+
+def _explained(history: History, first: Violation) -> Explanation:
+    """Explain the first datagram that violates the expectation, or the following datagram.
+
+    If a datagram is lost just as a switch's tables change, the explanation uses the tables after the change.
+    """
+    from multicast_harness._internal.analysis.explanation import explain  # noqa: PLC0415  only needed for failures
+
+    pair, stream = first.pair, first.pair.stream
+    found = explain(history, stream, pair.sender, pair.receiver, first.at_s)
+    after_s = stream.sent_at(first.number + 1)
+    if first.arrived or not found.passes or after_s >= min(stream.stop_s, history.known_until_s):
+        return found
+    after = explain(history, stream, pair.sender, pair.receiver, after_s)
+    return found if after.delivered or after.passes else after
+
+
+def _wrong(first: Violation) -> OffendingDatagram:
+    return OffendingDatagram(
+        sender=first.pair.sender, receiver=first.pair.receiver, at_s=first.at_s, what=first.what
+    )
+
+
+def _cause_of_tables(history: History, expectation: ExpectTables) -> str:
+    change = history.switches.last_change(
+        expectation.switch, expectation.at_s, evaluated_protocols(expectation)
+    )
+    if isinstance(change, TableUpdate):
+        change = replace(change, port=history.plan.port_label(change.switch, change.port))
+    return "" if change is None else phrases.change(change)

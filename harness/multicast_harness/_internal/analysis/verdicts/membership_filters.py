@@ -1,0 +1,39 @@
+"""Find out whether a packet filter drops the IGMP or MLD messages that snooping relies on."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable
+from dataclasses import replace
+
+from multicast_harness._internal.net.protocols.firewall.host import HostFirewall
+from multicast_harness._internal.net.protocols.firewall.packet import Direction
+from multicast_harness._internal.net.protocols.firewall.rules import UnsupportedRuleError
+from multicast_harness._internal.net.wire.membership import Address
+from multicast_harness._internal.plan.types.filtering import (
+    dropping_rule,
+    query_packet,
+    report_packet,
+    report_source,
+)
+from multicast_harness._internal.plan.types.model import Plan, PlanHost
+
+
+def is_filtered(plan: Plan, host: PlanHost, group: Address, queriers: Iterable[Address]) -> bool:
+    """Return whether the host's firewall or its switch may drop queries or the host's reports for a group.
+
+    A firewall whose rules cannot be evaluated may drop them.
+    """
+    source = report_source(host, group)
+    messages = [(Direction.IN, query_packet(querier)) for querier in queriers]
+    messages += [(Direction.OUT, report_packet(source, group, records=records)) for records in (False, True)]
+    for switch_filter in plan.switch(host.switch).filters:
+        if any(dropping_rule(switch_filter.rules, packet) for _, packet in messages):
+            return True
+    try:
+        firewall = HostFirewall.of(host.firewall, (plan.address_of(host),))
+    except UnsupportedRuleError:
+        return True
+    return firewall is not None and not all(
+        firewall.evaluate(direction, replace(packet, interface=host.interface)).passes
+        for direction, packet in messages
+    )

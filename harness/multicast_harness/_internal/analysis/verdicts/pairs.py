@@ -1,0 +1,243 @@
+"""Selects the sender/receiver pairs to evaluate, and the datagrams that count for each pair.
+
+A datagram is assigned to a time window by its scheduled send time, and is evaluated only if it was actually
+sent. It counts for the receivers that the expectation selects at that time. For group members, delivery is
+checked at the socket. For all other hosts, it is checked at the interface. A sender is never its own
+receiver.
+
+Two kinds of datagrams are excluded: datagrams scheduled within one millisecond (real time) of a timeline
+step, because their order relative to the step is unknown, and datagrams scheduled while the receiver was
+joining or leaving.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Iterator
+from dataclasses import dataclass
+from typing import assert_never
+
+from multicast_harness._internal.analysis.observations.history import Flow, History
+from multicast_harness._internal.analysis.observations.schedule import due
+from multicast_harness._internal.analysis.observations.spans import (
+    Spans,
+    intersect,
+    normalise,
+    size,
+    subtract,
+)
+from multicast_harness._internal.plan.types.model import Audience, Cast, Plan, PlanStream, Subject
+
+Part = tuple[bytes | bytearray, int, int]
+"""An array of delivery counts, indexed by datagram number, with the start and end of the range to evaluate.
+
+The end of the range is exclusive.
+"""
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class Pair:
+    """The datagrams of one stream from one sender to one receiver.
+
+    ``parts`` contains the evaluated ranges of datagrams in chronological order.
+    """
+
+    stream: PlanStream
+    sender: str
+    receiver: str
+    parts: tuple[Part, ...]
+    judged: int
+
+    def missing(self) -> int:
+        """Return the number of evaluated datagrams that were lost."""
+        return sum(row.count(0, start, end) for row, start, end in self.parts)
+
+    def first_missing(self) -> int | None:
+        """Return the sequence number of the first evaluated datagram that was lost, or None."""
+        found = (row.find(0, start, end) for row, start, end in self.parts)
+        return next((number for number in found if number >= 0), None)
+
+    def first_received(self) -> int | None:
+        """Return the sequence number of the first evaluated datagram that arrived, or None."""
+        for row, start, end in self.parts:
+            zeros = end - start - len(row[start:end].lstrip(b"\0"))
+            if start + zeros < end:
+                return start + zeros
+        return None
+
+    def last_received(self) -> int | None:
+        """Return the sequence number of the last evaluated datagram that arrived, or None."""
+        for row, start, end in reversed(self.parts):
+            length = len(row[start:end].rstrip(b"\0"))
+            if length:
+                return start + length - 1
+        return None
+
+    def last_missing(self) -> int | None:
+        """Return the sequence number of the last evaluated datagram that was lost, or None."""
+        found = (row.rfind(0, start, end) for row, start, end in reversed(self.parts))
+        return next((number for number in found if number >= 0), None)
+
+    def first_evaluated(self) -> int:
+        """Return the sequence number of the first evaluated datagram."""
+        return self.parts[0][1]
+
+    def last_evaluated(self) -> int:
+        """Return the sequence number of the last evaluated datagram."""
+        return self.parts[-1][2] - 1
+
+    def narrowed(self, start: int, end: int) -> Pair:
+        """Return a copy of this sender/receiver pair that covers only the datagram numbers in
+        [start, end).
+        """
+        cut = ((row, max(first, start), min(last, end)) for row, first, last in self.parts)
+        parts = tuple(part for part in cut if part[1] < part[2])
+        return Pair(
+            stream=self.stream,
+            sender=self.sender,
+            receiver=self.receiver,
+            parts=parts,
+            judged=sum(last - first for _, first, last in parts),
+        )
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class SilentSender:
+    """A sender that did not send any of the datagrams scheduled in the evaluated time window.
+
+    ``error`` is the kernel's error, if any.
+    """
+
+    stream: PlanStream
+    sender: str
+    due: int
+    error: str
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class Selection:
+    """The sender/receiver pairs and datagrams that were selected for evaluating an expectation.
+
+    ``pairs`` is ordered by stream, sender and host, and each pair has at least one evaluated datagram.
+    ``due`` and ``sent`` count the datagrams scheduled and actually sent in the time window, across all
+    senders. ``hosts`` lists all hosts in plan order.
+    """
+
+    hosts: tuple[str, ...]
+    pairs: tuple[Pair, ...]
+    silent: tuple[SilentSender, ...]
+    due: int
+    sent: int
+
+
+def select(history: History, subject: Subject, *, unasked: bool = False) -> Selection:
+    """Select the sender/receiver pairs and the datagrams that an expectation evaluates.
+
+    With ``unasked``, consider only datagrams sent while a host was not a member, regardless of which
+    receivers the expectation selects. ``Audience.MEMBERS`` then means the hosts that are members of any of
+    the streams at any time.
+    """
+    pairs: list[Pair] = []
+    silent: list[SilentSender] = []
+    due_count = sent_count = 0
+    for number in subject.streams:
+        stream = history.plan.stream(number)
+        wanted = due(stream, subject.from_s, min(subject.until_s, history.plan.duration_s))
+        chooser = _ReceiverSelector(history, stream, subject, unasked=unasked)
+        for sender in subject.senders:
+            if sender not in stream.senders:
+                continue
+            flow = history.flow(number, sender)
+            sent = intersect(wanted, flow.sent)
+            due_count += size(wanted)
+            sent_count += size(sent)
+            if wanted and not sent:
+                silent.append(_silent(stream, sender, wanted, flow))
+            judged = subtract(sent, history.contested(number))
+            pairs.extend(chooser.pairs_of(sender, flow, judged))
+    return Selection(
+        hosts=tuple(host.name for host in history.plan.hosts),
+        pairs=tuple(pairs),
+        silent=tuple(silent),
+        due=due_count,
+        sent=sent_count,
+    )
+
+
+def _silent(stream: PlanStream, sender: str, wanted: Spans, flow: Flow) -> SilentSender:
+    errors = (error for start, end, error in flow.refused if intersect(normalise([(start, end)]), wanted))
+    return SilentSender(stream=stream, sender=sender, due=size(wanted), error=next(errors, ""))
+
+
+class _ReceiverSelector:
+    """Selects the hosts to evaluate as receivers of one stream.
+
+    Intermediate results that do not depend on the sender are cached.
+    """
+
+    def __init__(self, history: History, stream: PlanStream, subject: Subject, *, unasked: bool) -> None:
+        self._history = history
+        self._stream = stream
+        self._audience = Audience.NON_MEMBERS if unasked else subject.audience
+        self._hosts = tuple(_candidates(history.plan, subject))
+        if unasked and subject.audience is Audience.MEMBERS:
+            members = history.members
+            self._hosts = tuple(
+                host for host in self._hosts if any(members.spans(n, host) for n in subject.streams)
+            )
+        self._watched = frozenset(stream.watchers) if stream.cast is Cast.MULTICAST else frozenset()
+        self._found: dict[tuple[str, Spans], tuple[Spans, Spans]] = {}
+
+    def pairs_of(self, sender: str, flow: Flow, judged: Spans) -> Iterator[Pair]:
+        if not judged:
+            return
+        nothing = bytes(flow.count)
+        for host in self._hosts:
+            if host == sender:
+                continue
+            by_socket, by_interface = self._split(host, judged)
+            if not by_socket and not by_interface:
+                continue
+            parts = [(flow.heard.get(host, nothing), start, end) for start, end in by_socket]
+            parts += [(flow.flooded.get(host, nothing), start, end) for start, end in by_interface]
+            if by_socket and by_interface:
+                parts.sort(key=lambda part: part[1])
+            judged_count = size(by_socket) + size(by_interface)
+            yield Pair(
+                stream=self._stream, sender=sender, receiver=host, parts=tuple(parts), judged=judged_count
+            )
+
+    def _split(self, host: str, judged: Spans) -> tuple[Spans, Spans]:
+        """Split datagrams into two sets: those checked at the host's socket and those checked at the host's
+        interface.
+        """
+        key = (host, judged)
+        if key not in self._found:
+            members = self._history.members
+            number = self._stream.number
+            steady = subtract(judged, members.changing(number, host))
+            mine = intersect(steady, members.spans(number, host))
+            others = subtract(steady, mine) if host in self._watched else ()
+            match self._audience:
+                case Audience.MEMBERS:
+                    others = ()
+                case Audience.NON_MEMBERS | Audience.ROUTER_PORTS:
+                    mine = ()
+                case Audience.NAMED:
+                    pass
+                case _:
+                    assert_never(self._audience)
+            self._found[key] = (mine, others)
+        return self._found[key]
+
+
+def _candidates(plan: Plan, subject: Subject) -> Iterable[str]:
+    match subject.audience:
+        case Audience.MEMBERS | Audience.NON_MEMBERS:
+            return (host.name for host in plan.nodes)
+        case Audience.ROUTER_PORTS:
+            return (host.name for host in plan.routers)
+        case Audience.NAMED:
+            named = frozenset(subject.names)
+            return (host.name for host in plan.hosts if host.name in named)
+        case _:
+            assert_never(subject.audience)

@@ -1,0 +1,209 @@
+"""Evaluation of the longest period in which a receiver got no datagrams from any sender.
+
+A datagram counts at its scheduled send time. All senders of a stream send simultaneously, so a stream with a
+period of one second has one-second gaps even without loss. A gap ends when the time window or the stream
+ends, or when the receiver leaves the group. Datagrams that were never sent also cause gaps.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Sequence
+from dataclasses import dataclass, replace
+
+from multicast_harness._internal.analysis.observations.history import History
+from multicast_harness._internal.analysis.observations.schedule import first_due
+from multicast_harness._internal.analysis.observations.spans import Spans, intersect, normalise, subtract
+from multicast_harness._internal.analysis.verdicts import phrases
+from multicast_harness._internal.analysis.verdicts.finding import (
+    Finding,
+    Violation,
+    compose,
+    describe_unevaluated_hosts,
+    finding_without_data,
+)
+from multicast_harness._internal.analysis.verdicts.pairs import Pair, select
+from multicast_harness._internal.plan.types.model import (
+    UNBOUNDED,
+    Audience,
+    Cast,
+    ExpectSilence,
+    PlanStream,
+    Subject,
+)
+
+_ROUNDING_S = 1e-6
+_TICKS = 1_000_000
+"""The number of microseconds in a second.
+
+Times are counted in microseconds so that time intervals can be stored as integer ranges.
+"""
+
+ReceptionKey = tuple[str, Cast, str, str]
+"""Identifies the datagrams of one stream at one receiver: stream name, addressing mode, group and receiver.
+
+Senders that start later have a separate stream in the plan, but share the same key.
+"""
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class _Silence:
+    """An interval in which a receiver got no datagrams."""
+
+    key: ReceptionKey
+    from_s: float
+    until_s: float
+
+    @property
+    def length_s(self) -> float:
+        return self.until_s - self.from_s
+
+    @property
+    def receiver(self) -> str:
+        return self.key[3]
+
+
+def evaluate_silence(history: History, expectation: ExpectSilence) -> Finding:
+    """Check that each receiver's longest period without datagrams is within the expected bounds."""
+    subject = expectation.subject
+    least_s, most_s = expectation.at_least_s, expectation.at_most_s
+    expected = f"{_bounds(least_s, most_s)} {phrases.window(subject.from_s, subject.until_s)}"
+    selection = select(history, subject)
+    if nothing := finding_without_data(selection, subject, expected, demands=False):
+        return nothing
+    pairs: dict[ReceptionKey, list[Pair]] = {}
+    for pair in selection.pairs:
+        stream = pair.stream
+        key = (stream.name, stream.cast, str(stream.group), pair.receiver)
+        pairs.setdefault(key, []).append(pair)
+    longest = [
+        max(_silences(history, subject, key, own), key=lambda gap: gap.length_s) for key, own in pairs.items()
+    ]
+    too_long = [gap for gap in longest if gap.length_s > most_s + _ROUNDING_S]
+    too_short = [gap for gap in longest if gap.length_s < least_s - _ROUNDING_S]
+    violations = [_violation(violation, pairs[violation.key], arrived=False) for violation in too_long]
+    violations += [_violation(violation, pairs[violation.key], arrived=True) for violation in too_short]
+    finding = compose(
+        selection,
+        violations,
+        expected=expected,
+        got=_got(longest, too_long, too_short),
+        rests_on_absence=least_s > 0,
+        unjudged=describe_unevaluated_hosts(selection, subject, demands=False),
+    )
+    return replace(finding, conclusion=_conclusion(too_long, too_short)) if violations else finding
+
+
+def _conclusion(too_long: Sequence[_Silence], too_short: Sequence[_Silence]) -> str:
+    hosts = phrases.listed(silence.receiver for silence in too_long or too_short)
+    if not too_long:
+        return f"The longest gap in traffic to {hosts} is shorter than expected."
+    longest_s = max(silence.length_s for silence in too_long)
+    return (
+        f"Traffic to {hosts} is interrupted for too long; the longest gap lasts {phrases.elapsed(longest_s)}."
+    )
+
+
+def _bounds(least_s: float, most_s: float) -> str:
+    least, most = phrases.format_time(least_s), phrases.format_time(most_s)
+    if most_s >= UNBOUNDED:
+        return f"each receiver has a gap in traffic of at least {least}"
+    if least_s:
+        return f"the longest gap in traffic at each receiver is between {least} and {most}"
+    return f"no receiver has a gap in traffic longer than {most}"
+
+
+def _got(longest: Sequence[_Silence], too_long: Sequence[_Silence], too_short: Sequence[_Silence]) -> str:
+    wrong = too_long or too_short
+    pick = min if wrong is too_short and too_short else max
+    worst = pick(wrong or longest, key=lambda gap: gap.length_s)
+    many = len(dict.fromkeys(gap.receiver for gap in wrong))
+    total = phrases.count(len({gap.receiver for gap in longest}), "receiver")
+    failed = f"{many} of {total} failed; " if wrong else ""
+    silence = f"{worst.receiver} received nothing for {phrases.format_time(worst.length_s)}"
+    return f"{failed}{silence}, {phrases.window(worst.from_s, worst.until_s)}"
+
+
+def _silences(
+    history: History, subject: Subject, key: ReceptionKey, pairs: Sequence[Pair]
+) -> Iterator[_Silence]:
+    """Yield every interval in which a receiver got no datagrams.
+
+    There is one interval before each received datagram, and one after the last datagram.
+    """
+    streams = {pair.stream.number: pair.stream for pair in pairs}
+    arrival_ticks = sorted(
+        {at for stream in streams.values() for at in _arrival_ticks(history, subject, stream, key[3])}
+    )
+    for start, end in _listening_spans(history, subject, tuple(streams.values()), key[3]):
+        last = start
+        for at in (at for at in arrival_ticks if start <= at < end):
+            yield _Silence(key=key, from_s=last / _TICKS, until_s=at / _TICKS)
+            last = at
+        yield _Silence(key=key, from_s=last / _TICKS, until_s=end / _TICKS)
+
+
+def _arrival_ticks(history: History, subject: Subject, stream: PlanStream, receiver: str) -> Iterator[int]:
+    """Yield the scheduled send times, in microseconds, of the datagrams that the receiver got from any
+    sender.
+    """
+    together, size = 0, 0
+    for sender in subject.senders:
+        if sender not in stream.senders or sender == receiver:
+            continue
+        flow = history.flow(stream.number, sender)
+        size = flow.count
+        by_interface = () if subject.audience is Audience.MEMBERS else (flow.flooded,)
+        for rows in (flow.heard, *by_interface):
+            together |= int.from_bytes(rows.get(receiver, b""), "little")
+    for number, count in enumerate(together.to_bytes(size, "little")):
+        if count:
+            yield _ticks(stream.sent_at(number))
+
+
+def _listening_spans(
+    history: History, subject: Subject, streams: Sequence[PlanStream], receiver: str
+) -> Spans:
+    """Return the time intervals in which a receiver is checked for gaps in reception.
+
+    Each interval starts at the scheduled send time of its first datagram.
+    """
+    until_s = min(subject.until_s, history.plan.duration_s, max(stream.stop_s for stream in streams))
+    whole = _from_first(streams, subject.from_s, until_s)
+    if streams[0].cast is Cast.UNICAST or subject.audience in {Audience.NAMED, Audience.ROUTER_PORTS}:
+        return whole
+    intervals = history.members.intervals(streams[0].number, receiver)
+    member = normalise(
+        span
+        for start_s, end_s in intervals
+        for span in _from_first(streams, max(start_s, subject.from_s), min(end_s, until_s))
+    )
+    return intersect(whole, member) if subject.audience is Audience.MEMBERS else subtract(whole, member)
+
+
+def _from_first(streams: Sequence[PlanStream], from_s: float, until_s: float) -> Spans:
+    first_s = min(stream.sent_at(first_due(stream, from_s)) for stream in streams)
+    return normalise([(_ticks(first_s), _ticks(until_s))])
+
+
+def _ticks(at_s: float) -> int:
+    return round(at_s * _TICKS)
+
+
+def _violation(silence: _Silence, pairs: Sequence[Pair], *, arrived: bool) -> Violation:
+    """Return a violation for the first datagram that should have ended a gap in reception.
+
+    With ``arrived``, use the datagram that actually ended the gap.
+    """
+    found: list[tuple[float, int, Pair]] = []
+    for pair in pairs:
+        stream = pair.stream
+        start, end = first_due(stream, silence.from_s), first_due(stream, silence.until_s)
+        judged = pair.narrowed(end, end + 1) if arrived else pair.narrowed(start, end)
+        number = judged.first_received() if arrived else judged.first_missing()
+        if number is not None:
+            found.append((stream.sent_at(number), number, pair))
+    description = "received" if arrived else "lost"
+    _, number, pair = min(
+        found, key=lambda entry: entry[0], default=(0.0, pairs[0].first_evaluated(), pairs[0])
+    )
+    return Violation(pair=pair, number=number, arrived=arrived, what=description)

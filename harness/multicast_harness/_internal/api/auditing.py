@@ -1,0 +1,46 @@
+"""Audit a cluster by simulating each single failure in its network."""
+
+from __future__ import annotations
+
+from dataclasses import replace
+
+from multicast_harness._internal.api.scenarios import Source, variant_of
+from multicast_harness._internal.engine.batch.coordinator import Batch
+from multicast_harness._internal.errors import ArgumentError
+from multicast_harness._internal.plan.types.fencing import FencingKind
+from multicast_harness._internal.workflows.audit import run
+from multicast_harness._internal.workflows.audit.model import AuditResult
+
+
+def audit(
+    scenario: Source,
+    *,
+    cluster: str | None = None,
+    fencing: str | None = None,
+    max_pause_s: float | None = None,
+    pairs: bool = False,
+    strict: bool = False,
+    executor: Batch | None = None,
+    on_progress: run.OnProgress | None = None,
+) -> AuditResult:
+    """Predict the effect of every single failure on a scenario's cluster, and rank the harmful failures.
+
+    The arguments correspond to the options of ``mcast audit``. If ``strict`` is true, a passing result that
+    depends on any assumption is reported as unverified. After Ctrl-C, the function returns the partial
+    result. Raises HarnessError.
+    """
+    policies = [kind.value for kind in FencingKind]
+    if fencing is not None and fencing not in policies:
+        raise ArgumentError(
+            "fencing", f"unknown fencing policy {fencing!r}; use one of {', '.join(policies)}"
+        )
+    result = run.audit(
+        variant_of(scenario),
+        cluster=cluster,
+        fencing=fencing,
+        max_pause_s=max_pause_s,
+        pairs=pairs,
+        batch=executor,
+        on_progress=on_progress,
+    )
+    return replace(result, doubts=result.doubts + result.assumptions, assumptions=()) if strict else result

@@ -1,0 +1,142 @@
+"""Search for the changes that fix a network, and verify the best change in a lab."""
+
+from __future__ import annotations
+
+from collections.abc import Callable
+from dataclasses import replace
+
+from multicast_harness._internal.analysis.verdicts.model import Status
+from multicast_harness._internal.api.scenarios import Source, check_backend, plan_of, variant_of
+from multicast_harness._internal.assumptions import Assumption, AssumptionKind
+from multicast_harness._internal.engine.batch.coordinator import Batch
+from multicast_harness._internal.engine.runner import backends
+from multicast_harness._internal.engine.runner.cached_assumptions import cacheable_assumptions, restore_paths
+from multicast_harness._internal.engine.runner.outcome import Outcome
+from multicast_harness._internal.engine.runner.pool import Pool
+from multicast_harness._internal.engine.runner.session import RunRequest
+from multicast_harness._internal.errors import HostError
+from multicast_harness._internal.plan.build import build
+from multicast_harness._internal.plan.types.model import Plan
+from multicast_harness._internal.scenario.loader import LoadedVariant
+from multicast_harness._internal.scenario.model import VariantRole
+from multicast_harness._internal.workflows.fix.result import FixResult, LabProof
+from multicast_harness._internal.workflows.fix.search import (
+    Fix,
+    SearchResult,
+    apply_changes,
+    cluster_notes,
+    find_fixes,
+    inconclusive_results,
+    predicted_status,
+)
+from multicast_harness._internal.workflows.fix.side_effects import unproven_effects
+from multicast_harness._internal.workflows.fix_commands import FixCommands
+
+_EXPECTS_FAULT = (
+    'the variant {} has the role "fault", so its expectations describe the symptom; '
+    "use --as to select a variant that expects a working network"
+)
+
+
+def find_fix(
+    scenario: Source,
+    *,
+    expect: Source | None = None,
+    within_s: float = 60,
+    platform: str = "",
+    executor: Batch | None = None,
+    on_progress: Callable[[int, int, int], None] = lambda *_: None,
+    on_fix: Callable[[Fix], None] = lambda _: None,
+) -> FixResult:
+    """Search the model for the smallest sets of changes that make a scenario meet its expectations.
+
+    ``expect`` is another variant whose expectations apply instead. ``platform`` selects the command syntax
+    for switches whose profile has no command templates. ``on_progress`` receives the current set size, the
+    number of sets evaluated so far, and the total number of sets.
+
+    A network that already meets the expectations gets no fix. Raises HarnessError, for example if the model
+    cannot evaluate the scenario.
+    """
+    variant, executor = variant_of(scenario), executor or Batch()
+    goal = None if expect is None else variant_of(expect)
+    plan = plan_of(variant) if goal is None else build(apply_changes(variant, (), goal))
+    before = executor.answer(predicted_status, plan)
+    unchanged = FixResult(plan=plan, assumptions=_assumptions(executor, plan))
+    reasons = _reasons_against_search(goal or variant, plan)
+    if before is Status.PASSED:
+        return replace(unchanged, notes=(*cluster_notes(plan, executor), *reasons))
+    if reasons:
+        skipped = SearchResult(fixes=(), judged=0, size=0, is_complete=True, before=before)
+        return replace(unchanged, found=skipped, notes=reasons)
+    if before is Status.INCONCLUSIVE:
+        results = "; ".join(executor.answer(inconclusive_results, plan))
+        note = f"no fix can be verified, because the run without a change is inconclusive: {results}"
+        unchanged = replace(unchanged, notes=(note,))
+    commands = FixCommands(variant=variant, plan=plan, expect=goal, platform=platform, by=executor)
+    found = find_fixes(
+        variant,
+        plan,
+        expect=goal,
+        by=executor,
+        within_s=within_s,
+        told=on_progress,
+        healed=on_fix,
+        before=before,
+    )
+    found = commands.verified_first(found)
+    if not found.fixes:
+        return replace(unchanged, found=found)
+    best = found.fixes[0]
+    assumptions = tuple(dict.fromkeys((*unchanged.assumptions, *_assumptions(executor, best.plan))))
+    assumptions += tuple(unproven_effects(variant, plan, best.plan))
+    if best.unchecked:
+        reason = f"the effect of the fix on the other VLANs could not be evaluated: {best.unchecked}"
+        assumptions += (Assumption(kind=AssumptionKind.NOT_MODELLED, file=str(plan.file), reason=reason),)
+    instructions = tuple(commands.instructions_for(best))
+    return replace(unchanged, assumptions=assumptions, found=found, instructions=instructions)
+
+
+def _reasons_against_search(goal: LoadedVariant, plan: Plan) -> tuple[str, ...]:
+    """Return the reasons why a change that meets the expectations of ``goal`` would not be a fix."""
+    if not plan.expectations:
+        return ("the scenario has no expectations; add an expectation that describes a working network",)
+    return (_EXPECTS_FAULT.format(goal.name),) if goal.role is VariantRole.FAULT else ()
+
+
+def verify_fix(result: FixResult, *, backend: str | None = None) -> FixResult:
+    """Run the network in a lab without and with the best fix, and return the result with its ``proof``.
+
+    Both runs use the same expectations. A result that has no fix is returned unchanged.
+    """
+    if backend is not None:
+        check_backend(backend)
+    if result.found is None or not result.found.fixes:
+        return result
+    return replace(result, proof=_run_before_and_after(backend, result.plan, result.found.fixes[0]))
+
+
+def _assumptions(executor: Batch, plan: Plan) -> tuple[Assumption, ...]:
+    """Return the assumptions on which the prediction for a plan depends. Raises HarnessError."""
+    found = list(plan.assumptions)
+    if plan.conditional_assumptions:
+        found += restore_paths(executor.answer(cacheable_assumptions, plan), plan)
+    return tuple(dict.fromkeys(found))
+
+
+def _run_before_and_after(backend: str | None, plan: Plan, fix: Fix) -> LabProof:
+    try:
+        backend = backend or backends.first_available()
+    except HostError as error:
+        return LabProof(error=str(error))
+    with Pool() as pool:
+        pool.submit("before", RunRequest(plan=plan, backend=backend, suffix="-before"))
+        pool.submit("after", RunRequest(plan=fix.plan, backend=backend, suffix="-after"))
+        before, after = pool.wait("before"), pool.wait("after")
+    assumptions = tuple(dict.fromkeys((*before.assumptions, *after.assumptions)))
+    return LabProof(before=_status_text(before), after=_status_text(after), assumptions=assumptions)
+
+
+def _status_text(outcome: Outcome) -> str:
+    if outcome.error is not None:
+        return f"not run: {outcome.error}"
+    return "interrupted" if outcome.status is None else outcome.status.value

@@ -1,0 +1,188 @@
+"""Load a scenario from a file or from Python data, and predict or run it."""
+
+from __future__ import annotations
+
+import os
+import tempfile
+from collections.abc import Mapping
+from dataclasses import replace
+from functools import cache
+from pathlib import Path
+from typing import Any
+
+from multicast_harness import shipped
+from multicast_harness._internal.engine.runner import backends
+from multicast_harness._internal.engine.runner import predict as prediction
+from multicast_harness._internal.engine.runner.events import Listener, ignore
+from multicast_harness._internal.engine.runner.folder import DEFAULT_PARENT
+from multicast_harness._internal.engine.runner.outcome import Outcome
+from multicast_harness._internal.engine.runner.predict import Prediction
+from multicast_harness._internal.errors import ArgumentError, write_error
+from multicast_harness._internal.files import write_atomically
+from multicast_harness._internal.plan.build import build
+from multicast_harness._internal.plan.types.model import Plan
+from multicast_harness._internal.scenario.loader import SUFFIX, LoadedVariant, load
+from multicast_harness._internal.scenario.source import closest
+from multicast_harness._internal.scenario.variant_path import split
+
+FilePath = str | os.PathLike[str]
+Source = LoadedVariant | Plan | FilePath
+"""A scenario variant, its plan, or its location in the form ``FILE[::VARIANT]``."""
+
+
+def load_scenario(path: FilePath, variant: str | None = None) -> LoadedVariant:
+    """Load one variant of a scenario file.
+
+    Name the variant as ``FILE::VARIANT`` or with ``variant``, unless the file has only one. A path below
+    ``scenarios/`` that does not exist refers to the bundled scenario. Raises ScenarioError or ArgumentError.
+    """
+    file, in_path = split(os.fspath(path))
+    loaded = load(file if file.exists() else shipped.meant(file) or file)
+    names = [known.name for known in loaded.variants]
+    name = variant or in_path
+    if name is None and len(names) > 1:
+        raise ArgumentError("variant", f"{file} has {len(names)} variants; select one of: {', '.join(names)}")
+    if name is not None and name not in names:
+        raise ArgumentError(
+            "variant",
+            f"{file} has no variant {name!r}{closest(name, names)} (available variants: {', '.join(names)})",
+        )
+    return loaded.variant(name or names[0])
+
+
+def scenario_from_data(
+    data: Mapping[str, Any], *, variant: str | None = None, path: FilePath | None = None
+) -> LoadedVariant:
+    """Create a scenario from a mapping that has the same keys as a scenario file.
+
+    The scenario is written to ``path``, or to a temporary file that is removed when Python exits, so that
+    errors and replay commands can refer to it. Relative paths in the scenario are resolved from that file.
+    Raises ScenarioError, ArgumentError or HostError.
+    """
+    import yaml  # noqa: PLC0415  needed only for Python data
+
+    complete = {"scenario": "A scenario built in Python", "source": "Python data", **data}
+    return store_scenario(
+        yaml.safe_dump(_plain(complete, "data"), sort_keys=False, allow_unicode=True), variant, path
+    )
+
+
+def store_scenario(text: str, variant: str | None, path: FilePath | None) -> LoadedVariant:
+    """Write the text of a scenario to ``path`` or to a temporary file, and load it."""
+    try:
+        file = Path(path or Path(tempfile.mkdtemp(dir=_temporary_folder().name), f"generated{SUFFIX}"))
+        write_atomically(file, text)
+    except OSError as error:
+        raise write_error(path or "a temporary file", error, option="the path argument") from error
+    return load_scenario(file, variant)
+
+
+@cache
+def _temporary_folder() -> tempfile.TemporaryDirectory[str]:
+    import atexit  # noqa: PLC0415
+
+    folder = tempfile.TemporaryDirectory(prefix="mcast-api-")
+    atexit.register(folder.cleanup)
+    return folder
+
+
+def _plain(value: object, place: str) -> object:
+    """Convert Python data to types that YAML can represent. Addresses and paths become strings."""
+    if isinstance(value, Mapping):
+        return {key: _plain(item, f"{place}[{key!r}]") for key, item in value.items()}
+    if isinstance(value, list | tuple | range):
+        return [_plain(item, f"{place}[{index}]") for index, item in enumerate(value)]
+    if value is None or type(value) in {bool, int, float, str}:
+        return value
+    if isinstance(value, os.PathLike | str) or type(value).__module__ == "ipaddress":
+        return str(value)
+    raise ArgumentError(
+        "data", f"{place} has the type {type(value).__name__}, which a scenario cannot contain"
+    )
+
+
+def variant_of(source: Source) -> LoadedVariant:
+    """Return the scenario variant that ``source`` refers to.
+
+    The variant of a plan is loaded from the plan's file. Raises ArgumentError if the two differ.
+    """
+    if isinstance(source, LoadedVariant):
+        return source
+    if not isinstance(source, Plan):
+        return load_scenario(source)
+    variant = load_scenario(source.file, source.variant)
+    if build(variant) != source:
+        raise ArgumentError(
+            "scenario",
+            f"this plan differs from {source.file}::{source.variant}, and this function reads the file; "
+            "make the change in the scenario and pass the scenario instead",
+        )
+    return variant
+
+
+def plan_of(source: Source, seed: int | None = None) -> Plan:
+    """Return the plan that ``source`` refers to, optionally with another seed."""
+    plan = source if isinstance(source, Plan) else build(variant_of(source))
+    return plan if seed is None else replace(plan, seed=seed)
+
+
+def check_backend(name: str) -> None:
+    """Raise ArgumentError if no backend has this name."""
+    if not backends.is_known(name):
+        raise ArgumentError("backend", str(backends.UnknownBackendError(name)))
+
+
+def predict(
+    plan: Source,
+    *,
+    backend: str = backends.MODEL,
+    listen: Listener = ignore,
+    key: str = "",
+    seed: int | None = None,
+) -> Prediction:
+    """Simulate a scenario in the model and evaluate its expectations.
+
+    An invalid file raises ScenarioError. Errors during the simulation are returned in ``outcome.error``.
+    """
+    return prediction.predict(plan_of(plan, seed), backend=backend, listen=listen, key=key)
+
+
+def run_scenario(
+    scenario: Source,
+    *,
+    backend: str | None = None,
+    seed: int | None = None,
+    folder: FilePath = DEFAULT_PARENT,
+    listen: Listener = ignore,
+    allow_programs: bool = False,
+    allow_host_control: bool = False,
+    retry: bool = True,
+) -> Outcome:
+    """Run a scenario in a lab and evaluate its expectations.
+
+    The default backend is netns, or virtual if this host cannot create namespaces. The run folder is created
+    inside ``folder``. A failed expectation is not an error. Raises HarnessError if the lab cannot run.
+    A scenario with a ``programs`` section runs only if ``allow_programs`` is true. Programs can set this
+    host's clock or reboot it only if ``allow_host_control`` is true. If ``retry`` is false, a run that this
+    host disturbed is not retried.
+    """
+    from multicast_harness._internal.engine.runner.dispatch import Runs  # noqa: PLC0415  predictions need no lab code
+    from multicast_harness._internal.engine.runner.session import RunRequest  # noqa: PLC0415
+
+    plan = plan_of(scenario, seed)
+    backend = backend or backends.first_available()
+    check_backend(backend)
+    request = RunRequest(
+        plan=plan,
+        backend=backend,
+        parent=Path(folder),
+        allow_programs=allow_programs,
+        allow_host_control=allow_host_control,
+        retry=retry,
+    )
+    with Runs(listen=listen) as runs:
+        runs.submit(plan.name, request)
+        outcome = runs.wait(plan.name)
+    if outcome.error is not None:
+        raise outcome.error
+    return outcome

@@ -1,0 +1,202 @@
+"""The ``mcast`` command and its subcommands, including the persistent lab commands and the probe tools.
+
+Results go to stdout and progress goes to stderr. Exit codes are defined by ``ExitCode``. User errors and host
+errors are reported without a traceback. Subcommands are imported on first use, which keeps ``--help`` fast,
+and this module contains none of their logic.
+"""
+
+from __future__ import annotations
+
+import gc
+import os
+import sys
+from importlib import import_module
+from pathlib import Path
+from types import TracebackType
+
+import click
+
+import multicast_harness
+from multicast_harness._internal.cli.dataclass_cache import cached_dataclasses
+from multicast_harness._internal.diagnostics.tools import streams
+from multicast_harness._internal.diagnostics.tools.__main__ import TOOLS
+from multicast_harness._internal.errors import ExitCode, HarnessError
+
+_COMMANDS = {
+    "run": "Run scenarios in labs and evaluate the results.",
+    "watch": "Watch a run in the terminal, live or as a replay.",
+    "predict": "Predict scenario results with the model, without a lab.",
+    "what-if": "Predict a scenario with every combination of settings.",
+    "audit": "Find the single failures that stall, split or fence a cluster.",
+    "fix": "Search for changes that fix a network, and verify the best fix in a lab.",
+    "emit": "Print the configuration commands for a scenario's switch settings.",
+    "check": "Validate scenario files and report every error.",
+    "plan": "Print a scenario with every port, address and time resolved.",
+    "draw": "Draw a scenario's network in SVG, Graphviz or draw.io format.",
+    "explain": "Explain hop by hop why a datagram did or did not arrive.",
+    "judge": "Re-evaluate a run from its run folder, without a lab.",
+    "report": "Write a report of one or more runs as a single HTML file.",
+    "profiles": "Show how each vendor's switches handle multicast by default.",
+    "platforms": "Test and compare how switch platforms behave.",
+    "schema": "Print the comment that enables editor completion in scenario files.",
+    "collect": "Collect the network state, cluster status and logs of nodes into archives.",
+    "diagnose": "Find the cause of a cluster fault in collected archives, and a fix for it.",
+    "read": "Find the probable cause of a fault in pasted output and configurations.",
+    "import": "Create a scenario from switch and cluster configurations.",
+    "check-change": "Check whether a configuration change makes any host lose traffic.",
+    "doctor": "Check whether labs can run on this host.",
+    "kernel": "Build and list kernels for labs in virtual time.",
+    "mininet": "Show how to use the switch profiles and topologies in Mininet.",
+    "omping": "Test unicast and multicast between hosts, like omping.",
+    "ssmpingd": "Respond to ssmping and asmping requests.",
+    "ssmping": "Test unicast and source-specific multicast from a host that runs ssmpingd.",
+    "asmping": "Test unicast and any-source multicast from a host that runs ssmpingd.",
+    "mcfirst": "Join a group and show which datagrams arrive.",
+    "tools": "Bundle the probe tools into a single file for cluster nodes.",
+    "up": "Build a scenario's network as a persistent lab.",
+    "ps": "List your persistent labs.",
+    "exec": "Run a program on a lab node.",
+    "shell": "Open a shell on a lab node.",
+    "set": "Change a running lab.",
+    "traffic": "Start or stop a lab's streams, and show which hosts receive them.",
+    "capture": "Show or save the traffic on a lab interface.",
+    "down": "Stop a persistent lab.",
+    "listen": "Show the querier, group members and flooded groups on an interface.",
+}
+_SUBPACKAGES = {
+    "live": ("diagnose", "read", "tools"),
+    "configs": ("import", "fix", "emit", "check-change", "audit"),
+    "scenarios": ("check", "plan", "draw", "run", "predict", "what-if"),
+    "review": ("explain", "watch", "report", "judge"),
+    "lab": ("up", "ps", "exec", "shell", "set", "traffic", "capture", "down"),
+    "setup": ("doctor", "kernel", "mininet", "schema", "profiles", "platforms"),
+}
+"""The commands that each subpackage implements. The probe tools are listed in ``TOOLS``."""
+_OTHER_NAMES = {"situations": "platforms"}
+"""Aliases for former command names and common guesses. They are not listed in the help."""
+_GROUPS = {
+    "Diagnose a live network": "collect diagnose listen read omping ssmping asmping ssmpingd mcfirst tools",
+    "Import and fix configurations": "import fix emit check-change",
+    "Check and run scenarios": "check plan draw run predict what-if audit",
+    "Inspect results": "explain watch report judge",
+    "Work in a persistent lab": "up ps exec shell set traffic capture down",
+    "Setup and reference": "doctor kernel mininet schema profiles platforms",
+}
+"""The headings in ``mcast --help``, each with the names of the commands listed under it."""
+
+_HELP = """Reproduce, explain and fix multicast faults in cluster networks.
+
+A scenario file (*.scenario.yaml) describes a network. The scenario runs in a lab of real Linux network
+stacks, and the result shows which hosts received multicast from which senders, and when. You can also run
+scenarios with pytest: `pytest scenarios/`.
+
+\b
+Examples:
+  mcast run scenarios/                          run every variant of every scenario
+  mcast run lost.scenario.yaml::as-shipped      run one variant
+  mcast predict scenarios/                      predict the results without a lab
+  mcast explain lost.scenario.yaml::as-shipped --from n1 --to n3 --at 300s
+  mcast judge .harness/lost-as-shipped-netns-1  re-evaluate a recorded run
+
+\b
+Exit codes:
+  0 passed   1 an expectation failed   2 interrupted   3 internal error
+  4 invalid file or command line   5 nothing to do   6 not supported on this host
+  7 unverified: nothing failed, but input that may matter was not evaluated
+"""
+
+
+class _LazyGroup(click.Group):
+    """A command group that imports each subcommand on first use."""
+
+    def list_commands(self, ctx: click.Context) -> list[str]:
+        del ctx
+        return list(_COMMANDS)
+
+    def get_command(self, ctx: click.Context, cmd_name: str) -> click.Command | None:
+        del ctx
+        name = _OTHER_NAMES.get(cmd_name, cmd_name)
+        if name not in _COMMANDS:
+            return None
+        if name in TOOLS:
+            from multicast_harness._internal.cli.live.probe_tool import probe_tool  # noqa: PLC0415
+
+            return probe_tool(name)
+        module = "importing" if name == "import" else name.replace("-", "_")  # import is a keyword
+        package = next(package for package, commands in _SUBPACKAGES.items() if name in commands)
+        command = import_module(f"multicast_harness._internal.cli.{package}.{module}").command
+        assert isinstance(command, click.Command)
+        return command
+
+    def format_commands(self, ctx: click.Context, formatter: click.HelpFormatter) -> None:
+        del ctx
+        width = max(map(len, _COMMANDS))  # align the summaries across all groups
+        for heading, names in _GROUPS.items():
+            with formatter.section(heading):
+                formatter.write_dl([(name.ljust(width), _COMMANDS[name]) for name in names.split()])
+
+
+@click.group(cls=_LazyGroup, help=_HELP, context_settings={"help_option_names": ["-h", "--help"]})
+@click.version_option(multicast_harness.__version__, prog_name="mcast")
+def cli() -> None:
+    """The root command group. Its help text is ``_HELP``."""
+
+
+def main(arguments: list[str] | None = None) -> None:
+    """Run ``mcast`` and exit. This is the console entry point.
+
+    Imports account for most of a short run. They produce no garbage, so the garbage collector is disabled
+    until ``preload`` re-enables it before the labs start. Pydantic's plugin discovery is also disabled, and
+    the interpreter does not collect the imported objects when it exits.
+    """
+    gc.disable()
+    os.environ.setdefault("PYDANTIC_DISABLE_PLUGINS", "__all__")
+    sys.excepthook = _internal_error
+    streams.prepare()
+    with cached_dataclasses():
+        exit_code = execute(arguments)
+    gc.freeze()
+    sys.exit(exit_code)
+
+
+def execute(arguments: list[str] | None = None) -> ExitCode:
+    """Run ``mcast`` and return its exit code. ``arguments`` defaults to the process's arguments."""
+    try:
+        result = cli.main(arguments, prog_name="mcast", standalone_mode=False)
+        sys.stdout.flush()
+    except click.ClickException as error:
+        error.show()
+        return ExitCode.BAD_INPUT
+    except (KeyboardInterrupt, click.Abort):
+        click.echo("interrupted", err=True)
+        return ExitCode.INTERRUPTED
+    except HarnessError as error:
+        click.echo(str(error), err=True)
+        return error.exit_code
+    except BrokenPipeError:  # the reader closed the pipe
+        return ExitCode.INTERRUPTED
+    return ExitCode(result) if isinstance(result, int) else ExitCode.PASSED
+
+
+def _internal_error(kind: type[BaseException], error: BaseException, trace: TracebackType | None) -> None:
+    """Report an internal error briefly, save its traceback to a file, and exit with status 3."""
+    import tempfile  # noqa: PLC0415  needed only after an internal error
+    import traceback  # noqa: PLC0415
+
+    text = "".join(traceback.format_exception(kind, error, trace))
+    try:
+        if os.environ.get("MCAST_DEBUG"):
+            click.echo(text, err=True)
+        else:
+            place = traceback.extract_tb(trace)[-1] if trace else None
+            where = f" in {Path(place.filename).name}:{place.lineno}" if place else ""
+            click.echo(f"mcast: internal error{where}: {kind.__name__}: {error}", err=True)
+            handle, path = tempfile.mkstemp(prefix="mcast-error-", suffix=".txt", text=True)
+            with os.fdopen(handle, "w", encoding="utf-8") as file:
+                file.write(text)
+            click.echo(f"traceback: {path} (or set MCAST_DEBUG=1)", err=True)
+        sys.stdout.flush()
+    except (OSError, HarnessError):  # the traceback could not be saved
+        click.echo(text, err=True)
+    sys.stderr.flush()
+    os._exit(ExitCode.INTERNAL)

@@ -1,0 +1,179 @@
+"""``mcast audit``: simulate each single failure, and report those that stall, split or fence a cluster."""
+
+from __future__ import annotations
+
+import json
+import os
+import re
+import shlex
+import sys
+from dataclasses import replace
+from pathlib import Path
+
+import click
+
+from multicast_harness._internal.api.auditing import audit
+from multicast_harness._internal.cli.configs.audit_report import Report, format_data, format_html, format_text
+from multicast_harness._internal.cli.configs.fix_inputs import scenario_argument, without_temporary_path
+from multicast_harness._internal.cli.shared.assumption_options import all_assumptions_option, strict_option
+from multicast_harness._internal.cli.shared.prediction_options import PredictionOptions, prediction_options
+from multicast_harness._internal.cli.shared.progress import ProgressLine
+from multicast_harness._internal.cli.shared.selection import variants
+from multicast_harness._internal.engine.runner.folder import DEFAULT_PARENT
+from multicast_harness._internal.errors import ExitCode, write_error
+from multicast_harness._internal.output import Kind, write_output
+from multicast_harness._internal.plan.types.fencing import FencingKind
+from multicast_harness._internal.reporting.html import target
+from multicast_harness._internal.scenario.loader import BASE, SUFFIX, LoadedVariant
+from multicast_harness._internal.scenario.source import duration
+from multicast_harness._internal.workflows.audit import reproduction
+from multicast_harness._internal.workflows.audit.model import AuditResult
+
+_SCENARIO = Kind(name="scenario written by mcast audit", mark=reproduction.MARK)
+_HELP = """Try every single failure, and list those that stall, split or fence a corosync cluster.
+
+FILE is a scenario (FILE[::VARIANT]), or the configuration files that mcast import reads. The model takes
+down each link and bond member, makes each of them silent while it keeps its carrier, and stops each switch,
+querier, router, node and quorum device. The loss of a crashed node itself is not a finding.
+
+Each finding has a remedy and a scenario file that reproduces the failure in a lab.
+
+\b
+Examples:
+  mcast audit site.scenario.yaml --fencing proxmox
+  mcast audit corosync.conf *.interfaces *.cfg --html audit.html
+  mcast audit site.scenario.yaml --pairs --format json
+
+\b
+Exit codes:
+  0 no failure harms the cluster
+  1 a failure harms the cluster, or it is unhealthy before any failure
+  7 no harm was found, but a guess or an approximation could hide some
+"""
+
+
+def _parse_pause(context: click.Context, option: click.Parameter, text: str | None) -> float | None:
+    try:
+        return None if text is None else duration.parse(text)
+    except ValueError as error:
+        raise click.BadParameter(str(error), context, option) from error
+
+
+@click.command(name="audit", help=_HELP)
+@click.argument("files", metavar="FILE...", nargs=-1, required=True)
+@click.option(
+    "--fencing",
+    type=click.Choice([kind.value for kind in FencingKind]),
+    help="The fencing policy. Defaults to the policy in the scenario.",
+)
+@click.option(
+    "--max-pause",
+    "max_pause_s",
+    metavar="DURATION",
+    callback=_parse_pause,
+    help="The longest harmless delivery pause. Defaults to 3 s more than a crashed node causes, at most 45s.",
+)
+@click.option("--pairs", is_flag=True, help="Also try each pair of failures that are harmless alone.")
+@click.option("--cluster", metavar="NAME", help="The cluster to audit, if the scenario has several.")
+@click.option("--vlan", type=click.IntRange(1, 4094), help="The cluster's VLAN, for configuration files.")
+@click.option(
+    "--format",
+    "form",
+    type=click.Choice(["text", "json"]),
+    default="text",
+    show_default=True,
+    help="Output format.",
+)
+@click.option(
+    "--html", type=click.Path(path_type=Path), metavar="FILE", help="Also write the report as HTML."
+)
+@click.option(
+    "--scenarios",
+    "folder",
+    type=click.Path(path_type=Path, file_okay=False),
+    metavar="FOLDER",
+    help="The folder for the scenarios that reproduce the findings. Defaults to .harness/audit/NAME.",
+)
+@strict_option
+@all_assumptions_option
+@prediction_options
+def command(  # noqa: PLR0913  one parameter per option
+    *,
+    files: tuple[str, ...],
+    fencing: str | None,
+    max_pause_s: float | None,
+    pairs: bool,
+    cluster: str | None,
+    vlan: int | None,
+    form: str,
+    html: Path | None,
+    folder: Path | None,
+    strict: bool,
+    all_assumptions: bool,
+    predicting: PredictionOptions,
+) -> ExitCode:
+    """Audit a cluster and print the report."""
+    inputs = [Path(name) for name in files]
+    if html is not None:
+        target.check(html, inputs=inputs, option="--html")
+    line = ProgressLine(sys.stderr, 0)
+    with scenario_argument(files, vlan) as argument, predicting.campaign() as batch:
+        variant = _only_variant(argument)
+        try:
+            result = audit(
+                variant,
+                cluster=cluster,
+                fencing=fencing,
+                max_pause_s=max_pause_s,
+                pairs=pairs,
+                strict=strict,
+                executor=batch,
+                on_progress=lambda done, total, doing: line.set_progress(done, doing, total=total),
+            )
+        finally:
+            line.clear()
+    result = _without_temporary_paths(result)
+    commands = _write_scenarios(result, folder or _default_folder(variant), [*inputs, variant.file])
+    report = Report(result=result, commands=commands)
+    if form == "json":
+        click.echo(json.dumps(format_data(report), indent=2))
+    else:
+        colour = sys.stdout.isatty() and not os.environ.get("NO_COLOR")
+        click.echo(format_text(report, colour=colour, all_assumptions=all_assumptions))
+    if html is not None:
+        target.write(format_html(report), html, inputs=inputs, option="--html")
+    return result.exit_code
+
+
+def _only_variant(argument: str) -> LoadedVariant:
+    found = variants((argument,), ())
+    if len(found) != 1:
+        names = ", ".join(f"{variant.file}::{variant.name}" for variant in found[:4])
+        hint = f"; select one, such as: {names}" if found else ""
+        raise click.UsageError(f"an audit needs one network, but {argument} has {len(found)} variants{hint}")
+    return found[0]
+
+
+def _without_temporary_paths(result: AuditResult) -> AuditResult:
+    doubts = tuple(dict.fromkeys(map(without_temporary_path, result.doubts)))
+    others = tuple(dict.fromkeys(map(without_temporary_path, result.assumptions)))
+    return replace(result, doubts=doubts, assumptions=others)
+
+
+def _default_folder(variant: LoadedVariant) -> Path:
+    name = variant.file.name.removesuffix(SUFFIX) + ("" if variant.name == BASE else f"-{variant.name}")
+    return DEFAULT_PARENT / "audit" / re.sub(r"[^\w.-]+", "-", name)
+
+
+def _write_scenarios(result: AuditResult, folder: Path, inputs: list[Path]) -> tuple[str, ...]:
+    """Write the scenario of each finding, and return the commands that run them."""
+    commands = []
+    for finding in result.findings:
+        path = folder / f"{finding.failure.name}{SUFFIX}"
+        try:
+            folder.mkdir(parents=True, exist_ok=True)
+        except OSError as error:
+            raise write_error(folder, error, option="--scenarios FOLDER") from error
+        write_output(path, finding.scenario, _SCENARIO, inputs=inputs, option="--scenarios")
+        commands.append(shlex.join(("mcast", "run", path.as_posix())))
+    return tuple(commands)

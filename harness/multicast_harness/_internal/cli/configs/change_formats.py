@@ -1,0 +1,118 @@
+"""The Markdown, JUnit and HTML reports of ``mcast check-change``."""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Iterable, Iterator, Sequence
+
+from multicast_harness._internal.assumptions import summarize
+from multicast_harness._internal.errors import ExitCode
+from multicast_harness._internal.output import Kind
+from multicast_harness._internal.reporting.html.grid import Result
+from multicast_harness._internal.reporting.html.target import PAGE
+from multicast_harness._internal.reporting.html.templating import render_template
+from multicast_harness._internal.workflows.rollout.line_diff import Unverified
+from multicast_harness._internal.workflows.rollout.report import (
+    ChangeReport,
+    Section,
+    describe_change,
+    location,
+)
+from multicast_harness._internal.workflows.sharding.junit import KIND, junit
+from multicast_harness._internal.workflows.sharding.record import RunResult
+
+HTML, JUNIT = PAGE, KIND
+MARKDOWN = Kind(
+    name="Markdown report written by mcast", mark="<!-- mcast check-change -->", starts=(b"<!--",)
+)
+_MAX_MARKDOWN = 60_000
+"""The maximum length of a Markdown report, in characters.
+
+GitHub rejects a comment of more than 65,536 characters.
+"""
+
+
+def format_markdown(report: ChangeReport) -> str:
+    """Format the ``mcast check-change`` report as Markdown for a pull request comment.
+
+    Text from the input files appears only in indented code blocks.
+    """
+    lines, length = [], 0
+    for line in _markdown_lines(report):
+        length += len(line) + 1
+        if length > _MAX_MARKDOWN:
+            lines += ["", "The report is truncated. Run `mcast check-change --all` to see all of it."]
+            break
+        lines.append(line)
+    return "\n".join(lines) + "\n"
+
+
+def _markdown_lines(report: ChangeReport) -> Iterator[str]:
+    yield MARKDOWN.mark
+    yield f"### Network change check: {report.status}"
+    yield from _code([report.verdict])
+    yield from _block("Responsible changes", map(describe_change, report.responsible))
+    for section in report.sections:
+        yield from _block(section.title, section.lines)
+    yield from _block("Not evaluated", _reasons(report.unverified))
+    yield from _block("Accepted without evaluation", _reasons(report.accepted))
+    yield from _block("Notes", report.notes)
+    yield from _block("Assumptions", summarize(report.result.assumptions, limit=None))
+
+
+def _block(title: str, lines: Iterable[str]) -> Iterator[str]:
+    if shown := list(lines):
+        yield from ("", f"#### {title}", *_code(shown))
+
+
+def _code(lines: Iterable[str]) -> Iterator[str]:
+    yield ""
+    yield from (f"    {part}" for line in lines for part in re.split(r"[\r\n]+", line))
+
+
+def _reasons(items: Sequence[Unverified]) -> Iterator[str]:
+    for item in items:
+        yield describe_change(item)
+        yield f"  {item.reason}"
+
+
+def format_junit(report: ChangeReport) -> str:
+    """Format the ``mcast check-change`` report as JUnit XML.
+
+    There is one test case for each section of the report, one for each configuration change that could not
+    be evaluated, and one for the overall verdict.
+    """
+
+    def case(name: str, state: str, reason: str = "", text: str = "", *, is_last: bool = False) -> RunResult:
+        assumptions = report.result.assumptions if is_last else ()
+        result = Result(
+            name=name, title="", backend="model", state=state, reason=reason, assumptions=assumptions
+        )
+        code = ExitCode.PASSED if state == "skipped" else ExitCode[state.upper()]
+        name = f"check-change::{name.replace('::', ': :')}"
+        return RunResult(name=name, exit_code=code, real_s=0.0, result=result, text=text)
+
+    def network(section: Section) -> RunResult:
+        if not section.is_failed:
+            return case(section.title, "passed")
+        reason = "; ".join(map(describe_change, section.responsible)) or "more traffic is lost"
+        return case(section.title, "failed", reason, "\n".join(section.lines))
+
+    cases = [
+        *map(network, report.sections),
+        *(
+            case(location(item), "unverified", item.reason, describe_change(item))
+            for item in report.unverified
+        ),
+        *(case(location(item), "skipped", f"accepted: {item.reason}") for item in report.accepted),
+        case("result", report.status, report.verdict, is_last=True),
+    ]
+    return junit(cases)
+
+
+def format_html(report: ChangeReport) -> str:
+    """Format the ``mcast check-change`` report as a self-contained HTML page."""
+    title = f"Network change check: {report.status}"
+    return render_template(
+        "change.html", title=title, styles=("change.css",), report=report, location=location
+    )

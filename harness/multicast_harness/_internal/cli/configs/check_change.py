@@ -1,0 +1,157 @@
+"""``mcast check-change``: check a configuration change before it is rolled out."""
+
+from __future__ import annotations
+
+import json
+import sys
+from collections.abc import Callable, Sequence
+from dataclasses import dataclass
+from pathlib import Path
+from typing import TYPE_CHECKING
+
+import click
+
+from multicast_harness._internal.cli.shared.prediction_options import PredictionOptions, prediction_options
+from multicast_harness._internal.cli.shared.progress import ProgressLine
+from multicast_harness._internal.engine.runner.events import PhaseEntered
+from multicast_harness._internal.errors import ArgumentError, ExitCode
+from multicast_harness._internal.output import Kind, check_output, write_output
+
+if TYPE_CHECKING:
+    from multicast_harness._internal.workflows.rollout.report import ChangeReport
+
+_FILE = click.Path(dir_okay=False, path_type=Path)
+_HELP = """Check whether a configuration change makes any host lose traffic within its VLAN.
+
+OLD and NEW are single files, or folders or archives that contain the files of all devices.
+Every changed line is either simulated, known to be irrelevant (such as descriptions, NTP, SNMP, AAA, logging
+and banners), or listed as not evaluated. The simulation covers one hour in every affected VLAN, with and
+without switch restarts, and uses the cluster's own transport, group, port and packet size. A failure names
+the responsible lines. Brief loss while the change is applied is reported, and fails the check only if a node
+would be fenced. Changed token, kronosnet and quorum settings are tried against single failures.
+
+\b
+Examples:
+  mcast check-change running/ planned/
+  mcast check-change sw1.cfg sw1-new.cfg
+  mcast check-change --vlan 44 running/ planned/
+  mcast check-change --markdown comment.md --junit report.xml running/ planned/
+  mcast check-change --accept planned/sw1.cfg:14 running/ planned/
+
+\b
+Exit codes:
+  0  passed: no host loses more traffic than before the change
+  1  failed: a host loses more traffic, or the cluster loses a link, a vote or a node
+  7  unverified: a change may matter and was not evaluated
+"""
+
+
+@dataclass(frozen=True, slots=True)
+class _Output:
+    """A requested report file, with its format and the command-line option that specifies its path."""
+
+    option: str
+    path: Path
+    kind: Kind
+    format: Callable[[ChangeReport], str]
+
+
+@click.command(name="check-change", help=_HELP)
+@click.argument("old", type=click.Path(exists=True, path_type=Path))
+@click.argument("new", type=click.Path(exists=True, path_type=Path))
+@click.option("--vlan", type=click.IntRange(1, 4094), help="Check only this VLAN.")
+@click.option(
+    "--fencing",
+    type=click.Choice(("proxmox", "pacemaker", "sbd", "none")),
+    help="The software that fences the cluster's nodes. Guessed by default.",
+)
+@click.option(
+    "--accept",
+    metavar="FILE[:LINE[-LINE]]",
+    multiple=True,
+    help="Accept a change that you have reviewed, using its location in the report. Can be repeated.",
+)
+@click.option(
+    "--strict", is_flag=True, help="Exit with code 7 if a result passes but depends on assumptions."
+)
+@click.option("--all", "show_all", is_flag=True, help="List all unverified lines and assumptions.")
+@click.option("--json", "wants_json", is_flag=True, help="Print the result as JSON.")
+@click.option("--markdown", type=_FILE, help="Write the result as Markdown for a pull request.")
+@click.option("--junit", type=_FILE, help="Write the result as a JUnit file.")
+@click.option("--html", type=_FILE, help="Write the result as an HTML page.")
+@prediction_options
+def command(  # noqa: PLR0913  one parameter for each option
+    old: Path,
+    new: Path,
+    vlan: int | None,
+    predicting: PredictionOptions,
+    accept: Sequence[str] = (),
+    *,
+    fencing: str | None = None,
+    strict: bool = False,
+    show_all: bool = False,
+    wants_json: bool = False,
+    markdown: Path | None = None,
+    junit: Path | None = None,
+    html: Path | None = None,
+) -> ExitCode:
+    """Compare the old and new configuration files, simulate the differences and print the result."""
+    click.echo("check-change: reading the configurations", err=True)
+    # These imports take most of a second, so they come after the first progress message.
+    from multicast_harness._internal.api.changes import check_change  # noqa: PLC0415
+    from multicast_harness._internal.ingest.input_files import InputFileError  # noqa: PLC0415
+
+    outputs = _outputs(markdown, junit, html)
+    progress = ProgressLine(sys.stderr, 1)
+
+    def announce(step: str) -> None:
+        progress.listen(PhaseEntered(key="check-change", phase=step, real_s=0.0))
+
+    def check_outputs(inputs: Sequence[Path]) -> None:
+        for output in outputs:
+            check_output(output.path, output.kind, inputs=inputs, option=output.option)
+
+    try:
+        with predicting.campaign() as campaign:
+            report = check_change(
+                old,
+                new,
+                vlan=vlan,
+                accept=accept,
+                strict=strict,
+                fencing=fencing,
+                executor=campaign,
+                on_progress=announce,
+                on_inputs=check_outputs,
+            )
+    except InputFileError as error:
+        raise click.BadParameter(str(error), param_hint="OLD NEW") from error
+    except ArgumentError as error:
+        raise click.BadParameter(str(error), param_hint=f"--{error.parameter}") from error
+    finally:
+        progress.clear()
+    for option in report.unmatched:
+        click.echo(f"warning: --accept {option} matches no unverified change", err=True)
+    click.echo(
+        json.dumps(report.as_data(), indent=2) if wants_json else "\n".join(report.lines(show_all=show_all))
+    )
+    for output in outputs:
+        write_output(output.path, output.format(report), output.kind, option=output.option)
+    return report.exit_code
+
+
+def _outputs(markdown: Path | None, junit: Path | None, html: Path | None) -> list[_Output]:
+    """Return the report files that the user requested with ``--markdown``, ``--junit`` and ``--html``."""
+    if not (markdown or junit or html):
+        return []
+    from multicast_harness._internal.cli.configs import change_formats as formats  # noqa: PLC0415  slow to import
+
+    choices = (
+        ("--markdown", markdown, formats.MARKDOWN, formats.format_markdown),
+        ("--junit", junit, formats.JUNIT, formats.format_junit),
+        ("--html", html, formats.HTML, formats.format_html),
+    )
+    outputs = [_Output(option, path, kind, write) for option, path, kind, write in choices if path]
+    if len({output.path.resolve() for output in outputs}) < len(outputs):
+        raise click.UsageError("two reports have the same file name; give each report its own file")
+    return outputs

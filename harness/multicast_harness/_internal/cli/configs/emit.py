@@ -1,0 +1,62 @@
+"""``mcast emit``: print the configuration commands for a scenario's switch settings."""
+
+from __future__ import annotations
+
+import json
+
+import click
+
+from multicast_harness._internal.cli.shared.selection import variants
+from multicast_harness._internal.errors import ExitCode
+from multicast_harness._internal.plan.build import build
+from multicast_harness._internal.scenario.source import closest
+from multicast_harness._internal.workflows.emit import data
+from multicast_harness._internal.workflows.emit.network import commands_from_defaults, switch_names
+from multicast_harness._internal.workflows.emit.rollout import format_precautions
+from multicast_harness._internal.workflows.emit.text import as_data, format_commands
+
+_EXAMPLES = """Print the configuration commands for a scenario's switch settings.
+
+The commands take a switch from its platform defaults to the settings in the scenario, in an order that avoids
+traffic loss. Each step includes the commands to undo and verify it, and any caveats. Settings that have no
+known command are listed. Commands that were not found in any document, configuration or test are marked
+"unverified". The commands are only printed, never executed.
+
+\b
+Examples:
+  mcast emit customer.scenario.yaml --switch sw1
+  mcast emit lost.scenario.yaml::querier-on
+  mcast emit lost.scenario.yaml::querier-on --switch sw1 --platform dell-os10
+"""
+
+
+@click.command(name="emit", help=_EXAMPLES)
+@click.argument("file", metavar="FILE[::VARIANT]")
+@click.option("--switch", "only", metavar="NAME", default="", help="Print the commands for this switch only.")
+@click.option("--platform", type=click.Choice(data.switches()), help="Use this platform's command syntax.")
+@click.option("--json", "wants_json", is_flag=True, help="Print the steps as JSON.")
+def command(file: str, only: str, platform: str | None, wants_json: bool) -> ExitCode:
+    """Print the configuration commands for each variant."""
+    chosen = variants((file,), ())
+    found = {}
+    plans = {variant.name: build(variant) for variant in chosen}
+    for variant in chosen:
+        network = variant.scenario.network
+        names = switch_names(network)
+        if only and only not in names:
+            available = ", ".join(names) or "none"
+            message = (
+                f"variant {variant.name} has no switch {only!r}{closest(only, names)} (available switches: "
+                f"{available})"
+            )
+            raise click.BadParameter(message, param_hint="--switch")
+        found[variant.name] = commands_from_defaults(network, only, platform or "")
+    if wants_json:
+        click.echo(json.dumps({name: as_data(parts) for name, parts in found.items()}, indent=2))
+        return ExitCode.PASSED if found else ExitCode.NOTHING
+    for number, (name, parts) in enumerate(found.items()):
+        if len(found) > 1:
+            click.echo(f"{'' if number == 0 else chr(10)}=== {name}")
+        for line in (*format_precautions(parts, None, plans[name]), *format_commands(parts)):
+            click.echo(line)
+    return ExitCode.PASSED if found else ExitCode.NOTHING

@@ -1,0 +1,267 @@
+"""``mcast fix``: find the smallest changes that fix a network, and verify the best one in a lab."""
+
+from __future__ import annotations
+
+import json
+import sys
+import time
+from collections.abc import Iterable, Iterator
+from dataclasses import dataclass, replace
+
+import click
+
+from multicast_harness._internal.api.fixing import find_fix, verify_fix
+from multicast_harness._internal.assumptions import Assumption
+from multicast_harness._internal.cli.configs.fix_inputs import scenario_argument, without_temporary_path
+from multicast_harness._internal.cli.shared.assumption_options import all_assumptions_option, strict_option
+from multicast_harness._internal.cli.shared.prediction_options import PredictionOptions, prediction_options
+from multicast_harness._internal.cli.shared.progress import ProgressLine
+from multicast_harness._internal.cli.shared.results import most_severe
+from multicast_harness._internal.cli.shared.selection import check_backend, variants
+from multicast_harness._internal.engine.batch.coordinator import Batch
+from multicast_harness._internal.errors import ExitCode
+from multicast_harness._internal.plan.types.model import Plan
+from multicast_harness._internal.reporting.text.assumptions import block, counted
+from multicast_harness._internal.scenario.loader import LoadedVariant
+from multicast_harness._internal.workflows.emit import data
+from multicast_harness._internal.workflows.fix.candidates import CandidateChange, Risk
+from multicast_harness._internal.workflows.fix.result import FixResult
+from multicast_harness._internal.workflows.fix.search import Fix, SearchResult
+from multicast_harness._internal.workflows.fix.verification import Verification
+
+_MAX_SHOWN = 5
+_MAX_VALUE_LENGTH = 400
+_EXCERPT_LENGTH = 150
+_SLOW_SEARCH_S = 1.0
+_RATINGS = {Risk.NONE: "recommended", Risk.SOME: "possible", Risk.MUCH: "not recommended"}
+
+_EXAMPLES = """Search for changes that fix a network that fails its expectations.
+
+The input is a scenario, or the configuration files that mcast import reads. The candidates are changes that
+an administrator can make: enabling a querier or a port, correcting a VLAN or a port-channel, permitting IGMP
+in an ACL or firewall, or changing snooping, the MTU, or corosync's transport, links, timers or quorum rules,
+or delaying the fencing of a node.
+The model evaluates every set of up to three changes against all of the scenario's expectations, starting with
+the smallest sets. It rejects a set that stops multicast in another VLAN, and cluster settings that only hide
+the fault or permit split brain.
+
+For the best set, mcast fix prints the configuration commands, how to undo them and what to do first. It never
+applies them to your devices. It then runs the network in a lab before and after the change. The fix is
+verified if, under the same expectations, the first run fails and the second passes.
+
+\b
+Examples:
+  mcast fix customer.scenario.yaml
+  mcast fix sw1.cfg sw2.cfg pve1.interfaces corosync.conf
+  mcast fix scenarios/two-switches/cisco-catalyst.scenario.yaml::as-shipped --as one-querier
+  mcast fix customer.scenario.yaml --backend virtual      verify on a host that does not allow namespaces
+
+The exit code is 0 if a fix was found or none is needed, and 1 if no set of these changes fixes the network.
+Each conclusion lists the assumptions that it depends on. With --strict, any such assumption changes exit code
+0 to 7. The exit code is always 7 if the input shows a fault but the network works in the model, or if the
+lab refutes the fix.
+"""
+
+
+@click.command(name="fix", help=_EXAMPLES)
+@click.argument("files", metavar="FILE[::VARIANT] | CONFIGURATION...", nargs=-1, required=True)
+@click.option(
+    "--vlan",
+    type=click.IntRange(1, 4094),
+    help="The cluster's VLAN, for configuration files. Detected by default.",
+)
+@click.option("--as", "other", metavar="VARIANT", help="Use this variant's expectations.")
+@click.option(
+    "--within",
+    "within_s",
+    type=click.FloatRange(1),
+    default=60,
+    show_default=True,
+    help="Time limit for the search, in seconds.",
+)
+@click.option("--no-lab", is_flag=True, help="Do not verify the fix in a lab.")
+@click.option(
+    "--backend", help="Backend for the lab. Defaults to netns, or to virtual if namespaces cannot be created."
+)
+@click.option(
+    "--platform",
+    type=click.Choice(data.switches()),
+    help="Use this platform's command syntax for switches whose profile has no platform.",
+)
+@click.option("--json", "wants_json", is_flag=True, help="Print a JSON object, or a list of objects.")
+@strict_option
+@all_assumptions_option
+@prediction_options
+def command(  # noqa: PLR0913, PLR0917  one parameter for each option
+    files: tuple[str, ...],
+    other: str | None,
+    within_s: float,
+    no_lab: bool,
+    backend: str | None,
+    platform: str | None,
+    predicting: PredictionOptions,
+    wants_json: bool = False,
+    strict: bool = False,
+    all_assumptions: bool = False,
+    vlan: int | None = None,
+) -> ExitCode:
+    """Search for fixes, verify the best fix in a lab, and print the result."""
+    if backend is not None:
+        check_backend(backend)
+    chosen = variants((click.get_current_context().with_resource(scenario_argument(files, vlan)),), ())
+    expect = variants((f"{chosen[0].file}::{other}",), ())[0] if other and chosen else None
+    output = _Output(is_silent=wants_json, all_assumptions=all_assumptions)
+    results = []
+    for variant in chosen:
+        began_s = time.monotonic()
+        with predicting.campaign() as campaign:
+            result = _search(variant, expect, within_s, platform or "", campaign)
+        _print_result(result, other, time.monotonic() - began_s, output)
+        if not no_lab and (proof := verify_fix(result, backend=backend).proof) is not None:
+            proof = replace(proof, assumptions=_displayed(proof.assumptions))
+            is_open = not proof.error and proof.verification is not Verification.VERIFIED
+            remark = ", so the fix is not verified" if is_open else ""
+            output.conclusion(f"in a lab: {proof}{remark}", proof.assumptions)
+            result = replace(result, proof=proof)
+        results.append(result)
+    if wants_json:
+        documents = [result.as_data() for result in results]
+        click.echo(json.dumps(documents[0] if len(documents) == 1 else documents, indent=2))
+    return most_severe(result.exit_code(strict=strict) for result in results)
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class _Output:
+    """Prints the text report, unless JSON was requested."""
+
+    is_silent: bool
+    all_assumptions: bool
+
+    def lines(self, lines: Iterable[str]) -> None:
+        for line in () if self.is_silent else lines:
+            click.echo(line)
+
+    def conclusion(self, text: str, assumptions: tuple[Assumption, ...]) -> None:
+        """Print a conclusion, followed by the assumptions that the conclusion depends on."""
+        heading = f"this conclusion depends on {counted(assumptions)}:"
+        below = block(assumptions, show_all=self.all_assumptions, heading=heading)
+        self.lines((text, *(f"    {line}" for line in below)))
+
+
+def _print_result(result: FixResult, other: str | None, took_s: float, output: _Output) -> None:
+    notes = [f"    note: {note}" for note in result.notes]
+    if result.found is None:
+        expectations = "all its expectations" if other is None else f"all the expectations of {other}"
+        conclusion = f"{result.plan.name} meets {expectations}; there is nothing to fix"
+        if result.exit_code(strict=False) is ExitCode.UNVERIFIED:
+            conclusion = (
+                f"{result.plan.name}: UNVERIFIED: the input shows a fault that the model does not reproduce; "
+                "run mcast diagnose on the collected files"
+            )
+        output.conclusion(conclusion, result.assumptions)
+        output.lines(notes)
+        return
+    conclusion, *candidates = _result_lines(result.plan, result.found, took_s)
+    output.conclusion(conclusion, result.assumptions)
+    output.lines((*notes, *candidates, *_rejected_lines(result.found), *result.instructions))
+
+
+def _displayed(assumptions: Iterable[Assumption]) -> tuple[Assumption, ...]:
+    return tuple(dict.fromkeys(map(without_temporary_path, assumptions)))
+
+
+def _search(
+    variant: LoadedVariant, expect: LoadedVariant | None, within_s: float, platform: str, executor: Batch
+) -> FixResult:
+    """Search for fixes while showing progress."""
+    line: ProgressLine | None = None
+    began_s, is_reported = time.monotonic(), False
+
+    def on_progress(size: int, number: int, of: int) -> None:
+        nonlocal line
+        if line is None or number == 0:
+            line = ProgressLine(sys.stderr, of)
+        line.set_progress(number, f"sets of {size} changes" if size > 1 else "single changes")
+
+    def on_fix(fix: Fix) -> None:
+        """Print the first fix as soon as it is found, if the search is taking a long time."""
+        nonlocal is_reported
+        if line is not None and not is_reported and time.monotonic() - began_s > _SLOW_SEARCH_S:
+            line.clear()
+            description = " and ".join(move.text for move in fix.moves)
+            click.echo(f"found a fix: {description}; evaluating the remaining candidates", err=True)
+        is_reported = True
+
+    result = find_fix(
+        variant,
+        expect=expect,
+        within_s=within_s,
+        platform=platform,
+        executor=executor,
+        on_progress=on_progress,
+        on_fix=on_fix,
+    )
+    if line is not None:
+        line.clear()
+    return replace(result, assumptions=_displayed(result.assumptions))
+
+
+def _result_lines(plan: Plan, found: SearchResult, took_s: float) -> Iterator[str]:
+    tried = f"evaluated {found.judged} candidate{'' if found.judged == 1 else 's'} in {took_s:.1f} s"
+    if not found.size:
+        yield f"{plan.name}: did not search for a fix"
+        return
+    if not found.fixes:
+        more = (
+            ""
+            if found.is_complete
+            else "; the search reached its time limit, which you can raise with --within"
+        )
+        yield f"{plan.name}: found no fix with up to {found.size} changes ({tried}{more})"
+        return
+    needed = len(found.fixes[0].moves)
+    best = "smallest" if all(len(fix.moves) >= needed for fix in found.fixes) else "safest"
+    size = "found a fix that needs one change" if needed == 1 else f"the {best} fix needs {needed} changes"
+    yield f"{plan.name}: {size} ({tried})"
+    for number, fix in enumerate(found.fixes[:_MAX_SHOWN], 1):
+        yield f"{number}. {' and '.join(move.text for move in fix.moves)}: {_rating(fix)}"
+        for move in fix.moves:
+            yield from (f"     {line}" for line in _change_lines(move))
+    if (rest := len(found.fixes) - _MAX_SHOWN) > 0:
+        yield f"and {rest} more"
+
+
+def _rejected_lines(found: SearchResult) -> Iterator[str]:
+    """Yield warnings about the smallest fixes that were rejected although they meet the expectations."""
+    smallest = [fix for fix in found.rejected if len(fix.moves) == len(found.rejected[0].moves)]
+    for fix in smallest[:_MAX_SHOWN]:
+        vlans = f"VLAN{'s' if len(fix.harmed_vlans) > 1 else ''} {', '.join(map(str, fix.harmed_vlans))}"
+        changes = " and ".join(move.text for move in fix.moves)
+        if fix.objection:
+            yield f"Do not {changes}: that meets the expectations, but {fix.objection}."
+        else:
+            yield f"Do not only {changes}: that meets the expectations, but stops multicast in {vlans}."
+
+
+def _rating(fix: Fix) -> str:
+    """Return the rating of the riskiest change in a fix, with the drawbacks of all its changes."""
+    rating = _RATINGS[max(move.risk for move in fix.moves)]
+    drawbacks = "; ".join(dict.fromkeys(move.about for move in fix.moves if move.about))
+    return (
+        rating + (drawbacks and f", because {drawbacks}") + (fix.cost and f"; in this scenario, {fix.cost}")
+    )
+
+
+def _change_lines(move: CandidateChange) -> Iterator[str]:
+    """Yield the lines that describe a candidate change in scenario file syntax.
+
+    Long values, such as firewall rules, are shortened to their start and end and are printed only once.
+    """
+    seen: set[str] = set()
+    for place, value in move.changes:
+        shown = value
+        if len(value) > _MAX_VALUE_LENGTH:
+            ends = f"{value[:_EXCERPT_LENGTH]} ... {value[-_EXCERPT_LENGTH:]}"
+            shown = "(same as above)" if value in seen else ends
+        seen.add(value)
+        yield f"{'.'.join(map(str, place))}: {shown}"

@@ -1,0 +1,68 @@
+"""The input of ``mcast fix`` and ``mcast audit``: a scenario, or configuration files to import."""
+
+from __future__ import annotations
+
+import tempfile
+from collections.abc import Iterator
+from contextlib import contextmanager
+from dataclasses import replace
+from pathlib import Path
+
+import click
+
+from multicast_harness._internal.assumptions import Assumption
+from multicast_harness._internal.errors import ScenarioError
+from multicast_harness._internal.scenario import source
+from multicast_harness._internal.scenario.loader import SUFFIX
+
+_FOLDER_PREFIX = "mcast-fix-"
+_LABEL = "imported scenario"
+
+
+@contextmanager
+def scenario_argument(files: tuple[str, ...], vlan: int | None) -> Iterator[str]:
+    """Provide the scenario that a command works on, as a ``FILE[::VARIANT]`` string.
+
+    If the arguments are configuration files, they are first imported into a temporary scenario file.
+    """
+    if len(files) == 1 and _is_scenario(files[0]):
+        if vlan is not None:
+            raise click.UsageError("--vlan applies only to configuration files, not to a scenario")
+        yield files[0]
+        return
+    from multicast_harness._internal.cli.configs.importing import _imported_text  # noqa: PLC0415  Scenarios need no parsers.
+
+    with tempfile.TemporaryDirectory(prefix=_FOLDER_PREFIX) as folder:
+        path = Path(folder, f"imported{SUFFIX}")
+        path.write_text(_imported_text(files, vlan), encoding="utf-8")
+        try:
+            yield str(path)
+        except ScenarioError as error:
+            # The positions are also those in the output of "mcast import", which the user can open.
+            problems = (
+                replace(problem, file=Path(_LABEL)) if problem.file == path else problem
+                for problem in error.problems
+            )
+            raise ScenarioError(tuple(problems)) from error
+
+
+def without_temporary_path(assumption: Assumption) -> Assumption:
+    """Return the assumption with any reference to the temporary scenario file replaced by a generic label.
+
+    The user cannot open the temporary file, so its path would not be useful.
+    """
+    is_temporary = Path(assumption.file).parent.name.startswith(_FOLDER_PREFIX)
+    return replace(assumption, file=_LABEL, line=0) if is_temporary else assumption
+
+
+def _is_scenario(name: str) -> bool:
+    path = Path(name)
+    if path.is_dir():
+        return any(path.rglob(f"*{SUFFIX}"))
+    if name.endswith(SUFFIX) or (name != "-" and not path.is_file()):
+        return True
+    try:
+        tree = source.read(path)
+    except ScenarioError:
+        return path.suffix in {".yaml", ".yml"}
+    return isinstance(tree, source.Mapping) and any(map(tree.get, ("scenario", "expect", "traffic")))

@@ -1,0 +1,308 @@
+"""``mcast import``: generate a scenario from switch, host and cluster configurations."""
+
+from __future__ import annotations
+
+import codecs
+import json
+import shlex
+from collections.abc import Iterator
+from pathlib import Path
+from typing import Any
+
+import click
+
+from multicast_harness._internal.api.importing import draft_network, imported_text, read_inputs
+from multicast_harness._internal.assumptions import summarize
+from multicast_harness._internal.errors import ExitCode, Problem, ScenarioError
+from multicast_harness._internal.files import is_stream
+from multicast_harness._internal.ingest.configs.base.line_coverage import LineStatus
+from multicast_harness._internal.ingest.configs.data import device_data
+from multicast_harness._internal.ingest.configs.read import PLATFORMS, Configuration
+from multicast_harness._internal.ingest.draft.model import Draft
+from multicast_harness._internal.ingest.draft.names import source_device
+from multicast_harness._internal.ingest.draft.redaction import (
+    device_names,
+    keywords_only,
+    redact_description,
+    redact_note,
+    redact_vlan_name,
+    redacted_lines,
+)
+from multicast_harness._internal.ingest.draft.text import scenario_text
+from multicast_harness._internal.ingest.draft.updates import (
+    _assumptions_in,
+    _recorded,
+    _update,
+    _without_linked,
+    missing_entries,
+)
+from multicast_harness._internal.ingest.input_files import STDIN, InputFileError, ParsedInputs
+from multicast_harness._internal.output import Kind, check_output, is_same_file, write_output
+from multicast_harness._internal.scenario import source
+from multicast_harness._internal.scenario.loader import SUFFIX
+from multicast_harness._internal.scenario.source.decoding import decode
+from multicast_harness._internal.workflows.valid_draft import valid_draft, validate_text
+
+_JSON = Kind(name="JSON file from mcast import", starts=(b"[",), mark='"platform"', suffixes=(".json",))
+_BYTE_ORDER_MARKS = {
+    codecs.BOM_UTF8: "utf-8",
+    codecs.BOM_UTF32_LE: "utf-32-le",
+    codecs.BOM_UTF32_BE: "utf-32-be",
+    codecs.BOM_UTF16_LE: "utf-16-le",
+    codecs.BOM_UTF16_BE: "utf-16-be",
+}
+_PLATFORMS = [platform.name for platform in PLATFORMS]
+_LINE_STATUSES = {fate.name.lower().replace("_", "-"): fate for fate in LineStatus}
+
+_EXAMPLES = """Create a scenario from switch and cluster configurations.
+
+The first lines of the scenario show how many lines of each file were used, have no effect on multicast, or
+were not understood. Use --lines to list those lines. Settings that the files do not specify keep their
+platform defaults.
+
+Neighbour tables (LLDP, CDP) and port descriptions determine which ports the nodes are connected to and which
+links join the switches. Connections that they do not specify are marked as guesses for you to correct. Input
+that the scenario does not represent is listed under "assumptions". If you import to the same file again (-o),
+only the switches and the assumptions change. Passwords, keys and SNMP communities are never copied.
+
+Node firewalls (iptables, ip6tables, nft) are imported if they may drop multicast. The shell prompt or the
+file name identifies the node that the output came from.
+
+FILE can also be a folder, a tar or zip archive, an archive from mcast collect, a sosreport, the output of
+pvereport, or a RANCID or Oxidized folder. Archives are read without being extracted. If the input shows a
+node's running state, it is used instead of the node's network configuration files.
+
+Pasted text may include prompts and pager output. Nothing in the input is executed. Use "-" to read standard
+input.
+
+\b
+Examples:
+  mcast import sw1.cfg sw2.cfg corosync.conf -o customer.scenario.yaml
+  mcast import sw1.cfg sw2.cfg sw1-lldp.txt corosync.conf
+  mcast import mcast-*.tar.gz switches/ -o customer.scenario.yaml
+  mcast predict customer.scenario.yaml
+  mcast import --lines not-understood sw1.cfg
+  ssh sw1 show running-config | mcast import --vlan 44 -
+"""
+
+
+@click.command(name="import", help=_EXAMPLES)
+@click.argument("files", metavar="FILE...", nargs=-1, required=True)
+@click.option(
+    "-o", "output", type=click.Path(dir_okay=False, path_type=Path), help="Write the output to this file."
+)
+@click.option(
+    "--vlan", type=click.IntRange(1, 4094), help="The cluster's VLAN. Overrides automatic detection."
+)
+@click.option(
+    "--platform",
+    type=click.Choice(_PLATFORMS),
+    help="Platform of the configurations. Overrides automatic detection.",
+)
+@click.option(
+    "--lines",
+    "fate",
+    type=click.Choice(list(_LINE_STATUSES)),
+    help="List the input lines that have this status.",
+)
+@click.option("--json", "wants_json", is_flag=True, help="Print the parsed device configurations as JSON.")
+def command(
+    files: tuple[str, ...],
+    output: Path | None,
+    vlan: int | None,
+    platform: str | None,
+    fate: str | None,
+    wants_json: bool,
+) -> ExitCode:
+    """Parse the files, then write a scenario or list the parsed contents."""
+    if output is not None and fate is not None and not wants_json:
+        raise click.UsageError("--lines cannot be combined with -o; redirect the standard output instead")
+    if output is not None:
+        names = [name for name in files if wants_json or not _is_earlier_output(name, output)]
+        inputs = [Path("/dev/stdin" if name == STDIN else name) for name in names]
+        check_output(output, _JSON if wants_json else None, inputs=inputs, option="-o")
+        if not names:
+            raise click.BadParameter(
+                f"{output} is the output file; specify at least one configuration file to import",
+                param_hint="FILE",
+            )
+        files = tuple(names)
+    found = _read_inputs(files, platform or "")
+    if output is not None:
+        listed = [Path(name) for name in found.names if wants_json or not _is_earlier_output(name, output)]
+        check_output(output, _JSON if wants_json else None, inputs=listed, option="-o")
+    if wants_json:
+        _write_json(found, output, vlan)
+    elif fate is not None:
+        for configuration in found.devices:
+            for number, text, note in _quoted(configuration, _LINE_STATUSES[fate]):
+                click.echo(
+                    f"{configuration.ledger.source}:{number}: {text}" + (f"  ({note})" if note else "")
+                )
+    elif found.devices:
+        _write(found, output, vlan)
+    _report_unused(found, files, has_scenario=bool(found.devices) and not wants_json and fate is None)
+    return ExitCode.BAD_INPUT if found.unknown or not found.devices else ExitCode.PASSED
+
+
+def _report_unused(found: ParsedInputs, files: tuple[str, ...], *, has_scenario: bool) -> None:
+    """Print the files that were not imported to standard error."""
+    if found.pasted:
+        message = "found command output but no configuration; use mcast read to diagnose it"
+        click.echo(f"{', '.join(found.pasted)}: {message}", err=True)
+    for name in found.unknown:
+        click.echo(found.problem(name), err=True)
+    if not has_scenario:  # A scenario lists these assumptions itself.
+        for line in summarize(found.assumptions):
+            click.echo(line, err=True)
+    if not (found.devices or found.unknown or found.pasted):
+        click.echo(f"{', '.join(files)}: no configuration was found", err=True)
+
+
+def _imported_text(files: tuple[str, ...], vlan: int | None) -> str:
+    """Import configuration files and return the text of the generated scenario.
+
+    Raises BadParameter or ScenarioError.
+    """
+    try:
+        return imported_text(files, vlan=vlan)
+    except InputFileError as error:
+        raise click.BadParameter(str(error), param_hint="FILE") from error
+
+
+def _read_inputs(files: tuple[str, ...], platform: str) -> ParsedInputs:
+    """Parse the input files. Raises BadParameter or ScenarioError."""
+    try:
+        return read_inputs(files, platform)
+    except InputFileError as error:
+        raise click.BadParameter(str(error), param_hint="FILE") from error
+
+
+def _is_earlier_output(name: str, output: Path) -> bool:
+    """Return whether an input argument names the scenario file that an earlier import wrote.
+
+    This happens when the user runs ``mcast import * -o FILE`` a second time.
+    """
+    if name == STDIN or is_stream(output) or not is_same_file(Path(name), output):
+        return False
+    if output.resolve().name.endswith(SUFFIX):
+        return True
+    try:
+        tree = source.read(output)
+    except ScenarioError:
+        return False
+    return isinstance(tree, source.Mapping) and tree.get("scenario") is not None
+
+
+def _write(found: ParsedInputs, output: Path | None, vlan: int | None) -> None:
+    """Print a new scenario, write it, or update an existing one. Raises HostError and ScenarioError."""
+    before, mark = _existing(output)
+    valid = valid_draft(draft_network(found, vlan, before), found.devices)
+    counts = [_line_summary(configuration) for configuration in found.devices]
+    text = scenario_text(valid.draft, counts, max_speed=valid.speed)
+    if output is None:
+        click.echo(text, nl=False)
+        return
+    if before:
+        text, notes, status = _reimport(found, valid.draft, before, output)
+    else:
+        text, notes, status = _recorded(text, valid.draft, found.devices), [], "written"
+    write_output(output, mark + text.encode(_BYTE_ORDER_MARKS.get(mark, "utf-8")), option="-o")
+    if assumptions := list(summarize(_assumptions_in(text))):
+        notes += [f"assumptions (listed at the end of {output}):", *(f"  {line}" for line in assumptions)]
+    for line in (*counts, *notes, f"{output}: {status}; next step: mcast predict {shlex.quote(str(output))}"):
+        click.echo(line, err=is_stream(output))
+
+
+def _existing(output: Path | None) -> tuple[str, bytes]:
+    """Return the text and the byte-order mark of the scenario to update. Raises ScenarioError."""
+    if output is None or not output.is_file() or is_stream(output) or output.stat().st_size == 0:
+        return "", b""
+    try:
+        source.read(output)
+    except ScenarioError as error:
+        reason = (
+            "this file is not a readable scenario and was left unchanged; correct it, or use another name"
+        )
+        raise _unchanged_error(output, reason, error.problems) from error
+    data = output.read_bytes()
+    return decode(data), next((mark for mark in _BYTE_ORDER_MARKS if data.startswith(mark)), b"")
+
+
+def _reimport(found: ParsedInputs, drafted: Draft, before: str, output: Path) -> tuple[str, list[str], str]:
+    """Update an existing scenario from newly imported configurations.
+
+    Return the updated scenario text, notes for the user, and a status. Raises ScenarioError.
+    """
+    nodes = [node.name for node in drafted.nodes]
+    with_rules = {source_device(rules.host, rules.source, nodes) for rules in found.evidence.rules}
+    update = _update(before, drafted, output, found.devices, with_rules)
+    if problems := validate_text(update.text, output):
+        reason = (
+            "this file was left unchanged, because it would have the following errors after the import; "
+            "correct them, or use another name"
+        )
+        raise _unchanged_error(output, reason, problems)
+    notes = list(update.changes)
+    if lines := list(missing_entries(before, _without_linked(drafted, update.text))):
+        notes += [f"the following entries are new; add them to {output} manually:", *lines]
+    for difference in update.differences:
+        click.echo(f"warning: {difference}", err=True)
+    if not update.differences:
+        return update.text, notes, "the switches are up to date"
+    return update.text, notes, "updated, but parts of the scenario still differ from the imported files"
+
+
+def _unchanged_error(output: Path, reason: str, problems: tuple[Problem, ...]) -> ScenarioError:
+    """Return an error whose first line explains why the scenario file was left unchanged."""
+    error = ScenarioError(problems)
+    error.args = (f"{output}: {reason}\n{error}",)
+    return error
+
+
+def _line_summary(configuration: Configuration) -> str:
+    counts = configuration.ledger.counts()
+    parts = ", ".join(f"{count} {fate.value}" for fate, count in counts.items())
+    return (
+        f"{configuration.ledger.source}: {configuration.platform.title}, "
+        f"{sum(counts.values())} lines: {parts}"
+    )
+
+
+def _write_json(found: ParsedInputs, output: Path | None, vlan: int | None) -> None:
+    try:
+        names = device_names(draft_network(found, vlan)) if found.devices else frozenset()
+    except ScenarioError:  # the listing is still useful for finding the error
+        names = frozenset()
+    text = json.dumps([_data(configuration, names) for configuration in found.devices], indent=2)
+    if output is None:
+        click.echo(text)
+    elif found.devices:
+        write_output(output, f"{text}\n", _JSON, option="-o")
+
+
+def _data(configuration: Configuration, names: frozenset[str]) -> dict[str, object]:
+    ledger = configuration.ledger
+    counts = {fate.name.lower(): count for fate, count in ledger.counts().items()}
+    unknown = [
+        {"line": number, "text": text, "note": note}
+        for number, text, note in _quoted(configuration, LineStatus.NOT_UNDERSTOOD)
+    ]
+    device: dict[str, Any] = device_data(configuration.device)
+    for interface in (item for key in ("ports", "lags", "routed") for item in device.get(key, ())):
+        if "to" in interface:
+            interface["to"] = redact_description(interface["to"], names)
+    for vlan in device["vlans"]:
+        if "name" in vlan:
+            vlan["name"] = redact_vlan_name(vlan["name"], configuration.device.platform)
+    return {"file": ledger.source, **device, "lines": counts, "not_understood": unknown}
+
+
+def _quoted(configuration: Configuration, wanted: LineStatus) -> Iterator[tuple[int, str, str]]:
+    """Yield the line number, redacted text and note of each configuration line that has the given status."""
+    texts = redacted_lines(configuration.ledger)
+    for line, fate, note in configuration.ledger:
+        if fate is wanted:
+            text = texts[line.number]
+            shown = keywords_only(text) if fate is LineStatus.WITHOUT_INFLUENCE else text
+            yield line.number, shown, redact_note(note, line.text, text)

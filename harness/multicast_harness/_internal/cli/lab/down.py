@@ -1,0 +1,23 @@
+"""``mcast down``: stop a persistent lab."""
+
+from __future__ import annotations
+
+import click
+
+from multicast_harness._internal.cli.shared.lab_options import lab_option, select_lab
+from multicast_harness._internal.engine.control import addresses, client
+from multicast_harness._internal.errors import ExitCode
+
+
+@click.command(name="down")
+@lab_option
+@click.option("--all", "every", is_flag=True, help="Stop all of your persistent labs.")
+def command(lab: str | None, every: bool) -> ExitCode:
+    """Stop a persistent lab and every program running in it."""
+    names = addresses.names() if every else (select_lab(lab),)
+    if not names:
+        click.echo("no persistent labs are running", err=True)
+    for name in names:
+        client.end(name)
+        click.echo(f"{name} is down")
+    return ExitCode.PASSED

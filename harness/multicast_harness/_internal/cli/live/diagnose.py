@@ -1,0 +1,121 @@
+"""``mcast diagnose``: find the cause of a fault, reproduce the fault in the model, and suggest a fix."""
+
+from __future__ import annotations
+
+import gc
+import json
+import sys
+from pathlib import Path
+
+import click
+
+from multicast_harness._internal.api.diagnosing import DEFAULT_WITHIN_S, diagnose_case
+from multicast_harness._internal.cli.live.read import file_lines, painter, report_unrecognised
+from multicast_harness._internal.cli.shared.progress import ProgressLine
+from multicast_harness._internal.errors import ExitCode
+from multicast_harness._internal.output import check_output, is_same_file, write_output
+from multicast_harness._internal.reporting.html import target
+from multicast_harness._internal.reporting.text.case import case_lines
+from multicast_harness._internal.scenario.loader import SUFFIX
+from multicast_harness._internal.workflows.case.regression import SCENARIO, NoScenarioError
+from multicast_harness._internal.workflows.case.run import Case
+
+_HELP = """Diagnose a cluster fault from the archives of mcast collect and the switch configurations.
+
+The answer starts with the impact, the cause and the action. It then gives the evidence, the timeline of the
+incident, whether the model reproduces the symptom, the fix with its commands and their undo commands, and the
+remaining assumptions.
+
+A BUNDLE is an archive of mcast collect, a sosreport, a pvereport, a folder, a tar or zip archive, a packet
+capture, or any file that mcast read accepts. Use "-" to read standard input.
+
+The exit code is 0 if no fault was found, 1 if a cause matches, and 4 if nothing was recognised. It is 7
+(unverified) if no cause matches but some input is unexplained or unreadable. If --scenario is given but no
+scenario can be written, the exit code is 5.
+
+\b
+Examples:
+  mcast diagnose mcast-*.tar.gz switches/
+  mcast diagnose mcast-*.tar.gz switches/ --html case.html
+  mcast diagnose site.zip --scenario tests/site.scenario.yaml
+  mcast diagnose site.zip --json | jq -r '.causes[0].key'
+"""
+_FILE = click.Path(path_type=Path)
+
+
+@click.command(name="diagnose", help=_HELP)
+@click.argument("files", metavar="BUNDLE...", nargs=-1, required=True)
+@click.option("--html", "page", type=_FILE, metavar="FILE", help="Write the case as a single HTML file.")
+@click.option(
+    "--scenario",
+    type=_FILE,
+    metavar="FILE",
+    help="Write a scenario with the fault and the fix as variants, if the model confirms both.",
+)
+@click.option(
+    "--within",
+    "within_s",
+    type=click.FloatRange(min=0),
+    default=DEFAULT_WITHIN_S,
+    show_default=True,
+    metavar="SECONDS",
+    help="Processor time for the predictions and the search for a fix. 0 skips the model.",
+)
+@click.option("--json", "wants_json", is_flag=True, help="Print the result as JSON.")
+@click.option("--all", "wants_all", is_flag=True, help="List all causes, events, assumptions and facts.")
+def command(
+    *,
+    files: tuple[str, ...],
+    page: Path | None,
+    scenario: Path | None,
+    within_s: float,
+    wants_json: bool,
+    wants_all: bool,
+) -> ExitCode:
+    """Diagnose the inputs, print the diagnosis, and write the requested files."""
+    inputs = [Path(name) for name in files]
+    _check_outputs(page, scenario, inputs)
+    gc.enable()  # parsing and simulation need the garbage collector
+    progress = ProgressLine(sys.stderr, 1)
+    try:
+        case = diagnose_case(files, within_s=within_s, on_progress=progress.set_activity)
+    finally:
+        progress.clear()
+    if wants_json:
+        click.echo(json.dumps(case.as_data(), indent=2))
+    else:
+        click.echo("\n".join(case_lines(case.report, painter(), wants_all=wants_all)))
+        if wants_all:
+            click.echo("\n".join(("", *file_lines(case.reading, wants_all=True))))
+    report_unrecognised(case.exit_code)
+    if page is not None and case.exit_code is not ExitCode.BAD_INPUT:
+        target.write(case.as_html(), page, inputs=inputs, option="--html")
+        click.echo(f"wrote {page}", err=True)
+    is_missing = scenario is not None and not _write_scenario(case, scenario, inputs)
+    return ExitCode.NOTHING if is_missing and case.exit_code is not ExitCode.BAD_INPUT else case.exit_code
+
+
+def _check_outputs(page: Path | None, scenario: Path | None, inputs: list[Path]) -> None:
+    if page is not None:
+        target.check(page, inputs=inputs, option="--html")
+    if scenario is None:
+        return
+    if not scenario.name.endswith(SUFFIX):
+        message = f"pytest collects only files whose names end in {SUFFIX}; use a name such as case{SUFFIX}"
+        raise click.BadParameter(message, param_hint="--scenario")
+    if page is not None and (page.absolute() == scenario.absolute() or is_same_file(page, scenario)):
+        raise click.BadParameter("--html names the same file; choose another name", param_hint="--scenario")
+    check_output(scenario, SCENARIO, inputs=inputs, option="--scenario")
+
+
+def _write_scenario(case: Case, path: Path, inputs: list[Path]) -> bool:
+    """Write the regression scenario. Return False, after printing the reason, if the case has none."""
+    try:
+        text = case.as_scenario()
+    except NoScenarioError as error:
+        stale = "; the existing file is unchanged" if path.exists() else ""
+        click.echo(f"{path} was not written{stale}: {error}", err=True)
+        return False
+    write_output(path, text, SCENARIO, inputs=inputs, option="--scenario")
+    click.echo(f"wrote {path}", err=True)
+    return True

@@ -1,0 +1,223 @@
+"""``mcast read``: extract facts from pasted command output, and list likely causes with checks and fixes."""
+
+from __future__ import annotations
+
+import gc
+import json
+import os
+import re
+import sys
+from collections import Counter
+from collections.abc import Iterable, Iterator, Sequence
+
+import click
+
+from multicast_harness._internal.assumptions import MAX_SHOWN, Assumption, summarize
+from multicast_harness._internal.diagnostics.diagnosis import Cause, Evidence
+from multicast_harness._internal.diagnostics.diagnosis.facts import Members
+from multicast_harness._internal.diagnostics.diagnosis.formatting import describe_fact, format_locations
+from multicast_harness._internal.errors import ExitCode
+from multicast_harness._internal.ingest.bundles import Snapshot, open_inputs
+from multicast_harness._internal.ingest.outputs.base.text import Line
+from multicast_harness._internal.ingest.outputs.read import ParsedOutput, Section
+from multicast_harness._internal.reporting.text.case import wrap
+from multicast_harness._internal.reporting.text.colour import Painter
+from multicast_harness._internal.workflows.case.inputs import CAPTURE, parse_members
+from multicast_harness._internal.workflows.case.reading import Reading, apply_rules
+
+_MAX_FACTS = 12
+_MAX_CAUSES = 5
+_MAX_UNEXPLAINED = 10
+_MAX_QUOTE = 200
+
+_EXAMPLES = """Diagnose a fault from pasted command output and configurations. The matching causes are listed
+with the best match first, each with a command to confirm it and a fix.
+
+The command recognises the output of omping, asmping, ssmping, mcfirst, mcast listen and tcpdump; bridge and
+ip (also with -j), netstat -gn and sysctl; iptables -S, -L and -save, nft list ruleset, and firewall logs;
+corosync's log, configuration and tools, pvecm, pcs and crm_mon; and the show commands of Cisco IOS, IOS XR
+and NX-OS, Arista, Huawei, H3C, Junos, FastIron, ProCurve, ArubaOS-Switch, AOS-CX, Dell N-series, NETGEAR,
+UniFi, SONiC, FRRouting, Open vSwitch and RouterOS. Configurations are read with the same parsers as in mcast
+import.
+
+A file can contain the output of several commands from several hosts, with or without prompts, and the text
+may be quoted or indented. More output gives a better diagnosis. Unrecognised lines are listed. Use "-" to
+read standard input. Folders, archives, support reports and pcap captures are read too. For the archives of
+mcast collect, mcast diagnose gives a fuller answer.
+
+The exit code is 0 if no fault was found in the areas listed as checked, 1 if a cause matches, and 4 if
+nothing was recognised. It is 7 (unverified) if no cause matches but some lines are unexplained.
+
+\b
+Examples:
+  mcast read complaint.txt
+  omping -c 600 -i 1 -q n1 n2 n3 | mcast read -
+  mcast read n1.txt n2.txt n3.txt switch.txt
+  (bridge -d mdb show; ip -d link show; iptables-save) | mcast read --json -
+"""
+
+
+@click.command(name="read", help=_EXAMPLES)
+@click.argument("files", metavar="FILE...", nargs=-1, required=True)
+@click.option("--json", "wants_json", is_flag=True, help="Print the result as JSON.")
+@click.option("--all", "wants_all", is_flag=True, help="List all facts, causes and unexplained lines.")
+def command(files: tuple[str, ...], wants_json: bool, wants_all: bool) -> ExitCode:
+    """Parse the input files, and print the facts that they contain and the probable causes of the fault."""
+    inputs = open_inputs(files)
+    if inputs.snapshots:
+        gc.enable()  # parsing large bundles needs the garbage collector
+    result = apply_rules(parse_members(inputs))
+    if wants_json:
+        click.echo(json.dumps(result.as_data(), indent=2))
+    else:
+        for line in _lines(result, wants_all=wants_all):
+            click.echo(line)
+    report_unrecognised(result.exit_code)
+    return result.exit_code
+
+
+def report_unrecognised(exit_code: ExitCode) -> None:
+    """Print an error if the exit code means that no input was recognised."""
+    if exit_code is ExitCode.BAD_INPUT:
+        click.echo(
+            "nothing was recognised in the input; see mcast read --help for the supported formats", err=True
+        )
+
+
+def painter() -> Painter:
+    """Return a painter that uses colour only on a terminal."""
+    return Painter(on=sys.stdout.isatty() and "NO_COLOR" not in os.environ)
+
+
+def file_lines(result: Reading, *, wants_all: bool) -> Iterator[str]:
+    """List the facts in each file. Unless ``wants_all`` is true, summarise each bundle in one line."""
+    material = result.material
+    facts: Counter[Snapshot] = Counter()
+    for reading in material.readings:
+        member = material.members.get(reading.source)
+        if wants_all or (member is not None and member.snapshot is None):
+            yield from _reading_lines(reading, wants_all=wants_all)
+        elif member is not None and member.snapshot is not None:
+            facts[member.snapshot] += len(reading.facts)
+    for snapshot, count in facts.items():
+        yield f"{snapshot.name}: {count} facts about {snapshot.host or 'a host'}; use --all to list them"
+    yield from material.inputs.notes if wants_all else ()
+
+
+def _lines(result: Reading, *, wants_all: bool) -> Iterator[str]:
+    yield from file_lines(result, wants_all=wants_all)
+    yield ""
+    yield painter().wrong(result.verdict) if result.exit_code is ExitCode.FAILED else result.verdict
+    if result.exit_code in {ExitCode.PASSED, ExitCode.UNVERIFIED}:
+        yield from wrap("  checked:     ", "; ".join(result.checked))
+        yield from wrap("  not checked: ", "; ".join(result.not_checked))
+    yield from wrap(
+        "  traffic:     ",
+        result.assessment.traffic.describe() if result.assessment.traffic.has_cluster else "",
+    )
+    if (step := result.assessment.next_step) is not None and (
+        len(result.assessment.alternatives) > 1 or result.assessment.needs_transport
+    ):
+        yield f"  next check:  {step.command}" + (f"  ({step.at})" if step.at else "")
+        yield from wrap(" " * 15, step.tells)
+    yield from _unexplained_lines(result.unexplained, wants_all=wants_all)
+    if result.assumptions:
+        yield ""
+        yield "assumptions:"
+        yield from (
+            f"  {line}" for line in summarize(result.assumptions, limit=None if wants_all else MAX_SHOWN)
+        )
+    causes = result.causes
+    shown = causes if wants_all else causes[:_MAX_CAUSES]
+    for number, cause in enumerate(shown, start=1):
+        yield ""
+        yield from _cause_lines(number, cause)
+    if len(shown) < len(causes):
+        yield ""
+        yield f"{len(causes) - len(shown)} less likely causes are not shown; use --all to list them"
+
+
+def _unexplained_lines(entries: Sequence[Assumption], *, wants_all: bool) -> Iterator[str]:
+    """Format the input lines that the diagnosis does not explain.
+
+    Unless ``wants_all`` is true, lines that differ only in their numbers are merged.
+    """
+    groups: dict[object, list[Assumption]] = {}
+    for entry in entries:
+        key = entry if wants_all else (entry.reason, re.sub(r"\d+", "", entry.text))
+        groups.setdefault(key, []).append(entry)
+    shown = list(groups.values())[: None if wants_all else _MAX_UNEXPLAINED]
+    if shown:
+        yield ""
+        yield "unexplained:"
+    for first, *similar in shown:
+        is_cut = len(first.text) > _MAX_QUOTE and not wants_all
+        text = f"{first.text[:_MAX_QUOTE]}..." if is_cut else first.text
+        yield f"  {first.location}: {text}" if text else f"  {first.location}"
+        yield f"      {first.reason}" + (f" (and {len(similar)} similar)" if similar else "")
+    if omitted := len(entries) - sum(map(len, shown)):
+        yield f"  and {omitted} more; use --all to list them"
+
+
+def _reading_lines(reading: ParsedOutput, *, wants_all: bool) -> Iterator[str]:
+    yield reading.source or "standard input"
+    for section in reading.sections:
+        of = f" of {section.host}" if section.host else ""
+        form = "" if section.verified else " (unverified: this output format is not documented)"
+        unit = "frames" if section.name == CAPTURE else "lines"
+        yield f"  {unit} {section.first}-{section.last}: {section.name}{of}{form}"
+        yield from _fact_lines(section, wants_all=wants_all)
+    if reading.unknown:
+        yield f"  not understood: {_ranges(reading.unknown)}"
+
+
+def _fact_lines(section: Section, *, wants_all: bool) -> Iterator[str]:
+    """Format the facts found in one section of the input.
+
+    Membership tables come last because they are long.
+    """
+    ordered = sorted(section.facts, key=lambda fact: isinstance(fact, Members))
+    shown = ordered if wants_all else ordered[:_MAX_FACTS]
+    for fact in shown:
+        where = f"{fact.where}: " if fact.where not in {"", section.host} else ""
+        yield f"      {where}{describe_fact(fact)}"
+    if len(shown) < len(ordered):
+        yield f"      and {len(ordered) - len(shown)} more facts; use --all to list them"
+
+
+def _ranges(lines: Sequence[Line]) -> str:
+    """Format line numbers, merging consecutive numbers into ranges, for example "line 3, lines 7-9"."""
+    runs: list[list[int]] = []
+    for line in lines:
+        if runs and line.number == runs[-1][1] + 1:
+            runs[-1][1] = line.number
+        else:
+            runs.append([line.number, line.number])
+    listed = [
+        f"line {first}" if first == last else f"lines {first}-{last}" for first, last in runs[:_MAX_FACTS]
+    ]
+    more = f" and {len(runs) - _MAX_FACTS} more ranges" if len(runs) > _MAX_FACTS else ""
+    return ", ".join(listed) + more
+
+
+def _cause_lines(number: int, cause: Cause) -> Iterator[str]:
+    kind = cause.kind
+    yield from wrap(f"{number}. ", f"{kind.title} ({cause.certainty}, score {cause.score})")
+    for label, entries in (("for", cause.supports), ("against", cause.against)):
+        for evidence in entries:
+            yield from _labelled(label, f"{evidence.text} [{_where(evidence)}]")
+    at = f"  ({kind.at})" if kind.at else ""
+    yield from _labelled("confirm", f"{kind.command}{at}")
+    yield from _labelled("", kind.tells)
+    yield from _labelled("fix", kind.remedy)
+    if kind.catalogue:
+        yield from _labelled("lab", f"mcast run scenarios/{kind.catalogue}.scenario.yaml")
+
+
+def _where(evidence: Evidence) -> str:
+    found = format_locations(evidence.facts)
+    return ", ".join(found[:4]) + (f" and {len(found) - 4} more" if len(found) > 4 else "")
+
+
+def _labelled(label: str, text: str) -> Iterable[str]:
+    return wrap(f"   {label:<8}", text)

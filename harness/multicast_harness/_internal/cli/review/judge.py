@@ -1,0 +1,70 @@
+"""``mcast judge``: re-evaluate the records of a run without a lab."""
+
+from __future__ import annotations
+
+from dataclasses import replace
+from pathlib import Path
+
+import click
+
+from multicast_harness._internal.cli.shared.assumption_options import all_assumptions_option
+from multicast_harness._internal.cli.shared.results import Results
+from multicast_harness._internal.cli.shared.selection import variants
+from multicast_harness._internal.engine.runner import plan_file
+from multicast_harness._internal.engine.runner.folder import PLAN, SOURCE, check_folder
+from multicast_harness._internal.engine.runner.stored_runs import evaluate_folder
+from multicast_harness._internal.errors import ExitCode
+from multicast_harness._internal.plan.build import build
+from multicast_harness._internal.plan.types.model import Plan
+
+_EXAMPLES = """Re-evaluate a run from its run folder, without a lab. The folder can be copied to another host.
+
+With --as, the run is evaluated against the expectations of another variant. Use this to confirm that a
+scenario distinguishes a fault from its fix: a run of either variant must fail the expectations of the other.
+
+\b
+Examples:
+  mcast judge .harness/lost-as-shipped-netns-1
+  mcast judge .harness/lost-querier-on-netns-1 --as as-shipped
+  mcast judge RUN --scenario edited.scenario.yaml
+"""
+
+
+@click.command(name="judge", help=_EXAMPLES)
+@click.argument("run", metavar="RUN", type=click.Path(exists=True, file_okay=False, path_type=Path))
+@click.option("--as", "other", metavar="VARIANT", help="Evaluate against this variant's expectations.")
+@click.option(
+    "--scenario",
+    type=click.Path(exists=True, dir_okay=False, path_type=Path),
+    help="Read the expectations from this file instead of the scenario file that was run.",
+)
+@click.option("--json", "wants_json", is_flag=True, help="Print the result as JSON.")
+@all_assumptions_option
+def command(
+    run: Path, other: str | None, scenario: Path | None, wants_json: bool, all_assumptions: bool = False
+) -> ExitCode:
+    """Evaluate a run folder."""
+    check_folder(run)
+    plan = plan_file.load(run / PLAN)
+    if other or scenario:
+        plan = _other_expectations(plan, run, other or plan.variant, scenario)
+    results = Results(wants_json=wants_json, quiet=False, all_assumptions=all_assumptions)
+    results.add(evaluate_folder(plan, run).outcome)
+    return results.finish()
+
+
+def _other_expectations(plan: Plan, run: Path, variant: str, scenario: Path | None) -> Plan:
+    """Return the plan of a recorded run, with the expectations replaced by the expectations of another
+    variant or scenario file.
+    """
+    file = scenario or (plan.file if plan.file.exists() else run / SOURCE)
+    (found,) = variants((f"{file}::{variant}",), ())
+    wanted = build(found)
+    # The assumptions describe the network that ran, but the planner selects them for the expectations.
+    return replace(
+        plan,
+        variant=wanted.variant,
+        role=wanted.role,
+        expectations=wanted.expectations,
+        assumptions=tuple(dict.fromkeys((*plan.assumptions, *wanted.assumptions))),
+    )

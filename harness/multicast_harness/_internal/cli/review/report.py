@@ -1,0 +1,124 @@
+"""``mcast report``: render run folders as one HTML file."""
+
+from __future__ import annotations
+
+import sys
+from collections.abc import Iterator
+from pathlib import Path
+from typing import Any
+
+import click
+
+from multicast_harness._internal.cli.shared.inputs import beside, run_inputs
+from multicast_harness._internal.cli.shared.progress import ProgressLine
+from multicast_harness._internal.engine.runner.stored_runs import folders, load
+from multicast_harness._internal.errors import ExitCode, ScenarioError
+from multicast_harness._internal.reporting.html import target
+from multicast_harness._internal.reporting.html.grid import result_of
+from multicast_harness._internal.reporting.html.masking import Mask
+from multicast_harness._internal.reporting.html.report import Run, customer_report, report
+from multicast_harness._internal.workflows.advice import _declared_advice, advice_for
+
+_MERGE = "merge"
+_MAX_IN_MEMORY = 2
+"""The maximum number of runs whose records are kept in memory for an HTML report.
+
+A report with more runs shows only a grid of results, which does not need the records.
+"""
+
+_EXAMPLES = """Write a report of one or more runs as a single HTML file that opens in any browser, even
+offline.
+
+RUN is a run folder, or a folder that contains run folders, such as .harness. A single run is shown as a
+timeline. A fault and its fix are shown side by side. Larger sets of runs are shown as a grid of scenarios by
+backend, starting with the runs that did not pass.
+
+\b
+Examples:
+  mcast report .harness/lost-as-shipped-netns-1
+  mcast report .harness/lost-as-shipped-netns-1 .harness/lost-querier-on-netns-1 -o before-and-after.html
+  mcast report .harness -o all.html
+  mcast report .harness/lost-as-shipped-netns-1 --for customer --mask -o for-you.html
+  mcast report merge runs/                      merge sharded runs; see mcast report merge --help
+"""
+
+
+class _Report(click.Command):
+    """The ``mcast report`` command, which runs ``mcast report merge`` if its first argument is "merge".
+
+    The word "merge" is treated as a path instead if a folder of that name contains runs and none of the other
+    folders contains the results file of a shard.
+    """
+
+    def make_context(
+        self, info_name: str | None, args: list[str], parent: click.Context | None = None, **extra: Any
+    ) -> click.Context:
+        if args[:1] != [_MERGE]:
+            return super().make_context(info_name, args, parent, **extra)
+        from multicast_harness._internal.cli.review import merge  # noqa: PLC0415  needed only for sharded runs
+
+        if any(folders(Path(_MERGE))) and not merge.has_records(map(Path, args[1:])):
+            return super().make_context(info_name, args, parent, **extra)
+        return merge.command.make_context(f"{info_name} {_MERGE}", args[1:], parent, **extra)
+
+
+@click.command(name="report", cls=_Report, help=_EXAMPLES)
+@click.argument(
+    "runs",
+    metavar="RUN...",
+    nargs=-1,
+    required=True,
+    type=click.Path(exists=True, file_okay=False, path_type=Path),
+)
+@click.option(
+    "-o", "--output", type=click.Path(dir_okay=False, path_type=Path),
+    help="File to write. Defaults to report.html in the folder that contains the runs.",
+)  # fmt: skip
+@click.option(
+    "--for", "reader", type=click.Choice(("engineer", "customer")), default="engineer", show_default=True,
+    help="Intended reader. A customer report describes the fault, the fix, and the impact until then.",
+)  # fmt: skip
+@click.option(
+    "--mask", "wants_mask", is_flag=True, help="Replace names, addresses and free text with placeholders."
+)
+def command(runs: tuple[Path, ...], output: Path | None, reader: str, wants_mask: bool) -> ExitCode:
+    """Write an HTML report for the given run folders."""
+    file = output or beside(runs, "report.html")
+    target.check(file, inputs=(path for run in runs for path in run_inputs(run)), option="-o")
+    mask = Mask() if wants_mask else None
+    found = tuple(_loaded(runs, mask))
+    if not found:
+        raise click.UsageError(f"no run folders were found in {', '.join(map(str, runs))}")
+    page = _for_customer(found, mask) if reader == "customer" else report(found, mask, _declared_advice)
+    target.write(page, file, option="-o")
+    click.echo(file)
+    return ExitCode.PASSED
+
+
+def _for_customer(found: tuple[Run, ...], mask: Mask | None) -> str:
+    page = customer_report(found, advice_for, mask)
+    if page is None:
+        raise click.UsageError(
+            f"cannot create a customer report from these {len(found)} runs; specify a single run, "
+            "or a fault and its fix"
+        )
+    return page
+
+
+def _loaded(runs: tuple[Path, ...], mask: Mask | None) -> Iterator[Run]:
+    """Load the runs from their folders. An unreadable folder is reported on stderr and skipped."""
+    run_folders = tuple(dict.fromkeys(folder for run in runs for folder in folders(run)))
+    line = ProgressLine(sys.stderr, len(run_folders))
+    for number, folder in enumerate(run_folders):
+        line.set_progress(number, folder.name)
+        try:
+            found = load(folder)
+        except ScenarioError as error:
+            line.clear()
+            click.echo(f"skipping unreadable run: {error}", err=True)
+            continue
+        if mask is not None:
+            mask.learn(found.outcome.plan)
+        kept = found if len(run_folders) <= _MAX_IN_MEMORY else None
+        yield Run(result=result_of(found.outcome), folder=folder, finished=kept)
+    line.clear()

@@ -1,0 +1,165 @@
+"""``mcast watch``: show a run in the terminal, either live or replayed from its folder."""
+
+from __future__ import annotations
+
+import os
+import shlex
+import sys
+from pathlib import Path
+from typing import TYPE_CHECKING
+
+import click
+
+from multicast_harness._internal.analysis.observations.record import read
+from multicast_harness._internal.analysis.verdicts.judge import judge
+from multicast_harness._internal.cli.shared.results import Results
+from multicast_harness._internal.cli.shared.selection import Overrides, plans, variants, warn
+from multicast_harness._internal.engine.runner import backends, plan_file
+from multicast_harness._internal.engine.runner.folder import (
+    DEFAULT_PARENT,
+    PLAN,
+    RECORDS,
+    check_folder,
+    is_locked,
+)
+from multicast_harness._internal.engine.runner.predict import predict
+from multicast_harness._internal.engine.runner.session import RunRequest
+from multicast_harness._internal.errors import ExitCode
+from multicast_harness._internal.plan.types.model import Plan
+from multicast_harness._internal.reporting.timeline.builder import build_timeline
+from multicast_harness._internal.reporting.timeline.model import RunTimeline
+from multicast_harness._internal.reporting.tui.keyboard import Keyboard
+from multicast_harness._internal.reporting.tui.lines import printable
+
+if TYPE_CHECKING:  # importing it loads the rendering libraries
+    from multicast_harness._internal.reporting.tui.feeds import Feed
+
+_EXAMPLES = """Watch a run: the state of each switch, the queries and reports, and which hosts receive from
+which senders.
+
+With FILE, the command starts a run, like mcast run, and shows it live. With RUN, which is a run folder, it
+follows a run that is in progress or replays a finished run. If the output is not a terminal, it prints one
+line per event.
+
+\b
+Examples:
+  mcast watch lost.scenario.yaml::as-shipped
+  mcast watch lost.scenario.yaml::as-shipped --backend model    watch a prediction, without a lab
+  mcast watch .harness/lost-as-shipped-netns-1
+  mcast watch .harness/lost-as-shipped-netns-1 --plain | grep "no longer"
+"""
+
+
+@click.command(name="watch", help=_EXAMPLES)
+@click.argument("what", metavar="FILE[::VARIANT]|RUN")
+@click.option(
+    "--backend", default=backends.DEFAULT, show_default=True, help="Backend that runs the scenario."
+)
+@click.option("--seed", type=int, help="Override the scenario's random seed.")
+@click.option(
+    "--speed", type=click.FloatRange(1, 1000), help="Override the scenario's time compression factor."
+)
+@click.option(
+    "--pace",
+    type=click.FloatRange(0.1, 1000),
+    help="Playback speed, in seconds of the recorded run per real second.",
+)
+@click.option(
+    "--folder", type=click.Path(file_okay=False, path_type=Path), default=DEFAULT_PARENT, show_default=True,
+    help="Where to create the run folder.",
+)  # fmt: skip
+@click.option("--plain", is_flag=True, help="Print one line per event, even when output is a terminal.")
+def command(
+    what: str,
+    backend: str,
+    seed: int | None,
+    speed: float | None,
+    pace: float | None,
+    folder: Path,
+    plain: bool,
+) -> ExitCode:
+    """Watch a run."""
+    plain = plain or not (sys.stdin.isatty() and sys.stdout.isatty()) or os.environ.get("TERM") == "dumb"
+    plain = plain or sys.platform == "win32"  # reading single keys needs termios
+    if any((Path(what) / name).exists() for name in (PLAN, RECORDS)):
+        return _watch_folder(Path(what), plain=plain, pace=pace)
+    if not backends.is_known(backend):
+        raise click.BadParameter(str(backends.UnknownBackendError(backend)), param_hint="--backend")
+    plan = _one_plan(what, Overrides(seed=seed, speed=speed))
+    if backends.create(backend).virtual:
+        return _watch_prediction(plan, backend, plain=plain, pace=pace)
+    return _watch_lab(RunRequest(plan=plan, backend=backend, parent=folder), plain=plain)
+
+
+def _one_plan(argument: str, overrides: Overrides) -> Plan:
+    """Return the plan of the selected scenario variant, or of the first variant if none is selected."""
+    chosen = variants((argument,), ())
+    if not chosen:
+        raise click.UsageError(f"{argument} contains no scenarios to watch")
+    if len({variant.file for variant in chosen}) > 1:
+        raise click.UsageError(f"{argument} contains several scenarios; select one with FILE::VARIANT")
+    if len(chosen) > 1:
+        others = ", ".join(variant.name for variant in chosen[1:])
+        click.echo(f"watching {chosen[0].name}; other variants: {others}", err=True)
+    found = plans(chosen[:1], overrides)
+    warn(found)
+    return found[0]
+
+
+def _watch_folder(run: Path, *, plain: bool, pace: float | None) -> ExitCode:
+    check_folder(run)
+    plan = plan_file.load(run / PLAN)
+    if is_locked(run):
+        from multicast_harness._internal.reporting.tui.feeds import FolderFeed  # noqa: PLC0415  needed only for a run in progress
+
+        _follow(FolderFeed(plan, run), plain=plain)
+        return ExitCode.PASSED
+    records = read(run)
+    _show(plan, build_timeline(plan, records, judge(plan, records)), plain=plain, pace=pace)
+    return ExitCode.PASSED
+
+
+def _watch_prediction(plan: Plan, backend: str, *, plain: bool, pace: float | None) -> ExitCode:
+    prediction = predict(plan, backend=backend)
+    outcome = prediction.outcome
+    if outcome.error is None and not outcome.interrupted:
+        _show(plan, build_timeline(plan, prediction.records, outcome.verdicts), plain=plain, pace=pace)
+    results = Results(wants_json=False, quiet=False)
+    results.add(outcome)
+    return results.finish()
+
+
+def _watch_lab(request: RunRequest, *, plain: bool) -> ExitCode:
+    from multicast_harness._internal.reporting.tui.feeds import LabFeed  # noqa: PLC0415  loads the rendering libraries
+
+    with LabFeed(request) as run:
+        if not _follow(run, plain=plain) or run.outcome is None:
+            raise KeyboardInterrupt
+    results = Results(wants_json=False, quiet=False)
+    results.add(run.outcome)
+    if run.outcome.folder is not None:
+        click.echo(f"to replay this run: {shlex.join(('mcast', 'watch', str(run.outcome.folder)))}", err=True)
+    return results.finish()
+
+
+def _follow(feed: Feed, *, plain: bool) -> bool:
+    """Show a run in progress. Return False if the user quit before it ended."""
+    from multicast_harness._internal.reporting.tui import watch  # noqa: PLC0415
+
+    if plain:
+        watch.follow_as_text(feed, click.echo)
+        return True
+    with Keyboard(sys.stdin.fileno()) as keyboard:
+        return watch.follow(feed, keyboard)
+
+
+def _show(plan: Plan, story: RunTimeline, *, plain: bool, pace: float | None) -> None:
+    """Replay a finished run, or print its events in plain mode."""
+    from multicast_harness._internal.reporting.tui import watch  # noqa: PLC0415
+
+    if plain:
+        watch.print_remaining(story, click.echo)
+        click.echo(printable(story.answer))
+        return
+    with Keyboard(sys.stdin.fileno()) as keyboard:
+        watch.play(plan, story, keyboard, pace or watch.pace_for(story.duration_s))

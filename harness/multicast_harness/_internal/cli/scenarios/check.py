@@ -1,0 +1,147 @@
+"""``mcast check``: report all errors in scenario files without building a lab."""
+
+from __future__ import annotations
+
+import shlex
+from collections.abc import Iterator, Mapping
+from pathlib import Path
+
+import click
+
+from multicast_harness._internal.cli.shared.assumption_options import all_assumptions_option
+from multicast_harness._internal.cli.shared.selection import find_scenario_files, warn
+from multicast_harness._internal.engine.runner import backends
+from multicast_harness._internal.engine.runner.limit_locations import check_supported
+from multicast_harness._internal.engine.runner.program_checks import check_program_files
+from multicast_harness._internal.errors import ExitCode, Problem, ScenarioError
+from multicast_harness._internal.plan.build import build_all
+from multicast_harness._internal.plan.types.disconnections import DisconnectionKind
+from multicast_harness._internal.plan.types.model import Plan
+from multicast_harness._internal.reporting.text.assumptions import block, counted
+from multicast_harness._internal.scenario.profiles import Profile
+from multicast_harness._internal.scenario.profiles import loader as profiles
+
+_MAX_FAULTS_SHOWN = 6
+_VLAN_BOUNDARIES = frozenset({DisconnectionKind.VLAN_MISSING, DisconnectionKind.VLAN_NOT_ALLOWED})
+_MAX_UNVERIFIED_SHOWN = 6
+"""The maximum number of unverified profile values that one warning lists.
+
+A longer list would make the other warnings hard to notice.
+"""
+_EXAMPLES = """Validate scenario files and report every error with its line and column.
+
+This command does not build a lab and needs no special privileges. A file without errors can be run. Warnings
+point out unverified values in switch profiles, values that are interpreted differently from how they are
+written, and settings that may be unintended.
+
+\b
+Examples:
+  mcast check scenarios/
+  mcast check lost.scenario.yaml && mcast run lost.scenario.yaml
+"""
+
+
+@click.command(name="check", help=_EXAMPLES)
+@click.argument("paths", metavar="FILE...", nargs=-1, required=True, type=click.Path(path_type=Path))
+@click.option(
+    "--backend", default=backends.DEFAULT, show_default=True, help="Check against this backend's limits."
+)
+@click.option("-q", "--quiet", is_flag=True, help="Show only errors.")
+@all_assumptions_option
+def command(paths: tuple[Path, ...], backend: str, quiet: bool, all_assumptions: bool = False) -> ExitCode:
+    """Validate the given scenario files and the scenario files in the given folders."""
+    problems: list[Problem] = []
+    found = [file for path in paths for file in find_scenario_files(path)]
+    used: dict[str, tuple[Profile, list[Path]]] = {}
+    for file in found:
+        try:
+            plans = _plans(file, backend)
+        except ScenarioError as error:
+            problems.extend(error.problems)
+            continue
+        if not quiet:
+            names = ", ".join(plan.variant for plan in plans)
+            click.echo(f"{file}: ok ({names})")
+            _print_disconnections(plans)
+            _print_assumptions(plans, show_all=all_assumptions)
+            warn(plans)
+            for name, profile in _profiles(file, plans):
+                used.setdefault(name, (profile, []))[1].append(file)
+    for warning in _unverified(used):
+        click.echo(warning, err=True)
+    if problems:
+        raise ScenarioError(tuple(problems))
+    return ExitCode.PASSED if found else ExitCode.NOTHING
+
+
+def _print_disconnections(plans: tuple[Plan, ...]) -> None:
+    """Print the port and VLAN misconfigurations of each scenario variant.
+
+    A VLAN that merely ends at a trunk port is not reported.
+    """
+    for plan in plans:
+        hosts = {host.name for host in plan.hosts}
+        vlans = {(switch.chassis, switch.vlan) for switch in plan.switches}
+        faults = dict.fromkeys(
+            str(fault)
+            for fault in plan.disconnections
+            if fault.kind not in _VLAN_BOUNDARIES or fault.peer in hosts or (fault.peer, fault.vlan) in vlans
+        )
+        for text in list(faults)[:_MAX_FAULTS_SHOWN]:
+            click.echo(f"    {plan.variant}: {text}")
+        if len(faults) > _MAX_FAULTS_SHOWN:
+            click.echo(f"    {plan.variant}: and {len(faults) - _MAX_FAULTS_SHOWN} more; see mcast plan")
+
+
+def _print_assumptions(plans: tuple[Plan, ...], *, show_all: bool) -> None:
+    """Print the assumptions that are known before a run, once for all variants of a file."""
+    assumptions = tuple(dict.fromkeys(assumption for plan in plans for assumption in plan.assumptions))
+    heading = f"the results depend on {counted(assumptions)}:"
+    for line in block(assumptions, show_all=show_all, heading=heading):
+        click.echo(f"    {line}")
+
+
+def _plans(file: Path, backend: str) -> tuple[Plan, ...]:
+    """Return the plans of all variants in a scenario file.
+
+    Raises ScenarioError with the errors of all variants.
+    """
+    plans = build_all(file)
+    problems: list[Problem] = []
+    for plan in plans:
+        try:
+            check_supported(plan, backends.create(backend))
+            check_program_files(plan)
+        except ScenarioError as error:
+            problems.extend(error.problems)
+    if problems:
+        raise ScenarioError(tuple(problems))
+    return plans
+
+
+def _profiles(file: Path, plans: tuple[Plan, ...]) -> Iterator[tuple[str, Profile]]:
+    """Yield the profiles that a file uses.
+
+    Custom profiles are named by their path from the current directory.
+    """
+    for name in sorted({switch.profile for plan in plans for switch in plan.switches if not switch.is_bond}):
+        if profiles.is_file(name):
+            yield str(file.parent / name), profiles.read_profile(file.parent / name)
+        else:
+            yield name, profiles.load(name)
+
+
+def _unverified(used: Mapping[str, tuple[Profile, list[Path]]]) -> Iterator[str]:
+    """Yield a warning for each switch profile that has unverified values.
+
+    A profile gets only one warning, even if several scenario files use it.
+    """
+    for name, (profile, files) in sorted(used.items()):
+        if profile.doubts():
+            where = f"{files[0]}: warning: " if len(files) == 1 else f"{len(files)} files: warning: "
+            named = profile.unverified()[:_MAX_UNVERIFIED_SHOWN]
+            more = len(profile.unverified()) - len(named)
+            shown = [*named, *([f"{more} more"] if more else [])]
+            shown += [f"{count} inherited from {base}" for base, count in profile.bases().items()]
+            rest = f"; see mcast profiles {shlex.quote(name)}" if len(named) < len(profile.doubts()) else ""
+            yield f"{where}profile {name} has unverified values: {', '.join(shown)}{rest}"

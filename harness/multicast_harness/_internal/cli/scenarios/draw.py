@@ -1,0 +1,118 @@
+"""``mcast draw``: draw a diagram of a scenario's network."""
+
+from __future__ import annotations
+
+import json
+import sys
+from pathlib import Path
+from tempfile import TemporaryDirectory
+
+import click
+
+from multicast_harness._internal.cli.shared.inputs import run_inputs
+from multicast_harness._internal.cli.shared.selection import Overrides, plans, split, variants
+from multicast_harness._internal.engine.runner import plan_file
+from multicast_harness._internal.engine.runner.folder import PLAN
+from multicast_harness._internal.errors import ExitCode, HostError
+from multicast_harness._internal.output import Kind, write_output
+from multicast_harness._internal.plan.types.model import Plan
+from multicast_harness._internal.reporting.diagram.drawio import drawio
+from multicast_harness._internal.reporting.diagram.graphviz import dot
+from multicast_harness._internal.reporting.diagram.layout import lay_out
+from multicast_harness._internal.reporting.diagram.svg import svg
+from multicast_harness._internal.scenario import topology
+from multicast_harness._internal.scenario.loader import SUFFIX
+
+_EXAMPLES = """Draw a scenario's network: its switches, routers and nodes, and the links between them.
+
+FILE is a scenario file, a topology file or a run folder. If you do not specify a variant, the first variant
+is drawn. The extension of the output file selects the format: .svg for browsers, .dot for Graphviz, or
+.drawio for a diagram that you can edit in draw.io (diagrams.net).
+
+\b
+Examples:
+  mcast draw lost.scenario.yaml -o network.svg
+  mcast draw lost.scenario.yaml::as-shipped -o network.drawio
+  mcast draw lost.scenario.yaml --format dot | dot -Tpdf -o network.pdf
+"""
+_WRITERS = {"svg": svg, "dot": dot, "drawio": drawio}
+_KIND = Kind(
+    name="diagram",
+    starts=(b"<svg", b"<mxfile", b"graph network {"),
+    suffixes=tuple(f".{form}" for form in _WRITERS),
+)
+_STDOUT = Path("-")
+
+
+@click.command(name="draw", help=_EXAMPLES)
+@click.argument("file", metavar="FILE[::VARIANT]")
+@click.option(
+    "-o",
+    "--output",
+    default=_STDOUT,
+    type=click.Path(dir_okay=False, path_type=Path),
+    help="Write to this file instead of standard output.",
+)
+@click.option(
+    "--format", "form", type=click.Choice(list(_WRITERS)), help="Output format. Overrides the file extension."
+)
+def command(file: str, output: Path, form: str | None) -> ExitCode:
+    """Draw the network of one variant."""
+    form = form or _format_of(output)
+    if output == _STDOUT and sys.stdout.isatty():
+        message = f"cannot show a diagram in a terminal; write it to a file with -o network.{form}"
+        raise click.UsageError(message)
+    plan = _plan(file)
+    if plan is None:
+        return ExitCode.NOTHING
+    text = _WRITERS[form](lay_out(plan))
+    if output == _STDOUT:
+        click.echo(text, nl=False)
+        return ExitCode.PASSED
+    try:
+        write_output(output, text, _KIND, inputs=run_inputs(split(file)[0]), option="-o")
+    except HostError as error:
+        raise click.BadParameter(str(error), param_hint="-o") from error
+    click.echo(f"{output}: wrote the network diagram of {plan.name}", err=True)
+    return ExitCode.PASSED
+
+
+def _format_of(output: Path) -> str:
+    if output == _STDOUT:
+        return "svg"
+    found = output.suffix.lower().removeprefix(".")
+    if found not in _WRITERS:
+        endings = ", ".join(f".{form}" for form in _WRITERS)
+        message = (
+            f"cannot determine the format of {output}; use one of the extensions {endings}, or add --format"
+        )
+        raise click.BadParameter(message, param_hint="-o")
+    return found
+
+
+def _plan(argument: str) -> Plan | None:
+    """Return the plan of a run folder, or the plan of the first selected scenario variant.
+
+    Return None if the argument is an empty folder.
+    """
+    path, _ = split(argument)
+    if (path / PLAN).is_file():
+        return plan_file.load(path / PLAN)
+    if path.name.endswith(topology.SUFFIX) and path.is_file():
+        return _plan_of_topology(path)
+    return next(iter(plans(variants((argument,), ())[:1], Overrides())), None)
+
+
+def _plan_of_topology(path: Path) -> Plan:
+    """Return a plan for a topology file by wrapping the topology in an otherwise empty scenario."""
+    name = path.name.removesuffix(topology.SUFFIX)
+    with TemporaryDirectory() as folder:
+        scenario = Path(folder, f"{name}{SUFFIX}")
+        keys = {
+            "scenario": f"The topology {name}",
+            "source": path.name,
+            "duration": "1s",
+            "topology": str(path.resolve()),
+        }
+        scenario.write_text(json.dumps(keys), encoding="utf-8")  # JSON is YAML
+        return plans(variants((str(scenario),), ()), Overrides())[0]

@@ -1,0 +1,101 @@
+"""``mcast predict``: compute verdicts with the model, without a lab, a kernel or privileges."""
+
+from __future__ import annotations
+
+import os
+import sys
+from dataclasses import replace
+from pathlib import Path
+
+import click
+
+from multicast_harness._internal.cli.shared.assumption_options import all_assumptions_option, strict_option
+from multicast_harness._internal.cli.shared.progress import ProgressLine
+from multicast_harness._internal.cli.shared.results import Results
+from multicast_harness._internal.cli.shared.selection import Overrides, plans, variants, warn
+from multicast_harness._internal.engine.batch.processes import answers, in_index_order
+from multicast_harness._internal.engine.runner import backends
+from multicast_harness._internal.engine.runner.events import Finished, PhaseEntered, ignore
+from multicast_harness._internal.engine.runner.outcome import Outcome
+from multicast_harness._internal.engine.runner.predict import predict
+from multicast_harness._internal.errors import ExitCode
+from multicast_harness._internal.plan.types.model import Plan
+
+_EXAMPLES = """Predict the result of each variant with the model, which runs a lab's protocol code in virtual
+time.
+
+This command does not build a lab and needs no special privileges. The report and exit codes are the same as
+for mcast run. The same seed always produces exactly the same records.
+
+\b
+Examples:
+  mcast predict scenarios/
+  mcast predict lost.scenario.yaml::as-shipped
+  mcast predict lost.scenario.yaml --folder runs/     save run.jsonl and plan.json, like mcast run
+"""
+
+
+@click.command(name="predict", help=_EXAMPLES)
+@click.argument("files", metavar="FILE[::VARIANT]...", nargs=-1, required=True)
+@click.option("--variant", "names", multiple=True, help="Select only this variant. Can be repeated.")
+@click.option("--seed", type=int, help="Override the scenario's random seed.")
+@click.option(
+    "--speed", type=click.FloatRange(1, 1000), help="Override the scenario's time compression factor."
+)
+@click.option(
+    "--folder",
+    type=click.Path(file_okay=False, path_type=Path),
+    help="Create run folders in this folder. By default, no run folders are created.",
+)
+@click.option("--json", "wants_json", is_flag=True, help="Print a JSON object, or a list of objects.")
+@click.option("-q", "--quiet", is_flag=True, help="Show only the results that did not pass.")
+@strict_option
+@all_assumptions_option
+def command(  # noqa: PLR0913, PLR0917  one parameter for each option
+    files: tuple[str, ...],
+    names: tuple[str, ...],
+    seed: int | None,
+    speed: float | None,
+    folder: Path | None,
+    wants_json: bool,
+    quiet: bool,
+    strict: bool = False,
+    all_assumptions: bool = False,
+) -> ExitCode:
+    """Predict the selected variants."""
+    chosen = plans(variants(files, names), Overrides(seed=seed, speed=speed))
+    if not quiet:
+        warn(chosen)
+
+    def answer(number: int) -> Outcome:
+        plan, listen = chosen[number], line.listen if os.getpid() == own else ignore
+        if folder is None:
+            return predict(plan, listen=listen, key=_key(plan)).outcome
+        from multicast_harness._internal.engine.runner.session import RunRequest, run_plan  # noqa: PLC0415  needed only with --folder
+
+        return run_plan(RunRequest(plan=plan, backend=backends.MODEL, parent=folder), listen, _key(plan))
+
+    own = os.getpid()
+    given = () if folder is None else ("--folder", str(folder))
+    results = Results(
+        wants_json=wants_json, quiet=quiet, given=given, strict=strict, all_assumptions=all_assumptions
+    )
+    line = ProgressLine(sys.stderr, len(chosen), quiet=quiet)
+    backends.preload(backends.MODEL)
+    found = in_index_order(answers(answer, len(chosen), jobs=None if folder is None else 1))
+    for plan in chosen:
+        line.listen(PhaseEntered(key=_key(plan), phase="predict", real_s=0.0))
+        try:
+            outcome = replace(next(found), plan=plan)
+        except KeyboardInterrupt:
+            outcome = Outcome(plan=plan, backend=backends.MODEL, virtual=True, interrupted=True)
+        line.listen(Finished(key=_key(plan), outcome=outcome))
+        line.clear()
+        results.add(outcome)
+        if outcome.interrupted:  # on Ctrl-C, report the results so far
+            break
+    return results.finish()
+
+
+def _key(plan: Plan) -> str:
+    return f"{plan.file}::{plan.variant}"

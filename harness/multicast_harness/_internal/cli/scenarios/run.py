@@ -1,0 +1,288 @@
+"""``mcast run``: build, run and evaluate labs concurrently."""
+
+from __future__ import annotations
+
+import sys
+from pathlib import Path
+from typing import TYPE_CHECKING
+
+import click
+
+from multicast_harness._internal.cli.scenarios.run_records import RunBookkeeper, parse_shard_option
+from multicast_harness._internal.cli.shared.assumption_options import all_assumptions_option, strict_option
+from multicast_harness._internal.cli.shared.host_control_option import host_control_option
+from multicast_harness._internal.cli.shared.progress import ProgressLine
+from multicast_harness._internal.cli.shared.results import Results
+from multicast_harness._internal.cli.shared.selection import (
+    Overrides,
+    capture,
+    plans,
+    resolve_captures,
+    variants,
+    warn,
+)
+from multicast_harness._internal.engine.runner import backends
+from multicast_harness._internal.engine.runner.dispatch import Runs
+from multicast_harness._internal.engine.runner.events import Event, LabLeftRunning
+from multicast_harness._internal.engine.runner.folder import DEFAULT_PARENT
+from multicast_harness._internal.engine.runner.session import RunRequest, order_backends
+from multicast_harness._internal.errors import ExitCode
+from multicast_harness._internal.net.sockets.termination_signals import signals_blocked
+
+if TYPE_CHECKING:
+    from multicast_harness._internal.workflows.sharding.partition import Shard
+
+_EXAMPLES = """Run each variant in a lab, and check which hosts received multicast from which senders, and
+when.
+
+Variants run in parallel, as many at a time as this host's CPU cores can handle without scheduling delays.
+
+\b
+Examples:
+  mcast run scenarios/
+  mcast run lost.scenario.yaml::as-shipped --pcap sw1:p3
+  mcast run lost.scenario.yaml --variant querier-on --seed 7 --hold
+  mcast run lost.scenario.yaml --compare model
+  mcast run lost.scenario.yaml --kernel 6.12
+  mcast run scenarios/ --html report.html
+  mcast run scenarios/ --shard 3/10                  run shard 3 of 10; see mcast report merge
+"""
+
+
+def _check_html_option(_context: click.Context, _option: click.Parameter, html: Path | None) -> Path | None:
+    """Reject the ``--html`` option before any run starts if the output file cannot be written."""
+    if html is not None:
+        from multicast_harness._internal.reporting.html import target  # noqa: PLC0415  needed only with --html
+
+        target.check(html, option="--html")
+    return html
+
+
+def _check_junit_option(_context: click.Context, _option: click.Parameter, file: Path | None) -> Path | None:
+    """Reject the ``--junit`` option before any run starts if the output file cannot be written."""
+    if file is not None:
+        from multicast_harness._internal.cli.scenarios.junit import check_junit  # noqa: PLC0415  needed only with --junit
+
+        check_junit(file)
+    return file
+
+
+@click.command(name="run", help=_EXAMPLES)
+@click.argument("files", metavar="FILE[::VARIANT]...", nargs=-1, required=True)
+@click.option("--variant", "names", multiple=True, help="Select only this variant. Can be repeated.")
+@click.option(
+    "--backend", default=backends.DEFAULT, show_default=True, help="Backend that runs the scenario."
+)
+@click.option(
+    "--kernel", metavar="VERSION|PATH", help="Run in virtual time on this kernel. See mcast kernel list."
+)
+@click.option(
+    "--compare", metavar="BACKEND", default="",
+    help="Also run each variant on this backend, and fail if the results differ. "
+    "One of the two backends must be the model.",
+)  # fmt: skip
+@click.option("--seed", type=int, help="Override the scenario's random seed.")
+@click.option(
+    "--speed", type=click.FloatRange(1, 1000), help="Override the scenario's time compression factor."
+)
+@click.option("--hold", is_flag=True, help="Keep the lab running after the run, until you press Ctrl-C.")
+@click.option(
+    "--pcap",
+    "ports",
+    metavar="SWITCH:PORT",
+    multiple=True,
+    help="Capture the traffic on this port. Can be repeated.",
+)
+@click.option(
+    "--folder", type=click.Path(file_okay=False, path_type=Path), default=DEFAULT_PARENT, show_default=True,
+    help="Where to create the run folders.",
+)  # fmt: skip
+@click.option(
+    "--html", type=click.Path(dir_okay=False, path_type=Path), metavar="FILE", callback=_check_html_option,
+    help="Also write the results as a single HTML file. See mcast report.",
+)  # fmt: skip
+@click.option(
+    "--junit", type=click.Path(dir_okay=False, path_type=Path), metavar="FILE", callback=_check_junit_option,
+    help="Also write the results as a JUnit XML file.",
+)  # fmt: skip
+@click.option(
+    "--shard", metavar="NUMBER/TOTAL", callback=parse_shard_option,
+    help="Split the runs into TOTAL shards of similar duration, one per CI job, and run shard NUMBER.",
+)  # fmt: skip
+@click.option(
+    "--durations", type=click.Path(dir_okay=False, path_type=Path), metavar="FILE",
+    help="File of previous run durations. It is read with --shard, and written without --shard.",
+)  # fmt: skip
+@click.option("--json", "wants_json", is_flag=True, help="Print a JSON object, or a list of objects.")
+@click.option("--jobs", type=click.IntRange(1), help="Maximum number of labs to run in parallel.")
+@click.option("-q", "--quiet", is_flag=True, help="Show only the results that did not pass.")
+@click.option(
+    "--allow-programs",
+    is_flag=True,
+    help="Run the programs that the scenario files list, with your permissions.",
+)
+@host_control_option
+@click.option("--no-retry", is_flag=True, help="Do not retry a run that delays on this host have disturbed.")
+@strict_option
+@all_assumptions_option
+def command(  # noqa: PLR0913, PLR0917  one parameter for each option
+    files: tuple[str, ...],
+    names: tuple[str, ...],
+    backend: str,
+    kernel: str | None,
+    compare: str,
+    seed: int | None,
+    speed: float | None,
+    hold: bool,
+    ports: tuple[str, ...],
+    folder: Path,
+    html: Path | None,
+    shard: Shard | None,
+    durations: Path | None,
+    wants_json: bool,
+    jobs: int | None,
+    quiet: bool,
+    strict: bool = False,
+    all_assumptions: bool = False,
+    junit: Path | None = None,
+    allow_programs: bool = False,
+    allow_host_control: bool = False,
+    no_retry: bool = False,
+) -> ExitCode:
+    """Run the selected variants."""
+    if kernel is not None:
+        backend = _kernel_backend(backend, kernel)
+    for option, name in (("--backend", backend), ("--compare", compare or backend)):
+        if not backends.is_known(name):
+            raise click.BadParameter(str(backends.UnknownBackendError(name)), param_hint=option)
+    lab, other, leads = _backend_pair(backend, compare) if compare else (backend, "", False)
+    if compare and hold:
+        raise click.UsageError(
+            "--hold cannot be combined with --compare, because a comparison needs a finished run"
+        )
+    captures = tuple(capture(text) for text in ports)
+    ledger = RunBookkeeper(folder, durations, shard, compare=compare, strict=strict)
+    found = plans(variants(files, names), Overrides(seed=seed, speed=speed))
+    if not found:
+        return ExitCode.NOTHING
+    chosen = ledger.select_for_shard({f"{plan.file}::{plan.variant}": plan for plan in found}, backend)
+    if not quiet:
+        warn(chosen.values())
+    results = Results(
+        wants_json=wants_json,
+        quiet=quiet,
+        given=_replay_options(
+            ports, folder, {"--no-retry": no_retry, "--allow-host-control": allow_host_control}
+        ),
+        compare=other,
+        strict=strict,
+        all_assumptions=all_assumptions,
+    )
+    if backends.create(lab).virtual:
+        _reject_lab_options(backend, hold=hold, captures=bool(captures))
+    if hold and len(chosen) > 1:
+        raise click.UsageError(
+            f"--hold needs a single variant, but {len(chosen)} are selected; select one with FILE::VARIANT"
+        )
+    requests = {
+        key: RunRequest(
+            plan=plan,
+            backend=lab,
+            parent=ledger.folder,
+            captures=resolve_captures(plan, captures),
+            hold=hold,
+            compare=other,
+            compare_leads=leads,
+            allow_programs=allow_programs,
+            allow_host_control=allow_host_control,
+            retry=not no_retry,
+        )
+        for key, plan in chosen.items()
+    }
+    line = ProgressLine(sys.stderr, len(requests), quiet=quiet)
+
+    def listen(event: Event) -> None:
+        line.listen(event)
+        ledger.listen(event)
+        if isinstance(event, LabLeftRunning):
+            results.report_held(event)
+
+    ended = _run(requests, Runs(jobs=jobs, listen=listen), line, results)
+    ledger.close()
+    _write_page(html, results)
+    if junit is not None:
+        from multicast_harness._internal.cli.scenarios.junit import write_junit  # noqa: PLC0415  needed only with --junit
+
+        write_junit(results.outcomes, backend, junit)
+    return ended if chosen else ExitCode.PASSED
+
+
+def _write_page(html: Path | None, results: Results) -> None:
+    """Write the HTML report, if one was requested."""
+    if html is not None:
+        from multicast_harness._internal.reporting.html import target  # noqa: PLC0415  needed only with --html
+        from multicast_harness._internal.reporting.html.report import report_for_outcomes  # noqa: PLC0415
+        from multicast_harness._internal.workflows.advice import _declared_advice  # noqa: PLC0415
+
+        target.write(report_for_outcomes(results.outcomes, _declared_advice), html, option="--html")
+        click.echo(f"report: {html}", err=True)
+
+
+def _kernel_backend(backend: str, kernel: str) -> str:
+    """Return the backend name for ``--kernel``, which implies ``--backend virtual``."""
+    if backend not in {backends.DEFAULT, backends.VIRTUAL}:
+        raise click.UsageError(f"--kernel requires --backend {backends.VIRTUAL}, not {backend}")
+    return f"{backends.VIRTUAL}:{kernel}"
+
+
+def _replay_options(ports: tuple[str, ...], folder: Path, flags: dict[str, bool]) -> tuple[str, ...]:
+    """Return the extra options that a command needs to reproduce a run, including the flags that are set."""
+    found = tuple(word for port in ports for word in ("--pcap", port))
+    found += tuple(flag for flag, is_set in flags.items() if is_set)
+    return found if folder == DEFAULT_PARENT else (*found, "--folder", str(folder))
+
+
+def _backend_pair(backend: str, compare: str) -> tuple[str, str, bool]:
+    """Decide in which process each of two compared backends runs.
+
+    Return the backend that runs in a worker process, the other backend, and whether the other backend is the
+    primary backend. Raises UsageError if the two backends cannot be compared.
+    """
+    try:
+        return order_backends(backend, compare)
+    except ValueError as error:
+        raise click.BadParameter(str(error), param_hint="--compare") from error
+
+
+def _reject_lab_options(backend: str, *, hold: bool, captures: bool) -> None:
+    """Raise UsageError if an option that requires a lab was given."""
+    for option, given in (("--hold", hold), ("--pcap", captures)):
+        if given:
+            raise click.UsageError(
+                f"{option} requires a lab, but the {backend} backend does not build one; "
+                f"use --backend {backends.DEFAULT}"
+            )
+
+
+def _run(requests: dict[str, RunRequest], runs: Runs, line: ProgressLine, results: Results) -> ExitCode:
+    """Execute all requested runs and print their results in command-line order.
+
+    On Ctrl-C, the labs are torn down and the unfinished runs are reported.
+    """
+    waiting = list(requests)
+    with runs:
+        try:
+            with signals_blocked():  # every run must have an outcome after an interrupt
+                for key, request in requests.items():
+                    runs.submit(key, request)
+            while waiting:
+                outcome = runs.wait(waiting[0])
+                line.clear()
+                results.add(outcome)
+                del waiting[0]
+        except KeyboardInterrupt:
+            line.clear()
+            click.echo("tearing down", err=True)
+    for key in waiting:
+        results.add(runs.wait(key))
+    return results.finish()

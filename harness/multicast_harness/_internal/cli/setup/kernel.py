@@ -1,0 +1,79 @@
+"""``mcast kernel``: build and list kernels for the ``virtual`` backend."""
+
+from __future__ import annotations
+
+import math
+import time
+from pathlib import Path
+
+import click
+
+from multicast_harness._internal.diagnostics.tools.listening import ProgressLine
+from multicast_harness._internal.engine.kernels import building, cache
+from multicast_harness._internal.errors import ExitCode
+from multicast_harness._internal.net.sockets.platform import cores
+
+_HELP = """Build and list kernels for labs in virtual time (--backend virtual).
+
+These kernels run Linux as an ordinary process (User-Mode Linux). The kernel's clock skips ahead to the next
+event, so a scenario runs with its real timer values and host load does not affect the result. The kernels
+require Linux on x86-64, but no special privileges.
+
+\b
+Examples:
+  mcast kernel build                              use the distribution's linux-source package
+  mcast kernel build --source linux-6.12.tar.xz   build an additional kernel
+  mcast kernel list
+"""
+
+
+@click.group(name="kernel", help=_HELP)
+def command() -> None:
+    """Manage User-Mode Linux kernels."""
+
+
+@command.command(name="build")
+@click.option(
+    "--source",
+    type=click.Path(exists=True, path_type=Path),
+    help="Kernel source archive or folder. Defaults to the newest source in /usr/src.",
+)
+@click.option(
+    "--jobs", type=click.IntRange(1), help="Number of parallel compile jobs. Defaults to one per core."
+)
+def build(source: Path | None, jobs: int | None) -> ExitCode:
+    """Build a kernel and store it in your cache. This takes a few minutes."""
+    line = ProgressLine(on=True)
+    began_s = time.monotonic()
+    try:
+        kernel = building.build(source, jobs or cores(), _throttled(line))
+    finally:
+        line.clear()
+    click.echo(f"built Linux {kernel.release} in {time.monotonic() - began_s:.0f} s: {kernel.path}")
+    return ExitCode.PASSED
+
+
+@command.command(name="list")
+def show() -> ExitCode:
+    """List the available kernels, newest first."""
+    found = cache.kernels()
+    if not found:
+        click.echo(f"no kernels have been built; build one with: {cache.BUILD}", err=True)
+        return ExitCode.NOTHING
+    for kernel in found:
+        click.echo(f"{kernel.release}  {kernel.path}")
+    return ExitCode.PASSED
+
+
+def _throttled(line: ProgressLine) -> building.ProgressCallback:
+    """Return a progress callback that updates the progress line at most once per refresh interval."""
+    shown_s = -math.inf
+
+    def tell(text: str) -> None:
+        nonlocal shown_s
+        now_s = time.monotonic()
+        if now_s - shown_s >= line.every_s:
+            shown_s = now_s
+            line.show(text)
+
+    return tell

@@ -1,0 +1,141 @@
+"""``mcast platforms``: compare switch platforms by running test scenarios in which their
+behaviour differs.
+"""
+
+from __future__ import annotations
+
+import json
+import sys
+import tempfile
+from pathlib import Path
+
+import click
+
+from multicast_harness._internal.analysis.observations.record import read
+from multicast_harness._internal.cli.setup.profiles import load_profile
+from multicast_harness._internal.cli.shared.progress import ProgressLine
+from multicast_harness._internal.engine.runner import backends
+from multicast_harness._internal.engine.runner.pool import Pool
+from multicast_harness._internal.engine.runner.session import RunRequest
+from multicast_harness._internal.errors import ExitCode, HarnessError, LabError, write_error
+from multicast_harness._internal.reporting.text import outcomes
+from multicast_harness._internal.scenario import profiles
+from multicast_harness._internal.scenario.profiles import Profile
+from multicast_harness._internal.workflows.platforms import table
+from multicast_harness._internal.workflows.platforms.catalogue import (
+    SITUATIONS,
+    Situation,
+    plan_of,
+    write_scenario,
+)
+from multicast_harness._internal.workflows.platforms.outcome import columns
+
+_MAX_DELAY_S = 10.0
+"""The longest acceptable scheduling delay, in scenario seconds. It equals the precision of the table."""
+_EXAMPLES = f"""Run each platform through the situations in which platforms behave differently, and show the
+results.
+
+Snooping is enabled on every switch, and the switches' built-in queriers are disabled. There are four
+situations: there is no querier, the querier fails, the querier has no address, and a group has no members.
+
+NAME is a profile name, or the path of a custom profile (ending in {profiles.SUFFIX}). Without NAME, all
+profiles are run, which takes a few minutes.
+
+\b
+Examples:
+  mcast platforms juniper-ex
+  mcast platforms ./my{profiles.SUFFIX} class-c
+  mcast platforms --keep rows/ dell-n     keep the scenario files and runs in rows/
+"""
+
+
+@click.command(name="platforms", help=_EXAMPLES)
+@click.argument("names", metavar="[NAME]...", nargs=-1)
+@click.option(
+    "--markdown",
+    "wants_markdown",
+    is_flag=True,
+    help="Print a Markdown table, as in docs/reference/platforms.md.",
+)
+@click.option("--json", "wants_json", is_flag=True, help="Print the results as a JSON list of objects.")
+@click.option("--jobs", type=click.IntRange(1), help="Maximum number of labs to run in parallel.")
+@click.option(
+    "--keep",
+    type=click.Path(file_okay=False, path_type=Path),
+    help="Keep the scenario files and runs in this folder.",
+)
+def command(
+    names: tuple[str, ...], wants_markdown: bool, wants_json: bool, jobs: int | None, keep: Path | None
+) -> ExitCode:
+    """Run every platform comparison scenario with every switch profile, and print the results."""
+    if wants_markdown and wants_json:
+        raise click.UsageError("--markdown cannot be combined with --json")
+    wanted = {_reference(name): load_profile(name) for name in names or profiles.names()}
+    with tempfile.TemporaryDirectory(prefix="mcast-platforms-") as temporary:
+        folder = Path(temporary) if keep is None else keep
+        try:
+            folder.mkdir(parents=True, exist_ok=True)
+        except OSError as error:
+            raise write_error(folder, error, option="--keep DIR") from error
+        rows = _run(wanted, folder, jobs)
+    if wants_json:
+        click.echo(json.dumps(table.data(rows), indent=2))
+    else:
+        click.echo(table.markdown(rows) if wants_markdown else table.text(rows))
+    return ExitCode.PASSED
+
+
+def _reference(name: str) -> str:
+    """Return a switch profile's name or absolute path, so that a scenario in another folder can refer to the
+    profile.
+    """
+    return str(Path(name).absolute()) if profiles.is_file(name) else name
+
+
+def _run(wanted: dict[str, Profile], folder: Path, jobs: int | None) -> list[table.Row]:
+    backend = backends.create(backends.DEFAULT)
+    runs = folder / "runs"
+    requests: dict[str, RunRequest] = {}
+    for reference, profile in wanted.items():
+        for situation in SITUATIONS:
+            plan = plan_of(write_scenario(situation, profile, reference, folder), backend)
+            requests[_key(profile, situation)] = RunRequest(
+                plan=plan, backend=backend.name, parent=runs, max_delay_s=_MAX_DELAY_S
+            )
+    line = ProgressLine(sys.stderr, len(requests))
+    rows: list[table.Row] = []
+    with Pool(jobs=jobs, listen=line.listen) as pool:
+        for key, request in requests.items():
+            pool.submit(key, request)
+        for profile in wanted.values():
+            cells = [cell for situation in SITUATIONS for cell in _cells(pool, profile, situation)]
+            rows.append(table.Row(profile=profile, cells=tuple(cells)))
+    line.clear()
+    return rows
+
+
+def _cells(pool: Pool, profile: Profile, situation: Situation) -> tuple[str, ...]:
+    """Return the cells of the platform comparison table for one run.
+
+    If the run ended with an error, raise that error.
+    """
+    outcome = pool.wait(_key(profile, situation))
+    if outcome.interrupted:
+        raise KeyboardInterrupt
+    if outcome.error is not None:
+        raise _with_note(outcome.error, _key(profile, situation))
+    if outcome.folder is None:
+        raise LabError(f"{_key(profile, situation)}: {outcomes.line(outcome, colour=False)}")
+    if outcome.delay_s > _MAX_DELAY_S:
+        warning = f"the times may be wrong, because {outcome.impairments}"
+        click.echo(f"warning: {_key(profile, situation)}: {warning}", err=True)
+    return columns(situation.name, outcome.plan, tuple(read(outcome.folder)))
+
+
+def _with_note(error: HarnessError, key: str) -> HarnessError:
+    error.add_note(f"while running {key}")
+    return error
+
+
+def _key(profile: Profile, situation: Situation) -> str:
+    return f"{profile.name} {situation.name}"

@@ -1,0 +1,34 @@
+"""``mcast schema``: print a JSON schema, or the modeline that makes editors use it for completion."""
+
+from __future__ import annotations
+
+import click
+
+from multicast_harness import shipped
+from multicast_harness._internal.errors import ExitCode
+
+_EXAMPLES = """Print the yaml-language-server comment that points editors to the schema for scenario files.
+
+Put the comment at the top of a file, and your editor will complete keys and underline errors as you type. The
+comment refers to the schema in this installation. If other people also edit the file, keep a copy of the
+schema next to it (--json).
+
+\b
+Examples:
+  sed -i "1i $(mcast schema)" mine.scenario.yaml
+  mcast schema topology
+  mcast schema --json >scenario.schema.json     for "# yaml-language-server: $schema=scenario.schema.json"
+"""
+
+
+@click.command(name="schema", help=_EXAMPLES)
+@click.argument("kind", type=click.Choice(["scenario", "topology", "profile"]), default="scenario")
+@click.option("--json", "wants_json", is_flag=True, help="Print the schema itself.")
+def command(kind: str, wants_json: bool) -> ExitCode:
+    """Print the modeline or the schema."""
+    file = shipped.folder("schema") / f"{kind}.schema.json"
+    if wants_json:
+        click.echo(file.read_text(encoding="utf-8"), nl=False)
+    else:
+        click.echo(f"# yaml-language-server: $schema={file}")
+    return ExitCode.PASSED

@@ -1,0 +1,87 @@
+"""Shared options for commands that make many predictions: parallelism and caching."""
+
+from __future__ import annotations
+
+import functools
+from collections.abc import Callable, Iterator
+from contextlib import contextmanager, nullcontext
+from dataclasses import dataclass
+from typing import TYPE_CHECKING, Any
+
+import click
+
+from multicast_harness._internal.engine.batch.cache import Cache
+from multicast_harness._internal.engine.batch.coordinator import Batch
+from multicast_harness._internal.engine.runner import backends
+
+if TYPE_CHECKING:
+    from multicast_harness._internal.engine.batch.dask_cluster import Cluster
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class PredictionOptions:
+    """The values of the ``--jobs``, ``--dask`` and ``--no-cache`` options that :func:`prediction_options`
+    adds.
+    """
+
+    jobs: int | None
+    dask: str | None
+    no_cache: bool
+
+    @contextmanager
+    def campaign(self) -> Iterator[Batch]:
+        """Provide an executor for a batch of predictions.
+
+        If the batch is aborted, tell the user whether a rerun can resume from the cache.
+
+        Raises HostError if the Dask cluster does not respond.
+        """
+        backends.preload(backends.MODEL)
+        cache = None if self.no_cache else Cache()
+        with _cluster(self.dask) if self.dask is not None else nullcontext() as cluster:
+            campaign = Batch(jobs=self.jobs, cluster=cluster, cache=cache)
+            try:
+                yield campaign
+            finally:
+                if campaign.is_broken and cache is not None:
+                    _report_cache(cache)
+
+
+def _cluster(address: str) -> Cluster:
+    from multicast_harness._internal.engine.batch.dask_cluster import Cluster  # noqa: PLC0415  needed only with --dask
+
+    return Cluster(address)
+
+
+def prediction_options(command: Callable[..., object]) -> Callable[..., object]:
+    """Add ``--jobs``, ``--dask`` and ``--no-cache``, which are passed to the command as ``predicting``."""
+
+    @click.option(
+        "--jobs", type=click.IntRange(1), help="Maximum number of processes. Defaults to one per core."
+    )
+    @click.option(
+        "--dask",
+        metavar="ADDRESS",
+        help="Run predictions on the Dask cluster with this scheduler address, such as tcp://HOST:8786.",
+    )
+    @click.option(
+        "--no-cache",
+        is_flag=True,
+        help="Do not read or write the prediction cache.",
+    )
+    @functools.wraps(command)
+    def with_options(*given: Any, jobs: int | None, dask: str | None, no_cache: bool, **more: Any) -> object:
+        if jobs is not None and dask is not None:
+            raise click.UsageError(
+                "--jobs cannot be combined with --dask, because --jobs applies only to this host"
+            )
+        return command(*given, predicting=PredictionOptions(jobs=jobs, dask=dask, no_cache=no_cache), **more)
+
+    return with_options
+
+
+def _report_cache(cache: Cache) -> None:
+    if cache.trouble:
+        click.echo(f"the completed predictions could not be cached: {cache.trouble}", err=True)
+    elif cache.has_kept:
+        click.echo("the completed predictions are cached; run the same command again to resume", err=True)

@@ -1,0 +1,103 @@
+"""Display run progress on stderr, as one updating line on a terminal and as periodic lines otherwise.
+
+The display only listens to run events. It shows nothing during the first second.
+"""
+
+from __future__ import annotations
+
+import os
+import shutil
+import time
+from typing import TextIO, assert_never
+
+from multicast_harness._internal.engine.runner.events import (
+    Event,
+    Finished,
+    LabLeftRunning,
+    PhaseEntered,
+    Progress,
+    Queued,
+)
+
+_SILENT_S = 1.0
+_REDRAW_S = 0.1
+_PLAIN_EVERY_S = 5.0
+
+
+class ProgressLine:
+    """Displays the progress of ``total`` runs."""
+
+    def __init__(self, stream: TextIO, total: int, *, quiet: bool = False) -> None:
+        self._stream = stream
+        self._total = total
+        self._quiet = quiet
+        self._rewrites = stream.isatty() and os.environ.get("TERM") != "dumb"
+        self._began_s = time.monotonic()
+        self._shown_s = self._began_s
+        self._done = 0
+        self._doing: dict[str, str] = {}
+        self._drawn = False
+
+    def listen(self, event: Event) -> None:
+        """Update the progress display in response to a run event."""
+        match event:
+            case Queued():
+                if event.alone:
+                    self._doing.pop(event.key, None)
+            case PhaseEntered():
+                self._doing[event.key] = event.phase
+            case Progress():
+                self._doing[event.key] = f"{event.at_s:.0f} of {event.of_s:.0f} s"
+            case LabLeftRunning():
+                self.clear()
+            case Finished():
+                self._doing.pop(event.key, None)
+                self._done += 1
+            case _:
+                assert_never(event)
+        self._show()
+
+    def set_progress(self, done: int, doing: str, *, total: int | None = None) -> None:
+        """Set the number of completed runs, the name of the current run and, optionally, a new total.
+
+        This method is for callers that do not produce run events.
+        """
+        self._total = self._total if total is None else total
+        self._done, self._doing = done, {doing: "predict"}
+        self._show()
+
+    def set_activity(self, activity: str) -> None:
+        """Describe the current stage of a command that consists of a single task."""
+        self._doing = {"": activity}
+        self._show()
+
+    def clear(self) -> None:
+        """Erase the progress line so that other output can be printed."""
+        if self._drawn:
+            self._stream.write("\r\033[K")
+            self._stream.flush()
+            self._drawn = False
+
+    def _show(self) -> None:
+        now_s = time.monotonic()
+        every_s = _REDRAW_S if self._rewrites else _PLAIN_EVERY_S
+        first = self._shown_s == self._began_s
+        due_s = self._began_s + _SILENT_S if first else self._shown_s + every_s
+        if self._quiet or now_s < due_s or not self._doing:
+            return
+        self._shown_s = now_s
+        text = self._text(now_s - self._began_s)
+        if not self._rewrites:
+            self._stream.write(f"{text}\n")
+        else:
+            width = shutil.get_terminal_size().columns - 1
+            self._stream.write(f"\r\033[K{text[:width]}")
+            self._drawn = True
+        self._stream.flush()
+
+    def _text(self, real_s: float) -> str:
+        key, doing = next(iter(self._doing.items()))
+        others = len(self._doing) - 1
+        more = f" and {others} more" if others else ""
+        done = f"{self._done} of {self._total} done, " if self._total > 1 else ""
+        return f"{real_s:.0f} s: {done}{key and f'{key}: '}{doing}{more}"

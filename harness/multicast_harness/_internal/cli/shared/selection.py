@@ -1,0 +1,179 @@
+"""Convert ``FILE[::variant]`` arguments to plans.
+
+All errors in all files are reported before anything runs.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Iterator
+from dataclasses import dataclass, replace
+from pathlib import Path
+
+import click
+
+from multicast_harness import shipped
+from multicast_harness._internal.engine.runner import backends
+from multicast_harness._internal.errors import Problem, ScenarioError
+from multicast_harness._internal.plan.build import build, build_all
+from multicast_harness._internal.plan.types.model import Plan
+from multicast_harness._internal.scenario.loader import SUFFIX, LoadedVariant, examine, files
+from multicast_harness._internal.scenario.missing_files import describe_missing
+from multicast_harness._internal.scenario.ownership import describe_skipped_files, is_scenario_file
+from multicast_harness._internal.scenario.source import closest
+from multicast_harness._internal.scenario.variant_path import split as split  # noqa: PLC0414  re-exported
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class Overrides:
+    """Settings from the command line that override the seed and speed of every plan.
+
+    A field that is None keeps the value from the scenario file.
+    """
+
+    seed: int | None = None
+    speed: float | None = None
+
+    def mark_explicit(self, variant: LoadedVariant) -> LoadedVariant:
+        """Return the scenario variant, with its speed marked as explicitly set if ``--speed`` was given."""
+        if self.speed is None:
+            return variant
+        own = variant.scenario
+        return replace(variant, scenario=own.model_copy(update={"speed": own.speed}))
+
+    def apply(self, plan: Plan) -> Plan:
+        """Return the plan with the overrides applied."""
+        return replace(
+            plan,
+            seed=plan.seed if self.seed is None else self.seed,
+            speed=plan.speed if self.speed is None else self.speed,
+        )
+
+
+def variants(arguments: tuple[str, ...], names: tuple[str, ...]) -> tuple[LoadedVariant, ...]:
+    """Return the selected variants in argument and file order. If no variant is named, all are selected.
+
+    Raises ScenarioError with the errors of all files, and UsageError if a variant does not exist.
+    """
+    found: list[LoadedVariant] = []
+    problems: list[Problem] = []
+    for argument in arguments:
+        path, variant = split(argument)
+        wanted = (variant,) if variant else names
+        for file in find_scenario_files(path):
+            try:
+                loaded, form = examine(file)
+                if form:
+                    build_all(file)
+            except ScenarioError as error:
+                problems.extend(error.problems)
+                continue
+            found.extend(_pick(file, loaded.variants, wanted))
+    if problems:
+        raise ScenarioError(tuple(problems))
+    return tuple({(item.file, item.name): item for item in found}.values())
+
+
+def plans(chosen: tuple[LoadedVariant, ...], overrides: Overrides) -> tuple[Plan, ...]:
+    """Build the plans of the given scenario variants.
+
+    Raises a single ScenarioError that lists the errors of all variants.
+    """
+    built: list[Plan] = []
+    problems: list[Problem] = []
+    for variant in chosen:
+        try:
+            built.append(overrides.apply(build(overrides.mark_explicit(variant))))
+        except ScenarioError as error:
+            problems.extend(error.problems)
+    if problems:
+        raise ScenarioError(tuple(problems))
+    return tuple(built)
+
+
+def warn(found: Iterable[Plan]) -> None:
+    """Print the plans' warnings on stderr, deduplicated and in file order."""
+    for problem in sorted({warning for plan in found for warning in plan.warnings}):
+        click.echo(f"{problem.file}:{problem.line}:{problem.column}: warning: {problem.message}", err=True)
+
+
+def capture(text: str) -> tuple[str, str]:
+    """Parse an argument such as ``sw1:p3`` into switch and port. Raises BadParameter."""
+    switch, colon, port = text.partition(":")
+    if not (switch and colon and port):
+        raise click.BadParameter(
+            f"expected SWITCH:PORT, such as sw1:p3, but got {text!r}", param_hint="--pcap"
+        )
+    return switch, port
+
+
+def resolve_captures(plan: Plan, captures: tuple[tuple[str, str], ...]) -> tuple[tuple[str, str], ...]:
+    """Resolve the ports to capture. A port of a switch with VLANs is captured in each of its VLANs.
+
+    Raises BadParameter if the plan has no such port.
+    """
+    ports = [(switch, port) for switch in plan.switches for port in switch.ports]
+    found: dict[tuple[str, str], None] = {}
+    for name, port in captures:
+        of_switch = [(switch.name, each) for switch, each in ports if name in {switch.name, switch.chassis}]
+        own = [(switch, each.name) for switch, each in of_switch if port in {each.label, *each.members}]
+        own = own or [(switch, each.name) for switch, each in of_switch if port == each.name]
+        if not own:
+            known = (
+                f"{owner}:{each.label or each.name}"
+                for switch, each in ports
+                for owner in (switch.name, switch.chassis)
+            )
+            guess = closest(f"{name}:{port}", dict.fromkeys(known))
+            raise click.BadParameter(f"{plan.name} has no port {name}:{port}{guess}", param_hint="--pcap")
+        found.update(dict.fromkeys(own))
+    return tuple(found)
+
+
+def find_scenario_files(path: Path) -> Iterator[Path]:
+    """Yield the path itself if it is a file, or the scenario files in it if it is a folder.
+
+    If a ``scenarios/...`` path does not exist, the bundled scenario of that name is used. This substitution
+    and any skipped files are reported on stderr. Raises UsageError if the path is not found.
+    """
+    if not path.exists():
+        path = _shipped(path)
+    if not path.is_dir():
+        yield path
+        return
+    found = files((path,))
+    if not found:
+        click.echo(f"{path}: this folder has no files named *{SUFFIX}", err=True)
+    ours = tuple(file for file in found if is_scenario_file(file))
+    if others := [file for file in found if file not in ours]:
+        click.echo(describe_skipped_files(others), err=True)
+    yield from ours
+
+
+def _shipped(path: Path) -> Path:
+    found = shipped.meant(path)
+    if found is None:
+        raise click.UsageError(f"{path}: {describe_missing(path)}")
+    click.echo(f"{path} does not exist in the current folder; using the bundled copy: {found}", err=True)
+    return found
+
+
+def _pick(file: Path, loaded: tuple[LoadedVariant, ...], wanted: tuple[str, ...]) -> Iterator[LoadedVariant]:
+    names = [variant.name for variant in loaded]
+    for name in wanted:
+        if name not in names:
+            available = ", ".join(names)
+            raise click.UsageError(
+                f"{file} has no variant {name!r}{closest(name, names)} (available variants: {available})"
+            )
+    yield from (variant for variant in loaded if not wanted or variant.name in wanted)
+
+
+def check_backend(name: str) -> None:
+    """Check that a backend name refers to a backend that builds labs.
+
+    Raises BadParameter if the backend does not exist, and UsageError if the backend does not build a lab.
+    """
+    if not backends.is_known(name):
+        raise click.BadParameter(str(backends.UnknownBackendError(name)), param_hint="--backend")
+    if backends.create(name).virtual:
+        raise click.UsageError(f"the {name} backend does not build a lab; use --backend {backends.DEFAULT}")

@@ -1,0 +1,144 @@
+"""Archive entries, and the agent requests that collect their content from a node."""
+
+from __future__ import annotations
+
+import re
+import shlex
+from collections.abc import Callable, Mapping, Sequence
+from dataclasses import dataclass, field
+from typing import Any
+
+from multicast_harness._internal.secrets import scrub_log
+
+Message = dict[str, Any]
+Ask = Callable[[list[Message]], list[Message]]
+"""Sends a list of requests to a node's agent and returns one reply per request."""
+Scrubber = Callable[[str], str]
+
+TIMEOUT_S = 20.0
+MAX_OUTPUT_BYTES = 16 * 2**20
+MAX_FILE_BYTES = 2**20
+MAX_FILES = 256
+"""The maximum number of files that are collected for one pattern."""
+_MAX_DETAIL = 300
+_DENIED = re.compile(r"permission denied|not permitted|must be root|need to be root|insufficient perm", re.I)
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class Item:
+    """A collected file or command output, with its manifest fields. Secrets have already been removed."""
+
+    path: str
+    status: str
+    command: str = ""
+    file: str = ""
+    detail: str = ""
+    text: str | None = None
+
+    @property
+    def is_gap(self) -> bool:
+        """Whether the data exists on the node but was not collected completely."""
+        return self.status not in ("ok", "absent")
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class Command:
+    """A command whose output is stored in the archive as ``commands/NAME``."""
+
+    name: str
+    line: str
+    scrub: Scrubber = scrub_log
+    environment: Mapping[str, str] = field(default_factory=dict)
+    accepted_codes: tuple[int, ...] = (0,)
+    is_cluster_tool: bool = False
+    """Whether the command queries a cluster daemon.
+
+    The exit status of such a command can reflect the cluster's state, and its error message is kept as
+    evidence.
+    """
+    skipped: tuple[str, str] | None = None
+    """The manifest status and the reason for skipping the command, or None if the command should run."""
+
+
+def request(operation: str, timeout_s: float = TIMEOUT_S, **arguments: object) -> Message:
+    """Build a request for the agent."""
+    return {"operation": operation, "timeout_s": timeout_s, **arguments}
+
+
+def read_request(pattern: str, max_files: int = MAX_FILES) -> Message:
+    """Build a request for the files that match a pattern."""
+    return request("read", pattern=pattern, limit=MAX_FILE_BYTES, max_files=max_files)
+
+
+def file_texts(reply: Message) -> dict[str, str]:
+    """Return the content of each file in the reply to a read request, keyed by path."""
+    return {path: file["text"] for path, file in reply.get("files", {}).items() if "text" in file}
+
+
+def summarise(message: str) -> str:
+    """Return an error message as one short line without secrets."""
+    return " ".join(scrub_log(message).split())[:_MAX_DETAIL]
+
+
+def file_items(pattern: str, reply: Message, scrub: Scrubber) -> list[Item]:
+    """Convert the reply to a read request into one archive entry per file."""
+    if reply["status"] != "ok":
+        return [Item(path=f"files{pattern}", file=pattern, status=reply["status"], detail=reply["detail"])]
+    items = [
+        Item(
+            path=f"files{path}",
+            file=path,
+            status=file["status"],
+            detail="the file exceeds the size limit"
+            if file["status"] == "truncated"
+            else file.get("detail", ""),
+            text=scrub(file["text"]) if "text" in file else None,
+        )
+        for path, file in reply["files"].items()
+    ]
+    if reply["omitted"]:
+        detail = f"{reply['omitted']} files beyond the first {MAX_FILES} were not read"
+        items.append(Item(path=f"files{pattern}", file=pattern, status="failed", detail=detail))
+    return items
+
+
+def run_commands(ask: Ask, commands: Sequence[Command]) -> list[Item]:
+    """Run commands on a node and return one archive entry per command."""
+    requests = [
+        request(
+            "run",
+            arguments=shlex.split(command.line),
+            limit=MAX_OUTPUT_BYTES,
+            environment=dict(command.environment),
+        )
+        for command in commands
+        if command.skipped is None
+    ]
+    replies = iter(ask(requests))
+    items = []
+    for command in commands:
+        skipped = command.skipped
+        reply = next(replies) if skipped is None else {"status": skipped[0], "detail": skipped[1]}
+        items.append(_command_item(command, reply))
+    return items
+
+
+def _command_item(command: Command, reply: Message) -> Item:
+    status, detail = reply["status"], reply.get("detail", "")
+    text, errors = reply.get("text"), reply.get("errors", "")
+    if reply.get("code", 0) not in command.accepted_codes:
+        detail = summarise(f"exit status {reply['code']}: {errors}").rstrip(":")
+        if command.is_cluster_tool and text and not errors:
+            status = "ok"
+        elif _DENIED.search(errors):
+            status, text = "unreadable", None
+        else:
+            status, text = "failed", f"{text}{errors}" if command.is_cluster_tool else None
+    elif status == "failed":
+        text = None
+    elif status == "ok":
+        detail = summarise(errors)
+    content = None if text is None else command.scrub(text)
+    return Item(
+        path=f"commands/{command.name}", command=command.line, status=status, detail=detail, text=content
+    )

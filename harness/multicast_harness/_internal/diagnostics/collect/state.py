@@ -1,0 +1,242 @@
+"""The configuration files, kernel state and cluster status that are collected from every node."""
+
+from __future__ import annotations
+
+import json
+import re
+import shlex
+from collections.abc import Iterator
+from dataclasses import replace
+
+from multicast_harness._internal.diagnostics.collect.allowlists import (
+    scrub_firewall_file,
+    scrub_hosts,
+    scrub_interfaces_file,
+    scrub_keepalived,
+)
+from multicast_harness._internal.diagnostics.collect.items import (
+    Ask,
+    Command,
+    Item,
+    Scrubber,
+    file_items,
+    file_texts,
+    read_request,
+    request,
+    run_commands,
+)
+from multicast_harness._internal.diagnostics.collect.node import Node
+from multicast_harness._internal.secrets import scrub_configuration, scrub_interfaces
+
+_CONFIGURATIONS = (
+    "/etc/corosync/corosync.conf",
+    "/etc/pve/corosync.conf",
+    "/etc/pve/ha/resources.cfg",
+    "/etc/netplan/*.yaml",
+    "/etc/systemd/network/*.network",
+    "/etc/systemd/network/*.netdev",
+    "/etc/systemd/network/*.link",
+    "/etc/systemd/network/*.d/*.conf",
+    "/etc/NetworkManager/system-connections/*",
+    "/etc/sysconfig/network-scripts/ifcfg-*",
+    "/etc/sysconfig/network/ifcfg-*",
+)
+_KERNEL_FILES = (
+    *(f"/proc/net/{name}" for name in ("igmp", "igmp6", "mcfilter", "mcfilter6", "snmp", "snmp6")),
+    *(f"/proc/net/{name}" for name in ("udp", "udp6", "softnet_stat", "dev", "vlan/config", "bonding/*")),
+    *(f"/proc/{name}" for name in ("uptime", "loadavg", "meminfo", "pressure/*")),
+)  # fmt: skip
+_FILES: dict[str, Scrubber] = {
+    **dict.fromkeys(_CONFIGURATIONS, scrub_configuration),
+    "/etc/pve/firewall/cluster.fw": scrub_firewall_file,
+    "/etc/pve/local/host.fw": scrub_firewall_file,
+    "/etc/network/interfaces": scrub_interfaces_file,
+    "/etc/network/interfaces.d/*": scrub_interfaces_file,
+    "/etc/keepalived/keepalived.conf": scrub_keepalived,
+    "/etc/keepalived/conf.d/*.conf": scrub_keepalived,
+    "/etc/hosts": scrub_hosts,
+    **dict.fromkeys(_KERNEL_FILES, str),
+}
+_SYSCTLS = (
+    "net/core/*mem_*", "net/core/netdev_max_backlog", "net/core/netdev_budget",
+    "net/ipv4/igmp_*", "net/ipv4/icmp_echo_ignore_*", "net/ipv4/ip_forward", "net/ipv4/ip_no_pmtu_disc",
+    "net/ipv4/ip_nonlocal_bind", "net/ipv4/ipfrag_*_thresh", "net/ipv4/udp_*mem*",
+    "net/ipv4/neigh/default/gc_thresh*", "net/ipv4/conf/*/force_igmp_version", "net/ipv4/conf/*/rp_filter",
+    "net/ipv4/conf/*/mc_forwarding", "net/ipv4/conf/*/arp_ignore", "net/ipv4/conf/*/arp_filter",
+    "net/ipv4/conf/*/accept_local", "net/ipv6/mld_*", "net/ipv6/conf/*/force_mld_version",
+    "net/ipv6/conf/*/disable_ipv6", "net/bridge/*", "net/netfilter/nf_conntrack_count",
+    "net/netfilter/nf_conntrack_max",
+)  # fmt: skip
+"""The kernel settings to read. ``sysctl -a`` would also print keys, such as ``tcp_fastopen_key``."""
+_MAX_SYSCTLS = 4096
+_MAX_ADAPTERS = 64
+_HOST_NAME = re.compile(r"(?![\d.]+$)\w[\w.-]*")
+
+_IPROUTE = {
+    "ip-link.json": "ip -j -d -s -s link show",
+    "ip-address.json": "ip -j address show",
+    "ip-neighbour.json": "ip -j neigh show",
+    "ip-route.json": "ip -j route show table all",
+    "ip6-route.json": "ip -j -6 route show table all",
+    "ip-rule.json": "ip -j rule show",
+    "ip-maddress.txt": "ip maddress show",
+    "bridge-link.json": "bridge -j -d link show",
+    "bridge-vlan.json": "bridge -j -d vlan show",
+    "bridge-mdb.json": "bridge -j -d mdb show",
+    "tc-qdisc.json": "tc -j -s qdisc show",
+}
+_CLUSTER_TOOLS = {
+    "corosync-quorumtool.txt": "corosync-quorumtool -s",
+    "corosync-cfgtool-s.txt": "corosync-cfgtool -s",
+    "corosync-cfgtool-n.txt": "corosync-cfgtool -n",
+    "corosync-cmapctl-stats.txt": "corosync-cmapctl -m stats",
+    "pvecm-status.txt": "pvecm status",
+    "ha-manager-status.txt": "ha-manager status",
+    "pcs-status.txt": "pcs status",
+}
+_DAEMON_TOOLS = (
+    ("corosync", "ps-corosync.txt", "ps -C corosync -o pid,stat,wchan:20,comm"),
+    ("lldpd", "lldp.txt", "lldpcli show neighbors"),
+    ("ovs-vswitchd", "ovs-vsctl.txt", "ovs-vsctl show"),
+    ("ovs-vswitchd", "ovs-bond.txt", "ovs-appctl bond/show"),
+    ("chronyd", "chrony.txt", "chronyc -n tracking"),
+)
+
+
+def collect_identity(ask: Ask, node: Node, *, host: str, is_remote: bool) -> Iterator[Item]:
+    """Yield the node's clock, software versions and key fingerprint, which are used to compare nodes."""
+    key_file = next(iter(node.corosync_values("keyfile")), "/etc/corosync/authkey")
+    (key,) = ask([request("fingerprint", path=key_file)])
+    system = re.search(r'(?m)^PRETTY_NAME="?([^"\n]*)', node.files.get("/etc/os-release", ""))
+    uptime = node.files.get("/proc/uptime", "").split()
+    identity = {
+        "host": host,
+        "time": node.time.isoformat(timespec="milliseconds"),
+        **{
+            name: node.description[name]
+            for name in ("epoch_s", "utc_offset_s", "time_zone", "kernel", "root")
+        },
+        "clock_offset_s": round(node.clock_offset_s, 3) if is_remote else None,
+        "uptime_s": float(uptime[0]) if uptime else None,
+        "boot_id": node.files.get("/proc/sys/kernel/random/boot_id", "").strip() or None,
+        "system": system[1] if system else None,
+        "python": ".".join(map(str, node.description["python"])),
+        "processes": sorted(node.daemons),
+        "authkey_bytes": key.get("bytes"),
+        "authkey_fingerprint": key.get("fingerprint"),
+    }
+    text = json.dumps(identity, indent=1) + "\n"
+    yield Item(path="commands/node.json", command="mcast collect", status="ok", text=text)
+    if key["status"] not in ("ok", "absent"):
+        detail = f"no fingerprint of the key: {key['detail']}"
+        yield Item(path=f"files{key_file}", file=key_file, status=key["status"], detail=detail)
+
+
+def collect_files(ask: Ask) -> Iterator[Item]:
+    """Yield the configuration files, the kernel's tables and the kernel settings."""
+    replies = ask([read_request(pattern) for pattern in _FILES])
+    for (pattern, scrub), reply in zip(_FILES.items(), replies, strict=True):
+        yield from file_items(pattern, reply, scrub)
+    yield _collect_sysctls(ask)
+
+
+def _collect_sysctls(ask: Ask) -> Item:
+    replies = ask([read_request(f"/proc/sys/{pattern}", _MAX_SYSCTLS) for pattern in _SYSCTLS])
+    swap = str.maketrans("/.", "./")  # sysctl writes the dot in an interface name as a slash
+    lines = sorted(
+        f"{path.removeprefix('/proc/sys/').translate(swap)} = {text.strip()}\n"
+        for reply in replies
+        for path, text in file_texts(reply).items()
+    )
+    is_complete = all(reply["status"] == "ok" and not reply["omitted"] for reply in replies)
+    return Item(
+        path="commands/sysctl.txt",
+        command="sysctl -a",
+        status="ok" if is_complete else "truncated" if lines else "failed",
+        detail="selected keys, read from /proc/sys" if is_complete else "some keys could not be read",
+        text="".join(lines) if lines else None,
+    )
+
+
+def collect_network(ask: Ask, node: Node) -> Iterator[Item]:
+    """Yield the state of the interfaces, bridges, routes, sockets and adapters."""
+    commands = [Command(name=name, line=line, scrub=scrub_interfaces) for name, line in _IPROUTE.items()]
+    while commands:
+        items = run_commands(ask, commands)
+        retries = [_older_form(command, item) for command, item in zip(commands, items, strict=True)]
+        yield from (item for item, retry in zip(items, retries, strict=True) if retry is None)
+        commands = [retry for retry in retries if retry is not None]
+    # ss loads udp_diag through netlink. With PROC_ROOT it reads /proc instead, without memory statistics.
+    environment = {} if node.has_module("udp_diag") else {"PROC_ROOT": "/proc/"}
+    sockets = Command(name="ss-udp.txt", line="ss -uanpm", environment=environment)
+    yield from run_commands(ask, [sockets, *_adapter_commands(node)])
+
+
+def _older_form(command: Command, item: Item) -> Command | None:
+    """Return a fallback for a command that the node's kernel or iproute2 does not support."""
+    if not command.name.endswith(".json") or not _lacks_json(item):
+        return None
+    if "-d vlan" in command.line:  # the details need a newer kernel interface
+        return replace(command, line=command.line.replace(" -d", ""))
+    return replace(command, name=command.name.replace(".json", ".txt"), line=command.line.replace(" -j", ""))
+
+
+def _lacks_json(item: Item) -> bool:
+    """Return whether an old iproute2 rejected ``-j``, ignored it or printed invalid JSON."""
+    if item.status != "ok":
+        return item.status == "failed" and item.detail.startswith("exit status")
+    try:
+        json.loads(item.text or "")
+    except ValueError:
+        return True
+    return False
+
+
+def _adapter_commands(node: Node) -> Iterator[Command]:
+    """Yield the ethtool commands for existing adapters. An unknown name would trigger a module load."""
+    for index, adapter in enumerate(node.adapters):
+        skipped = ("failed", f"more than {_MAX_ADAPTERS} adapters") if index >= _MAX_ADAPTERS else None
+        for prefix, options in (("ethtool", []), ("ethtool-statistics", ["-S"]), ("ethtool-driver", ["-i"])):
+            line = shlex.join(["ethtool", *options, adapter])
+            yield Command(name=f"{prefix}-{adapter}.txt", line=line, skipped=skipped)
+
+
+def collect_cluster(ask: Ask, node: Node) -> list[Item]:
+    """Return the status of the cluster software and of other daemons."""
+    has_device = bool(node.corosync_values("model")) or "corosync-qdevic" in node.daemons  # 15 characters
+    commands = [
+        Command(name="corosync-version.txt", line="corosync -v"),
+        Command(name="pveversion.txt", line="pveversion"),
+        *(Command(name=name, line=line, is_cluster_tool=True) for name, line in _CLUSTER_TOOLS.items()),
+        Command(
+            name="corosync-cmapctl.txt",
+            line="corosync-cmapctl",
+            scrub=scrub_configuration,
+            is_cluster_tool=True,
+        ),
+        Command(
+            name="corosync-qdevice-tool.txt",
+            line="corosync-qdevice-tool -s -v",
+            scrub=scrub_configuration,
+            is_cluster_tool=True,
+            skipped=None if has_device else ("absent", "corosync.conf has no quorum device"),
+        ),
+    ]
+    if (reason := _skip_cluster_tools(node)) is not None:
+        commands = [
+            replace(command, skipped=command.skipped or reason) if command.is_cluster_tool else command
+            for command in commands
+        ]
+    if names := [name for name in node.corosync_values(r"ring\d_addr") if _HOST_NAME.fullmatch(name)]:
+        line = shlex.join(["getent", "hosts", *names])  # exits with 2 if a name is unknown
+        commands.append(Command(name="getent-hosts.txt", line=line, accepted_codes=(0, 2)))
+    for daemon, name, line in _DAEMON_TOOLS:
+        commands.append(Command(name=name, line=line, skipped=node.skip_unless_running(daemon)))
+    return run_commands(ask, commands)
+
+
+def _skip_cluster_tools(node: Node) -> tuple[str, str] | None:
+    if "/etc/corosync/corosync.conf" not in {*node.files, *node.denied} and "corosync" not in node.daemons:
+        return "absent", "corosync is neither configured nor running"
+    # corosync logs an error for every connection from another user.
+    return None if node.is_root else ("unreadable", "only root may query corosync")

@@ -1,0 +1,84 @@
+"""The result type of diagnosis rules, and helpers that format names and times for the result text."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Sequence
+from dataclasses import dataclass
+from typing import TypedDict, Unpack
+
+from multicast_harness._internal.diagnostics.diagnosis.cause_types import Site
+from multicast_harness._internal.diagnostics.diagnosis.fact_index import ProbePair
+from multicast_harness._internal.diagnostics.diagnosis.facts import Fact
+
+MAX_NAMES = 4
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class RuleFinding:
+    """The result of a diagnosis rule, with the facts that support the result.
+
+    ``text`` is a sentence without a final full stop. ``title``, ``command``, ``at``, ``tells`` and ``remedy``
+    replace the general wording of the cause, unless they are empty. ``commands`` applies the fix at the
+    ``site``, and ``undo`` reverts it.
+    """
+
+    text: str
+    facts: tuple[Fact, ...]
+    site: Site | None = None
+    title: str = ""
+    command: str = ""
+    at: str = ""
+    tells: str = ""
+    remedy: str = ""
+    commands: tuple[str, ...] = ()
+    undo: tuple[str, ...] = ()
+
+
+class _Details(TypedDict, total=False):
+    site: Site | None
+    title: str
+    command: str
+    at: str
+    tells: str
+    remedy: str
+    commands: tuple[str, ...]
+    undo: tuple[str, ...]
+
+
+def make_finding(text: str, facts: Iterable[Fact], **details: Unpack[_Details]) -> RuleFinding | None:
+    """Return a diagnosis rule's finding with the given text and supporting facts.
+
+    Return None if there are no supporting facts.
+    """
+    shown = tuple(facts)
+    return RuleFinding(text=text, facts=shown, **details) if shown else None
+
+
+def facts_of_pairs(pairs: Sequence[ProbePair]) -> tuple[Fact, ...]:
+    """Return the unicast and multicast statistics of all the given probe results, as facts."""
+    return tuple(fact for pair in pairs for fact in pair.facts)
+
+
+def join_names(words: Iterable[str]) -> str:
+    """Join names into a list for use in a sentence, removing duplicates and abbreviating long lists."""
+    unique = [word for word in dict.fromkeys(words) if word]
+    if len(unique) > MAX_NAMES:
+        return f"{', '.join(unique[: MAX_NAMES - 1])} and {len(unique) - MAX_NAMES + 1} more"
+    return ", ".join(unique[:-1]) + (" and " if len(unique) > 1 else "") + (unique[-1] if unique else "")
+
+
+def format_path(pairs: Sequence[ProbePair]) -> str:
+    """Format senders and receivers as "n2 and n3 to n1". Unknown receivers are omitted."""
+    peers = join_names(pair.peer for pair in pairs)
+    nodes = join_names(pair.node for pair in pairs)
+    return f"{peers} to {nodes}" if nodes else peers
+
+
+def format_transition_time(pairs: Sequence[ProbePair]) -> str:
+    """Format when multicast stopped or began: "after 262 s", "after 261 to 270 s", or as a reply number."""
+    moments = sorted(pair.pattern.turned_s for pair in pairs if pair.pattern.turned_s is not None)
+    if moments:
+        low, high = f"{moments[0]:.0f}", f"{moments[-1]:.0f}"
+        return f"after {low} s" if low == high else f"after {low} to {high} s"
+    turned = sorted(pair.pattern.turned for pair in pairs if pair.pattern.turned is not None)
+    return f"after reply {turned[0]}" if turned else "at an unknown time"

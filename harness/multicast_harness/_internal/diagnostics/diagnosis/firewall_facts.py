@@ -1,0 +1,80 @@
+"""Facts that store a host's firewall rules for later evaluation against the traffic in use."""
+
+from __future__ import annotations
+
+from dataclasses import dataclass, field
+from typing import ClassVar
+
+from multicast_harness._internal.diagnostics.diagnosis.facts import DescribedFact
+
+FRONT_ENDS = ("firewalld", "ufw")
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class ListedRule:
+    """A line of a ruleset in the syntax of ``iptables -S`` or of nft, and its line number in the input.
+
+    ``shown`` describes a rule that was translated from a front end. ``packets`` is the rule's counter.
+    """
+
+    text: str
+    line: int
+    shown: str = ""
+    packets: int | None = None
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class FirewallRules(DescribedFact):
+    """A host's ruleset. ``tool`` is iptables, ip6tables, nft or one of ``FRONT_ENDS``."""
+
+    subject: ClassVar[str] = "host firewall rules for the traffic in use"
+
+    tool: str
+    version: int | None = None
+    """The IP version that the rules filter, or None for both."""
+    rules: tuple[ListedRule, ...] = field(default=(), repr=False, hash=False)
+    is_legacy: bool = field(default=False, repr=False, compare=False)
+    """Whether iptables-legacy listed the rules."""
+
+    def describe(self) -> str:
+        """Return a description that names the firewall tool."""
+        return f"has a firewall that {self.tool} manages" + (
+            " (IPv6)" if self.tool in FRONT_ENDS and self.version == 6 else ""
+        )
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class AddressSet(DescribedFact):
+    """An IP set that firewall rules can refer to."""
+
+    name: str
+    entries: tuple[str, ...] = field(default=(), repr=False, hash=False)
+
+    def describe(self) -> str:
+        """Describe the name and size of the IP set."""
+        return f"has the IP set {self.name} of size {len(self.entries)}"
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class DropLogged(DescribedFact):
+    """Packets that a host's firewall logged as dropped. ``port`` is the destination port, if there is one."""
+
+    subject: ClassVar[str] = "firewall log entries for the traffic in use"
+
+    protocol: str
+    source: str
+    destination: str
+    port: int | None = None
+    is_outgoing: bool = False
+    times: int = 1
+
+    def describe(self) -> str:
+        """Describe the dropped packets."""
+        what = self.protocol + (f" {self.port}" if self.port else "")
+        times = f" ({self.times} times)" if self.times > 1 else ""
+        return f"the firewall logged a drop of {what} from {self.source} to {self.destination}{times}"
+
+    @property
+    def is_abnormal(self) -> bool:
+        """Always True, because a logged drop needs an explanation."""
+        return True

@@ -1,0 +1,75 @@
+"""Types that describe the parts of the input that no diagnosis rule explains or checks."""
+
+from __future__ import annotations
+
+from dataclasses import dataclass
+from enum import Enum, auto
+
+from multicast_harness._internal.diagnostics.diagnosis.facts import Place
+
+
+class GapKind(Enum):
+    """The reason why a diagnosis could not account for a piece of input.
+
+    The reason determines how that input affects the verdict.
+    """
+
+    UNEXPLAINED = auto()
+    """The input line reports a problem that no rule explains. This prevents the verdict "no fault found"."""
+    NOT_UNDERSTOOD = auto()
+    """The input line could not be parsed and may be relevant. This prevents the verdict "no fault found"."""
+    INCONCLUSIVE = auto()
+    """A command output is missing or contradicts another output.
+
+    The reason is phrased as a clause so that it can be used as the verdict.
+    """
+    NOT_CHECKED = auto()
+    """The input shows no problem, but covers a topic that no diagnostic rule checks.
+
+    The output names the topic.
+    """
+    SKIPPED = auto()
+    """The input line is a sentence or a comment. Its position is listed as not checked."""
+    IF_BRIDGED = auto()
+    """The input line matters only if the host passes bridged frames to its firewall.
+
+    In that case, the diagnosis reports the line as a problem that no rule explains. Otherwise, the diagnosis
+    lists the line's topic as not checked.
+    """
+    IF_TRAFFIC_UNKNOWN = auto()
+    """The input line is a firewall rule that the diagnosis evaluates only for the traffic in use.
+
+    If the traffic is unknown, the diagnosis reports the line as a problem that no rule explains.
+    """
+    IF_STATE_UNKNOWN = auto()
+    """The input line includes further network configuration files of a host.
+
+    It matters only if the input contains neither those files nor the running state of the host's interfaces.
+    If the status output shows a healthy cluster, the line is only listed as an assumption.
+    """
+    IF_MEMBERS_UNKNOWN = auto()
+    """The input line starts a shortened status output.
+
+    If the input still shows that all nodes are members, the line is only listed as an assumption.
+    """
+    IF_ZONES_UNKNOWN = auto()
+    """The input line assigns a firewalld zone. It matters only if the host's zones are not in the input."""
+    IF_MEMBER = auto()
+    """The input line matters only if the host has joined a multicast group.
+
+    In that case, the diagnosis reports the line as a problem that no rule explains. Otherwise, the diagnosis
+    lists the line's topic as not checked.
+    """
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class Gap:
+    """A piece of input that no diagnostic rule explains or checks.
+
+    ``at`` is the input line, or None for a live measurement. ``reason`` never quotes free text from the
+    input, because the input may contain secrets.
+    """
+
+    kind: GapKind
+    reason: str
+    at: Place | None = None

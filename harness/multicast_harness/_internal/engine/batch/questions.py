@@ -1,0 +1,50 @@
+"""Runs one prediction and extracts the result that the caller needs."""
+
+from __future__ import annotations
+
+import hashlib
+from collections.abc import Callable
+from dataclasses import dataclass
+from typing import Generic, TypeVar
+
+from multicast_harness._internal.analysis.observations.model import Started
+from multicast_harness._internal.engine.runner.predict import Prediction, predict
+from multicast_harness._internal.errors import HarnessError
+from multicast_harness._internal.plan.types.model import Plan
+
+Wanted = TypeVar("Wanted")
+Extractor = Callable[[Prediction], Wanted]
+"""A function that extracts a result from a prediction that produced verdicts.
+
+It must be a module-level function, so that another process can import it by name. Its result must depend only
+on the prediction and must not contain file paths, because the same scenario may be run from another location.
+"""
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class BatchResult(Generic[Wanted]):
+    """The result of one prediction in a batch, with the digest of the request.
+
+    ``is_earlier`` is true if an earlier run cached the result.
+    """
+
+    question: str
+    wanted: Wanted
+    is_earlier: bool = False
+
+
+def answer(plan: Plan, ask: Extractor[Wanted]) -> BatchResult[Wanted] | HarnessError:
+    """Predict a plan and return the extracted result or the error. Raises KeyboardInterrupt."""
+    found = predict(plan)
+    if found.outcome.interrupted:
+        raise KeyboardInterrupt
+    if found.outcome.error is not None:
+        return found.outcome.error
+    started = found.records[0]
+    assert isinstance(started, Started)
+    return BatchResult(question=request_digest(started.plan_digest, ask), wanted=ask(found))
+
+
+def request_digest(plan_digest: str, ask: Extractor[Wanted]) -> str:
+    """Return a digest that identifies a plan and the function that extracts a result from its prediction."""
+    return hashlib.sha256(f"{ask.__module__}.{ask.__qualname__} {plan_digest}".encode()).hexdigest()

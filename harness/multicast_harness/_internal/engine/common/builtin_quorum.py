@@ -1,0 +1,69 @@
+"""Create the built-in quorum service of a cluster node and the built-in qnetd server."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+
+from multicast_harness._internal.analysis.observations.model import ClusterQuorum
+from multicast_harness._internal.engine.common.event_records import EventContext
+from multicast_harness._internal.engine.common.host_programs import ProgramRole, ScheduledProgram, lives
+from multicast_harness._internal.net.protocols.probes.program import Endpoint
+from multicast_harness._internal.net.protocols.quorum.layer import DeviceRoute, QuorumLayer
+from multicast_harness._internal.net.protocols.quorum.qnetd import QNetd
+from multicast_harness._internal.net.protocols.quorum.service import QuorumChanged
+from multicast_harness._internal.plan.types.model import Plan
+from multicast_harness._internal.plan.workloads.corosync import PlanCorosync
+from multicast_harness._internal.plan.workloads.quorum_rules import (
+    device_config,
+    device_interface,
+    device_port,
+    find_block,
+    quorum_config,
+)
+
+
+def create_quorum(plan: Plan, cluster: PlanCorosync, node: str) -> QuorumLayer:
+    """Return the quorum service of one node."""
+    config, route = quorum_config(cluster, node), None
+    if config.device is not None:
+        block = find_block(plan, cluster, node)
+        route = DeviceRoute(
+            local=device_interface(plan, cluster, node).unicast_for(cluster.group),
+            server=_server(plan, cluster),
+            is_blocked=block is not None and bool(block.rule),
+        )
+    return QuorumLayer(cluster.hosts.index(node) + 1, config, route)
+
+
+def qnetd_servers(plan: Plan, cluster: PlanCorosync, installed: bool) -> Iterator[ScheduledProgram]:
+    """Yield a qnetd server for each period in which its host is running."""
+    del installed
+    config = device_config(cluster)
+    if config is None or not cluster.qnetd_host:
+        return
+    for start_s, stop_s, killed in lives(plan, cluster.qnetd_host, 0.0, cluster.stop_s):
+        yield ScheduledProgram(
+            host=cluster.qnetd_host,
+            role=ProgramRole.SERVER,
+            program=QNetd(_server(plan, cluster), config, cluster.node_ids),
+            start_s=start_s,
+            stop_s=stop_s,
+            killed=killed,
+        )
+
+
+def quorum_record(event: QuorumChanged, when: EventContext) -> ClusterQuorum:
+    """Convert a change of a node's quorum state to a record."""
+    return ClusterQuorum(
+        at_s=when.at_s,
+        tool=when.tool,
+        host=when.host,
+        quorate=event.quorate,
+        votes=event.votes,
+        expected_votes=event.expected_votes,
+    )
+
+
+def _server(plan: Plan, cluster: PlanCorosync) -> Endpoint:
+    address = plan.host(cluster.qnetd_host).unicast_for(cluster.group)
+    return Endpoint(address=address, port=device_port(plan, cluster))

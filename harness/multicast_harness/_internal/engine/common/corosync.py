@@ -1,0 +1,112 @@
+"""Support for corosync as a tool in scenarios.
+
+This module creates the built-in Totem node for each host, and converts the node's events to records.
+"""
+
+from __future__ import annotations
+
+import random
+from collections.abc import Mapping
+from dataclasses import replace
+from typing import Any
+
+from multicast_harness._internal.analysis.observations.model import ClusterFormed, ClusterLost
+from multicast_harness._internal.engine.common.builtin_quorum import (
+    create_quorum,
+    qnetd_servers,
+    quorum_record,
+)
+from multicast_harness._internal.engine.common.cluster_transport import TRANSPORT_RECORDS, create_transport
+from multicast_harness._internal.engine.common.event_records import COMMON, EventContext
+from multicast_harness._internal.engine.common.host_programs import (
+    ToolKind,
+    address_of,
+)
+from multicast_harness._internal.engine.common.installed_corosync import INSTALLED_COROSYNC, LOGGED_RECORDS
+from multicast_harness._internal.net.protocols.quorum.service import QuorumChanged
+from multicast_harness._internal.net.protocols.totem.config import TotemConfig
+from multicast_harness._internal.net.protocols.totem.program import (
+    REAL_HOP_S,
+    ClusterNode,
+    ClusterNodeConfig,
+    RingFormed,
+    RingLost,
+)
+from multicast_harness._internal.plan.types.model import Plan, PlanHost
+from multicast_harness._internal.plan.workloads.cluster_pace import needs_every_rotation, totem_mtu
+from multicast_harness._internal.plan.workloads.corosync import PlanCorosync
+from multicast_harness._internal.scenario.cluster_config.model import Times
+
+
+def _program(plan: Plan, tool: PlanCorosync, host: PlanHost, chance: random.Random) -> ClusterNode:
+    cluster, tool = tool, tool.on(host.name)
+    ring = _ring(tool.times, len(tool.hosts))
+    return ClusterNode(
+        ClusterNodeConfig(
+            own=address_of(host, tool),
+            nodes=tuple(address_of(plan.host(name), tool) for name in tool.hosts),
+            group=tool.group if tool.transport.needs_multicast else None,
+            port=tool.port,
+            hops=tool.hops,
+            net_mtu=totem_mtu(tool),
+            period_s=tool.message_s,
+            size=tool.size,
+            hop_s=REAL_HOP_S,
+            start_s=cluster.start_of(host.name),
+            ring=replace(ring, node_ids=cluster.node_ids, every_rotation=needs_every_rotation(plan)),
+        ),
+        create_transport(plan, tool, host.name, ring.token_s, chance),
+        create_quorum(plan, cluster, host.name),
+    )
+
+
+def _ring(times: Times, nodes: int) -> TotemConfig:
+    """Return the Totem timers that corosync derives from the configured times and the number of nodes."""
+    scaled = {
+        "token_s": times.token_s,
+        "token_coefficient_s": times.token_coefficient_s,
+        "retransmits_before_loss": times.retransmits_before_loss,
+        "retransmit_s": times.retransmit_s,
+        "consensus_s": times.consensus_s,
+    }
+    plain = {
+        "hold_s": times.hold_s,
+        "join_s": times.join_s,
+        "merge_s": times.merge_s,
+        "most_visits_without_progress": times.fail_recv_const,
+        "idle_visits": times.seqno_unchanged_const,
+        "misses": times.miss_count_const,
+        "window": times.window_size,
+        "most_messages": times.max_messages,
+    }
+    ring = TotemConfig.for_cluster(nodes, **_given(scaled))
+    return replace(ring, **_given(plain))
+
+
+def _given(values: Mapping[str, Any]) -> dict[str, Any]:
+    return {key: value for key, value in values.items() if value is not None}
+
+
+def _formed(event: RingFormed, when: EventContext) -> ClusterFormed:
+    members = tuple(when.name(address) for address in event.members)
+    return ClusterFormed(at_s=when.at_s, tool=when.tool, host=when.host, ring=event.ring, members=members)
+
+
+def _lost(event: RingLost, when: EventContext) -> ClusterLost:
+    return ClusterLost(at_s=when.at_s, tool=when.tool, host=when.host, why=event.why.value)
+
+
+COROSYNC = ToolKind(
+    program=_program,
+    is_service=True,
+    servers=qnetd_servers,
+    records={
+        **COMMON,
+        **TRANSPORT_RECORDS,
+        RingFormed: _formed,
+        RingLost: _lost,
+        QuorumChanged: quorum_record,
+        **LOGGED_RECORDS,
+    },
+    installed=INSTALLED_COROSYNC,
+)

@@ -1,0 +1,140 @@
+"""Parse the output of an installed corosync that runs on a lab host.
+
+Rings, link states and packet sizes come from corosync's log. The script that runs corosync adds the state
+that votequorum reports, and the messages of its test application.
+"""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Iterable, Mapping
+from dataclasses import dataclass
+from ipaddress import ip_address
+
+from multicast_harness._internal.engine.common.corosync_config import configuration as configuration  # noqa: PLC0414  re-exported
+from multicast_harness._internal.ingest.outputs.probes.probe_lines import OmpingParser, ProbeEvent
+from multicast_harness._internal.net.protocols.probes.program import Event, Join, RequestSentToAll
+from multicast_harness._internal.net.protocols.quorum.service import QuorumChanged
+from multicast_harness._internal.net.protocols.totem.effects import GatherReason
+from multicast_harness._internal.net.protocols.totem.program import RingLost
+from multicast_harness._internal.net.wire.membership import Address
+from multicast_harness._internal.plan.workloads.corosync import PlanCorosync
+from multicast_harness._internal.scenario.cluster_config.model import Transport
+
+_FORMED = re.compile(
+    r"\bA new membership \((?P<ring>[0-9a-f]+\.[0-9a-f]+)\) was formed\. Members"
+    r"(?: joined:(?P<joined>(?: [0-9]+)*))?(?: left:(?P<left>(?: [0-9]+)*))?"
+)
+_QUORUM = re.compile(r"^votequorum: quorate=(?P<quorate>yes|no) votes=(?P<votes>\d+) expected=(?P<all>\d+)$")
+_LINK = re.compile(r"\[KNET *\] \w+: host: (?P<node>\d+) link: (?P<link>\d) is (?P<state>up|down)$")
+_MTU = re.compile(r"\[KNET *\] pmtud: Global data MTU changed to: (?P<size>\d+)")
+_PEERS = re.compile(r"^application: peers (?P<addresses>[0-9a-f.: ]+)$")
+_SENDING = re.compile(r"^application: sending seq=(?P<number>\d+)$")
+_DEVICE_EXITED = re.compile(r"^qdevice: exited status=(?P<status>-?\d+)$")
+_BOUND = re.compile(r"\[TOTEM *\] The network interface \[.*\] is now up")
+_RACE = re.compile(r"\borf_token_rtr: Assertion `range < QUEUE_RTR_ITEMS_SIZE_MAX' failed")
+"""The failed assertion that results from a race in corosync's udp transport.
+
+Corosync reads its multicast socket before it processes a token. If it receives a join message on that socket
+during recovery, it restores the old ring's sequence numbers. It then applies the new ring's token to those
+numbers (``message_handler_orf_token`` in exec/totemsrp.c). A lab triggers the race by starting all nodes at
+once.
+"""
+_LOST = {
+    "A processor failed, forming new configuration": GatherReason.TOKEN_LOST,
+    "FAILED TO RECEIVE": GatherReason.FAILED_TO_RECEIVE,
+}
+"""The log messages that explain why corosync left a ring. They appear even if debug logging is off."""
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class RingLogged(Event):
+    """An event for a corosync log message that says that the node joined a new ring.
+
+    ``members`` contains the host names of the ring's members.
+    """
+
+    ring: str
+    members: tuple[str, ...]
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class LinkLogged(Event):
+    """An event for a log message reporting that the kronosnet link to the host ``peer`` is up or down."""
+
+    peer: str
+    link: int
+    up: bool
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class MtuLogged(Event):
+    """An event for a log message that gives kronosnet's new maximum payload size."""
+
+    size: int
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class _StartAborted(Event):
+    """An event for a corosync daemon that aborted because of a race, before it had joined a complete ring."""
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class _DeviceExited(Event):
+    """An event for a corosync-qdevice daemon that exited while corosync kept running."""
+
+    status: int
+
+
+class CorosyncLines:
+    """Parses the output of one node."""
+
+    def __init__(self, tool: PlanCorosync) -> None:
+        self._hosts: Mapping[int, str] = dict(zip(tool.node_ids, tool.hosts, strict=True))
+        self._peers: tuple[Address, ...] = ()
+        self._group = tool.group if tool.transport.needs_multicast and not tool.broadcast else None
+        self._application = OmpingParser()
+        self._members: set[int] = set()
+        self._may_race = tool.transport is Transport.UDP
+        """Whether an abort would be attributed to starting all nodes at once, rather than to the scenario."""
+
+    def feed(self, line: str) -> Iterable[ProbeEvent | Event]:
+        """Parse a line and return its events."""
+        event = self._parse_status(line) or self._parse_log(line)
+        return self._application.feed(line) if event is None else (event,)
+
+    def close(self) -> Iterable[ProbeEvent]:
+        """Signal the end of the corosync log and return the remaining events.
+
+        The result is always empty, because this parser does not buffer events.
+        """
+        return ()
+
+    def _parse_status(self, line: str) -> Event | None:
+        if found := _SENDING.match(line):
+            return RequestSentToAll(peers=self._peers, sequence=int(found["number"]))
+        if found := _PEERS.match(line):
+            self._peers = tuple(map(ip_address, found["addresses"].split()))
+        if found := _DEVICE_EXITED.match(line):
+            return _DeviceExited(status=int(found["status"]))
+        if found := _QUORUM.match(line):
+            votes, expected = int(found["votes"]), int(found["all"])
+            return QuorumChanged(quorate=found["quorate"] == "yes", votes=votes, expected_votes=expected)
+        return None
+
+    def _parse_log(self, line: str) -> Event | None:
+        if found := _FORMED.search(line):
+            self._members -= set(map(int, (found["left"] or "").split()))
+            self._members |= set(map(int, (found["joined"] or "").split()))
+            members = tuple(host for node, host in self._hosts.items() if node in self._members)
+            self._may_race &= len(members) < len(self._hosts)
+            return RingLogged(ring=found["ring"], members=members)
+        if self._may_race and _RACE.search(line):
+            return _StartAborted()
+        if (found := _LINK.search(line)) and (peer := self._hosts.get(int(found["node"]))):
+            return LinkLogged(peer=peer, link=int(found["link"]), up=found["state"] == "up")
+        if found := _MTU.search(line):
+            return MtuLogged(size=int(found["size"]))
+        if self._group is not None and _BOUND.search(line):
+            return Join(group=self._group)
+        return next((RingLost(why=why) for text, why in _LOST.items() if text in line), None)

@@ -1,0 +1,31 @@
+"""Support for peer discovery as a tool in scenarios. This module creates the program for each host."""
+
+from __future__ import annotations
+
+import random
+
+from multicast_harness._internal.engine.common.host_programs import ToolKind, address_of
+from multicast_harness._internal.net.protocols.probes.discovery import Discovery, DiscoveryConfig
+from multicast_harness._internal.plan.types.model import Plan, PlanHost
+from multicast_harness._internal.plan.workloads.discovery import PlanDiscovery
+
+
+def _program(plan: Plan, tool: PlanDiscovery, host: PlanHost, chance: random.Random) -> Discovery:
+    del chance
+    return Discovery(
+        DiscoveryConfig(
+            own=address_of(host, tool),
+            peers=tuple(address_of(plan.host(name), tool) for name in tool.peers_of(host.name)),
+            group=tool.group,
+            port=tool.port,
+            hops=tool.hops,
+            size=tool.size,
+            period_s=tool.interval_s,
+            count=tool.count,
+            first=tool.first_request(host.name),
+            by_route=host.lacks_route_to(tool.group),
+        )
+    )
+
+
+DISCOVERY = ToolKind(program=_program)

@@ -1,0 +1,146 @@
+"""Run the installed corosync, corosync-qdevice and corosync-qnetd for ``tool: system``."""
+
+from __future__ import annotations
+
+import json
+import sys
+from collections.abc import Mapping
+from pathlib import Path
+
+from multicast_harness._internal.analysis.observations.model import (
+    ClusterFormed,
+    ClusterLink,
+    ClusterMtu,
+    HostDisturbance,
+    ToolCrashed,
+)
+from multicast_harness._internal.engine.common.corosync_config import configuration, node_name
+from multicast_harness._internal.engine.common.corosync_log import (
+    CorosyncLines,
+    LinkLogged,
+    MtuLogged,
+    RingLogged,
+    _DeviceExited,
+    _StartAborted,
+)
+from multicast_harness._internal.engine.common.event_records import EventContext, RecordConverter
+from multicast_harness._internal.engine.common.host_programs import (
+    InstalledProgram,
+    ProgramRole,
+    ScheduledProgram,
+    address_of,
+)
+from multicast_harness._internal.net.protocols.probes.program import Event
+from multicast_harness._internal.plan.types.model import Plan
+from multicast_harness._internal.plan.workloads.corosync import PlanCorosync
+from multicast_harness._internal.scenario.cluster_config.model import Transport
+
+_SCRIPT = Path(__file__).parents[1] / "netns" / "workloads" / "corosync_node.py"
+"""The script that runs the daemons together with a test application."""
+_RING_NUMBERS_PER_S = 100
+"""An upper bound on the increase of a cluster's ring sequence number per second.
+
+A real node stores its last ring number on disk. If it restarts with a lower number, its peers ignore it for a
+while. A lab node loses its files when it stops, so it boots with a number that is higher than any earlier
+ring number.
+"""
+
+
+def _command_lines(plan: Plan, tool: PlanCorosync, interface: str) -> Mapping[ProgramRole, tuple[str, ...]]:
+    del plan, tool, interface
+    script = ("unshare", "--mount", sys.executable, "-I", "-S", str(_SCRIPT))
+    return {ProgramRole.SERVER: (*script, "qnetd"), ProgramRole.CLIENT: (*script, "node")}
+
+
+def _arguments(plan: Plan, tool: PlanCorosync, hosted: ScheduledProgram) -> tuple[str, ...]:
+    """Return the last argument of the script, which holds the settings of one host."""
+    if hosted.role is ProgramRole.SERVER:
+        return (str(_server_port(tool)),)
+    own = tool.on(hosted.host)
+    ids = dict(zip(tool.hosts, tool.node_ids, strict=True))
+    has_rebooted = hosted.start_s > tool.start_of(hosted.host)
+    links = (
+        tuple(address_of(plan.host(name), tool) for name in tool.endpoints(link)) for link in tool.knet.links
+    )
+    server = address_of(plan.host(tool.qnetd_host), tool) if tool.qnetd_host else None
+    settings = {
+        "config": configuration(own, *links, server=server),
+        "name": node_name(ids[hosted.host]),
+        "node_id": ids[hosted.host],
+        "peers": {ids[peer]: str(address_of(plan.host(peer), tool)) for peer in tool.peers_of(hosted.host)},
+        "cast": own.casts[0].value,
+        "period_s": tool.message_s,
+        "size": tool.size,
+        "ring_number": round(hosted.start_s) * _RING_NUMBERS_PER_S if has_rebooted else 0,
+        "has_device": own.quorum.device is not None,
+    }
+    return (json.dumps(settings),)
+
+
+def _server_port(tool: PlanCorosync) -> int | None:
+    return None if tool.quorum.device is None else tool.quorum.device.port
+
+
+def _extra_programs(tool: PlanCorosync) -> tuple[str, ...]:
+    return () if tool.quorum.device is None else ("corosync-qdevice", "corosync-qnetd")
+
+
+def _lacks(tool: PlanCorosync, version: str) -> str:
+    """Return an error message if the installed corosync does not support the transport that the plan
+    requires.
+
+    Otherwise, return an empty string. By default, newer versions are built for kronosnet only, which
+    ``corosync -v`` reports.
+    """
+    if "without_udpu" not in version.split() or tool.transport is Transport.KNET:
+        return ""
+    return f"the installed corosync was built without the {tool.transport.value} transport"
+
+
+def _ring(event: RingLogged, when: EventContext) -> ClusterFormed:
+    return ClusterFormed(
+        at_s=when.at_s, tool=when.tool, host=when.host, ring=event.ring, members=event.members
+    )
+
+
+def _link(event: LinkLogged, when: EventContext) -> ClusterLink:
+    return ClusterLink(
+        at_s=when.at_s, tool=when.tool, host=when.host, peer=event.peer, link=event.link, up=event.up
+    )
+
+
+def _mtu(event: MtuLogged, when: EventContext) -> ClusterMtu:
+    return ClusterMtu(at_s=when.at_s, tool=when.tool, host=when.host, size=event.size)
+
+
+def _aborted(event: _StartAborted, when: EventContext) -> HostDisturbance:
+    del event
+    return HostDisturbance(at_s=when.at_s, what="aborted", host=when.host)
+
+
+def _device_exited(event: _DeviceExited, when: EventContext) -> ToolCrashed:
+    return ToolCrashed(
+        at_s=when.at_s, tool=when.tool, host=when.host, program="corosync-qdevice", status=event.status
+    )
+
+
+LOGGED_RECORDS: Mapping[type[Event], RecordConverter] = {
+    RingLogged: _ring,
+    LinkLogged: _link,
+    MtuLogged: _mtu,
+    _StartAborted: _aborted,
+    _DeviceExited: _device_exited,
+}
+INSTALLED_COROSYNC = InstalledProgram(
+    command_lines=_command_lines,
+    arguments=_arguments,
+    reader=CorosyncLines,
+    package="corosync",
+    needs=("corosync",),
+    extra_programs=_extra_programs,
+    tcp_port=_server_port,
+    version=("corosync", "-v"),
+    lacks=_lacks,
+    deliberate_exits=("is different than my config version",),  # cmap_sync_activate in exec/cmap.c
+    keeps_answers=False,
+)

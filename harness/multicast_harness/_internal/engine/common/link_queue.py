@@ -1,0 +1,153 @@
+"""Queueing, delay and duplication of frames in one direction of a link, without I/O or a clock.
+
+``LinkQueue.take`` takes a frame and its arrival time and returns its departure times. Randomness comes from
+a seeded generator, so the same input always gives the same result. Ordinary packet loss is applied before
+this queue. The queue itself only drops frames on overflow, or when a bond sends them over a lossy member
+link.
+"""
+
+from __future__ import annotations
+
+import struct
+from dataclasses import dataclass
+from random import Random
+
+from multicast_harness._internal.net.wire import mld
+from multicast_harness._internal.net.wire.ipv4 import PROTOCOL_IGMP
+from multicast_harness._internal.plan.types.impairment import FrameKind, Impairment
+
+_ETHERNET_HEADER = 14
+_IPV4, _IPV6 = b"\x08\x00", b"\x86\xdd"
+_LENGTH = struct.Struct("!H")
+
+
+class LinkQueue:
+    """Computes the departure times of frames on an impaired link.
+
+    Times are in real seconds. Scenario time runs ``speed`` times faster.
+    """
+
+    def __init__(self, random: Random, speed: float) -> None:
+        self._random = random
+        self._speed = speed
+        self._stages: list[_Stage] = []
+
+    def impair(self, impairments: tuple[Impairment, ...]) -> None:
+        """Replace the link's active impairments.
+
+        An impairment that remains unchanged keeps its queue of frames.
+        """
+        before = self._stages
+        self._stages = []
+        for impairment in impairments:
+            if impairment.holds_frames:
+                kept = next((stage for stage in before if stage.impairment == impairment), None)
+                self._stages.append(kept or _Stage(impairment, self._random, self._speed))
+
+    def take(self, frame: bytes, at_s: float) -> tuple[float, ...]:
+        """Return the departure times of a frame that arrived at ``at_s``.
+
+        The result is empty if the frame is dropped, and has several entries if it is duplicated.
+        """
+        return self.pass_on(traits_of(frame), len(frame), at_s) if self._stages else (at_s,)
+
+    def pass_on(self, traits: FrameTraits, length: int, at_s: float) -> tuple[float, ...]:
+        """Return the departure times of a frame whose properties and length in bytes are already known.
+
+        The result has the same meaning as the result of ``take``.
+        """
+        copies = [at_s]
+        for stage in self._stages:
+            if applies_to_traits(stage.impairment, traits):
+                copies = [out_s for in_s in copies for out_s in stage.take(length, in_s)]
+        return tuple(copies)
+
+
+class _Stage:
+    """A stage of a link queue, which applies one impairment to all matching frames."""
+
+    def __init__(self, impairment: Impairment, random: Random, speed: float) -> None:
+        self.impairment = impairment
+        self._random = random
+        self._delay_s = impairment.delay_s / speed
+        self._jitter_s = impairment.jitter_s / speed
+        self._bytes_s = impairment.rate_bit_s * speed / 8
+        self._free_s = float("-inf")
+        self._last_out_s = float("-inf")
+
+    def take(self, size: int, in_s: float) -> tuple[float, ...]:
+        if self.impairment.cable is not None and self._random.random() < self.impairment.loss:
+            return ()
+        sent_s = in_s
+        if self._bytes_s:
+            waiting = max(0.0, self._free_s - in_s) * self._bytes_s
+            if waiting + size > self.impairment.queue_bytes:
+                return ()
+            sent_s = self._free_s = max(in_s, self._free_s) + size / self._bytes_s
+        copies = 1 + (self._random.random() < self.impairment.duplicate)
+        return tuple(self._out(sent_s) for _ in range(copies))
+
+    def _out(self, sent_s: float) -> float:
+        if self._jitter_s:
+            return sent_s + self._delay_s + self._random.uniform(-self._jitter_s, self._jitter_s)
+        self._last_out_s = max(self._last_out_s, sent_s + self._delay_s)
+        return self._last_out_s
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class FrameTraits:
+    """The frame properties that impairments match on.
+
+    ``size`` is the size of the IP packet, or of the Ethernet payload for other frames.
+    """
+
+    kinds: frozenset[FrameKind]
+    size: int
+    headers: bytes = b""
+    """The packet headers that a bond hashes to select a member link.
+
+    For a fragmented datagram, they come from the first fragment.
+
+    If the headers are empty, the impairments of every member link apply.
+    """
+
+
+def applies_to_frame(impairment: Impairment, frame: bytes) -> bool:
+    """Return whether an impairment applies to a frame."""
+    if impairment.kind is FrameKind.ALL and impairment.larger_than is None and impairment.cable is None:
+        return True
+    return applies_to_traits(impairment, traits_of(frame))
+
+
+def applies_to_traits(impairment: Impairment, traits: FrameTraits) -> bool:
+    """Return whether a link impairment applies to a frame with the given properties."""
+    return (
+        impairment.kind in traits.kinds
+        and (impairment.larger_than is None or traits.size > impairment.larger_than)
+        and (impairment.cable is None or not traits.headers or impairment.cable.takes(traits.headers))
+    )
+
+
+def traits_of(frame: bytes) -> FrameTraits:
+    """Extract the properties that link impairments match on from an Ethernet frame.
+
+    The frame must be untagged, as received from a packet socket.
+    """
+    kinds = {FrameKind.ALL}
+    size, hops = len(frame) - _ETHERNET_HEADER, 0
+    if frame[:3] == b"\x01\x00\x5e" or frame[:2] == b"\x33\x33":
+        kinds.add(FrameKind.MULTICAST)
+    elif not frame[0] & 1:
+        kinds.add(FrameKind.UNICAST)
+    if frame[12:14] == _IPV4 and len(frame) >= 34:
+        size, hops = _LENGTH.unpack_from(frame, 16)[0], frame[22]
+        if frame[23] == PROTOCOL_IGMP:
+            kinds.add(FrameKind.IGMP)
+    elif frame[12:14] == _IPV6 and len(frame) >= 54:
+        size, hops = _LENGTH.unpack_from(frame, 18)[0] + 40, frame[21]
+        # RFC 3810 section 5: MLD follows a hop-by-hop header, which is 8 octets with the router alert.
+        if frame[20] == 0 and frame[54:56] == b"\x3a\x00" and len(frame) > 62 and frame[62] in mld.TYPES:
+            kinds.add(FrameKind.MLD)
+    if hops == 1:
+        kinds.add(FrameKind.LAST_HOP)
+    return FrameTraits(kinds=frozenset(kinds), size=size, headers=frame)

@@ -1,0 +1,85 @@
+"""Determine which programs run on which hosts for a plan's probe tools, and when.
+
+Labs and the model run the same programs. Tools display hosts by address, as the original programs do when
+they are given addresses. This module performs no I/O, and all randomness comes from the given seed.
+"""
+
+from __future__ import annotations
+
+import random
+from dataclasses import replace
+from itertools import islice
+
+from multicast_harness._internal.engine.common.corosync import COROSYNC
+from multicast_harness._internal.engine.common.discovery import DISCOVERY
+from multicast_harness._internal.engine.common.host_programs import (
+    InstalledProgram,
+    ScheduledProgram,
+    ToolKind,
+    lives,
+)
+from multicast_harness._internal.engine.common.mcfirst import MCFIRST
+from multicast_harness._internal.engine.common.omping import OMPING
+from multicast_harness._internal.engine.common.ssmping import SSMPING
+from multicast_harness._internal.errors import HostError
+from multicast_harness._internal.plan.types.model import Plan
+from multicast_harness._internal.plan.types.tools import PlanTool
+from multicast_harness._internal.plan.workloads.corosync import PlanCorosync
+from multicast_harness._internal.plan.workloads.discovery import PlanDiscovery
+from multicast_harness._internal.plan.workloads.mcfirst import PlanMcfirst
+from multicast_harness._internal.plan.workloads.omping import PlanOmping
+from multicast_harness._internal.plan.workloads.ssmping import PlanAsmping, PlanSsmping
+
+KINDS: dict[type[PlanTool], ToolKind] = {
+    PlanOmping: OMPING,
+    PlanSsmping: SSMPING,
+    PlanAsmping: SSMPING,
+    PlanMcfirst: MCFIRST,
+    PlanCorosync: COROSYNC,
+    PlanDiscovery: DISCOVERY,
+}
+"""The tool kinds that backends support, keyed by their plan class."""
+
+
+def installed_program(tool: PlanTool) -> InstalledProgram:
+    """Return the description of the third-party program that runs a tool with ``tool: system``.
+
+    Raises HostError if the tool is only available as a built-in program.
+    """
+    installed = KINDS[type(tool)].installed
+    if installed is None:
+        missing = f"{tool.name} has tool: system, but {tool.program} is only available as a built-in tool"
+        raise HostError(missing, "set tool: native")
+    return installed
+
+
+def programs_of(
+    plan: Plan, tool: PlanTool, chance_seed: int, *, installed: bool = False
+) -> tuple[ScheduledProgram, ...]:
+    """Create the programs for a probe tool: any server first, then one program per host in order.
+
+    With ``installed``, the result describes the third-party programs, whose server handles both IP versions
+    in one process. A program ends when its host stops. For a service, the result contains a new program
+    instance for each boot of the host.
+    """
+    kind = KINDS[type(tool)]
+    most = None if kind.is_service else 1
+    found = [
+        replace(server, start_s=start_s, stop_s=stop_s, killed=killed or server.killed)
+        for server in kind.servers(plan, tool, installed)
+        for start_s, stop_s, killed in islice(lives(plan, server.host, server.start_s, server.stop_s), 1)
+    ]
+    for name in tool.hosts:
+        chance = random.Random(f"{chance_seed} {tool.number} {name}")  # noqa: S311  must be reproducible
+        found.extend(
+            ScheduledProgram(
+                host=name,
+                role=kind.role,
+                program=kind.program(plan, tool, plan.host(name), chance),
+                start_s=start_s,
+                stop_s=stop_s,
+                killed=killed,
+            )
+            for start_s, stop_s, killed in islice(lives(plan, name, tool.start_of(name), tool.stop_s), most)
+        )
+    return tuple(found)

@@ -1,0 +1,190 @@
+"""Settings for the user programs in a lab, and the messages that control a lab in lockstep.
+
+In lockstep, a test sends one request at a time and the lab answers it. All messages can be pickled, because
+the lab runs in another process or in another kernel.
+"""
+
+from __future__ import annotations
+
+import os
+import sys
+from collections.abc import Callable, Iterable, Mapping
+from dataclasses import dataclass, field
+from datetime import UTC, date, datetime, timedelta
+from pathlib import Path
+from typing import TYPE_CHECKING, Protocol
+
+from multicast_harness._internal.errors import ExitCode, HarnessError, HostError
+
+if TYPE_CHECKING:
+    from multicast_harness._internal.net.sockets.loop import Loop
+    from multicast_harness._internal.plan.types.model import Plan
+
+DATE_VARIABLE = "MCAST_DATE"
+STALL_VARIABLE = "MCAST_STALL_LIMIT"
+PROGRAM_VARIABLE = "MCAST_PROGRAM"
+"""The environment variable that identifies a program and its descendants, as in ``cluster on n1``."""
+OUTPUT_LIMIT = 10_000_000
+_STALL_LIMIT_S = 60.0
+_NOT_INHERITED = frozenset({"TMPDIR", "PWD", "OLDPWD", "XDG_RUNTIME_DIR", "NOTIFY_SOCKET"})
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class ProgramSettings:
+    """The settings that all user programs of one lab share. A lab without them runs no user programs."""
+
+    directory: Path
+    """The working directory of the programs."""
+    environment: Mapping[str, str]
+    shared: tuple[Path, ...]
+    """The host paths that stay visible even if they are inside a directory that is private to each node."""
+    start_date: date
+    """The date on which a lab in virtual time starts, at midnight UTC."""
+    stall_limit_s: float = _STALL_LIMIT_S
+    """The maximum wall-clock time that one second of virtual time may take."""
+    output_limit: int = OUTPUT_LIMIT
+    """The number of bytes that one program may print."""
+    heartbeat: Callable[[], None] | None = None
+    """A callback that the lab calls once per second. It is set only in virtual time."""
+
+    @property
+    def start_timestamp(self) -> int:
+        """The Unix timestamp at which a lab in virtual time starts."""
+        return (self.start_date - date(1970, 1, 1)).days * 86400
+
+
+def default_settings(directory: Path, shared: Iterable[Path] = ()) -> ProgramSettings:
+    """Return the settings for programs that run in ``directory`` with this process's environment.
+
+    Virtual time starts at the next midnight, so that a certificate that was just issued is valid. Raises
+    HostError if an environment variable of the harness has an invalid value.
+    """
+    environment = {
+        name: value
+        for name, value in os.environ.items()
+        if name not in _NOT_INHERITED and not name.startswith("PYTEST_")
+    }
+    searched = (entry for name in ("PATH", "PYTHONPATH") for entry in os.environ.get(name, "").split(":"))
+    installed = (Path(entry) for entry in (sys.prefix, sys.base_prefix, *searched, *sys.path))
+    paths = (directory, *shared, *filter(Path.is_absolute, installed))
+    tomorrow = datetime.now(tz=UTC).date() + timedelta(days=1)
+    try:
+        start_date = date.fromisoformat(os.environ.get(DATE_VARIABLE) or tomorrow.isoformat())
+        stall_limit_s = float(os.environ.get(STALL_VARIABLE) or _STALL_LIMIT_S)
+    except ValueError as error:
+        raise HostError(
+            f"invalid value in {DATE_VARIABLE} or {STALL_VARIABLE}: {error}",
+            f"set {DATE_VARIABLE} to a date such as 2030-01-31, and {STALL_VARIABLE} to a number of seconds",
+        ) from None
+    return ProgramSettings(
+        directory=directory.resolve(),
+        environment=environment | {"TERM": "dumb"},
+        shared=tuple(dict.fromkeys(path.resolve() for path in paths)),
+        start_date=start_date,
+        stall_limit_s=stall_limit_s,
+    )
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class StartProgram:
+    """A request to start a program on a node. ``program`` is unique among the node's running programs."""
+
+    program: str
+    host: str
+    argv: tuple[str, ...]
+    environment: Mapping[str, str] = field(default_factory=dict)
+    private: tuple[str, ...] = ()
+    """Additional directories that are empty and private to the node."""
+    files: Mapping[str, bytes] = field(default_factory=dict)
+    """The contents of files that only this node sees, keyed by absolute path."""
+    stdin: bytes = b""
+    terminal: bool = True
+    """Whether the program writes to a terminal. Otherwise its two output streams are separate pipes."""
+    may_exit: bool = False
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class SignalProgram:
+    """A request to send a signal to a program's process group."""
+
+    program: str
+    host: str
+    number: int
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class FollowPlan:
+    """A request to switch to a plan with additional steps, and to execute those that are due at ``at_s``."""
+
+    plan: Plan
+    at_s: float
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class Advance:
+    """A request to run the lab for up to ``duration_s``.
+
+    The lab answers early if any program exits, or if the given program prints a line that matches
+    ``pattern``.
+    """
+
+    duration_s: float
+    program: str = ""
+    host: str = ""
+    pattern: str | None = None
+
+
+@dataclass(frozen=True, slots=True)
+class Flush:
+    """A request to record all output so far, including lines that have no newline yet."""
+
+
+@dataclass(frozen=True, slots=True)
+class Finish:
+    """A request to end the programs and tear the lab down. The lab does not answer it."""
+
+
+Request = StartProgram | SignalProgram | FollowPlan | Advance | Flush | Finish
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class Reply:
+    """The lab's answer to a request, or the announcement that the lab is ready."""
+
+    at_s: float
+    error: HarnessError | None = None
+
+
+class Controller(Protocol):
+    """The lab's end of the connection to a test."""
+
+    def exchange(self, reply: Reply, loop: Loop) -> Request:
+        """Deliver all records so far and a reply, and then wait for the next request."""
+        ...
+
+
+class LabConnection(Protocol):
+    """A test's end of the connection to a lab. Each method passes the lab's new records to a callback."""
+
+    def exchange(self, request: Request | None) -> Reply:
+        """Send a request and wait for the reply. Pass None to wait until the lab is ready.
+
+        Raises HarnessError if the lab has failed.
+        """
+        ...
+
+    def close(self) -> None:
+        """Tear the lab down, whatever its state."""
+        ...
+
+
+class ProgramStartError(HarnessError):
+    """Raised when a user program cannot be started, for example because its file does not exist."""
+
+    exit_code = ExitCode.BAD_INPUT
+
+
+class TimeStalledError(HarnessError):
+    """Raised when a user program keeps virtual time from advancing."""
+
+    exit_code = ExitCode.FAILED

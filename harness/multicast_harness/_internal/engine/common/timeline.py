@@ -1,0 +1,147 @@
+"""Map timeline steps to operations on a running network, for both labs and the model.
+
+A backend implements the operations and calls ``Timeline.carry_out`` when a step is due.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterable
+from typing import Protocol, assert_never
+
+from multicast_harness._internal.analysis.observations.model import StepExecuted
+from multicast_harness._internal.engine.common.base import Emit
+from multicast_harness._internal.net.protocols.dialect import Dialect
+from multicast_harness._internal.net.protocols.snooping_config import SnoopingConfig
+from multicast_harness._internal.plan.types.model import (
+    Action,
+    ActionKind,
+    End,
+    Forgery,
+    ImpairedEnd,
+    Plan,
+    PlanStream,
+)
+
+
+class Network(Protocol):
+    """Operations on the devices and links of a running network. Devices are identified by name."""
+
+    def configure(self, switch: str, *behaviours: SnoopingConfig) -> None:
+        """Change a switch's IGMP and MLD settings. Unchanged settings are not reapplied."""
+
+    def set_querier(self, host: str, dialect: Dialect, *, on: bool) -> None:
+        """Start or stop a host's querier."""
+
+    def set_cable(self, ends: Iterable[End], *, up: bool) -> None:
+        """Bring a link up or down by changing the state of the switch ports at its ends.
+
+        A host that is attached to the link regains or loses its carrier.
+        """
+
+    def impair(self, ends: Iterable[ImpairedEnd]) -> None:
+        """Replace the egress impairments of the given link ends."""
+
+    def topology_changed(self, switch: str) -> None:
+        """Notify a switch of a spanning tree topology change."""
+
+    def restart_switch(self, name: str) -> None:
+        """Restart a switch, which clears its tables."""
+
+    def restart_host(self, name: str) -> None:
+        """Bring a host's interface down and up again.
+
+        The host sends no leave messages, and afterwards sends new membership reports for its groups.
+        """
+
+    def change_over(self, bond: str, ports: Iterable[str]) -> None:
+        """Fail over a bond, so that only the member links on the given ports are active."""
+
+    def report_again(self, host: str) -> None:
+        """Make a host report all its memberships immediately, as it does after a bond failover."""
+
+    def forge(self, host: str, forgery: Forgery) -> None:
+        """Send a forged packet from a host."""
+
+
+class Members(Protocol):
+    """Operations that make nodes join and leave the groups of streams."""
+
+    def join(self, node: str, stream: PlanStream) -> None:
+        """Join a stream's group on a node. Does nothing if the node has already joined."""
+
+    def leave(self, node: str, stream: PlanStream) -> None:
+        """Leave a stream's group on a node. Does nothing if the node has not joined."""
+
+
+class Timeline:
+    """Executes and records the steps of a plan."""
+
+    def __init__(self, plan: Plan, network: Network, members: Members, emit: Emit) -> None:
+        self._plan = plan
+        self._askers = {host.name for host in plan.querying_hosts}
+        self._network = network
+        self._members = members
+        self._emit = emit
+
+    def carry_out(self, action: Action, late_s: float = 0.0) -> None:
+        """Execute one timeline step.
+
+        The step is recorded before it is executed, so that it precedes its effects in the run's records.
+        """
+        name = action.name or ""
+        self._emit(
+            StepExecuted(at_s=action.at_s, text=action.text, name=name, late_s=late_s, devices=action.devices)
+        )
+        network = self._network
+        match action.kind:
+            case ActionKind.CONFIGURE | ActionKind.START_QUERIER | ActionKind.STOP_QUERIER:
+                self._configure(action)
+            case ActionKind.LINK_DOWN | ActionKind.LINK_UP:
+                network.set_cable(action.ends, up=action.kind is ActionKind.LINK_UP)
+            case ActionKind.SILENCE | ActionKind.RESTORE | ActionKind.IMPAIR | ActionKind.REPAIR:
+                network.impair(action.impaired)
+            case ActionKind.TOPOLOGY_CHANGE:
+                network.topology_changed(action.target)
+            case ActionKind.JOIN | ActionKind.LEAVE:
+                self._change_membership(action)
+            case ActionKind.RESTART_SWITCH:
+                network.restart_switch(action.target)
+            case ActionKind.RESTART_NODE:
+                network.restart_host(action.target)
+            case ActionKind.CHANGE_OVER:
+                network.change_over(action.target, tuple(end.port for end in action.ends))
+            case ActionKind.REPORT_AGAIN:
+                network.report_again(action.target)
+            case ActionKind.FORGE:
+                self._forge(action)
+            case (
+                ActionKind.SHUTDOWN
+                | ActionKind.CRASH
+                | ActionKind.BOOT
+                | ActionKind.POWER_OFF
+                | ActionKind.POWER_ON
+                | ActionKind.CONTROL_PROGRAM
+            ):
+                pass  # programs are stopped and started elsewhere; separate actions change the network
+            case _:
+                assert_never(action.kind)
+
+    def _forge(self, action: Action) -> None:
+        if action.forgery is not None:
+            self._network.forge(action.target, action.forgery)
+
+    def _configure(self, action: Action) -> None:
+        if action.target in self._askers:
+            on = action.kind is ActionKind.START_QUERIER
+            self._network.set_querier(action.target, action.dialect, on=on)
+        else:
+            self._network.configure(action.target, *action.behaviour.values())
+
+    def _change_membership(self, action: Action) -> None:
+        if action.stream is None:
+            return
+        stream = self._plan.stream(action.stream)
+        if action.kind is ActionKind.JOIN:
+            self._members.join(action.target, stream)
+        else:
+            self._members.leave(action.target, stream)

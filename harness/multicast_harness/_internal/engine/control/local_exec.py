@@ -1,0 +1,194 @@
+"""Run a program or a Python function inside a persistent lab, as a child of the ``mcast`` process.
+
+The child is in the lab's PID namespace, so the child and its descendants end with the lab. The child shares
+the standard streams and the terminal of ``mcast``, which waits for the child, forwards signals and exits with
+the child's status. If ``mcast`` is killed, the kernel kills the child.
+"""
+
+from __future__ import annotations
+
+import os
+import signal
+import sys
+import traceback
+from collections.abc import Callable, Collection, Iterable, Iterator, Mapping, Sequence
+from contextlib import contextmanager, suppress
+from functools import partial
+from typing import NoReturn
+
+from multicast_harness._internal.engine.control.host_protection import drop_host_capabilities
+from multicast_harness._internal.engine.control.messages import KERNEL
+from multicast_harness._internal.engine.control.signals import HANDED_ON as HANDED_ON  # noqa: PLC0414  re-exported
+from multicast_harness._internal.engine.control.signals import available_signals
+from multicast_harness._internal.errors import HostError
+from multicast_harness._internal.net.sockets import system_calls as kernel
+
+NOT_FOUND, NOT_EXECUTABLE = 127, 126
+"""The exit codes that shells, ssh and docker use for a missing or non-executable program."""
+_BY_SIGNAL = 128
+
+
+_WAITED_FOR = frozenset({*available_signals("SIGCHLD", "SIGTSTP"), *HANDED_ON})
+_KINDS = {
+    "user": kernel.CLONE_NEWUSER,
+    "pid": kernel.CLONE_NEWPID,
+    "net": kernel.CLONE_NEWNET,
+    "uts": kernel.CLONE_NEWUTS,
+    "mnt": kernel.CLONE_NEWNS,
+}
+"""Namespace types by their names in /proc/self/ns, in the order in which they must be entered."""
+_FOR_CHILDREN = ("user", "pid")
+"""The namespaces that the parent enters before forking, so that the child inherits them."""
+
+
+def run(
+    namespaces: Mapping[str, int], act: Callable[[], int], handed_on: Collection[signal.Signals] = HANDED_ON
+) -> int:
+    """Run a function in a child process in the given namespaces, and return its shell-style exit status.
+
+    ``namespaces`` maps namespace types to file descriptors, which this function closes. The ``handed_on``
+    signals are forwarded to the child. If the lab has a separate kernel, the function runs there and must be
+    picklable. Raises HostError if the kernel denies access.
+    """
+    if KERNEL in namespaces:
+        from multicast_harness._internal.engine.control import remote_exec  # noqa: PLC0415  most labs use the host's kernel
+
+        return remote_exec.run(namespaces[KERNEL], act)
+    try:
+        for kind in _FOR_CHILDREN:
+            _enter(kind, namespaces)
+    except OSError as error:
+        raise _refused(error) from error
+    sys.stdout.flush()
+    sys.stderr.flush()
+    with _restoring_terminal():
+        before = signal.pthread_sigmask(signal.SIG_BLOCK, _WAITED_FOR)
+        try:
+            child = os.fork()
+            if not child:
+                _run_child(namespaces, act, before)
+            for descriptor in namespaces.values():
+                os.close(descriptor)
+            return _wait_for(child, handed_on)
+        finally:
+            signal.pthread_sigmask(signal.SIG_SETMASK, before)
+
+
+def program(
+    argv: Sequence[str], environment: Mapping[str, str], *, allow_host_control: bool = False
+) -> Callable[[], int]:
+    """Return a function that executes a program, searching PATH as a shell does."""
+    return partial(_execute, tuple(argv), dict(environment), allow_host_control)
+
+
+def _execute(argv: tuple[str, ...], environment: dict[str, str], allow_host_control: bool) -> int:
+    if not allow_host_control:  # the program does not descend from the lab's process
+        drop_host_capabilities()
+    for number in (signal.SIGPIPE, signal.SIGXFSZ):  # Python ignores these, but programs expect the default
+        signal.signal(number, signal.SIG_DFL)
+    try:
+        os.execvpe(argv[0], argv, environment)  # noqa: S606  the user's own command
+    except FileNotFoundError:
+        print(f"mcast: {argv[0]}: not found", file=sys.stderr)  # noqa: T201
+        return NOT_FOUND
+    except OSError as error:
+        print(f"mcast: {argv[0]}: {error.strerror}", file=sys.stderr)  # noqa: T201
+        return NOT_EXECUTABLE
+
+
+def _enter(kind: str, namespaces: Mapping[str, int]) -> None:
+    """Enter a namespace unless this process is already in it.
+
+    The kernel would reject such a redundant request.
+    """
+    descriptor = namespaces.get(kind)
+    if descriptor is None or os.fstat(descriptor).st_ino == os.stat(f"/proc/self/ns/{kind}").st_ino:  # noqa: PTH116
+        return
+    kernel.setns(descriptor, _KINDS[kind])
+
+
+def _run_child(namespaces: Mapping[str, int], act: Callable[[], int], mask: Iterable[int]) -> NoReturn:
+    code = 1
+    try:
+        folder = _folder()
+        for kind in _KINDS:
+            if kind not in _FOR_CHILDREN:
+                _enter(kind, namespaces)
+        for descriptor in namespaces.values():
+            os.close(descriptor)
+        if "mnt" in namespaces:  # entering it resets the working directory to /
+            with suppress(OSError):
+                os.chdir(folder)
+        kernel.set_parent_death_signal(signal.SIGKILL)  # SIGKILL cannot be forwarded
+        signal.pthread_sigmask(signal.SIG_SETMASK, mask)
+        code = act()
+        sys.stdout.flush()
+    except OSError as error:
+        print(_refused(error), file=sys.stderr)  # noqa: T201
+    except BaseException:  # noqa: BLE001  the child must not return to the parent's code
+        traceback.print_exc()
+    finally:
+        with suppress(BaseException):
+            sys.stderr.flush()
+        os._exit(code)
+
+
+def _folder() -> str:
+    try:
+        return os.getcwd()  # noqa: PTH109
+    except FileNotFoundError:
+        return "/"
+
+
+def _wait_for(child: int, handed_on: Collection[signal.Signals]) -> int:
+    """Wait for the child process to exit, and forward the signals that other processes send.
+
+    This process suspends itself whenever the child is suspended. Signals from the terminal reach both
+    processes and are not forwarded.
+    """
+    while True:
+        found = signal.sigwaitinfo(_WAITED_FOR)
+        if found.si_signo != signal.SIGCHLD:
+            if found.si_signo in handed_on and found.si_code <= 0:  # SI_USER, SI_QUEUE, SI_TKILL
+                os.kill(child, found.si_signo)
+            continue
+        ended, status = os.waitpid(child, os.WNOHANG | os.WUNTRACED)
+        if not ended:
+            continue
+        if os.WIFSTOPPED(status):
+            os.kill(os.getpid(), signal.SIGSTOP)
+            os.kill(child, signal.SIGCONT)
+        elif os.WIFSIGNALED(status):
+            return _BY_SIGNAL + os.WTERMSIG(status)
+        else:
+            return os.WEXITSTATUS(status)
+
+
+@contextmanager
+def _restoring_terminal() -> Iterator[None]:
+    """Restore this process to the terminal's foreground when the ``with`` block ends.
+
+    This applies only if the process was in the foreground before the block. A shell that runs inside the
+    block takes over the terminal and does not give it back.
+    """
+    try:
+        terminal = os.open("/dev/tty", os.O_RDWR | os.O_CLOEXEC)
+    except OSError:
+        yield
+        return
+    try:
+        is_ours = os.tcgetpgrp(terminal) == os.getpgrp()
+        yield
+        if is_ours and os.tcgetpgrp(terminal) != os.getpgrp():
+            before = signal.signal(signal.SIGTTOU, signal.SIG_IGN)
+            with suppress(OSError):
+                os.tcsetpgrp(terminal, os.getpgrp())
+            signal.signal(signal.SIGTTOU, before)
+    finally:
+        os.close(terminal)
+
+
+def _refused(error: OSError) -> HostError:
+    return HostError(
+        f"cannot enter the lab's namespaces: {error.strerror}", "run mcast doctor to find the cause"
+    )

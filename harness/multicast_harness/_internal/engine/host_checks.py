@@ -1,0 +1,390 @@
+"""Host capability checks. Each check attempts the actual operation and reports the result.
+
+Checks that modify kernel state run in a forked child that isolates itself first, so they are invisible to the
+host and leave nothing behind. Each failed check includes a suggested fix and the features that it affects.
+"""
+
+from __future__ import annotations
+
+import json
+import os
+import platform
+import shutil
+import sys
+import traceback
+from collections.abc import Callable, Iterator
+from dataclasses import asdict, dataclass
+from ipaddress import IPv4Address
+from pathlib import Path
+from typing import TYPE_CHECKING
+
+from multicast_harness._internal.engine.kernels import cache
+from multicast_harness._internal.engine.kernels.support import require_supported_host
+from multicast_harness._internal.errors import HarnessError, HostError
+from multicast_harness._internal.net.sockets.platform import is_linux, system_name
+
+if TYPE_CHECKING:
+    from multicast_harness._internal.engine.netns.links.fabric import Fabric
+
+FDS_PER_NODE = 6
+"""The number of file descriptors that a lab needs per node.
+
+The descriptors are used for the network namespace, a netlink socket, a capture socket, and the sockets of two
+streams and of full-mesh traffic.
+"""
+_RESERVED_FDS = 64
+_MANY_NODES = 1000
+_SYSTEM_PATH = "/usr/local/sbin:/usr/sbin:/sbin"
+"""Directories for administrative tools, which are often missing from an ordinary user's PATH."""
+_PYTHON_FLOOR = (3, 11)
+_PER_NAMESPACE_NETFILTER = (5, 3)
+"""The first kernel version in which bridge-nf-call-iptables is per network namespace."""
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class Finding:
+    """The result of one capability check. ``needed`` means that no lab can run without the capability."""
+
+    name: str
+    ok: bool
+    detail: str
+    needed: bool = False
+    cure: str = ""
+    cost: str = ""
+
+
+def run_host_checks() -> tuple[Finding, ...]:
+    """Run all checks and return their results, with the required capabilities first."""
+    if not is_linux():
+        return tuple(_system_checks())
+    return (*_system_checks(), *_isolated(), *_limits(), *_tools(), _virtual_time())
+
+
+# --- read-only checks -------------------------------------------------------------------------------------
+
+
+def _system_checks() -> Iterator[Finding]:
+    yield Finding(
+        name="Linux",
+        ok=is_linux(),
+        detail=f"Linux {platform.release()}" if is_linux() else f"this host runs {system_name()}",
+        needed=True,
+        cure="run on Linux, or in a Linux virtual machine",
+        cost="labs and the live network tools are unavailable; all other commands work",
+    )
+    yield Finding(
+        name="Python",
+        ok=sys.version_info >= _PYTHON_FLOOR,
+        detail=platform.python_version(),
+        needed=True,
+        cure="install Python 3.11 or later",
+        cost="no mcast command can run",
+    )
+
+
+def _limits() -> Iterator[Finding]:
+    backlog = _number("/proc/sys/net/core/netdev_max_backlog")
+    yield Finding(
+        name="netdev_max_backlog",
+        ok=backlog is None or backlog >= 1000,
+        detail="cannot be read on this host" if backlog is None else f"{backlog} frames per core",
+        cure="sysctl -w net.core.netdev_max_backlog=5000",
+        cost="this host drops traffic bursts in large labs, which makes those runs inconclusive",
+    )
+    calls = _number("/proc/sys/net/bridge/bridge-nf-call-iptables")
+    yield Finding(
+        name="br_netfilter",
+        ok=not calls or _kernel() >= _PER_NAMESPACE_NETFILTER,
+        detail="not loaded"
+        if calls is None
+        else f"bridge-nf-call-iptables = {calls}; labs have a separate setting",
+        cure="sysctl -w net.bridge.bridge-nf-call-iptables=0",
+        cost="the host's iptables rules may drop frames on the labs' bridges",
+    )
+
+
+def _tools() -> Iterator[Finding]:
+    for tool, package, use in (
+        ("iptables", "iptables", "scenarios whose nodes have iptables rules"),
+        (
+            "nft",
+            "nftables",
+            "scenarios whose nodes have nft rules, and inspection of switch tables in a persistent lab",
+        ),
+        (
+            "ovs-vswitchd",
+            "openvswitch-switch",
+            "switches that use the ovs or ovs-strict profile without the setting 'emulated: on'",
+        ),
+        ("ssmpingd", "ssmping", "scenarios that run the real ssmping, asmping or mcfirst (tool: system)"),
+        ("ip", "iproute2", "the ip command on the nodes of a persistent lab"),
+        (
+            "nsenter",
+            "util-linux",
+            "the nsenter commands printed by mcast run --hold (mcast shell works without it)",
+        ),
+        ("tcpdump", "tcpdump", "tcpdump on the nodes of a persistent lab (mcast capture works without it)"),
+        ("mnexec", "mininet", "labs built by Mininet (--backend mininet)"),
+    ):
+        path = shutil.which(tool) or shutil.which(tool, path=_SYSTEM_PATH)
+        yield Finding(
+            name=tool,
+            ok=path is not None,
+            detail=path or "not installed",
+            cure=f"apt-get install {package}",
+            cost=f"everything works except {use}",
+        )
+
+
+def _virtual_time() -> Finding:
+    found = cache.kernels()
+    problem, cure = "no User-Mode Linux kernel has been built", cache.BUILD
+    try:
+        require_supported_host()
+    except HostError as error:
+        problem, cure = error.missing, error.cure
+    return Finding(
+        name="virtual time",
+        ok=bool(found),
+        detail=f"Linux {found[0].release}" if found else problem,
+        cure=cure,
+        cost="all features work, but labs need the privileges listed above and can be disturbed by host load",
+    )
+
+
+def _kernel() -> tuple[int, ...]:
+    numbers = platform.release().split("-")[0].split(".")[:2]
+    return tuple(int(number) for number in numbers if number.isdigit())
+
+
+def _number(path: str) -> int | None:
+    try:
+        return int(Path(path).read_text(encoding="ascii"))
+    except (OSError, ValueError):
+        return None
+
+
+# --- checks that change kernel state ----------------------------------------------------------------------
+
+_NO_LABS = "labs cannot run; mcast check, mcast plan and mcast judge still work"
+_SWITCH = "probe"
+_PORT = "p1"
+_HOST = "n1"
+
+
+def _isolated() -> tuple[Finding, ...]:
+    """Run the kernel checks in an isolated child process, whose resources vanish when it exits."""
+    reader, writer = os.pipe()
+    sys.stdout.flush()
+    sys.stderr.flush()
+    pid = os.fork()
+    if pid == 0:
+        code = 1
+        try:
+            os.close(reader)
+            with os.fdopen(writer, "w", encoding="utf-8") as pipe:
+                json.dump([asdict(finding) for finding in _probe_kernel()], pipe)
+            code = 0
+        finally:
+            if sys.exc_info()[0] is not None:
+                traceback.print_exc()
+            os._exit(code)
+    os.close(writer)
+    with os.fdopen(reader, encoding="utf-8") as pipe:
+        text = pipe.read()
+    os.waitpid(pid, 0)
+    if not text:
+        return (
+            Finding(
+                name="kernel probes",
+                ok=False,
+                detail="the test process crashed; see above",
+                needed=True,
+                cure="report this as a bug and include the traceback above",
+                cost="the capabilities of this host could not be determined",
+            ),
+        )
+    return tuple(Finding(**finding) for finding in json.loads(text))
+
+
+def _probe_kernel() -> Iterator[Finding]:
+    """Check privileges, networking, packet sockets and nftables. Each check depends on the previous check."""
+    from multicast_harness._internal.engine.netns.linux import namespaces, userns  # noqa: PLC0415  only the child loads the backend
+    from multicast_harness._internal.engine.runner import workers  # noqa: PLC0415
+
+    yield _try(
+        "process monitoring (pidfd)",
+        workers.check_host,
+        needed=True,
+        cure=workers.PIDFD_HINT,
+        cost=_NO_LABS,
+    )
+    root = userns.has_capabilities()
+    try:
+        userns.isolate()
+    except HostError as error:
+        yield Finding(
+            name="privileges",
+            ok=False,
+            detail=error.missing,
+            needed=True,
+            cure=error.cure,
+            cost=_NO_LABS,
+        )
+        return
+    detail = (
+        "root" if root else "unprivileged user namespace; receive buffers are limited to net.core.rmem_max"
+    )
+    yield Finding(name="privileges", ok=True, detail=detail, needed=True)
+    yield _files(namespaces.raise_fd_limit())
+    yield from _probe_network()
+
+
+def _files(limit: int) -> Finding:
+    nodes = (limit - _RESERVED_FDS) // FDS_PER_NODE
+    return Finding(
+        name="open files",
+        ok=nodes >= _MANY_NODES,
+        detail=f"{limit}, enough for labs of up to about {nodes} nodes",
+        cure="ulimit -Hn 65536 (or set LimitNOFILE= in the systemd service)",
+        cost=f"labs with more than {nodes} nodes cannot run",
+    )
+
+
+def _probe_network() -> Iterator[Finding]:
+    from multicast_harness._internal.engine.netns.links.fabric import Fabric  # noqa: PLC0415
+    from multicast_harness._internal.engine.netns.links.wiring import HostSpec, SwitchSpec  # noqa: PLC0415
+    from multicast_harness._internal.engine.netns.linux import error_hints  # noqa: PLC0415
+
+    host = HostSpec(
+        name=_HOST,
+        mac="02:00:00:00:00:01",
+        address=IPv4Address("10.0.0.1"),
+        prefix_length=24,
+        switch=_SWITCH,
+        port=_PORT,
+        port_mac="02:00:00:00:01:01",
+    )
+    switch = SwitchSpec(name=_SWITCH, mac="02:00:00:00:02:01", options={"mcast_snooping": 1})
+    fabric = Fabric(switches=(switch,), hosts=(host,))
+    built = _try(
+        "namespaces, veth, bridge with IGMP snooping",
+        fabric.build,
+        needed=True,
+        cure=error_hints.NETWORKS,
+        cost=_NO_LABS,
+    )
+    yield built
+    if built.ok:
+        yield _probe_bridge(fabric)
+        yield from _probe_data_plane(fabric)
+        yield _probe_sandbox(fabric)
+    fabric.close()
+
+
+def _probe_bridge(fabric: Fabric) -> Finding:
+    from multicast_harness._internal.engine.netns.linux import error_hints  # noqa: PLC0415
+    from multicast_harness._internal.engine.netns.switches import kernel_bridge  # noqa: PLC0415
+
+    def read_querier() -> None:
+        fabric.bridge_options(_SWITCH, {"mcast_querier": 1})
+        if not kernel_bridge.queriers_in(fabric.bridge_link(_SWITCH)):
+            raise HostError(
+                "the kernel does not report the bridge's current querier", error_hints.BRIDGE_QUERIER
+            )
+
+    return _try(
+        "querier state of Linux bridges",
+        read_querier,
+        cure=error_hints.BRIDGE_QUERIER,
+        cost="tables and explanations do not show the querier of native Linux bridges",
+    )
+
+
+def _probe_sandbox(fabric: Fabric) -> Finding:
+    from multicast_harness._internal.engine.netns.persistent.sandboxes import SANDBOX_HINT, Sandboxes  # noqa: PLC0415
+
+    def enter_sandbox() -> None:
+        rooms = Sandboxes("")
+        try:
+            rooms.enter(_HOST, fabric.host_fd(_HOST))
+        finally:
+            rooms.close()
+
+    return _try(
+        "programs on the nodes of a persistent lab",
+        enter_sandbox,
+        cure=SANDBOX_HINT,
+        cost="mcast exec, mcast shell and mcast capture do not work",
+    )
+
+
+def _probe_data_plane(fabric: Fabric) -> Iterator[Finding]:
+    from multicast_harness._internal.engine.netns.hosts.kernel_report_filter import mute_kernel  # noqa: PLC0415
+    from multicast_harness._internal.engine.netns.links.losses import Losses  # noqa: PLC0415
+    from multicast_harness._internal.engine.netns.linux import error_hints  # noqa: PLC0415
+    from multicast_harness._internal.engine.netns.linux.namespaces import inside  # noqa: PLC0415
+    from multicast_harness._internal.engine.netns.linux.sockets import INTERFACE  # noqa: PLC0415
+    from multicast_harness._internal.engine.netns.switches.data_plane import DataPlane  # noqa: PLC0415
+    from multicast_harness._internal.net.protocols.dialect import Dialect  # noqa: PLC0415
+    from multicast_harness._internal.net.sockets.packet import Tap  # noqa: PLC0415
+    from multicast_harness._internal.plan.types.impairment import Impairment  # noqa: PLC0415
+
+    namespace = fabric.switch_fd(_SWITCH)
+
+    def open_tap() -> None:
+        with inside(namespace):
+            Tap(_PORT).close()
+
+    yield _try(
+        "packet sockets (AF_PACKET)",
+        open_tap,
+        needed=True,
+        cure="use a kernel with CONFIG_PACKET (modprobe af_packet)",
+        cost="labs cannot run, because switches cannot receive IGMP messages",
+    )
+    yield _try(
+        "nftables in the bridge family",
+        lambda: DataPlane(namespace).install(),
+        cure=error_hints.DATA_PLANE,
+        cost="only the linux-bridge switch profile is available",
+    )
+
+    def lose(*, unnoticed: bool) -> None:
+        losses = Losses(namespace, _PORT, unnoticed=unnoticed)
+        losses.set((Impairment(loss=0.5, larger_than=1000),))
+        losses.set(())
+        losses.close()
+
+    def use_egress_hook() -> None:
+        lose(unnoticed=False)
+        with inside(fabric.host_fd(_HOST)):
+            mute_kernel(INTERFACE, Dialect)
+
+    yield _try(
+        "nftables egress hook (frame loss on links)",
+        use_egress_hook,
+        cure=error_hints.EGRESS_HOOK,
+        cost="frame loss and silent link failures cannot be simulated, and nodes cannot use the 'host' key",
+    )
+    yield _try(
+        "nftables fwd (frame loss that the sender cannot see)",
+        lambda: lose(unnoticed=True),
+        cure=error_hints.FORWARDING,
+        cost="frame loss cannot be simulated for native Open vSwitch or the installed kronosnet",
+    )
+
+
+def _try(name: str, do: Callable[[], object], *, cure: str, cost: str, needed: bool = False) -> Finding:
+    try:
+        do()
+    except HostError as error:
+        return Finding(name=name, ok=False, detail=error.missing, needed=needed, cure=error.cure, cost=cost)
+    except OSError as error:
+        from multicast_harness._internal.engine.netns.linux import error_hints  # noqa: PLC0415
+
+        cure = error_hints.hint_for_errno(error.errno, cure)
+        return Finding(name=name, ok=False, detail=str(error), needed=needed, cure=cure, cost=cost)
+    except HarnessError as error:
+        return Finding(name=name, ok=False, detail=str(error), needed=needed, cure=cure, cost=cost)
+    return Finding(name=name, ok=True, detail="works", needed=needed)

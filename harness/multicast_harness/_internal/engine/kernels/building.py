@@ -1,0 +1,194 @@
+"""Build a User Mode Linux kernel with time-travel support from the distribution's source package.
+
+``options.config`` enables only the options that labs need, which keeps the kernel small and quick to build.
+The source is unpacked next to the location of the finished kernel, and is removed after the build.
+"""
+
+from __future__ import annotations
+
+import re
+import shutil
+import subprocess
+import tempfile
+from collections.abc import Callable
+from dataclasses import dataclass
+from importlib.resources import files
+from pathlib import Path
+
+from multicast_harness._internal.engine.kernels import (
+    cache,
+    determinism_patches,
+    portability_patches,
+    speed_patches,
+)
+from multicast_harness._internal.engine.kernels.cache import Kernel
+from multicast_harness._internal.engine.kernels.patching import change
+from multicast_harness._internal.engine.kernels.support import require_supported_host
+from multicast_harness._internal.errors import HostError, LabError
+
+CHANGES = (*determinism_patches.CHANGES, *speed_patches.CHANGES, *portability_patches.CHANGES)
+SOURCES = Path("/usr/src")
+"""The folder in which Debian's linux-source-* packages install their archives."""
+_NEEDED = {"gcc": "gcc", "make": "make", "flex": "flex", "bison": "bison", "bc": "bc", "xz": "xz-utils"}
+"""The required programs and the Debian packages that provide them."""
+_LAST_LINES = 15
+_COMPILED = re.compile(r"^\s+(?:CC|AS|LD|AR)\s+(\S+)")
+
+ProgressCallback = Callable[[str], None]
+"""A callback that receives short progress messages."""
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class MissingRequirement:
+    """A missing build requirement, with a description (``what``) and the Debian package that provides it."""
+
+    what: str
+    package: str
+
+
+def missing(source: Path | None) -> tuple[MissingRequirement, ...]:
+    """Return the requirements for building a kernel that this host lacks.
+
+    ``source`` is the kernel source to build. None selects the distribution's source package.
+    """
+    found = [
+        MissingRequirement(what=program, package=package)
+        for program, package in _NEEDED.items()
+        if shutil.which(program) is None
+    ]
+    if not _has_headers():
+        found.append(MissingRequirement(what="the C library headers", package="libc6-dev"))
+    if source is None and newest_source() is None:
+        found.append(MissingRequirement(what="the kernel source", package="linux-source"))
+    return tuple(found)
+
+
+def _has_headers() -> bool:
+    """Return whether gcc finds the C library headers.
+
+    The headers may be missing because Debian's gcc package recommends them but does not depend on them.
+    """
+    command = ("gcc", "-E", "-x", "c", "-")
+    try:
+        found = subprocess.run(command, input=b"#include <sys/types.h>", capture_output=True, check=False)  # noqa: S603
+    except OSError:
+        return False
+    return found.returncode == 0
+
+
+def newest_source() -> Path | None:
+    """Return the newest kernel source archive installed by the distribution, or None."""
+    found = sorted(SOURCES.glob("linux-source-*.tar.*"), key=lambda path: _numbers(path.name))
+    return found[-1] if found else None
+
+
+def _numbers(text: str) -> tuple[int, ...]:
+    return tuple(map(int, re.findall(r"\d+", text)))
+
+
+def build(source: Path | None, jobs: int, tell: ProgressCallback) -> Kernel:
+    """Build a kernel from a source archive or folder, and store the kernel in the cache.
+
+    If ``source`` is None, the distribution's source package is used. Raises HostError if this host is
+    unsupported or lacks a requirement. Raises LabError, with the last lines of compiler output, if the build
+    fails.
+    """
+    require_supported_host()
+    if lacking := missing(source):
+        descriptions = ", ".join(requirement.what for requirement in lacking)
+        packages = " ".join(requirement.package for requirement in lacking)
+        raise HostError(f"cannot build a kernel without {descriptions}", f"apt install {packages}")
+    wanted = source or newest_source()
+    assert wanted is not None
+    kept = cache.folder()
+    kept.mkdir(parents=True, exist_ok=True)
+    with tempfile.TemporaryDirectory(prefix=".building-", dir=kept) as made:
+        tree = (_copied if wanted.is_dir() else _unpacked)(wanted, Path(made), tell)
+        change(tree, CHANGES)
+        output = Path(made) / "output"
+        output.mkdir()
+        options = output / "options"
+        options.write_text(
+            files("multicast_harness._internal.engine.kernels")
+            .joinpath("options.config")
+            .read_text(encoding="ascii"),
+            encoding="ascii",
+        )
+        make = ("make", "-C", str(tree), f"O={output}", "ARCH=um", f"LOCALVERSION={cache.MARK}")
+        tell("configuring")
+        _run((*make, f"KCONFIG_ALLCONFIG={options}", "allnoconfig"))
+        if lost := _missing_options(options, output / ".config", tree):
+            raise LabError(
+                f"this kernel source cannot be configured with options that labs require: {', '.join(lost)}"
+            )
+        _run((*make, f"-j{jobs}", "linux"), tell)
+        release = (output / "include/config/kernel.release").read_text(encoding="ascii").strip()
+        return _install(release, output, kept)
+
+
+def _unpacked(archive: Path, folder: Path, tell: ProgressCallback) -> Path:
+    tell(f"unpacking {archive.name}")
+    _run(("tar", "-C", str(folder), "--exclude=*/Documentation/*/*", "-xf", str(archive)))
+    (tree,) = (path for path in folder.iterdir() if path.is_dir())
+    return tree
+
+
+def _copied(source: Path, folder: Path, tell: ProgressCallback) -> Path:
+    tell(f"copying {source}")
+    tree = folder / "source"
+    _run(("cp", "-a", "--reflink=auto", "--", str(source.resolve()), str(tree)))
+    return tree
+
+
+def _missing_options(options: Path, config: Path, tree: Path) -> list[str]:
+    """Return the requested kernel configuration options that did not take effect in the generated
+    configuration.
+
+    Options that do not exist in this kernel version are ignored.
+    """
+    written = set(config.read_text(encoding="ascii").splitlines())
+    lost = [
+        line.partition("=")[0].removeprefix("CONFIG_")
+        for line in options.read_text(encoding="ascii").splitlines()
+        if line.startswith("CONFIG_") and line not in written
+    ]
+    return [f"CONFIG_{name}" for name in lost if _has_option(tree, name)]
+
+
+def _has_option(tree: Path, option: str) -> bool:
+    found = subprocess.run(  # noqa: S603  the option name is our own
+        ("grep", "-rqE", "--include=Kconfig*", rf"^\s*(menu)?config {option}$", str(tree)),  # noqa: S607
+        check=False,
+    )
+    return found.returncode == 0
+
+
+def _run(command: tuple[str, ...], tell: ProgressCallback | None = None) -> None:
+    """Run a build step. On failure, raise LabError with the last lines of its output."""
+    last_lines: list[str] = []
+    done = 0
+    with subprocess.Popen(  # noqa: S603  make and tar, without a shell
+        command, stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True
+    ) as process:
+        assert process.stdout is not None
+        for line in process.stdout:
+            last_lines = [*last_lines[1 - _LAST_LINES :], line.rstrip()]
+            if tell is not None and (compiled := _COMPILED.match(line)) is not None:
+                done += 1
+                tell(f"compiling file {done}: {compiled[1]}")
+    if process.returncode:
+        raise LabError(f"{command[0]} exited with status {process.returncode}:\n" + "\n".join(last_lines))
+
+
+def _install(release: str, output: Path, kept: Path) -> Kernel:
+    """Move the kernel into the cache atomically, so that a partial kernel is never visible."""
+    new = output.parent / "kept"
+    new.mkdir()
+    (output / "linux").rename(new / "linux")
+    (output / ".config").rename(new / "config")
+    subprocess.run(("strip", str(new / "linux")), check=False)  # noqa: S603, S607  stripping is optional
+    place = kept / release
+    if place.exists():
+        place.rename(output.parent / "replaced")
+    new.rename(place)
+    return Kernel(release=release, path=place / "linux")

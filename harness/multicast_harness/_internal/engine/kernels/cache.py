@@ -1,0 +1,84 @@
+"""The cache of built kernels, with one folder per release that holds the kernel and its configuration."""
+
+from __future__ import annotations
+
+import re
+import subprocess
+from dataclasses import dataclass
+from functools import cache
+from pathlib import Path
+
+from multicast_harness._internal import caches
+from multicast_harness._internal.engine.kernels.support import require_supported_host
+from multicast_harness._internal.errors import HostError
+
+BUILD = "mcast kernel build"
+MARK = "-mcast4"
+"""The suffix that the harness appends to the release string of the kernels it builds.
+
+The number in the suffix is the version of the patches and configuration. Kernels with a different suffix are
+ignored.
+"""
+_DIGITS = re.compile(r"\d+")
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class Kernel:
+    """A built kernel that is ready to run."""
+
+    release: str
+    path: Path
+
+    @property
+    def age(self) -> tuple[int, ...]:
+        """The kernel release as a numeric sort key, so that 6.12 sorts after 6.1."""
+        return tuple(map(int, _DIGITS.findall(self.release)))
+
+
+def folder() -> Path:
+    """Return the cache folder for kernels."""
+    return caches.folder("kernels")
+
+
+def kernels() -> tuple[Kernel, ...]:
+    """Return the cached kernels, newest first."""
+    found = (Kernel(release=path.parent.name, path=path) for path in folder().glob(f"*{MARK}/linux"))
+    return tuple(sorted(found, key=lambda kernel: kernel.age, reverse=True))
+
+
+@cache
+def release(kernel: Path) -> str:
+    """Return the release that a kernel reports. Raises HostError if the file is not a runnable kernel."""
+    try:
+        command = (kernel, "--version")
+        result = subprocess.run(command, capture_output=True, text=True, check=False, timeout=10)  # noqa: S603
+        why = result.stderr.strip() or f"it exited with status {result.returncode}"
+    except OSError as error:
+        why = str(error.strerror)
+    except subprocess.TimeoutExpired:
+        why = "it timed out when run with --version"
+    else:
+        if result.returncode == 0:
+            return result.stdout.strip()
+    raise HostError(f"{kernel} is not a User Mode Linux kernel that runs on this host: {why}", f"run {BUILD}")
+
+
+def find(wanted: str = "") -> Path:
+    """Return the newest kernel that matches a version, or the newest of all if ``wanted`` is empty.
+
+    A value that contains a slash is treated as a path. Raises HostError if no kernel matches.
+    """
+    if "/" in wanted:
+        return Path(wanted).resolve()
+    found = kernels()
+    for kernel in found:
+        if not wanted or re.match(rf"{re.escape(wanted)}\b(?!\d)", kernel.release):
+            return kernel.path
+    if not found:
+        require_supported_host()
+        raise HostError("no kernel has been built for virtual time", f"run {BUILD}")
+    there = ", ".join(kernel.release for kernel in found)
+    raise HostError(
+        f"kernel {wanted} has not been built; available kernels: {there}",
+        f"run {BUILD} --source linux-{wanted}.tar.xz",
+    )

@@ -1,0 +1,164 @@
+"""Kernel patches that make runs of a scenario reproducible and prevent hangs in virtual time."""
+
+from multicast_harness._internal.engine.kernels.patching import Change
+
+LOOK_NS = 200
+"""The virtual time, in nanoseconds, that elapses each time a program reads the clock."""
+
+CHANGES = (
+    # All random numbers derive from the keys that this function produces. Generate them from a seed that is
+    # incremented for each key.
+    Change(
+        file="drivers/char/random.c",
+        old=r"^static void extract_entropy\(void \*buf, size_t len\)\n\{",
+        new=r"""static unsigned long long seed;
+module_param(seed, ullong, 0644);
+
+static void extract_entropy(void *buf, size_t len)
+{
+	memset(buf, 0, len);
+	memcpy(buf, &seed, min(len, sizeof(seed)));
+	seed++;
+}
+
+static void __maybe_unused extract_real_entropy(void *buf, size_t len)
+{""",
+    ),
+    # Reseed only when a program requests it (RNDRESEEDCRNG), never periodically.
+    Change(
+        file="drivers/char/random.c",
+        old=r"^static unsigned int crng_reseed_interval\(void\)\n\{",
+        new=r"""static unsigned int crng_reseed_interval(void)
+{
+	return INT_MAX;
+}
+
+static unsigned int __maybe_unused crng_real_reseed_interval(void)
+{""",
+    ),
+    Change(
+        file="drivers/char/random.c",
+        old=r"queue_delayed_work\(\w+, &next_reseed, crng_reseed_interval\(\)\);",
+        new="(void)next_reseed;",
+        only_some=True,
+    ),
+    # State shared by all labs must not consume random numbers, because the timing depends on earlier labs.
+    Change(file="lib/rhashtable.c", old=r"tbl->hash_rnd = get_random_u32\(\);", new="tbl->hash_rnd = 1;"),
+    Change(file="net/core/neighbour.c", old=r"\*x = get_random_u32\(\) \| 1;", new="*x = 1;"),
+    Change(
+        file="net/core/neighbour.c",
+        old=r"return base \? \w+\(base\) \+ \(base >> 1\) : 0;",
+        new="return base;",
+    ),
+    # The IP identification counter advances by a random fraction of the time since its last use. Reinitialise
+    # it after an hour, which always passes between two labs.
+    Change(
+        file="net/ipv4/route.c",
+        old=r"delta = (\w+\(now - old\));",
+        new=r"delta = !old || now - old > 3600 * HZ ? get_random_u32() - atomic_read(p_id) : \1;",
+    ),
+    # A bridge sends to a group's ports in order of their memory addresses. Order them by port number instead.
+    *(
+        Change(
+            file=f"net/bridge/{name}.c",
+            old=r"\(unsigned long\)([lr]?port|p->key\.port|pmctx->port|cfg->p|p)(?=[ )])",
+            new=r"(\1 ? \1->port_no : 0)",
+            everywhere=True,
+        )
+        for name in ("br_forward", "br_mdb", "br_multicast")
+    ),
+    # Run kernel threads in a fixed order and before the lab, which has priority 1. The fair scheduler uses
+    # accumulated run time, which includes earlier labs, and the order decides which thread gets the next
+    # random number.
+    Change(
+        file="kernel/kthread.c",
+        old=r"^#include <linux/kthread.h>$",
+        new=r"\g<0>\n#include <linux/time-internal.h>",
+    ),
+    Change(
+        file="kernel/kthread.c",
+        old=r"^\t\tret = threadfn\(data\);$",
+        new=r"""\t\tif (time_travel_mode == TT_MODE_INFCPU) {
+			struct sched_param rank = { .sched_priority = 4 };
+
+			if (!strstarts(current->comm, "ksoftirqd"))
+				rank.sched_priority -= strstarts(current->comm, "kworker/0") ? 1 : 2;
+			sched_setscheduler_nocheck(current, SCHED_FIFO, &rank);
+		}
+\g<0>""",
+    ),
+    # Do not defer packets to ksoftirqd just because it was woken for other work.
+    Change(
+        file="kernel/softirq.c",
+        old=r"return tsk && task_is_running\(tsk\) && !__kthread_should_park\(tsk\);",
+        new=r"(void)tsk;\n\treturn false;",
+        only_some=True,
+    ),
+    # Give the clock a resolution of one nanosecond. A coarser step leaves a remainder on each tick, which the
+    # kernel corrects by speeding up the clock at a time that depends on earlier labs.
+    Change(
+        file="arch/um/include/linux/time-internal.h",
+        old=r"^#define TIMER_MULTIPLIER 256$",
+        new="#define TIMER_MULTIPLIER 1",
+    ),
+    # Do not delay a timer because another has just fired, since that timer may not belong to any lab.
+    Change(file="arch/um/kernel/time.c", old=r"= TIMER_MIN_DELTA,", new="= 1,", everywhere=True),
+    # Advance time when a program reads the clock, or a busy-wait would never end. Do not advance it when the
+    # kernel reads the clock, because it also does so for state left over from earlier labs.
+    Change(
+        file="arch/um/kernel/time.c",
+        old=r"time_travel_update_time_rel\(TIMER_MULTIPLIER\);",
+        new="(void)0;",
+    ),
+    Change(
+        file="kernel/time/posix-timers.c",
+        old=r"^#include <linux/posix-timers.h>$",
+        new="#include <linux/posix-timers.h>\n#include <linux/delay.h>",
+    ),
+    Change(
+        file="kernel/time/posix-timers.c",
+        old=r"^SYSCALL_DEFINE2\(clock_gettime, (?:.*\n)*?\tint error;$",
+        new=rf"\g<0>\n\n\tndelay({LOOK_NS});",
+    ),
+    # Use fixed values for lazily generated keys, which would otherwise consume random numbers in the first
+    # lab only.
+    Change(
+        file="include/linux/once.h",
+        old=r"DO_ONCE\(get_random_bytes, \(buf\), \(nbytes\)\)",
+        new="DO_ONCE(memset, (buf), 1, (nbytes))",
+    ),
+    # A program that polls without sleeping would stop the clock that it is waiting for. libqb, and therefore
+    # corosync, polls like this for the last millisecond of every timer.
+    Change(
+        file="fs/eventpoll.c",
+        old=r"^static int ep_poll\((?:.*\n)*?\{",
+        new=r"""static void let_time_pass(void)
+{
+	static pid_t last;
+	static unsigned long sleeps;
+	static int polls;
+	ktime_t a_little = 50 * NSEC_PER_USEC;
+
+	if (current->pid != last || current->nvcsw != sleeps)
+		polls = 0;
+	if (++polls >= 10) {
+		set_current_state(TASK_INTERRUPTIBLE);
+		schedule_hrtimeout(&a_little, HRTIMER_MODE_REL);
+		polls = 10;
+	}
+	last = current->pid;
+	sleeps = current->nvcsw;
+}
+
+\g<0>""",
+    ),
+    Change(
+        file="fs/eventpoll.c",
+        old=r"^\t\tif \(timed_out\)\n\t\t\treturn 0;",
+        new=r"""\t\tif (timed_out) {
+			if (!to)
+				let_time_pass();
+			return 0;
+		}""",
+    ),
+)

@@ -1,0 +1,49 @@
+"""Apply patches, expressed as regular expression substitutions, to a kernel source tree.
+
+Each pattern matches the text of Linux 6.1 to 7.3. A source tree in which a pattern does not match exactly
+once is rejected, because the unpatched kernel would work but would not give reproducible results.
+"""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Iterable
+from dataclasses import dataclass
+from pathlib import Path
+
+from multicast_harness._internal.errors import LabError
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class Change:
+    """A kernel source patch that replaces the single match of the regular expression ``old`` in ``file``.
+
+    ``new`` is the replacement text, which may refer to the matched text as group 0.
+    """
+
+    file: str
+    old: str
+    new: str
+    everywhere: bool = False
+    """Whether the patch's regular expression may match more than once in the source file."""
+    only_some: bool = False
+    """Whether the patch's regular expression may fail to match, because some kernel versions do not need the
+    patch.
+    """
+
+
+def change(tree: Path, changes: Iterable[Change]) -> None:
+    """Patch a source tree. Raises LabError if a pattern does not match as expected."""
+    for patch in changes:
+        path = tree / patch.file
+        try:
+            text, found = re.subn(patch.old, patch.new, path.read_text(encoding="utf-8"), flags=re.MULTILINE)
+        except OSError as error:
+            raise LabError(f"not a Linux source tree: {error}") from error
+        if (found > 1 and not patch.everywhere) or not (found or patch.only_some):
+            raise LabError(
+                f"cannot patch this kernel source: {patch.file} differs from the supported versions, Linux "
+                "6.1 to 7.3"
+            )
+        path.unlink()  # it may be a link into the user's source tree
+        path.write_text(text, encoding="utf-8")

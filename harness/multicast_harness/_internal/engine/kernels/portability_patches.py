@@ -1,0 +1,20 @@
+"""Patches that the User Mode Linux kernel needs in order to run on some processors."""
+
+from multicast_harness._internal.engine.kernels.patching import Change
+
+CHANGES = (
+    # Linux 6.1 and 6.12 save 2,696 bytes of a program's registers. Processors with AMX have more, and the
+    # host kernel only accepts the complete set (xstateregs_set). No lab program uses the extra registers.
+    Change(
+        file="arch/x86/um/os-Linux/registers.c",
+        old=r"^\t\tiov.iov_len = FP_SIZE \* sizeof\(unsigned long\);\n(?=\t\tif \(ptrace\(PTRACE_SETREGSET)",
+        new=r"""\g<0>		{
+			static unsigned long all[4096];
+
+			iov.iov_base = __builtin_memcpy(all, fp_regs, iov.iov_len);
+			iov.iov_len = sizeof(all);
+		}
+""",
+        only_some=True,
+    ),
+)

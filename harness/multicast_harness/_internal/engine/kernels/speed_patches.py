@@ -1,0 +1,140 @@
+"""Kernel patches that speed up guest programs without changing the network stack.
+
+A program in User Mode Linux is a host process that the guest kernel traces. Each system call stops the
+process once, and each page fault stops it three or four times. These stops account for most of a lab's run
+time.
+"""
+
+from multicast_harness._internal.engine.kernels.determinism_patches import LOOK_NS
+from multicast_harness._internal.engine.kernels.patching import Change
+
+_CLOCK = "struct shown_clock { unsigned long long now[8], looks; };"
+"""The C definition of the clock data that the patched kernel stores at the end of the vDSO page.
+
+The structure holds the value of each clock and the number of clock reads since the last system call.
+"""
+
+CHANGES = (
+    # Virtual time does not advance while a program runs, so the vDSO can return it without a system call. The
+    # time for these reads is charged at the next system call. A program that only reads the clock still makes
+    # an occasional system call.
+    Change(
+        file="arch/x86/um/vdso/um_vdso.c",
+        old=r"^int __vdso_clock_gettime\(.*\)\n\{\n\tlong ret;$",
+        new=rf"""{_CLOCK}
+
+\g<0>
+	struct shown_clock *shown;
+	unsigned long here;
+
+	asm("lea 0(%%rip), %0" : "=r" (here));
+	shown = (struct shown_clock *)((here | 4095) + 1) - 1;
+	if ((unsigned int)clock < 8 && shown->now[clock] && shown->looks < 250) {{
+		unsigned long long now = shown->now[clock];
+
+		shown->looks++;
+		if (clock != CLOCK_REALTIME_COARSE)
+			now += shown->looks * {LOOK_NS};
+		ts->tv_sec = now / NSEC_PER_SEC;
+		ts->tv_nsec = now % NSEC_PER_SEC;
+		return 0;
+	}}""",
+    ),
+    Change(
+        file="arch/x86/um/vdso/vma.c",
+        old=r"^static int __init init_vdso\(void\)$",
+        new=rf"""#include <linux/delay.h>
+#include <linux/time-internal.h>
+#include <kern_util.h>
+
+{_CLOCK}
+static struct shown_clock *shown;
+
+void show_clock(void)
+{{
+	if (shown && time_travel_mode == TT_MODE_INFCPU) {{
+		shown->now[CLOCK_REALTIME] = ktime_get_real_ns();
+		shown->now[CLOCK_REALTIME_COARSE] = ktime_get_coarse_real_ns();
+		shown->now[CLOCK_MONOTONIC] = ktime_get_ns();
+	}}
+}}
+
+void pass_time_of_looks(void)
+{{
+	if (shown && shown->looks) {{
+		ndelay(shown->looks * {LOOK_NS});
+		shown->looks = 0;
+	}}
+}}
+
+\g<0>""",
+    ),
+    Change(
+        file="arch/x86/um/vdso/vma.c",
+        old=r"^\tcopy_page\(page_address\(um_vdso\), vdso_start\);$",
+        new=r"""\g<0>
+	BUG_ON(vdso_end - vdso_start > PAGE_SIZE - sizeof(*shown));
+	shown = page_address(um_vdso) + PAGE_SIZE - sizeof(*shown);
+	memset(shown, 0, sizeof(*shown));""",
+    ),
+    Change(
+        file="arch/x86/um/vdso/vma.c", old=r"VM_READ\|VM_EXEC\|", new=r"\g<0>VM_WRITE|VM_SHARED|VM_MAYSHARE|"
+    ),
+    Change(
+        file="arch/um/include/shared/kern_util.h",
+        old=r"^.*void interrupt_end\(void\);$",
+        new=r"\g<0>\nvoid show_clock(void);\nvoid pass_time_of_looks(void);",
+    ),
+    Change(
+        file="arch/um/kernel/process.c",
+        old=r"^(void interrupt_end\(void\)\n(?:.*\n)*?)\}",
+        new=r"\1\tshow_clock();\n}",
+    ),
+    Change(
+        file="arch/um/kernel/skas/syscall.c",
+        old=r"^\tif \(syscall_trace_enter\(regs\)\)$",
+        new=r"\tpass_time_of_looks();\n\g<0>",
+    ),
+    # On a page fault, also fault in the surrounding pages and map them all in one stop. Writable pages are
+    # copied immediately, because Python writes to every object that it reads.
+    Change(
+        file="arch/um/kernel/trap.c",
+        old=r"^int handle_page_fault\(",
+        new=r"""struct mm_struct *faulting_around;
+
+static void fault_around(struct vm_area_struct *vma, unsigned long address)
+{
+	const unsigned long size = 32 * PAGE_SIZE;
+	unsigned long start = max(vma->vm_start, ALIGN_DOWN(address, size));
+	unsigned long end = min(vma->vm_end, ALIGN_DOWN(address, size) + size);
+	unsigned int flags = vma->vm_flags & VM_WRITE ? FAULT_FLAG_WRITE : 0;
+
+	/* Other threads must not run with what the process has mapped meanwhile. */
+	if ((vma->vm_flags & VM_SHARED) || atomic_read(&vma->vm_mm->mm_users) > 1)
+		return;
+	faulting_around = vma->vm_mm;
+	for (address = start; address < end; address += PAGE_SIZE)
+		if (handle_mm_fault(vma, address, flags, NULL) & VM_FAULT_ERROR)
+			break;
+	faulting_around = NULL;
+	flush_tlb_range(vma, start, end);
+}
+
+\g<0>""",
+    ),
+    Change(
+        file="arch/um/kernel/trap.c",
+        old=r"^\tdo \{\n\t\tvm_fault_t fault;$",
+        new=r"\tfault_around(vma, address);\n\g<0>",
+    ),
+    Change(
+        file="arch/um/kernel/tlb.c",
+        old=r"^(void flush_tlb_page\((?:.*\n)*?)(\taddress &= PAGE_MASK;)$",
+        new=r"""extern struct mm_struct *faulting_around;
+
+\1	if (mm == faulting_around)
+		return;
+\2""",
+        only_some=True,  # Linux 6.12 already batches mapping updates
+    ),
+)

@@ -1,0 +1,306 @@
+"""Simulated links, which deliver frames to the other end and may drop, delay or duplicate them.
+
+A link end drops everything while it is down, and drops packets that exceed the MTU of either side. Port
+filters and then impairments apply to the remaining traffic. Each end has its own seeded random generator.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Iterable
+from dataclasses import dataclass
+from functools import partial
+from random import Random
+from typing import Protocol
+
+from multicast_harness._internal.engine.common.link_queue import (
+    FrameTraits,
+    LinkQueue,
+    applies_to_traits,
+    traits_of,
+)
+from multicast_harness._internal.engine.model.event_queue import EventQueue, Receive
+from multicast_harness._internal.net.protocols.firewall.frames import EPHEMERAL_PORT, udp_packet
+from multicast_harness._internal.net.protocols.firewall.packet import ICMP, ICMPV6, UDP, Packet
+from multicast_harness._internal.net.wire.membership import Address
+from multicast_harness._internal.plan.types.impairment import FrameKind, Impairment
+
+ETHERNET_HEADER = 14
+_VLAN_HEADER = 4
+"""The number of bytes by which the kernel allows a frame to exceed the MTU (is_skb_forwardable).
+
+The allowance is meant for a VLAN header, but also applies to untagged frames.
+"""
+_PORT_UNREACHABLE = {4: (ICMP, 3, 3), 6: (ICMPV6, 1, 4)}
+"""The IP protocol number, ICMP type and ICMP code of a port unreachable error, keyed by IP version."""
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class DatagramType:
+    """The properties shared by all datagrams that one sender sends in a stream.
+
+    ``sizes`` lists the sizes in bytes of one datagram's IP packets, and has several entries if the datagram
+    is fragmented. ``group`` is the stream's group, even if the stream is sent by unicast. For datagrams that
+    belong to no stream, ``group`` is the destination address. ``port`` is 0 for an ICMP error,
+    and both ports are 0 if ``protocol`` is not UDP.
+    """
+
+    group: Address
+    source: Address
+    port: int
+    hops: int
+    kinds: frozenset[FrameKind]
+    sizes: tuple[int, ...]
+    source_port: int = EPHEMERAL_PORT
+    protocol: int = UDP
+    destination: Address | None = None
+    """The receiver's address, for a datagram of a unicast stream.
+
+    The address is set only if a switch in the network has packet filters.
+    """
+    router: str = ""
+    """The name of the router interface that last forwarded the datagram.
+
+    The frame uses that interface's MAC address as its source address.
+    """
+
+    @property
+    def is_mutual(self) -> bool:
+        """Whether both ends send from and to one fixed port, as the ends of a kronosnet link do."""
+        return self.source_port == self.port and self.port not in {0, EPHEMERAL_PORT}
+
+    def traits(self, headers: bytes = b"") -> tuple[FrameTraits, ...]:
+        """Return the frame properties of each of the datagram's IP packets, for matching against link
+        impairments.
+        """
+        return tuple(FrameTraits(kinds=self.kinds, size=size, headers=headers) for size in self.sizes)
+
+    def packet(self) -> Packet:
+        """Return the datagram's packet headers, for matching against a switch's packet filters.
+
+        If the datagram is fragmented, the first fragment determines whether the filters permit it.
+        """
+        to = self.group if self.destination is None else self.destination
+        if self.port or self.protocol != UDP:
+            return udp_packet(
+                *(self.source, to, self.port, self.hops, self.sizes[:1]),
+                source_port=self.source_port,
+                protocol=self.protocol,
+            )
+        protocol, kind, code = _PORT_UNREACHABLE[to.version]
+        return Packet(
+            protocol=protocol,
+            source=self.source,
+            destination=to,
+            message_type=kind,
+            message_code=code,
+            hops=self.hops,
+        )
+
+
+@dataclass(slots=True, kw_only=True)
+class Datagram:
+    """A datagram that is simulated individually, rather than counted in bulk with the rest of its stream.
+
+    ``to`` names the receiver, or is empty for multicast and broadcast.
+    """
+
+    kind: DatagramType
+    to: str = ""
+
+
+@dataclass(slots=True, kw_only=True)
+class StreamDatagram(Datagram):
+    """One datagram of a stream."""
+
+    stream: int
+    sender: str
+    sequence: int
+
+
+class Receiver(Protocol):
+    """A switch or host that receives frames and datagrams."""
+
+    def receive(self, port: str, frame: bytes) -> None:
+        """Handle an IGMP, MLD or PIM frame."""
+
+    def heeds(self, frame: bytes) -> bool:
+        """Return whether receiving the same membership report again can have any effect on this device."""
+
+    def receive_data(self, port: str, datagram: Datagram) -> None:
+        """Handle a data datagram that arrives on a port."""
+
+
+class _Filter(Protocol):
+    """The port filters that apply to the traffic leaving a link end."""
+
+    def passes_frame(self, frame: bytes) -> bool:
+        """Return whether the port filters permit an IGMP, MLD or PIM frame."""
+
+    def passes(self, kind: DatagramType) -> bool:
+        """Return whether the port filters permit datagrams of the given type."""
+
+
+class LinkEnd:
+    """One end of a simulated link, which sends frames from a device's port to the device ``far``.
+
+    ``up`` is the link state, which the network sets on both ends together. ``mtu`` is the local MTU and
+    ``far_mtu`` is the remote MTU.
+    """
+
+    __slots__ = (
+        *("_agenda", "_arrive", "_chance", "_holds", "_receive", "_seed", "device", "far", "far_device"),
+        *("far_mtu", "far_port", "filter", "headers_of", "impairments", "last_out_s", "mtu", "port", "up"),
+    )
+
+    def __init__(self, agenda: EventQueue, seed: int, *, device: str, port: str, mtu: int, up: bool) -> None:
+        self.device = device
+        self.port = port
+        self.up = up
+        self.mtu = mtu
+        self.far_mtu = mtu
+        self.far_device = ""
+        self.far_port = ""
+        self.impairments: tuple[Impairment, ...] = ()
+        self.filter: _Filter | None = None
+        self.last_out_s = 0.0
+        """The time at which the last delayed frame from this link end reaches the other end."""
+        self.headers_of: Callable[[Datagram], bytes] | None = None
+        """A function that returns the headers that a bond hashes to select a member link for a datagram.
+
+        The function applies to datagrams that are sent from this end of the link.
+        """
+        self.far: Receiver | None = None
+        self._receive: Receive | None = None
+        self._arrive = agenda.arrive
+        self._agenda = agenda
+        self._seed = seed
+        self._chance: Random | None = None
+        """The random number generator for link impairments.
+
+        It is created on first use, because most links need no randomness.
+        """
+        self._holds: LinkQueue | None = None
+
+    def connect(self, far: Receiver, end: LinkEnd) -> None:
+        """Connect this link end to the device ``far``. ``end`` is that device's end of the link."""
+        self.far = far
+        self._receive = far.receive
+        self.far_device, self.far_port, self.far_mtu = end.device, end.port, end.mtu
+
+    def impair(self, impairments: tuple[Impairment, ...]) -> None:
+        """Replace the active impairments."""
+        self._agenda.changes += 1
+        self.impairments = impairments
+        if self._chance is None or self._holds is None:
+            self._chance = Random(f"{self._seed} {self.device} {self.port}")  # noqa: S311  must be reproducible
+            self._holds = LinkQueue(self._chance, 1.0)
+        self._holds.impair(impairments)
+
+    @property
+    def is_unimpaired(self) -> bool:
+        """Whether the link delivers every IGMP, MLD and PIM frame without loss or delay."""
+        return self.up and not self.impairments and self.filter is None
+
+    # --- control ------------------------------------------------------------------------------------------
+
+    def carry(self, frame: bytes) -> None:
+        """Send an IGMP, MLD or PIM frame to the other end of the link."""
+        receive = self._receive
+        if not self.up or receive is None:
+            return
+        if self.filter is not None and not self.filter.passes_frame(frame):
+            return
+        if not self.impairments:
+            self._arrive((receive, self.far_port, frame))
+            return
+        traits = traits_of(frame)
+        for out_s in self._moments(traits, len(frame)):
+            self._deliver(out_s, partial(receive, self.far_port, frame))
+
+    # --- data ---------------------------------------------------------------------------------------------
+
+    def fits(self, size: int) -> bool:
+        """Return whether an IP packet of the given size fits the MTU at both ends of the link."""
+        return size <= min(self.mtu, self.far_mtu) + _VLAN_HEADER
+
+    def chancy(self, kind: DatagramType) -> bool:
+        """Return whether the link randomly drops or queues datagrams of the given type.
+
+        Such datagrams must be simulated individually.
+        """
+        return any(
+            impairment.holds_frames or 0 < impairment.loss < 1
+            for impairment in self.impairments
+            if any(applies_to_traits(impairment, traits) for traits in kind.traits())
+        )
+
+    def passes(self, kind: DatagramType) -> bool:
+        """Return whether datagrams of the given type reach the other end of the link, ignoring random
+        impairments.
+        """
+        if not self.up or not self.fits(max(kind.sizes)):
+            return False
+        if self.filter is not None and not self.filter.passes(kind):
+            return False
+        return not self.impairments or not any(
+            impairment.loss >= 1 and applies_to_traits(impairment, traits)
+            for impairment in self.impairments
+            for traits in kind.traits()
+        )
+
+    def carry_data(self, datagram: Datagram) -> None:
+        """Send a datagram to the other end of the link.
+
+        A fragmented datagram arrives when its last fragment arrives.
+
+        If fragments are duplicated, the kernel reassembles one datagram and discards the remaining fragments.
+        """
+        if not self.up or self.far is None or not all(map(self.fits, datagram.kind.sizes)):
+            return
+        if self.filter is not None and not self.filter.passes(datagram.kind):
+            return
+        if self._holds is None:  # this end has never been impaired
+            self._deliver(self._agenda.now, partial(self.far.receive_data, self.far_port, datagram))
+            return
+        headers = b"" if self.headers_of is None else self.headers_of(datagram)
+        packets = datagram.kind.traits(headers)
+        arrivals = [self._moments(traits, traits.size + ETHERNET_HEADER) for traits in packets]
+        receive = self.far.receive_data
+        copies = list(zip(*arrivals, strict=False))  # no complete copy if any packet is lost
+        for moments in copies if len(arrivals) == 1 else copies[:1]:
+            self._deliver(max(moments), partial(receive, self.far_port, datagram))
+
+    def _moments(self, traits: FrameTraits, length: int) -> tuple[float, ...]:
+        if self._chance is None or self._holds is None:
+            return (self._agenda.now,)
+        for impairment in self.impairments:
+            if impairment.cable is not None:
+                continue  # the queue applies losses on bond member links
+            if (
+                impairment.loss
+                and applies_to_traits(impairment, traits)
+                and self._chance.random() < impairment.loss
+            ):
+                return ()
+        return self._holds.pass_on(traits, length, self._agenda.now)
+
+    def _deliver(self, out_s: float, call: Callable[[], None]) -> None:
+        self.last_out_s = max(self.last_out_s, out_s)
+        self._agenda.at(out_s, call)
+
+
+class ReceiverGroup:
+    """A set of devices that receive a frame in one batch, which is possible because their links are
+    unimpaired.
+    """
+
+    def __init__(self, agenda: EventQueue, ends: Iterable[LinkEnd]) -> None:
+        self._agenda = agenda
+        self._receivers = tuple((end.far, end.far_port) for end in ends if end.far is not None)
+
+    def receive(self, port: str, frame: bytes) -> None:
+        """Deliver a frame to every device."""
+        del port
+        self._agenda.events += len(self._receivers) - 1
+        for far, far_port in self._receivers:
+            far.receive(far_port, frame)

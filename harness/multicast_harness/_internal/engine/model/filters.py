@@ -1,0 +1,55 @@
+"""Packet filters on simulated switch ports, such as ACLs and private VLANs.
+
+Each filter is applied at the end of the link that sends the frames.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Mapping, Sequence
+
+from multicast_harness._internal.engine.model.cables import DatagramType, LinkEnd
+from multicast_harness._internal.net.protocols.firewall.frames import packet_from_frame
+from multicast_harness._internal.net.protocols.firewall.packet import Packet
+from multicast_harness._internal.net.wire.membership import Address
+from multicast_harness._internal.plan.resolve.addresses import mac_bytes
+from multicast_harness._internal.plan.types.filtering import LinkFilter, link_filters
+from multicast_harness._internal.plan.types.model import Plan
+
+_SOURCE_MAC = slice(6, 12)
+
+
+def install_link_filters(plan: Plan, ends: Mapping[tuple[str, str], LinkEnd]) -> None:
+    """Install the packet filters of all switch ports on the sending ends of the simulated links."""
+    macs: dict[Address | str, bytes] = {
+        key: mac_bytes(host.mac)
+        for host in plan.hosts
+        for key in (host.name, host.address, host.address6, host.link_local)
+        if key is not None
+    }
+    for end, filters in link_filters(plan).items():
+        ends[end.device, end.port].filter = _EndFilter(filters, macs)
+
+
+class _EndFilter:
+    """The packet filters that apply to the traffic sent from one end of a simulated link.
+
+    The filters never change, so the result for each datagram type is cached.
+    """
+
+    def __init__(self, filters: Sequence[LinkFilter], macs: Mapping[Address | str, bytes]) -> None:
+        self._filters = filters
+        self._macs = macs
+        self._results: dict[DatagramType, bool] = {}
+
+    def passes_frame(self, frame: bytes) -> bool:
+        """Return whether the packet filters permit an IGMP, MLD or PIM frame."""
+        return self._passes(packet_from_frame(frame), frame[_SOURCE_MAC])
+
+    def passes(self, kind: DatagramType) -> bool:
+        """Return whether the packet filters permit datagrams of the given type."""
+        if kind not in self._results:
+            self._results[kind] = self._passes(kind.packet(), self._macs.get(kind.router or kind.source, b""))
+        return self._results[kind]
+
+    def _passes(self, packet: Packet, source_mac: bytes) -> bool:
+        return not any(item.dropping_rule(packet, source_mac) for item in self._filters)

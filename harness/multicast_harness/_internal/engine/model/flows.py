@@ -1,0 +1,386 @@
+"""Compute which hosts receive each sender's stream datagrams, one time interval at a time.
+
+A flow is the sequence of datagrams that one sender sends in a stream. Between two forwarding changes, all
+datagrams of a flow reach the same hosts. A flow therefore computes its receivers once and emits one record
+with a count for the whole interval, so the cost grows with the number of changes instead of the number of
+datagrams. Datagrams are simulated individually only if a link has random impairments or queues frames.
+
+Code that changes the forwarding state must notify the flows first, so that the flows can account for the
+datagrams that were sent under the old state.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Iterable
+from dataclasses import dataclass, replace
+from functools import partial
+
+from multicast_harness._internal.analysis.observations.model import Arrived, Sent
+from multicast_harness._internal.engine.common.base import Emit
+from multicast_harness._internal.engine.model.cables import DatagramType, LinkEnd, StreamDatagram
+from multicast_harness._internal.engine.model.event_queue import EventQueue
+from multicast_harness._internal.engine.model.hosts import Host
+from multicast_harness._internal.engine.model.paths import Paths, Reached, packet_sizes
+from multicast_harness._internal.engine.model.switches import Switch
+from multicast_harness._internal.net.protocols.dialect import Dialect
+from multicast_harness._internal.net.protocols.firewall.frames import EPHEMERAL_PORT
+from multicast_harness._internal.net.wire.membership import Address
+from multicast_harness._internal.plan.types.impairment import FrameKind, kinds_of
+from multicast_harness._internal.plan.types.model import ROUNDING, Cast, Plan, PlanHost, PlanStream
+
+_MAX_BUFFERED_ARRIVALS = 1000
+_NO_ROUTE = "ENETUNREACH"
+_REFUSED = "EPERM"
+"""The error that the kernel returns when the sender's own firewall drops a datagram."""
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class Reach:
+    """The hosts that a sender's datagrams reach.
+
+    ``hosts`` lists the hosts that receive the datagrams on a socket, and ``flooded`` lists the monitored
+    hosts that receive them only on the interface. ``error`` is the error that the sender's kernel returns if
+    it refuses to send the datagrams.
+    """
+
+    hosts: tuple[str, ...] = ()
+    flooded: tuple[str, ...] = ()
+    error: str = ""
+
+
+@dataclass(slots=True)
+class _Flow:
+    """The datagrams that one sender sends in one stream.
+
+    ``next`` is the first sequence number whose delivery has not been recorded yet.
+    """
+
+    stream: PlanStream
+    sender: Host
+    kind: DatagramType
+    next: int = 0
+    reach: Reach | None = None
+    alone: bool = False
+    """Whether this sender's datagrams are simulated individually instead of being counted in bulk."""
+    unreported: int = 0
+
+
+@dataclass(slots=True)
+class _Arrival:
+    at_s: float
+    hosts: list[str]
+    flooded: list[str]
+
+
+def _last_error(addressed: tuple[tuple[str, str], ...]) -> str:
+    """Return the error of a datagram's last failed send, which is the error that a lab would record."""
+    return next((error for _, error in reversed(addressed) if error), "")
+
+
+class Flows:
+    """Simulates the delivery of the datagrams of all streams in a plan."""
+
+    def __init__(
+        self, plan: Plan, agenda: EventQueue, switches: dict[str, Switch], hosts: dict[str, Host], emit: Emit
+    ) -> None:
+        self.paths = Paths(switches, hosts)
+        self.impaired: list[LinkEnd | Switch] = []
+        """The link ends with impairments and the switches with storm control, which may drop frames."""
+        self.wanted: set[tuple[Address, int]] = set()
+        """The (group, port) pairs of the streams that a probe program listens to.
+
+        Each datagram of these streams must be delivered to the program individually.
+        """
+        self.version = 0
+        """A counter that is incremented whenever the forwarding state or the set of listeners may have
+        changed.
+        """
+        self.on_change: Callable[[], None] | None = None
+        """A callback that is invoked before each change that may affect unicast."""
+        self.watchers: list[Callable[[Address | None, bool], None]] = []
+        """The callbacks that ``invalidate`` calls with its ``group`` and ``only_multicast`` arguments."""
+        self._agenda = agenda
+        self._switches = switches
+        self._hosts = hosts
+        self._emit = emit
+        self._zero_s: float | None = None
+        self._flows: list[_Flow] = []
+        self._by_group: dict[Address, list[_Flow]] = {}
+        self._carried_by = frozenset(vxlan.group for vxlan in plan.vxlans)
+        """The multicast groups that carry VXLAN traffic in the underlay network.
+
+        A change in the forwarding of these groups also affects the datagrams inside the VXLANs.
+        """
+        self._is_filtered = any(switch.filters for switch in plan.switches)
+        self._streams = {stream.number: stream for stream in plan.streams}
+        self._taps = {(name, stream.group.version) for stream in plan.streams for name in stream.watchers}
+        self._arrivals: dict[tuple[int, str, int], _Arrival] = {}
+
+    # --- lifecycle ----------------------------------------------------------------------------------------
+
+    def start(self, zero_s: float) -> None:
+        """Start sending the plan's streams.
+
+        ``zero_s`` is the simulation time that corresponds to scenario time 0.
+        """
+        self._zero_s = zero_s
+        for stream in self._streams.values():
+            for name in stream.senders:
+                host = self._hosts[name]
+                flow = _Flow(stream, host, kind_of(stream, host.plan))
+                self._flows.append(flow)
+                self._by_group.setdefault(stream.group, []).append(flow)
+        self.update_simulation_modes()
+
+    def finish(self) -> None:
+        """Record the delivery of all datagrams that were sent up to the current time."""
+        self.changing_all()
+        self._report_arrivals()
+
+    # --- changes ------------------------------------------------------------------------------------------
+
+    def invalidate(self, group: Address | None = None, *, only_multicast: bool = False) -> None:
+        """Invalidate all cached paths. The arguments describe the traffic that the change may affect."""
+        self.version += 1
+        for watcher in self.watchers:
+            watcher(group, only_multicast)
+
+    def changing(self, dialect: Dialect, group: Address | None) -> None:
+        """Record the deliveries of a group's datagrams so far, before the switches change how they forward
+        the group.
+
+        If ``group`` is None, this applies to every group of the IP version.
+        """
+        if self._carried_by and (group is None or group in self._carried_by):
+            self.changing_all()
+            return
+        self.invalidate(group, only_multicast=True)
+        if group is None:
+            for flow in self._flows:
+                if Dialect.of(flow.kind.group) is dialect:
+                    self._catch_up(flow)
+        else:
+            for flow in self._by_group.get(group, ()):
+                self._catch_up(flow)
+
+    def changing_all(self) -> None:
+        """Record all pending deliveries before a network change that may affect any stream."""
+        self.invalidate()
+        if self.on_change is not None:
+            self.on_change()
+        for flow in self._flows:
+            self._catch_up(flow)
+
+    def update_simulation_modes(self) -> None:
+        """Decide which senders' datagrams must be simulated individually, after links or listeners have
+        changed.
+        """
+        self.changing_all()
+        controlling = (switch for switch in self._switches.values() if switch.controls_storms)
+        self.impaired = [*self._impaired_ends(), *controlling]
+        for flow in self._flows:
+            wanted = flow.stream.cast is Cast.MULTICAST and (flow.kind.group, flow.kind.port) in self.wanted
+            alone = wanted or any(end.chancy(flow.kind) for end in self.impaired)
+            if alone and not flow.alone:
+                flow.alone = True
+                self._send_next(flow)
+            flow.alone = alone
+
+    def _impaired_ends(self) -> list[LinkEnd]:
+        ends = [end for switch in self._switches.values() for end in switch.ends.values()]
+        ends += [host.end for host in self._hosts.values() if host.end is not None]
+        return [end for end in ends if end.impairments]
+
+    def _catch_up(self, flow: _Flow) -> None:
+        """Record the delivery of a sender's datagrams up to the current time, then discard the cached list of
+        receivers.
+        """
+        if self._zero_s is None:
+            return
+        if flow.alone:
+            self._report_sent(flow)
+            return
+        count = flow.stream.sequence_at(self._agenda.now - self._zero_s) - flow.next
+        if count > 0:
+            reach = self._reach(flow) if flow.reach is None else flow.reach
+            first, flow.next = flow.next, flow.next + count
+            self._emit_sent(flow, first, count, reach.error)
+            if reach.hosts or reach.flooded:
+                self._emit(
+                    Arrived(
+                        at_s=round(flow.stream.sent_at(first), 6),
+                        stream=flow.stream.number,
+                        sender=flow.sender.name,
+                        sequence=first,
+                        hosts=reach.hosts,
+                        flooded=reach.flooded,
+                        count=count,
+                    )
+                )
+        flow.reach = None
+
+    def _emit_sent(self, flow: _Flow, first: int, count: int, error: str = "") -> None:
+        self._emit(
+            Sent(
+                at_s=round(flow.stream.sent_at(first + count - 1), 6),
+                stream=flow.stream.number,
+                sender=flow.sender.name,
+                first=first,
+                count=count,
+                error=error,
+            )
+        )
+
+    # --- computing receivers ------------------------------------------------------------------------------
+
+    def _reach(self, flow: _Flow) -> Reach:
+        kind, stream = flow.kind, flow.stream
+        addressed = self._addressed(flow)
+        error = _last_error(addressed)
+        if stream.cast is Cast.UNICAST:
+            ways = [(name, self._gets_to(flow, name)) for name, failure in addressed if not failure]
+            return self._classify_hosts(
+                flow, ((name, kind) for name, kind in ways if kind is not None), error
+            )
+        first = self.paths.first_step(flow.sender, kind)
+        if first is None or error or stream.is_host_local:
+            return Reach(error=error)
+        return self._classify_hosts(flow, self.paths.flood(kind, first), error)
+
+    def _gets_to(self, flow: _Flow, name: str) -> DatagramType | None:
+        kind = self._kind_for(flow, name)
+        first = self.paths.first_step(self.paths.leaves_by(flow.sender, name, kind.group.version), kind)
+        return None if first is None else self.paths.gets_to(kind, first[0].name, name, first[1])
+
+    def _kind_for(self, flow: _Flow, name: str) -> DatagramType:
+        """Return the properties of the datagrams that a sender sends to the host ``name``.
+
+        An empty name selects the datagrams that are sent to the multicast group.
+        """
+        if not (name and self._is_filtered):
+            return flow.kind
+        return replace(flow.kind, destination=self._hosts[name].plan.unicast_for(flow.stream.group))
+
+    def _addressed(self, flow: _Flow) -> tuple[tuple[str, str], ...]:
+        """Return a (destination, send error) pair for each destination of a sender's datagrams.
+
+        An empty destination stands for the multicast group. The error is empty if the send succeeds.
+        """
+        stream, sender = flow.stream, flow.sender
+        if stream.cast is Cast.MULTICAST:
+            if sender.plan.lacks_route_to(stream.group):
+                return (("", _NO_ROUTE),)
+            return (("", "" if sender.lets_out(flow.kind, stream.group) else _REFUSED),)
+        return tuple(
+            (name, self._unicast_error(flow, name)) for name in stream.receivers if name != sender.name
+        )
+
+    def _unicast_error(self, flow: _Flow, name: str) -> str:
+        routes, group, target = self.paths.routes, flow.stream.group, self._hosts[name].plan
+        if routes is not None and group.version == 4 and routes.lacks_route(flow.sender.plan, target):
+            return _NO_ROUTE
+        return "" if flow.sender.lets_out(flow.kind, target.unicast_for(group)) else _REFUSED
+
+    def _classify_hosts(self, flow: _Flow, reached: Iterable[Reached], error: str) -> Reach:
+        """Classify the hosts that a datagram reaches as socket receivers or as recipients of
+        flooded traffic.
+        """
+        stream = flow.stream
+        receivers: list[str] = []
+        flooded: list[str] = []
+        for name, kind in reached:
+            host = self._hosts[name]
+            if host.takes(kind, stream):
+                receivers.append(name)
+            if self._is_flooded(host, stream):
+                flooded.append(name)
+        return Reach(hosts=tuple(receivers), flooded=tuple(flooded), error=error)
+
+    def _is_flooded(self, host: Host, stream: PlanStream) -> bool:
+        if stream.cast is Cast.UNICAST or (host.name, stream.group.version) not in self._taps:
+            return False
+        return not host.is_member(stream)
+
+    # --- individually simulated datagrams -----------------------------------------------------------------
+
+    def _send_next(self, flow: _Flow) -> None:
+        if self._zero_s is not None and flow.stream.sent_at(flow.next) < flow.stream.stop_s - ROUNDING:
+            at_s = self._zero_s + flow.stream.sent_at(flow.next)
+            self._agenda.at(at_s, partial(self._send, flow, flow.next))
+
+    def _send(self, flow: _Flow, sequence: int) -> None:
+        if not flow.alone or sequence != flow.next:
+            return
+        addressed = self._addressed(flow)
+        if error := _last_error(addressed):
+            self._report_sent(flow)
+            self._emit_sent(flow, sequence, 1, error)
+        else:
+            flow.unreported += 1
+        flow.next += 1
+        self._send_next(flow)
+        if flow.stream.is_host_local:
+            return
+        for name, failure in addressed:
+            egress = self.paths.leaves_by(flow.sender, name, flow.kind.group.version) if name else flow.sender
+            end = None if egress is None else egress.end
+            if not failure and end is not None:
+                end.carry_data(
+                    StreamDatagram(
+                        stream=flow.stream.number,
+                        sender=flow.sender.name,
+                        sequence=sequence,
+                        kind=self._kind_for(flow, name),
+                        to=name,
+                    )
+                )
+
+    def arrived(self, host: Host, datagram: StreamDatagram) -> None:
+        """Record that an individually simulated datagram has arrived at a host."""
+        stream = self._streams[datagram.stream]
+        key = (datagram.stream, datagram.sender, datagram.sequence)
+        arrival = self._arrivals.get(key)
+        if arrival is None:
+            if len(self._arrivals) >= _MAX_BUFFERED_ARRIVALS:
+                self._report_arrivals()
+            arrival = self._arrivals[key] = _Arrival(self._agenda.now, [], [])
+        if host.takes(datagram.kind, stream):
+            arrival.hosts.append(host.name)
+        if self._is_flooded(host, stream):
+            arrival.flooded.append(host.name)
+
+    def _report_sent(self, flow: _Flow) -> None:
+        if flow.unreported:
+            count, flow.unreported = flow.unreported, 0
+            self._emit_sent(flow, flow.next - count, count)
+
+    def _report_arrivals(self) -> None:
+        arrivals, self._arrivals = self._arrivals, {}
+        zero_s = self._zero_s or 0.0
+        for (stream, sender, sequence), arrival in arrivals.items():
+            if arrival.hosts or arrival.flooded:
+                self._emit(
+                    Arrived(
+                        at_s=round(arrival.at_s - zero_s, 6),
+                        stream=stream,
+                        sender=sender,
+                        sequence=sequence,
+                        hosts=tuple(arrival.hosts),
+                        flooded=tuple(arrival.flooded),
+                    )
+                )
+
+
+def kind_of(stream: PlanStream, sender: PlanHost) -> DatagramType:
+    """Return the properties shared by all datagrams that a sender sends in a stream."""
+    multicast = stream.cast is Cast.MULTICAST
+    return DatagramType(
+        group=stream.group,
+        source=sender.address_for(stream.group) if multicast else sender.unicast_for(stream.group),
+        port=stream.port,
+        hops=stream.hops,
+        kinds=kinds_of(FrameKind.MULTICAST if multicast else FrameKind.UNICAST, stream.hops),
+        sizes=packet_sizes(stream.size, sender.mtu, stream.group.version),
+        source_port=(stream.source_port or EPHEMERAL_PORT) if stream.is_udp else 0,
+        protocol=stream.protocol,
+    )

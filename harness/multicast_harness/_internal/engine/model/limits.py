@@ -1,0 +1,58 @@
+"""Detect plans that the model cannot simulate, before the run starts."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+
+from multicast_harness._internal.plan.types.model import FirewallCommand, Plan
+
+
+def refusals(plan: Plan) -> tuple[str, ...]:
+    """Return a message for each part of the plan that the model cannot evaluate."""
+    return (*_programs(plan), *_firewalls(plan), *_random_vxlan_underlays(plan))
+
+
+def _programs(plan: Plan) -> Iterator[str]:
+    if names := ", ".join(dict.fromkeys(program.name for program in plan.programs)):
+        yield (
+            f"the model cannot run programs ({names}); run the scenario in a lab with "
+            "mcast run --backend virtual --allow-programs"
+        )
+
+
+def _firewalls(plan: Plan) -> Iterator[str]:
+    """Yield a message for each firewall rule that the model does not support.
+
+    If several hosts share a rule set, only the first host is named.
+    """
+    carriers: dict[tuple[FirewallCommand, ...], str] = {}
+    for host in plan.hosts:
+        if host.firewall:
+            carriers.setdefault(host.firewall, host.name)
+    if not carriers:
+        return
+    from multicast_harness._internal.net.protocols.firewall.host import problems  # noqa: PLC0415  most hosts have no rules
+
+    protocols = tuple({stream.protocol for stream in plan.streams if not stream.is_udp})
+    for commands, name in carriers.items():
+        for problem in problems(commands, protocols):
+            yield f"{name}: the model {problem}; run the scenario in a lab with --backend netns"
+
+
+def _random_vxlan_underlays(plan: Plan) -> Iterator[str]:
+    """Yield messages for VXLAN underlay links that randomly drop or queue packets."""
+    if not plan.vxlans:
+        return
+    own = {host.name for host in plan.hosts if host.switch in plan.carriers} | plan.carriers
+    changed = (impaired for action in plan.actions for impaired in action.impaired)
+    ends = {
+        impaired.end: None
+        for impaired in (*plan.impaired, *changed)
+        if impaired.end.device in own
+        and any(impairment.holds_frames or 0 < impairment.loss < 1 for impairment in impaired.impairments)
+    }
+    for end in ends:
+        yield (
+            f"{end.device}: the link at {end.port} randomly drops or queues packets, which the model cannot "
+            "simulate in a VXLAN underlay; run the scenario in a lab with --backend netns"
+        )

@@ -1,0 +1,287 @@
+"""The simulated network of a plan: its devices, its links and the operations on them.
+
+Any operation that changes how datagrams are forwarded must notify ``Flows`` first.
+"""
+
+from __future__ import annotations
+
+import errno
+from collections.abc import Iterable
+from dataclasses import replace
+from functools import cached_property, partial
+from random import Random
+from typing import TYPE_CHECKING
+
+from multicast_harness._internal.analysis.observations.model import Membership
+from multicast_harness._internal.engine.common.base import Emit
+from multicast_harness._internal.engine.common.protocol_records import Journal
+from multicast_harness._internal.engine.model.bonds import BondLinks
+from multicast_harness._internal.engine.model.cables import Datagram, LinkEnd, StreamDatagram
+from multicast_harness._internal.engine.model.event_queue import EventQueue
+from multicast_harness._internal.engine.model.flows import Flows
+from multicast_harness._internal.engine.model.headers import Headers
+from multicast_harness._internal.engine.model.hosts import INTERFACE, Host
+from multicast_harness._internal.engine.model.switches import Switch
+from multicast_harness._internal.engine.model.vxlan import VxlanSwitch
+from multicast_harness._internal.net.protocols.dialect import Dialect
+from multicast_harness._internal.net.protocols.snooping_config import SnoopingConfig
+from multicast_harness._internal.plan.topology.next_hops import NextHops, Routes
+from multicast_harness._internal.plan.types.model import End, Forgery, ImpairedEnd, Plan, PlanStream
+from multicast_harness._internal.plan.types.routing import Routing
+
+if TYPE_CHECKING:
+    from multicast_harness._internal.engine.model.udp import Udp
+
+
+class Network:
+    """The simulated devices of a plan, which are connected but not yet started.
+
+    The ``hosts_speed`` parameter is described in ``ModelBackend``.
+    """
+
+    def __init__(self, plan: Plan, agenda: EventQueue, emit: Emit, hosts_speed: float) -> None:
+        self._plan = plan
+        self._agenda = agenda
+        self._emit = emit
+        self._ends: dict[tuple[str, str], LinkEnd] = {}
+        self._joined: set[tuple[str, int]] = set()
+        self.switches: dict[str, Switch] = {}
+        self.hosts: dict[str, Host] = {}
+        self.flows = Flows(plan, agenda, self.switches, self.hosts, emit)
+        self._make_devices(hosts_speed)
+        self._connect_links()
+        self._standing_by = BondLinks(plan, self._ends)
+
+    @cached_property
+    def udp(self) -> Udp:
+        """The simulated UDP layer, which probe programs use for their sockets."""
+        from multicast_harness._internal.engine.model.udp import Udp  # noqa: PLC0415  most plans have no programs
+
+        return Udp(self._plan, self._agenda, self.hosts, self.flows)
+
+    @cached_property
+    def _headers(self) -> Headers:
+        return Headers(self._plan.hosts)
+
+    # --- wiring -------------------------------------------------------------------------------------------
+
+    def _make_devices(self, hosts_speed: float) -> None:
+        plan, agenda, flows = self._plan, self._agenda, self.flows
+        vxlans = {vxlan.name: vxlan for vxlan in plan.vxlans}
+        journal = partial(Journal, emit=self._emit, scenario=agenda.scenario)
+        for switch in plan.switches:
+            vxlan = vxlans.get(switch.name)
+            self.switches[switch.name] = (
+                Switch(switch, agenda, journal(switch.name), flows.changing, flows.paths.next_end)
+                if vxlan is None
+                else VxlanSwitch(
+                    *(switch, agenda, journal(switch.name), flows.changing, flows.paths, self.hosts, vxlan)
+                )
+            )
+        Switch.connect_vlans(self.switches.values())
+        chance = Random(f"{plan.seed}")  # noqa: S311  reproducible report delays
+        routes = Routes(plan.hosts, plan.switches, plan.links)
+        if any(host.node or host.prefix_length for host in plan.hosts):
+            self.flows.paths.routes = routes
+        if any(host.forwards for host in plan.hosts):
+            self.flows.paths.routing = Routing(plan.routes)
+            self.flows.paths.next_hops = NextHops(plan.hosts, plan.links)
+        arrived = self._arrived
+        # Allocate the hosts of a switch next to each other in memory, because they receive queries together.
+        hosts = {
+            host.name: Host(
+                host,
+                plan,
+                agenda,
+                chance,
+                journal(host.name),
+                arrived,
+                hosts_speed,
+            )
+            for host in sorted(plan.hosts, key=lambda host: host.switch)
+        }
+        self.hosts.update((host.name, hosts[host.name]) for host in plan.hosts)
+        for host in plan.hosts:
+            if host.strict_reverse_path:
+                hosts[host.name].enable_rp_filter(partial(routes.answers, host))
+
+    def _arrived(self, host: Host, datagram: Datagram) -> None:
+        """Handle an individually simulated datagram that arrives at a host.
+
+        If the host is a router, the datagram is forwarded.
+        """
+        if host.plan.forwards:
+            self._route(host.name, datagram)
+            if datagram.to not in {"", host.name}:
+                return
+        if isinstance(datagram, StreamDatagram):
+            self.flows.arrived(host, datagram)
+            self.udp.of_stream(host, datagram)
+        else:
+            self.udp.arrived(host, datagram)
+
+    def _route(self, router: str, datagram: Datagram) -> None:
+        paths = self.flows.paths
+        if not datagram.to:
+            ways = tuple(paths.routed(router, datagram.kind))
+        elif datagram.to != router and (way := paths.onward(router, datagram.to, datagram.kind)) is not None:
+            ways = (way,)
+        else:
+            return
+        for out, kind in ways:
+            if out.end is not None:
+                out.end.carry_data(replace(datagram, kind=kind))
+
+    def _connect_links(self) -> None:
+        plan = self._plan
+        ports = {(switch.name, port.name): port for switch in plan.switches for port in switch.ports}
+        for host in plan.hosts:
+            far = self._end(host.switch, host.port, ports[host.switch, host.port].mtu, up=host.up)
+            near = self._end(host.name, INTERFACE, host.mtu, up=host.up)
+            near.connect(self.switches[host.switch], far)
+            far.connect(self.hosts[host.name], near)
+            self.hosts[host.name].end = near
+        for link in plan.links:
+            a = self._end(*link.a, link.mtu, up=link.carries)
+            b = self._end(*link.b, link.b_mtu, up=link.carries)
+            a.connect(self.switches[link.b[0]], b)
+            b.connect(self.switches[link.a[0]], a)
+        for switch in plan.switches:
+            ends = self.switches[switch.name].ends
+            for port in switch.ports:
+                ends[port.name] = self._ends[switch.name, port.name]
+        if any(switch.filters for switch in plan.switches):
+            from multicast_harness._internal.engine.model.filters import install_link_filters  # noqa: PLC0415  rarely needed
+
+            install_link_filters(plan, self._ends)
+
+    def _end(self, device: str, port: str, mtu: int, *, up: bool) -> LinkEnd:
+        end = LinkEnd(self._agenda, self._plan.seed, device=device, port=port, mtu=mtu, up=up)
+        self._ends[device, port] = end
+        return end
+
+    # --- operations called by ``Timeline`` ----------------------------------------------------------------
+
+    def configure(self, switch: str, *behaviours: SnoopingConfig) -> None:
+        """Change a switch's IGMP and MLD settings."""
+        changed = self.switches[switch]
+        before = changed.controls_storms
+        for behaviour in behaviours:
+            changed.configure(behaviour)
+        if changed.controls_storms != before:
+            self.flows.update_simulation_modes()
+
+    def set_querier(self, host: str, dialect: Dialect, *, on: bool) -> None:
+        """Start or stop a host's querier."""
+        found = self.hosts[host]
+        (found.start_querier if on else found.stop_querier)(dialect)
+
+    def set_cable(self, ends: Iterable[End], *, up: bool) -> None:
+        """Bring the switch ports of a link up or down.
+
+        The device at the other end gains or loses its carrier.
+        """
+        for end in ends:
+            if end.device in self.switches:
+                self._set_port(self.switches[end.device], end.port, up=up)
+
+    def _set_port(self, switch: Switch, port: str, *, up: bool) -> None:
+        near = switch.ends[port]
+        self._standing_by.set_link(near, up=up)
+        self.flows.paths.clear()
+        switch.port_changed(port, up=up)
+        host = self.hosts.get(near.far_device)
+        if up and host is not None and host.is_native:
+            # When the carrier comes up, the kernel resends MLD reports but not IGMP reports.
+            host.rejoin((Dialect.MLD,), carrier=True)
+
+    def impair(self, ends: Iterable[ImpairedEnd]) -> None:
+        """Replace the egress impairments of the given link ends."""
+        for impaired in ends:
+            end = self._ends[impaired.end.device, impaired.end.port]
+            end.impair(impaired.impairments)
+            if any(impairment.cable is not None for impairment in impaired.impairments):
+                end.headers_of = self._headers.of
+        self.flows.update_simulation_modes()
+
+    def topology_changed(self, switch: str) -> None:
+        """Notify a switch of a spanning tree topology change."""
+        self.switches[switch].topology_changed()
+
+    def restart_switch(self, name: str) -> None:
+        """Restart a switch, which clears its tables."""
+        self.switches[name].restart()
+
+    def restart_host(self, name: str) -> None:
+        """Bring a host's interface down and up again.
+
+        The host sends no leave messages, and afterwards sends new membership reports for all its groups.
+        """
+        host = self._plan.host(name)
+        plugged = [link.b for link in self._plan.links_of_bond(name) if self._standing_by.is_up(link.a)]
+        if self.switches[host.switch].ends[host.port].up:
+            plugged.append((host.switch, host.port))
+        for up in (False, True):
+            for switch, port in plugged:
+                self._set_port(self.switches[switch], port, up=up)
+        self.hosts[name].rejoin(tuple(Dialect))
+
+    def change_over(self, bond: str, ports: Iterable[str]) -> None:
+        """Fail over a bond, so that only the member links on the given ports are active."""
+        self._standing_by.carry(bond, ports)
+        self.flows.paths.clear()
+
+    def report_again(self, host: str) -> None:
+        """Make a host send membership reports for all its groups immediately."""
+        self.hosts[host].report_again()
+
+    def forge(self, host: str, forgery: Forgery) -> None:
+        """Send a forged packet from a host."""
+        self.hosts[host].forge(forgery)
+
+    def join(self, node: str, stream: PlanStream) -> None:
+        """Join a stream's group on a node. Does nothing if the node has already joined."""
+        if (node, stream.number) in self._joined:
+            return
+        self._joined.add((node, stream.number))
+        senders = (self._plan.host(name) for name in stream.senders if name != node)
+        sources = tuple(host.address_for(stream.group) for host in senders) if stream.source_specific else ()
+        vxlan = self.switches.get(stream.name)
+        if isinstance(vxlan, VxlanSwitch) and not vxlan.join(node):
+            self._record_membership(node, stream, joined=True)
+            return
+        error = self.hosts[node].join(stream, sources, by_route=not isinstance(vxlan, VxlanSwitch))
+        self._record_membership(node, stream, joined=True, error=errno.errorcode.get(error, ""))
+
+    def leave(self, node: str, stream: PlanStream) -> None:
+        """Leave a stream's group on a node. Does nothing if the node has not joined."""
+        if (node, stream.number) not in self._joined:
+            return
+        self._joined.discard((node, stream.number))
+        self.hosts[node].leave(stream)
+        self._record_membership(node, stream, joined=False)
+
+    def _record_membership(self, node: str, stream: PlanStream, *, joined: bool, error: str = "") -> None:
+        at_s = self._agenda.scenario(self._agenda.now)
+        self._emit(Membership(at_s=at_s, node=node, stream=stream.number, joined=joined, error=error))
+
+    def keep_reports_from_nodes(self, kept: bool) -> None:
+        """Stop or resume forwarding membership reports to nodes.
+
+        Labs also stop forwarding these reports while all nodes are joining their groups.
+        """
+        for switch in self.switches.values():
+            switch.keep_reports_from_nodes(kept)
+
+    def announce_over_vxlans(self) -> None:
+        """Make each host behind a VXLAN send one announcement, so that the VXLAN learns the host's location.
+
+        A lab sends the same announcements.
+        """
+        for switch in self.switches.values():
+            if isinstance(switch, VxlanSwitch):
+                switch.learn()
+
+    def last_arrival_s(self) -> float:
+        """Return the latest arrival time of any frame that a link has delayed so far."""
+        return max((end.last_out_s for end in self._ends.values()), default=0.0)

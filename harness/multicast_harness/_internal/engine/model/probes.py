@@ -1,0 +1,189 @@
+"""Run a plan's probe tools in virtual time, using the same programs and schedule as a lab.
+
+The model cannot run installed programs (``tool: system``). It runs the built-in program instead to predict
+their results.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterable
+from functools import partial
+
+from multicast_harness._internal.engine.common.base import Emit
+from multicast_harness._internal.engine.common.host_programs import KILLED, ProgramRole, ScheduledProgram
+from multicast_harness._internal.engine.common.probe_programs import programs_of
+from multicast_harness._internal.engine.common.probe_records import HostToolRecorder, ToolRecords
+from multicast_harness._internal.engine.model.event_queue import EventQueue
+from multicast_harness._internal.engine.model.flows import Flows
+from multicast_harness._internal.engine.model.probe_driver import ProgramClock, ProgramDriver
+from multicast_harness._internal.engine.model.steady import ClusterSkipper
+from multicast_harness._internal.engine.model.udp import Udp
+from multicast_harness._internal.net.protocols.probes.program import OutputLine, ProgramExited
+from multicast_harness._internal.net.protocols.totem.program import ClusterNode
+from multicast_harness._internal.plan.types.model import Plan, PlanHost
+from multicast_harness._internal.plan.workloads.corosync import PlanCorosync
+
+_FAILED = 1
+_INTERRUPTS = 2
+"""The number of interrupts that are sent to force a probe program to exit.
+
+After the first interrupt, a program may still be notifying its peers that it is leaving.
+"""
+
+
+class Probes:
+    """Runs all probe tools of a plan in the simulation."""
+
+    def __init__(self, plan: Plan, agenda: EventQueue, udp: Udp, emit: Emit) -> None:
+        self._plan = plan
+        self._agenda = agenda
+        self._udp = udp
+        self._records = tuple(ToolRecords(tool, plan.hosts, emit) for tool in plan.tools)
+        self._parts: list[_Part] = []
+        """The probe programs, listed in the order in which they must be stopped."""
+        self._skips_with: Flows | None = None
+
+    def skip_steady_state(self, flows: Flows) -> None:
+        """Enable steady-state skipping for clusters. ``flows`` reports changes to the network."""
+        self._skips_with = flows
+
+    def start(self, zero_s: float) -> None:
+        """Schedule the start and stop of every program. Servers start first and stop last."""
+        moments = ProgramClock(self._agenda, zero_s)
+        order = list(ProgramRole)
+        parts = [
+            _Part(
+                hosted,
+                self._plan.host(hosted.host),
+                records.of(hosted.host),
+                self._agenda,
+                self._udp,
+                moments,
+            )
+            for tool, records in zip(self._plan.tools, self._records, strict=True)
+            for hosted in programs_of(self._plan, tool, self._plan.seed)
+        ]
+        self._add_skippers(parts, moments)
+        parts.sort(key=lambda part: order.index(part.hosted.role))
+        for start_s in dict.fromkeys(part.hosted.start_s for part in parts):
+            beginning = [part for part in parts if part.hosted.start_s == start_s]
+            self._agenda.at(zero_s + start_s, partial(_begin, beginning))
+        self._parts = parts[::-1]
+        ends = {part: min(part.hosted.stop_s, self._plan.duration_s) for part in self._parts}
+        for stop_s in dict.fromkeys(ends.values()):
+            ending = [part for part in self._parts if ends[part] == stop_s]
+            self._agenda.at(zero_s + stop_s, partial(_interrupt, ending))
+
+    def _add_skippers(self, parts: list[_Part], moments: ProgramClock) -> None:
+        """Attach a ``ClusterSkipper`` to each cluster, which suspends its nodes during a steady state.
+
+        A cluster is excluded if a tool other than corosync uses one of its ports, because that tool could
+        receive the datagrams that would be skipped.
+        """
+        if self._skips_with is None:
+            return
+        tools = self._plan.tools
+        other_ports = {getattr(tool, "port", 0) for tool in tools if not isinstance(tool, PlanCorosync)}
+        for tool in tools:
+            if isinstance(tool, PlanCorosync) and other_ports.isdisjoint(port for _, port in tool.ports):
+                skipper = ClusterSkipper(self._agenda, self._skips_with, moments)
+                for part in parts:
+                    if part.account.tool is tool:
+                        part.skipper = skipper
+
+    def finish(self) -> None:
+        """Stop any programs that are still running and flush their records."""
+        for part in self._parts:
+            part.end()
+        for records in self._records:
+            records.flush()
+
+
+class _Part:
+    """Manages one probe program on its simulated host."""
+
+    def __init__(
+        self,
+        hosted: ScheduledProgram,
+        host: PlanHost,
+        account: HostToolRecorder,
+        agenda: EventQueue,
+        udp: Udp,
+        moments: ProgramClock,
+    ) -> None:
+        self.hosted = hosted
+        self._host = host
+        self.account = account
+        self.skipper: ClusterSkipper | None = None
+        self._agenda = agenda
+        self._udp = udp
+        self._moments = moments
+        self._at_work: ProgramDriver | None = None
+
+    def open(self) -> None:
+        """Open the program's sockets.
+
+        On failure, record the error message and exit status that the real tool would produce.
+        """
+        hosted = self.hosted
+        try:
+            self._at_work = ProgramDriver(
+                hosted.program, hosted.host, self._udp, self._agenda, self._moments, self.account
+            )
+        except OSError as error:
+            self._fail(f"Can't open sockets: {error.strerror}")
+
+    def _fail(self, message: str) -> None:
+        self._moments.now()
+        at_s = self._moments.recorded_s
+        self.account(OutputLine(text=message, error=True), at_s)
+        self.account(ProgramExited(status=_FAILED), at_s)
+
+    def start(self) -> None:
+        """Start the program, unless its sockets could not be opened."""
+        if self._at_work is None:
+            return
+        if self.hosted.program.sockets.by_route and self._host.lacks_default_route:
+            self._at_work.close()
+            self._at_work = None
+            self._fail("Can't join multicast group: No such device")
+            return
+        if self.skipper is not None and isinstance(self.hosted.program, ClusterNode):
+            self.skipper.add(self.hosted.program, self._at_work)
+        self._at_work.start()
+
+    def interrupt(self) -> None:
+        """Interrupt the program as Ctrl-C would, or kill it if its host crashes."""
+        if self._at_work is None or self._at_work.ended is not None:
+            return
+        if self.hosted.killed:
+            self._at_work.close()
+            self._at_work = None
+            self._moments.now()
+            self.account(ProgramExited(status=KILLED), self._moments.recorded_s)
+        else:
+            self._at_work.interrupt()
+
+    def end(self) -> None:
+        """Force the program to exit, even if it has pending work."""
+        for _ in range(_INTERRUPTS):
+            self.interrupt()
+
+
+def _begin(parts: Iterable[_Part]) -> None:
+    """Open the sockets of all given programs, and then start the programs.
+
+    This order ensures that every socket is open before any program sends a datagram.
+    """
+    for part in parts:
+        part.open()
+    for part in parts:
+        part.start()
+
+
+def _interrupt(parts: Iterable[_Part]) -> None:
+    """Interrupt several programs at the same time, so that no program first receives a shutdown message from
+    a peer.
+    """
+    for part in parts:
+        part.interrupt()

@@ -1,0 +1,247 @@
+"""A simulated switch, with the IGMP and MLD state machines as its control plane and a simple data plane.
+
+The same state machines also model Linux bridges and Open vSwitch, with settings that match their measured
+behaviour. As in a lab, IGMP and MLD frames are trapped to the state machine, which learns from the frames and
+relays them. PIM packets are forwarded like other multicast data. They are also passed to the state machine if
+the switch learns router ports from PIM.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Iterable, Iterator
+
+from multicast_harness._internal.engine.common.protocol_records import Journal
+from multicast_harness._internal.engine.common.snooping_driver import ProtocolPlane, SnoopingDriver
+from multicast_harness._internal.engine.model.cables import Datagram, DatagramType, LinkEnd, ReceiverGroup
+from multicast_harness._internal.engine.model.event_queue import Alarm, EventQueue
+from multicast_harness._internal.net.protocols.dialect import Dialect, is_general_query
+from multicast_harness._internal.net.protocols.effects import Send, TableChange
+from multicast_harness._internal.net.protocols.snooping import SnoopingSwitch
+from multicast_harness._internal.net.protocols.snooping_config import Lookup
+from multicast_harness._internal.net.protocols.storm_control import PortLimit, TokenBucket
+from multicast_harness._internal.net.wire.membership import Address
+from multicast_harness._internal.net.wire.pim import ALL_PIM_ROUTERS_V4, ALL_PIM_ROUTERS_V6, carries_pim
+from multicast_harness._internal.plan.types.impairment import FrameKind
+from multicast_harness._internal.plan.types.model import PlanSwitch
+
+Changing = Callable[[Dialect, Address | None], None]
+"""A callback that is invoked before a switch changes how it forwards a group.
+
+A group of None stands for all groups of the IP version.
+"""
+_MIN_BATCH_PORTS = 4
+"""The minimum number of egress ports for which a frame is delivered in one batch."""
+TowardsHost = Callable[[str, str], LinkEnd | None]
+"""A function that returns the link through which a switch sends unicast to a host.
+
+The arguments are the switch name and the host name. The result is the switch's end of the link.
+"""
+
+
+def _reaches_routers(plane: ProtocolPlane, port: str) -> bool:
+    """Return whether a switch forwards traffic for the All-PIM-Routers group to a port.
+
+    In IPv6, snooping restricts this group like any other group.
+    """
+    dialect = plane.behaviour.dialect
+    group = ALL_PIM_ROUTERS_V4 if dialect is Dialect.IGMP else ALL_PIM_ROUTERS_V6
+    return plane.tables.rule(group, dialect.unspecified, port).passes
+
+
+class Switch(SnoopingDriver):
+    """A simulated switch for one broadcast domain of a plan.
+
+    ``ends`` maps ports to link ends and is filled in by ``Network``.
+    """
+
+    records_every_report = False
+
+    def __init__(
+        self, plan: PlanSwitch, agenda: EventQueue, journal: Journal, changing: Changing, towards: TowardsHost
+    ) -> None:
+        super().__init__(plan, journal, Alarm(agenda, self._wake))
+        self.ends: dict[str, LinkEnd] = {}
+        self._agenda = agenda
+        self._changing = changing
+        self._towards = towards
+        self._budgets: dict[str, TokenBucket] = {}
+        self._crowd: ReceiverGroup | None = None
+        """The recipients to which the last received query was forwarded."""
+        self._crowd_of: tuple[str, int, int] | None = None
+        """The cache key for the recipients of the last forwarded query.
+
+        It consists of the query's ingress port, the number of recipients and the value of
+        ``EventQueue.changes``.
+        """
+        self._known_ways: dict[tuple[str, int, int], tuple[LinkEnd, ...]] = {}
+        """A cache of egress link ends, keyed by ingress port, group and source.
+
+        The cache is valid only while ``EventQueue.changes`` equals ``_ways_since``.
+        """
+        self._ways_since = -1
+
+    # --- backend hooks ------------------------------------------------------------------------------------
+
+    def _now(self) -> float:
+        return self._agenda.now
+
+    def _before_change(self, dialect: Dialect, change: TableChange | None) -> None:
+        self._agenda.changes += 1
+        if change is None or self._planes[dialect].tables.settings.lookup is Lookup.MAC:
+            self._changing(dialect, None)  # a MAC address is shared with 31 other groups
+        else:
+            self._changing(dialect, change.group)
+
+    def _control_storms(self, limits: tuple[PortLimit, ...]) -> None:
+        for dialect in Dialect:
+            self._changing(dialect, None)
+        self._budgets = {limit.port: TokenBucket(limit, self._now()) for limit in limits}
+
+    @property
+    def controls_storms(self) -> bool:
+        """Whether any port limits its incoming multicast rate."""
+        return bool(self._budgets)
+
+    @property
+    def filters_frames(self) -> bool:
+        """Whether the switch may drop IGMP, MLD or PIM frames because of the port that they arrive on."""
+        return self._filters is not None or bool(self._blocked)
+
+    def forwards(self, came_in: str, goes_out: str, kind: DatagramType) -> bool:
+        """Return whether the switch's packet filters permit datagrams of the given type from an ingress port
+        to an egress port.
+        """
+        return self._filters is None or self._filters.passes(came_in, goes_out, kind.packet())
+
+    def chancy(self, kind: DatagramType) -> bool:
+        """Return whether storm control may drop datagrams of the given type, which must then be simulated
+        individually.
+        """
+        return self.controls_storms and FrameKind.MULTICAST in kind.kinds
+
+    def _admits(self, port: str, kind: DatagramType) -> bool:
+        """Return whether storm control lets a datagram enter a port.
+
+        Each fragment counts towards the rate limit, and the datagram is admitted only if every fragment is
+        admitted.
+        """
+        budget = self._budgets.get(port) if FrameKind.MULTICAST in kind.kinds else None
+        if budget is None:
+            return True
+        taken = [budget.try_consume(self._agenda.now) for _ in kind.sizes]
+        return all(taken)
+
+    def _send(self, sends: Iterable[Send]) -> None:
+        for send in sends:
+            self.ends[send.port].carry(send.frame)
+
+    def _wake(self) -> None:
+        self._finish(self._tick(self._agenda.now))
+
+    # --- frames -------------------------------------------------------------------------------------------
+
+    def machine_for(self, frame: bytes) -> SnoopingSwitch | None:
+        """Return the snooping state machine that handles a frame.
+
+        Return None if the switch forwards this type of frame without snooping.
+        """
+        plane = self._plane_of(frame)
+        return None if plane is None else plane.machine
+
+    def receive(self, port: str, frame: bytes) -> None:
+        """Handle an IGMP, MLD or PIM frame."""
+        if port in self._blocked:
+            return
+        plane = self._plane_of(frame)
+        onward = None if plane is None else plane.machine.refresh(port, frame, self._agenda.now)
+        filters = self._filters
+        if onward is not None:
+            if filters is not None:
+                onward = tuple(name for name in onward if filters.passes_frame(port, name, frame))
+            self.pass_on(onward, frame)
+            return
+        if plane is None or carries_pim(frame):
+            for name, end in self.ends.items():
+                is_egress = name != port and (plane is None or _reaches_routers(plane, name))
+                if is_egress and (filters is None or filters.passes_frame(port, name, frame)):
+                    end.carry(frame)
+        if not is_general_query(frame):
+            self._agenda.changes += 1
+        sends = self._receive(port, frame, self._agenda.now)
+        self._finish(() if self._forward_as_batch(port, frame, sends) else sends)
+
+    def _forward_as_batch(self, port: str, frame: bytes, sends: list[Send]) -> bool:
+        """Try to forward a query to all egress ports in one batch. Return whether the query was forwarded."""
+        if len(sends) < _MIN_BATCH_PORTS or any(send.frame is not frame for send in sends):
+            return False
+        now = (port, len(sends), self._agenda.changes)
+        if now != self._crowd_of:
+            ends = [self.ends[send.port] for send in sends]
+            self._crowd = (
+                ReceiverGroup(self._agenda, ends) if all(end.is_unimpaired for end in ends) else None
+            )
+            self._crowd_of = now
+        if self._crowd is None:
+            return False
+        self._agenda.arrive((self._crowd.receive, "", frame))
+        return True
+
+    def heeds(self, frame: bytes) -> bool:
+        """Return whether receiving the same membership report again can affect this device.
+
+        For a switch, the result is always True. ``RefreshCache`` detects when a repeated report has no
+        further effect.
+        """
+        del frame
+        return True
+
+    def pass_on(self, ports: Iterable[str], frame: bytes) -> None:
+        """Forward a membership report that only refreshed an existing snooping entry."""
+        for name in ports:
+            if not self.keeps_reports_from_nodes or name not in self._nodes:
+                self.ends[name].carry(frame)
+
+    # --- datagrams ----------------------------------------------------------------------------------------
+
+    def exits(self, port: str, group: Address, source: Address) -> Iterator[LinkEnd]:
+        """Yield the links on which the switch forwards a multicast or broadcast datagram received on
+        ``port``.
+        """
+        plane = self._planes.get(Dialect.of(group)) if group.is_multicast else None
+        for name, end in self.ends.items():
+            if name != port and end.up and (plane is None or plane.tables.rule(group, source, name).passes):
+                yield end
+
+    def passes_unicast(self, came_in: str, goes_out: str) -> bool:
+        """Return whether the switch forwards unicast from port ``came_in`` to port ``goes_out``.
+
+        The caller must ensure that ``goes_out`` leads to the destination.
+        """
+        del came_in, goes_out
+        return True
+
+    def receive_data(self, port: str, datagram: Datagram) -> None:
+        """Forward a data datagram that the simulated switch received on a port."""
+        if datagram.to:
+            end = self._towards(self.name, datagram.to)
+            if end is not None and self.forwards(port, end.port, datagram.kind):
+                end.carry_data(datagram)
+            return
+        if not self._admits(port, datagram.kind):
+            return
+        for end in self._egress_ends(port, datagram.kind):
+            if self.forwards(port, end.port, datagram.kind):
+                end.carry_data(datagram)
+
+    def _egress_ends(self, port: str, kind: DatagramType) -> tuple[LinkEnd, ...]:
+        """Return the egress link ends for datagrams of the given type.
+
+        The result is cached until the network state changes.
+        """
+        if self._ways_since != self._agenda.changes:
+            self._ways_since = self._agenda.changes
+            self._known_ways.clear()
+        key = (port, int(kind.group), int(kind.source))
+        if (found := self._known_ways.get(key)) is None:
+            found = self._known_ways[key] = tuple(self.exits(port, kind.group, kind.source))
+        return found

@@ -1,0 +1,90 @@
+"""The ``netns`` backend, which builds labs from real Linux network stacks with one namespace per device.
+
+A lab creates no named objects on the host. All resources are held by the file descriptors of a single
+process, so the kernel removes them when that process exits for any reason.
+"""
+
+from __future__ import annotations
+
+from typing import TYPE_CHECKING
+
+from multicast_harness._internal.analysis.observations.model import Remark
+from multicast_harness._internal.engine.common.base import Emit, Options
+from multicast_harness._internal.engine.netns.linux import lazy_pyroute2
+from multicast_harness._internal.plan.types.model import Plan
+
+if TYPE_CHECKING:
+    from multicast_harness._internal.engine.netns.links.wiring import MakeWiring
+
+lazy_pyroute2.allow()
+
+
+class NetnsBackend:
+    """Runs a plan in network namespaces.
+
+    The calling process must be single-threaded and dedicated to the run. ``wiring`` creates the namespaces,
+    bridges and links. If ``wiring`` is None, the built-in implementation is used.
+    """
+
+    name = "netns"
+    virtual = False
+
+    def __init__(self, wiring: MakeWiring | None = None) -> None:
+        self._wiring = wiring
+
+    def refusals(self, plan: Plan) -> tuple[str, ...]:
+        """Return the reasons why this backend cannot run the plan."""
+        from multicast_harness._internal.engine.netns.network.limits import refusals  # noqa: PLC0415
+
+        if plan.programs and plan.speed != 1:
+            return (
+                "programs run in real time on this backend; set the speed to 1, or use --backend virtual",
+            )
+        return refusals(plan)
+
+    def check_host(self) -> None:
+        """Raise HostError with a suggested fix if this host cannot run labs."""
+        from multicast_harness._internal.engine.netns.linux.userns import check_isolation  # noqa: PLC0415
+
+        check_isolation()
+
+    def check_tools(self, plan: Plan) -> None:
+        """Raise HostError with a suggested fix if a firewall, switch or tool needs a missing program."""
+        from multicast_harness._internal.engine.netns.hosts import firewall  # noqa: PLC0415
+        from multicast_harness._internal.engine.netns.switches import vswitchd  # noqa: PLC0415
+        from multicast_harness._internal.engine.netns.workloads import installed_programs  # noqa: PLC0415
+
+        firewall.check_tools(plan)
+        vswitchd.check_tools(plan)
+        installed_programs.check_tools(plan)
+
+    def run(self, plan: Plan, options: Options, emit: Emit) -> None:
+        """Build the lab, wait for it to converge, record its timeline, optionally keep it running, and tear
+        it down.
+
+        The process is left in a separate network namespace. Raises HostRefusedError with a suggested fix if
+        the kernel rejects an operation.
+        """
+        from multicast_harness._internal.engine.control.host_protection import protect_host  # noqa: PLC0415
+        from multicast_harness._internal.engine.netns.lab import Lab  # noqa: PLC0415  pyroute2 takes 0.3 s to import
+        from multicast_harness._internal.engine.netns.links.veth_wiring import VethWiring  # noqa: PLC0415
+        from multicast_harness._internal.engine.netns.linux.error_hints import refused  # noqa: PLC0415
+        from multicast_harness._internal.engine.netns.linux.userns import isolate  # noqa: PLC0415
+
+        isolate()
+        try:
+            if not options.allow_host_control and (warning := protect_host()):
+                emit(Remark(at_s=0.0, text=warning))
+            with Lab(plan, options, emit, self._wiring or VethWiring) as lab:
+                lab.build()
+                lab.settle()
+                if options.controller is not None:
+                    lab.serve_test(options.controller)
+                elif options.keep is not None and options.keep.scenario.at_rest:
+                    lab.rest()
+                else:
+                    lab.run_timeline()
+                if options.hold and (options.keep is None or options.keep.wanted()):
+                    lab.hold()
+        except OSError as error:
+            raise refused(error) from error

@@ -1,0 +1,102 @@
+"""Emulate the membership reports that Linux sends to the new switch after a bond failover.
+
+Only the real bonding driver can make the kernel send these reports (ip_mc_rejoin_groups,
+ipv6_mc_rejoin_groups). This module therefore builds the reports from the memberships of the node's sockets,
+in the protocol version that the kernel uses, and sends them through the node's own stack and firewall.
+"""
+
+from __future__ import annotations
+
+import random
+from pathlib import Path
+
+from multicast_harness._internal.engine.netns.hosts.router import StackSender
+from multicast_harness._internal.engine.netns.linux.sockets import announce, index_of
+from multicast_harness._internal.net.protocols.dialect import Dialect
+from multicast_harness._internal.net.protocols.effects import ANY_SOURCE, Send, SourceFilter
+from multicast_harness._internal.net.protocols.host import NO_SOURCE, MembershipHost
+from multicast_harness._internal.net.protocols.host_config import HostConfig
+from multicast_harness._internal.net.protocols.interface_state import InterfaceFilters
+from multicast_harness._internal.net.wire.membership import Address
+from multicast_harness._internal.plan.resolve.addresses import mac_bytes
+from multicast_harness._internal.plan.types.model import PlanHost
+
+_IGMP = Path("/proc/thread-self/net/igmp")
+
+
+class FailoverReporter:
+    """Sends a bonded node's membership reports after a bond failover.
+
+    The object must be created and used inside the node's network namespace.
+    """
+
+    def __init__(self, host: PlanHost, prefix_length: int, mld_version: int) -> None:
+        """Create the object that sends a node's membership reports after a bond failover.
+
+        ``mld_version`` is the node's MLD version, which the kernel does not expose.
+        """
+        self._host = host
+        self._prefix_length = prefix_length
+        self._mld_version = mld_version
+        self._wants = InterfaceFilters()
+        self._wanted: dict[Address, SourceFilter] = dict.fromkeys(host.own_groups, ANY_SOURCE)
+        self._senders = {
+            dialect: StackSender(dialect, index_of(host))
+            for dialect in Dialect
+            if dialect is Dialect.IGMP or host.link_local is not None
+        }
+
+    def want(self, number: int, group: Address, wanted: SourceFilter | None) -> None:
+        """Set a group's source filter for the stream or tool with the given number.
+
+        A filter of None leaves the group.
+        """
+        self._wanted[group] = self._wants.change(group, number, wanted)
+
+    def announce(self) -> None:
+        """Send a broadcast so that the switches learn the node's new port, as a bond does with gratuitous
+        ARP.
+        """
+        announce(self._host.interface)
+
+    def send(self) -> None:
+        """Report all memberships immediately."""
+        for dialect, sender in self._senders.items():
+            machine = MembershipHost(self._config(dialect), random.Random(0))  # noqa: S311  its delays are unused
+            for group, wanted in self._wanted.items():
+                if Dialect.of(group) is dialect and wanted != NO_SOURCE:
+                    machine.join(group, 0.0, wanted)
+            for effect in machine.report_again():
+                if isinstance(effect, Send):
+                    sender.send(effect.frame)
+
+    def _config(self, dialect: Dialect) -> HostConfig:
+        host, of_igmp = self._host, dialect is Dialect.IGMP
+        return HostConfig(
+            address=host.address if of_igmp or host.link_local is None else host.link_local,
+            mac=mac_bytes(host.mac),
+            prefix_length=self._prefix_length if of_igmp else 64,
+            dialect=dialect,
+            version=igmp_version(_IGMP.read_text(encoding="ascii"), host.interface)
+            if of_igmp
+            else self._mld_version,
+            mtu=host.mtu,
+            linux=True,
+        )
+
+    def close(self) -> None:
+        """Close the sockets."""
+        for sender in self._senders.values():
+            sender.close()
+
+
+def igmp_version(table: str, interface: str) -> int:
+    """Return an interface's IGMP version from the contents of /proc/net/igmp.
+
+    Return the newest IGMP version if the interface is not listed.
+    """
+    for line in table.splitlines():
+        words = line.replace(":", " ").split()
+        if len(words) == 4 and words[1] == interface and words[3].startswith("V"):
+            return int(words[3][1:])
+    return Dialect.IGMP.records_version

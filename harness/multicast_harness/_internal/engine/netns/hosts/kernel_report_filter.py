@@ -1,0 +1,68 @@
+"""Suppress the kernel's own IGMP or MLD messages on an emulated host, using the netdev egress hook.
+
+The hook runs before the AF_PACKET taps of the interface, so a capture there does not show the dropped
+messages.
+"""
+
+from __future__ import annotations
+
+import struct
+from collections.abc import Iterable, Mapping
+
+from multicast_harness._internal.engine.netns.linux.error_hints import EGRESS_HOOK
+from multicast_harness._internal.engine.netns.linux.matches import IGMP, MLD
+from multicast_harness._internal.engine.netns.linux.netlink import NETLINK_NETFILTER, NetlinkSocket
+from multicast_harness._internal.engine.netns.linux.nft import (
+    DROP,
+    NFPROTO_NETDEV,
+    Cmp,
+    Hook,
+    Meta,
+    Rule,
+    compare,
+    meta,
+    new_chain,
+    new_rule,
+    new_table,
+    verdict,
+)
+from multicast_harness._internal.net.protocols.dialect import Dialect
+
+OWN_MARK = 0x4D43
+"""The SO_MARK value of the harness's packet sockets, which distinguishes their frames from frames that the
+kernel generates.
+"""
+
+
+_PROTOCOL_MATCHES: Mapping[Dialect, tuple[Rule, ...]] = {Dialect.IGMP: (IGMP,), Dialect.MLD: MLD}
+
+
+def mute_kernel(device: str, dialects: Iterable[Dialect]) -> None:
+    """Drop a device's outgoing IGMP or MLD messages, as selected by ``dialects``, unless they carry
+    ``OWN_MARK``.
+
+    The device must be in the current thread's namespace. The rules are permanent. They are independent of the
+    link's packet loss rules, which also apply to marked frames.
+    """
+    unmarked = (meta(Meta.NFT_META_MARK), compare(struct.pack("=I", OWN_MARK), Cmp.NFT_CMP_NEQ))
+    _drop(
+        f"mute-{device}",
+        device,
+        [(*unmarked, *condition) for spoken in dialects for condition in _PROTOCOL_MATCHES[spoken]],
+    )
+
+
+def _drop(table: str, device: str, conditions: Iterable[Rule]) -> None:
+    with NetlinkSocket(NETLINK_NETFILTER) as socket:
+        socket.transaction(
+            (
+                new_table(NFPROTO_NETDEV, table),
+                new_chain(NFPROTO_NETDEV, table, "egress", Hook.NETDEV_EGRESS, 0, device),
+                *(
+                    new_rule(NFPROTO_NETDEV, table, "egress", (*condition, verdict(DROP)))
+                    for condition in conditions
+                ),
+            ),
+            f"block the kernel's membership reports on {device}",
+            needs=EGRESS_HOOK,
+        )

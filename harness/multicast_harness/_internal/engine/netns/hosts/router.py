@@ -1,0 +1,141 @@
+"""The querier of a multicast router, which runs a querier state machine on the host's interface.
+
+A node can also have a querier, like a host that runs a PIM daemon. Such a daemon sends through the network
+stack, so the node receives its own queries and responds like any other host.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterable
+from dataclasses import replace
+
+from multicast_harness._internal.engine.common.base import Emit
+from multicast_harness._internal.engine.netns.linux.sockets import index_of, open_raw_sender
+from multicast_harness._internal.engine.netns.recording.clock import Clock
+from multicast_harness._internal.engine.netns.recording.journal import LabJournal
+from multicast_harness._internal.errors import LabError
+from multicast_harness._internal.net.protocols.dialect import Dialect
+from multicast_harness._internal.net.protocols.effects import Effect, Send, TableChange
+from multicast_harness._internal.net.protocols.querier import Querier
+from multicast_harness._internal.net.protocols.querier_config import QuerierConfig
+from multicast_harness._internal.net.sockets.bpf import CONTROL_FRAMES
+from multicast_harness._internal.net.sockets.groups import sockaddr
+from multicast_harness._internal.net.sockets.loop import Alarm, Loop
+from multicast_harness._internal.net.sockets.packet import Tap
+from multicast_harness._internal.net.wire import ethernet, ipv4, ipv6
+from multicast_harness._internal.net.wire.membership import Address
+from multicast_harness._internal.plan.types.model import PeerKind, PlanHost
+
+WIRE_RESPONSE_S = {Dialect.IGMP: 0.1, Dialect.MLD: 0.02}
+"""The smallest Max Response Time that a query can use, in real seconds, for each protocol.
+
+For IGMP, the wire format sets the limit. For MLD, the hosts' kernels set the limit.
+"""
+
+
+def clamp_last_member_interval(config: QuerierConfig) -> QuerierConfig:
+    """Raise the last member query interval to the smallest response time that a query can specify.
+
+    A host's querier uses a fixed interval of 1 s, which can become too short in an accelerated lab. The user
+    cannot configure this interval, so it is raised automatically. In contrast, an interval that is too short
+    on a switch is rejected.
+    """
+    least_s = WIRE_RESPONSE_S[config.dialect]
+    return replace(config, last_member_interval_s=max(config.last_member_interval_s, least_s))
+
+
+class RouterQuerier:
+    """Drives one IGMP or MLD querier state machine. Must be created inside the router's namespace."""
+
+    def __init__(
+        self, router: PlanHost, loop: Loop, clock: Clock, emit: Emit, *, dialect: Dialect = Dialect.IGMP
+    ) -> None:
+        querier = router.querier.get(dialect)
+        if querier is None:
+            msg = f"{router.name} has no {dialect.name} querier"
+            raise LabError(msg)
+        self._dialect = dialect
+        self._loop = loop
+        self._journal = LabJournal(router.name, clock, emit)
+        self._machine = Querier(
+            clamp_last_member_interval(querier.config.scaled(clock.speed)), ports=(router.interface,)
+        )
+        self._tap = Tap(router.interface, CONTROL_FRAMES)
+        self._interface = router.interface
+        self._stack = StackSender(dialect, index_of(router)) if router.kind is PeerKind.NODE else None
+        self._alarm = Alarm(loop, lambda due_s: self._carry_out(self._machine.tick(due_s)))
+        self.has_queried = False
+        loop.watch(self._tap.fileno(), self._read)
+
+    @property
+    def is_settled(self) -> bool:
+        """Whether the querier has finished starting up, by either sending a query or detecting another
+        querier.
+
+        A querier that listens for other queriers before its first query may never send a query.
+        """
+        return self.has_queried or self._machine.is_silent
+
+    def start(self) -> None:
+        """Start the querier."""
+        self._carry_out(self._machine.start(self._loop.now()))
+
+    def stop(self) -> None:
+        """Stop the querier."""
+        self._carry_out(self._machine.stop(self._loop.now()))
+
+    def _read(self) -> None:
+        for frame in self._tap.frames():
+            self._carry_out(self._machine.tick(frame.at_s))
+            self._carry_out(self._machine.receive(self._interface, frame.data, frame.at_s))
+
+    def _carry_out(self, effects: Iterable[Effect]) -> None:
+        for effect in effects:
+            match effect:
+                case Send():
+                    self.has_queried = self._send(effect) or self.has_queried
+                case TableChange():
+                    self._journal.changed(self._dialect, effect, self._loop.now())
+                case _:
+                    pass
+        self._alarm.set(self._machine.next_deadline())
+
+    def _send(self, effect: Send) -> bool:
+        if self._stack is None:
+            return self._tap.send(effect.port, effect.frame)
+        return self._stack.send(effect.frame)
+
+    def close(self) -> None:
+        """Close the sockets."""
+        if self._stack is not None:
+            self._stack.close()
+        self._loop.unwatch(self._tap.fileno())
+        self._tap.close()
+
+
+class StackSender:
+    """Sends packets through a host's network stack, so that they are looped back and pass the host's
+    firewall.
+    """
+
+    def __init__(self, dialect: Dialect, index: int) -> None:
+        self._dialect = dialect
+        self._index = index
+        self._socket = open_raw_sender(4 if dialect is Dialect.IGMP else 6, index)
+
+    def send(self, frame: bytes) -> bool:
+        """Send the IP packet contained in a frame. Return False if the stack rejects it."""
+        packet = ethernet.decode(frame).payload
+        try:
+            self._socket.sendto(packet, sockaddr(self._destination(packet), 0, self._index))
+        except OSError:
+            return False
+        return True
+
+    def _destination(self, packet: bytes) -> Address:
+        read = ipv4.decode if self._dialect is Dialect.IGMP else ipv6.decode
+        return read(packet).destination
+
+    def close(self) -> None:
+        """Close the socket."""
+        self._socket.close()

@@ -1,0 +1,311 @@
+"""The lifecycle of a lab: build, wait for convergence, execute and record the timeline, and tear down.
+
+Convergence is determined from observed state. Scenario time 0 is when every port is forwarding, every initial
+query has been sent, and every switch has learned its members (see ``InitialJoins``).
+"""
+
+from __future__ import annotations
+
+import os
+import time
+import traceback
+from contextlib import ExitStack
+from functools import partial
+from importlib import import_module
+from types import TracebackType
+from typing import TYPE_CHECKING, Self
+
+from multicast_harness._internal.analysis.observations.model import HostDisturbance, Phase
+from multicast_harness._internal.engine.common.base import Emit, Options
+from multicast_harness._internal.engine.common.priority import raised_priority
+from multicast_harness._internal.engine.common.timeline import Timeline
+from multicast_harness._internal.engine.netns.links.veth_wiring import VethWiring
+from multicast_harness._internal.engine.netns.links.wiring import MakeWiring
+from multicast_harness._internal.engine.netns.linux.namespaces import inside
+from multicast_harness._internal.engine.netns.network.devices import Devices
+from multicast_harness._internal.engine.netns.persistent.live_traffic import Deliveries
+from multicast_harness._internal.engine.netns.recording.clock import Clock, to_microseconds
+from multicast_harness._internal.engine.netns.workloads.capture import Capture
+from multicast_harness._internal.engine.netns.workloads.initial_joins import InitialJoins
+from multicast_harness._internal.engine.netns.workloads.probes import Probes
+from multicast_harness._internal.engine.netns.workloads.query_sniffers import QuerySniffers
+from multicast_harness._internal.engine.netns.workloads.traffic import Traffic
+from multicast_harness._internal.errors import HarnessError, LabError
+from multicast_harness._internal.net.sockets.loop import Loop
+from multicast_harness._internal.plan.types.model import Action, Plan
+
+if TYPE_CHECKING:
+    from multicast_harness._internal.engine.common.programs import Controller
+    from multicast_harness._internal.engine.netns.persistent.scheduled_programs import ScheduledPrograms
+
+_QUIET_S = 0.002
+_ARRIVAL_LIMIT_S = 2.0
+"""The time, in seconds, to wait for delayed frames after the scenario has ended.
+
+Frames that arrive later count as lost.
+"""
+_READ_SIZE = 1 << 16
+_SETTLE_LIMIT_S = 10.0
+_SETTLES_IN_S = 0.03
+"""The time, in seconds, that a lab needs to converge on an idle host, excluding the hosts' query response
+times.
+"""
+_LATE_REAL_S = 0.02
+"""The threshold, in real seconds, above which a scheduling delay of the lab is reported."""
+_LATE_SCENARIO_S = 0.5
+"""The threshold, in scenario seconds, above which a scheduling delay of the lab is reported.
+
+A shorter delay cannot affect a verdict.
+"""
+
+
+class Lab:
+    """A lab that runs one plan in network namespaces.
+
+    ``run_timeline`` can be interrupted at any time, and ``close`` is safe to call in any state.
+    """
+
+    def __init__(self, plan: Plan, options: Options, emit: Emit, wiring: MakeWiring = VethWiring) -> None:
+        self._plan = plan
+        self._options = options
+        self._emit = emit
+        self._began_s = time.monotonic()
+        self._clock = Clock(speed=plan.speed)
+        self._loop = Loop()
+        self._stack = ExitStack()
+        self._stack.callback(self._loop.close)
+        self._softnet = os.open("/proc/net/softnet_stat", os.O_RDONLY | os.O_CLOEXEC)
+        self._stack.callback(os.close, self._softnet)
+        self._backlog_drops = self._dropped()
+        self._devices = Devices(plan, self._loop, self._clock, emit, wiring)
+        devices = self._devices
+        self._deliveries = Deliveries(plan)
+        sink = emit if options.keep is None else self._deliveries.tee(emit)
+        self._traffic = Traffic(
+            plan, self._loop, self._clock, sink, devices.enter_host, devices.change_membership
+        )
+        self._joining = InitialJoins(plan, devices, self._traffic, self._loop, self._clock, emit)
+        self._tools = Probes(plan, self._loop, self._clock, emit, devices)
+        self._ears = QuerySniffers(plan, self._loop, self._clock, emit, devices.enter_host)
+        self._timeline = Timeline(plan, self._devices, self._traffic, emit)
+        self._programs: ScheduledPrograms | None = None
+
+    def __enter__(self) -> Self:
+        return self
+
+    def __exit__(
+        self, kind: type[BaseException] | None, error: BaseException | None, trace: TracebackType | None
+    ) -> None:
+        try:
+            self.close()
+        except (HarnessError, OSError) as another:
+            if error is None:
+                raise
+            traceback.print_exception(another)  # log this one and propagate the original error
+
+    # --- phases -------------------------------------------------------------------------------------------
+
+    def build(self) -> None:
+        """Build the network and open all sockets.
+
+        Raises LabError or HostError. Anything already built remains until ``close`` is called.
+        """
+        if self._options.keep is not None:  # this import is too slow to do while the lab is running
+            import_module("multicast_harness._internal.engine.netns.persistent.daemon")
+        if self._options.controller is not None:
+            import_module("multicast_harness._internal.engine.netns.persistent.lockstep")
+        self._phase("build")
+        self._stack.callback(self._devices.close)
+        self._devices.build()
+        self._stack.callback(self._traffic.close)
+        self._traffic.open()
+        self._stack.callback(self._tools.close)
+        self._tools.open()
+        if self._plan.programs:
+            self._open_programs()
+        for switch, port in self._options.captures:
+            path = self._options.folder / f"{switch}-{port}.pcap"
+            namespace, interface = self._devices.link_interface(switch, port)
+            with inside(namespace):
+                capture = Capture(interface, path, self._loop)
+            self._stack.callback(capture.close)
+
+    def settle(self) -> None:
+        """Prepare the lab for the scenario, and then start the scenario clock.
+
+        The preparation starts all devices, makes the hosts join their groups, and waits until the switches
+        have learned the memberships.
+        """
+        self._phase("settle")
+        self._stack.enter_context(raised_priority(self._devices.programs()))
+        began_s = self._loop.now()
+        carriers = self._plan.carriers
+        if carriers:  # the overlay must exist before any querier starts on it
+            self._devices.start(carriers)
+            self._joining.join_vxlans()
+        self._devices.start(frozenset(switch.name for switch in self._plan.switches) - carriers)
+        self._devices.announce_over_vxlans()
+        self._loop.wait_for(
+            self._devices.queriers_settled, _SETTLE_LIMIT_S, self._devices.describe_pending_queriers
+        )
+        # Let the first queries propagate before any join, so that the set of responders is deterministic.
+        self._propagate_frames()
+        self._joining.join_all()
+        # Let reports propagate from switch to switch, possibly through a relay.
+        self._propagate_frames()
+        self._clock.start()
+        # Settling time that the hosts' response times do not explain counts as lateness, because it ages the
+        # queries and joins.
+        explained_s = self._joining.patience_s + _SETTLES_IN_S
+        late_s = self._loop.now() - began_s - explained_s
+        self._loop.worst_late_s = max(self._loop.worst_late_s, late_s)
+
+    def run_timeline(self) -> None:
+        """Run the traffic and the timeline until the end of the scenario."""
+        self._phase("run")
+        # Drops before the start are harmless, because the switches have learned every member. Lateness since
+        # the joins still counts, because it lengthens the time between the joins and time 0.
+        self._backlog_drops = self._dropped()
+        self._devices.impair(self._plan.impaired)
+        self._stack.callback(self._ears.close)
+        self._tools.early_joins.start()
+        self._ears.start()
+        self._traffic.start()
+        self._tools.start()
+        if self._programs is not None:
+            self._programs.start()
+        for action in self._plan.actions:
+            self._loop.call_at(self._clock.real(action.at_s), partial(self._act, action))
+        self._flush_again()
+        self._loop.run_until(self._clock.real(self._plan.duration_s))
+        if self._programs is not None:
+            self._programs.flush()
+        self._tools.finish()
+        self._devices.catch_up()
+        self._drain_frames()
+
+    def rest(self) -> None:
+        """Keep the network as it is at scenario time 0, without sending traffic or executing
+        timeline steps.
+        """
+        self._devices.impair(self._plan.impaired)
+        self._flush_again()
+
+    def serve_test(self, controller: Controller) -> None:
+        """Serve a test's requests until the test has finished, without sending the plan's traffic."""
+        from multicast_harness._internal.engine.netns.persistent.lockstep import Lockstep  # noqa: PLC0415  see build
+
+        assert self._options.programs is not None
+        self._phase("run")
+        self.rest()
+        lockstep = Lockstep(
+            self._plan,
+            self._options.programs,
+            self._devices.namespaces(),
+            lambda plan: Timeline(plan, self._devices, self._traffic, self._emit).carry_out,
+            self._loop,
+            self._clock,
+            self._emit,
+        )
+        self._stack.callback(lockstep.close)
+        lockstep.serve(controller)
+
+    def hold(self) -> None:
+        """Keep the lab running and serve user commands until a user interrupts the lab."""
+        self._flush()
+        if (keep := self._options.keep) is not None:
+            from multicast_harness._internal.engine.netns.persistent.daemon import LabDaemon  # noqa: PLC0415  see build
+
+            parts = self._devices, self._traffic, self._deliveries, self._loop, self._clock
+            allowed = self._options.allow_host_control
+            held = LabDaemon(keep, self._plan, *parts, self._emit, allow_host_control=allowed)
+            self._stack.callback(held.close)
+            held.open()
+        self._phase("hold", self._devices.nsenter_commands())
+        self._loop.run_until(float("inf"))
+
+    def close(self) -> None:
+        """Flush the remaining records and remove the lab. The kernel cleans up anything that is left."""
+        try:
+            self._flush()
+            self._phase("tear down")
+        finally:
+            self._stack.close()
+
+    # --- helpers ------------------------------------------------------------------------------------------
+
+    def _act(self, action: Action) -> None:
+        self._timeline.carry_out(action, late_s=max(0.0, self._clock.now() - action.at_s))
+        if self._programs is not None:
+            self._programs.follow(action)
+
+    def _open_programs(self) -> None:
+        from multicast_harness._internal.engine.netns.persistent.scheduled_programs import ScheduledPrograms  # noqa: PLC0415  rarely needed
+
+        if self._options.programs is None:
+            raise LabError("this lab has not been allowed to run the programs of the scenario")
+        self._programs = ScheduledPrograms(
+            self._plan,
+            self._options.programs,
+            self._devices.namespaces(),
+            self._loop,
+            self._clock,
+            self._emit,
+        )
+        self._stack.callback(self._programs.close)
+
+    def _propagate_frames(self) -> None:
+        """Forward the frames that are in transit until the network is quiet.
+
+        A quiet network may still have frames waiting in an Open vSwitch daemon, so each daemon must also
+        confirm that it has processed its queues.
+        """
+        is_busy = True
+        while is_busy:
+            while self._loop.poll(_QUIET_S):
+                pass
+            self._devices.catch_up()
+            is_busy = self._loop.poll()
+
+    def _drain_frames(self) -> None:
+        """Process the frames that are still in link queues or kernel queues at the end of the scenario."""
+        end_s = self._loop.now() + _ARRIVAL_LIMIT_S
+        while self._loop.poll(0.005):
+            pass
+        while (due_s := self._devices.last_due_s()) is not None and self._loop.now() < end_s:
+            self._loop.run_until(max(min(due_s, end_s), self._loop.now()) + _QUIET_S)
+        while self._loop.poll(0.005):
+            pass
+
+    def _phase(self, name: str, detail: str = "") -> None:
+        self._emit(Phase(name=name, real_s=to_microseconds(time.monotonic() - self._began_s), detail=detail))
+
+    def _flush_again(self) -> None:
+        self._flush()
+        self._loop.call_after_next(self._options.report_within_s, self._flush_again)
+
+    def _flush(self) -> None:
+        self._traffic.flush()
+        self._traffic.report_drops()
+        self._tools.flush()
+        self._tools.report_drops()
+        self._devices.report_drops()
+        self._ears.report_drops()
+        drops = self._dropped()
+        if drops > self._backlog_drops:
+            lost, self._backlog_drops = drops - self._backlog_drops, drops
+            self._emit(HostDisturbance(at_s=self._clock.now(), what="backlog", count=lost))
+        if self._loop.worst_late_s > min(_LATE_REAL_S, _LATE_SCENARIO_S / self._clock.speed):
+            late_s, self._loop.worst_late_s = self._loop.worst_late_s, 0.0
+            self._emit(
+                HostDisturbance(
+                    at_s=self._clock.now(), what="late", late_s=round(late_s * self._clock.speed, 3)
+                )
+            )
+
+    def _dropped(self) -> int:
+        """Return the host-wide number of frames dropped by the kernel's per-CPU queues since boot."""
+        content = b""
+        while part := os.pread(self._softnet, _READ_SIZE, len(content)):  # each read returns one page
+            content += part
+        return sum(int(line.split()[1], 16) for line in content.splitlines())

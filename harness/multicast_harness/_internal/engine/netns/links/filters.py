@@ -1,0 +1,203 @@
+"""Implements the ACLs, port isolation and bridge firewalls of lab switches as nftables rules.
+
+A filter for a single port runs on the netdev egress hook of the interface that sends the frame. An ingress
+filter therefore runs at the other end of the port's link. This is necessary because the packet sockets of
+emulated switches and Open vSwitch receive a frame before any hook on the ingress port runs. A filter that
+matches both an ingress port and an egress port runs on the bridge's forward hook.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Iterable, Iterator, Sequence
+from itertools import product
+
+from multicast_harness._internal.engine.netns.links.fabric import Fabric
+from multicast_harness._internal.engine.netns.links.losses import drop_action
+from multicast_harness._internal.engine.netns.links.wiring import HOST_BRIDGE_PORT
+from multicast_harness._internal.engine.netns.linux import error_hints, matches, nft
+from multicast_harness._internal.engine.netns.linux.messages import name_field
+from multicast_harness._internal.engine.netns.linux.namespaces import inside
+from multicast_harness._internal.engine.netns.linux.netlink import NETLINK_NETFILTER, NetlinkSocket
+from multicast_harness._internal.engine.netns.linux.nft import Base, Cmp, Expression, Hook, Meta, Rule
+from multicast_harness._internal.net.protocols.firewall.conditions import Field, RangeCondition
+from multicast_harness._internal.plan.types.filtering import LinkFilter, link_filters
+from multicast_harness._internal.plan.types.filters import FilterRule, SwitchFilter
+from multicast_harness._internal.plan.types.model import End, Plan
+
+_TABLE = "filters"
+_PRIORITY = -10
+_SOURCE_MAC = (6, 6)
+_TYPE_MAC, _TYPE_IFNAME = 9, 41
+"""The nftables data type IDs for MAC addresses and interface names.
+
+nft(8) uses these IDs to print the keys of a set.
+"""
+_ACCEPT: Rule = (nft.verdict(nft.ACCEPT),)
+_TRANSPORT = {
+    Field.SOURCE_PORT: (0, 2),
+    Field.DESTINATION_PORT: (2, 2),
+    Field.MESSAGE_TYPE: (0, 1),
+    Field.MESSAGE_CODE: (1, 1),
+}
+_NETWORK = {
+    4: {
+        Field.PROTOCOL: matches.IPV4_PROTOCOL,
+        Field.SOURCE: matches.IPV4_SOURCE,
+        Field.DESTINATION: matches.IPV4_DESTINATION,
+        Field.HOPS: (8, 1),
+    },
+    6: {Field.SOURCE: matches.IPV6_SOURCE, Field.DESTINATION: matches.IPV6_DESTINATION, Field.HOPS: (7, 1)},
+}
+_FRAGMENT_OFFSET: Rule = (nft.payload((6, 2)), nft.mask(b"\x1f\xff"))
+_FIRST_FRAGMENT: Rule = (*_FRAGMENT_OFFSET, nft.compare(bytes(2)))
+_LATER_FRAGMENT: Rule = (*_FRAGMENT_OFFSET, nft.compare(bytes(2), Cmp.NFT_CMP_NEQ))
+
+
+def install_filters(plan: Plan, fabric: Fabric, is_unnoticed: Callable[[End], bool]) -> None:
+    """Install the packet filters of all lab switches as nftables rules.
+
+    ``is_unnoticed`` returns whether drops at a link end must be hidden from the sender. Raises
+    HostRefusedError if the kernel lacks a required netfilter hook.
+    """
+    switches = {switch.name: switch for switch in plan.switches}
+    on_port = {name for vxlan in plan.vxlans for name in vxlan.on_port}
+    tables: dict[str, _Table] = {}
+    for end, filters in link_filters(plan).items():
+        switch = switches.get(end.device)
+        if switch is None:
+            host = plan.host(end.device)
+            owner, namespace = host.node or host.name, fabric.host_fd(host.name)
+            device = HOST_BRIDGE_PORT[0] if host.name in on_port else host.interface
+        else:
+            namespace, device = fabric.link_interface(switch.name, end.port)
+            owner = f"namespace {namespace}"  # the VLANs of a real bridge share one
+        if owner not in tables:
+            tables[owner] = _Table(namespace, nft.NFPROTO_NETDEV, *drop_action(unnoticed=is_unnoticed(end)))
+        for item in filters:
+            tables[owner].add_link_filter(device, item)
+    for table in tables.values():
+        table.commit()
+    for switch in plan.switches:
+        if between := [item for item in switch.filters if item.ingress and item.egress]:
+            dropped = (nft.verdict(nft.DROP),)
+            table = _Table(fabric.switch_fd(switch.name), nft.NFPROTO_BRIDGE, dropped, error_hints.DATA_PLANE)
+            for planned in between:
+                table.add_forwarding_filter(planned)
+            table.commit()
+
+
+class _Table:
+    """The nftables table that holds the switch filters for one address family in one network namespace.
+
+    Each filter has a separate base chain, so a frame passes only if every filter accepts it.
+    """
+
+    def __init__(self, namespace: int, family: int, dropped: Rule, needs: str) -> None:
+        self._namespace = namespace
+        self._family = family
+        self._dropped = dropped
+        self._needs = needs
+        self._messages = [nft.new_table(family, _TABLE)]
+        self._sets: dict[frozenset[bytes], str] = {}
+        self._chains: dict[int, str] = {}
+        """The name of the nftables chain for each list of filter rules, keyed by the list's ``id``.
+
+        Several ports can share one rule list, and then also share its chain.
+        """
+
+    def add_link_filter(self, device: str, item: LinkFilter) -> None:
+        """Add an nftables filter for the frames that an interface sends."""
+        source = nft.payload(_SOURCE_MAC, base=Base.LINK)
+        selection: Rule = (source, self._lookup(item.only, _TYPE_MAC)) if item.only else ()
+        if item.exempt:
+            selection += (source, nft.compare(item.exempt, Cmp.NFT_CMP_NEQ))
+        self._attach(selection, item.planned.rules, Hook.NETDEV_EGRESS, device)
+
+    def add_forwarding_filter(self, item: SwitchFilter) -> None:
+        """Add an nftables filter for the frames that the bridge forwards from a set of ingress ports to a set
+        of egress ports.
+        """
+        selection: Rule = ()
+        for key, ports in ((Meta.NFT_META_IIFNAME, item.ingress), (Meta.NFT_META_OIFNAME, item.egress)):
+            selection += (nft.meta(key), self._lookup(frozenset(map(name_field, ports)), _TYPE_IFNAME))
+        self._attach(selection, item.rules, Hook.FORWARD)
+
+    def commit(self) -> None:
+        """Install the nftables table and its rules in the kernel."""
+        with inside(self._namespace):
+            socket = NetlinkSocket(NETLINK_NETFILTER)
+        try:
+            for portion in socket.portions(self._messages):
+                socket.transaction(portion, "install the port filters", needs=self._needs)
+        finally:
+            socket.close()
+
+    def _lookup(self, keys: frozenset[bytes], key_type: int) -> Expression:
+        if keys not in self._sets:
+            name = self._sets[keys] = f"set{len(self._sets)}"
+            kind = nft.SetKind(name=name, key_length=len(min(keys)), key_type=key_type)
+            self._messages.append(nft.new_set(self._family, _TABLE, len(self._sets), kind))
+            self._messages += nft.Elements(self._family, _TABLE, kind, add=True).messages(sorted(keys))
+        return nft.in_set(self._sets[keys])
+
+    def _attach(
+        self, selection: Rule, rules: Sequence[FilterRule], hook: Hook, device: str | None = None
+    ) -> None:
+        if id(rules) not in self._chains:
+            name = self._chains[id(rules)] = f"rules{len(self._chains)}"
+            self._messages.append(nft.new_chain(self._family, _TABLE, name))
+            self._append(name, (encoded for rule in rules for encoded in _encode(rule, self._dropped)))
+        base = f"hook{len(self._messages)}"
+        self._messages.append(nft.new_chain(self._family, _TABLE, base, hook, _PRIORITY, device))
+        self._append(base, [(*selection, nft.go_to(self._chains[id(rules)]))])
+
+    def _append(self, chain: str, rules: Iterable[Rule]) -> None:
+        self._messages += (nft.new_rule(self._family, _TABLE, chain, rule) for rule in rules)
+
+
+def _encode(rule: FilterRule, dropped: Rule) -> Iterator[Rule]:
+    """Translate a switch filter rule into nftables rules, one for each combination of the value ranges that
+    it matches.
+
+    Non-initial IPv4 fragments have no port numbers. As in a switch ACL, a rule that matches on port numbers
+    can permit such fragments but never denies them. The first fragment therefore determines whether a
+    datagram is delivered.
+    """
+    action = dropped if rule.drops else _ACCEPT
+    if not rule.conditions:
+        yield action
+        return
+    version = next(item.ranges[0][0] for item in rule.conditions if item.field is Field.VERSION)
+    network = [_comparisons(item, version) for item in rule.conditions if item.field not in _TRANSPORT]
+    transport = [_comparisons(item, version) for item in rule.conditions if item.field in _TRANSPORT]
+    may_be_fragment = bool(transport) and version == 4
+    for header in product(*network):
+        start = sum(header, ())
+        for ports in product(*transport):
+            yield (*start, *(_FIRST_FRAGMENT if may_be_fragment else ()), *sum(ports, ()), *action)
+        if may_be_fragment and not rule.drops:
+            yield (*start, *_LATER_FRAGMENT, *action)
+
+
+def _comparisons(condition: RangeCondition, version: int) -> list[Rule]:
+    """Translate one condition of a filter rule into a list of nftables matches.
+
+    A packet satisfies the condition if it satisfies any match in the list.
+    """
+    field = condition.field
+    if field is Field.VERSION:
+        return [matches.IPV4 if version == 4 else matches.IPV6]
+    if field in _TRANSPORT:
+        load, length = nft.payload(_TRANSPORT[field], base=Base.TRANSPORT), _TRANSPORT[field][1]
+    elif field in _NETWORK[version]:
+        load, length = nft.payload(_NETWORK[version][field]), _NETWORK[version][field][1]
+    else:  # the upper-layer protocol of an IPv6 packet follows its extension headers
+        load, length = nft.meta(Meta.NFT_META_L4PROTO), 1
+    return [
+        (
+            load,
+            nft.compare(low.to_bytes(length, "big"), Cmp.NFT_CMP_GTE),
+            nft.compare(high.to_bytes(length, "big"), Cmp.NFT_CMP_LTE),
+        )
+        for low, high in condition.ranges
+    ]

@@ -1,0 +1,133 @@
+"""Apply link impairments in a lab.
+
+Packet loss is implemented with nftables rules. All other impairments are implemented by a userspace relay.
+"""
+
+from __future__ import annotations
+
+from functools import cached_property
+
+from multicast_harness._internal.engine.netns.links.fabric import Fabric
+from multicast_harness._internal.engine.netns.links.filters import install_filters
+from multicast_harness._internal.engine.netns.links.losses import (
+    Losses,
+    drop_oversized,
+    loss_rules,
+    require_silent_drops,
+)
+from multicast_harness._internal.engine.netns.links.relay import Relay
+from multicast_harness._internal.errors import HostRefusedError
+from multicast_harness._internal.net.sockets.loop import Loop
+from multicast_harness._internal.plan.types.model import End, ImpairedEnd, Plan
+from multicast_harness._internal.plan.types.tools import Made
+from multicast_harness._internal.plan.workloads.corosync import PlanCorosync
+from multicast_harness._internal.scenario.cluster_config.model import Transport
+from multicast_harness._internal.scenario.profiles import DataPlane
+
+
+class ImpairedLinks:
+    """All links of a lab that can be impaired. No impairment is active until ``set`` is called.
+
+    The filters of the switch ports are active from the start. Raises HostRefusedError with a suggested fix if
+    the plan needs packet loss or filters and the kernel lacks support.
+    """
+
+    def __init__(self, plan: Plan, fabric: Fabric, loop: Loop) -> None:
+        self._plan = plan
+        self._fabric = fabric
+        self._switches = {switch.name: switch.data_plane for switch in plan.switches}
+        self._losses: dict[End, Losses] = {}
+        self._relay = Relay(plan.relayed, fabric, loop, speed=plan.speed, seed=plan.seed)
+        self._try_losses(plan)
+        install_filters(plan, fabric, self._is_unnoticed)
+        self._hide_small_ports()
+
+    def set(self, impaired: ImpairedEnd) -> None:
+        """Replace the egress impairments of a link end."""
+        self._losses_of(impaired.end).set(impaired.impairments)
+        self._relay.impair(impaired.end, impaired.impairments)
+
+    def _losses_of(self, end: End) -> Losses:
+        if end not in self._losses:
+            if end.device in self._switches:
+                fd, interface = self._fabric.link_interface(end.device, end.port)
+            else:
+                fd, interface = self._fabric.host_fd(end.device), self._plan.host(end.device).interface
+            self._losses[end] = Losses(fd, interface, unnoticed=self._is_unnoticed(end))
+        return self._losses[end]
+
+    def _is_unnoticed(self, end: End) -> bool:
+        """Return whether frame drops at one end of a link must be hidden from the sending program.
+
+        Open vSwitch and the programs on hosts must not see a send error when a frame is dropped. See
+        ``Losses``.
+        """
+        if end.device in self._switches:
+            return self._switches[end.device] is DataPlane.OPENVSWITCH
+        return self._hides_from_hosts
+
+    @cached_property
+    def _hides_from_hosts(self) -> bool:
+        """Whether the kernel can hide frame drops from the programs on hosts.
+
+        The built-in programs ignore send errors, so they also work on a kernel without this feature. Raises
+        HostRefusedError if the feature is missing and the plan runs the installed kronosnet, because
+        kronosnet retries a failed send indefinitely.
+        """
+        try:
+            require_silent_drops(self._fabric.host_fd(self._plan.hosts[0].name))
+        except HostRefusedError:
+            if _runs_installed_knet(self._plan):
+                raise
+            return False
+        return True
+
+    def _hide_small_ports(self) -> None:
+        """Prevent send errors on hosts whose switch port has a smaller MTU than the host."""
+        mtus = {(switch.name, port.name): port.mtu for switch in self._plan.switches for port in switch.ports}
+        for host in self._plan.hosts:
+            mtu = mtus[host.switch, host.port]
+            if mtu < host.mtu and self._hides_from_hosts:
+                drop_oversized(self._fabric.host_fd(host.name), host.interface, mtu)
+
+    def _try_losses(self, plan: Plan) -> None:
+        """Install the plan's first packet loss rules temporarily, so that missing kernel support is detected
+        before the run.
+        """
+        later = (impaired for action in plan.actions for impaired in action.impaired)
+        tried: set[bool] = set()
+        for impaired in (*plan.impaired, *later):
+            if not any(loss_rules(impairment) for impairment in impaired.impairments):
+                continue
+            if (unnoticed := self._is_unnoticed(impaired.end)) not in tried:
+                tried.add(unnoticed)
+                losses = self._losses_of(impaired.end)
+                losses.set(impaired.impairments)
+                losses.set(())
+
+    def last_due_s(self) -> float | None:
+        """Return the departure time of the last frame queued on any link, or None if no frame is queued."""
+        return self._relay.last_due_s()
+
+    def newly_dropped(self) -> int:
+        """Return the number of frames that the link relay has dropped since the last call because of host
+        load.
+
+        The relay is the userspace code that forwards frames on impaired links.
+        """
+        return self._relay.newly_dropped()
+
+    def close(self) -> None:
+        """Close all sockets. The remaining resources are removed together with the network namespaces."""
+        self._relay.close()
+        for losses in self._losses.values():
+            losses.close()
+
+
+def _runs_installed_knet(plan: Plan) -> bool:
+    return any(
+        tool.on(host).transport is Transport.KNET
+        for tool in plan.tools
+        if isinstance(tool, PlanCorosync) and tool.made is Made.SYSTEM
+        for host in tool.hosts
+    )

@@ -1,0 +1,183 @@
+"""Packet loss on a link, implemented in the kernel by rules on the sender's netdev egress hook.
+
+Random loss uses the kernel's random numbers, which cannot be seeded. Two runs therefore lose different
+frames, and expectations about the loss need tolerances. The hook runs before the AF_PACKET taps of the
+interface, so a capture on that interface does not show the lost frames.
+
+A plain drop at this hook is reported (ENOBUFS) to a sender that uses a packet socket or has set IP_RECVERR. A
+real link never reports losses. Open vSwitch reacts to the error by discarding the frames queued behind the
+lost frame, and kronosnet repeats the send for ever. Frames from hosts and from Open vSwitch are therefore
+forwarded to an interface that does not exist, which discards them without an error.
+
+Incoming frames are not affected. Delayed frames are handled by ``Relay``.
+"""
+
+from __future__ import annotations
+
+import socket
+import struct
+from collections.abc import Iterable
+
+from multicast_harness._internal.engine.netns.linux.error_hints import EGRESS_HOOK, FORWARDING
+from multicast_harness._internal.engine.netns.linux.matches import IGMP, LAST_HOP, MLD
+from multicast_harness._internal.engine.netns.linux.namespaces import inside
+from multicast_harness._internal.engine.netns.linux.netlink import NETLINK_NETFILTER, NetlinkSocket
+from multicast_harness._internal.engine.netns.linux.nft import (
+    DROP,
+    NFPROTO_NETDEV,
+    Base,
+    Cmp,
+    Expression,
+    Hook,
+    Meta,
+    Rule,
+    compare,
+    del_table,
+    mask,
+    meta,
+    new_chain,
+    new_rule,
+    new_table,
+    payload,
+    random_below,
+    send_by,
+    to_network_order,
+    verdict,
+)
+from multicast_harness._internal.plan.types.impairment import FrameKind, Impairment
+
+_ETHERNET_HEADER = 14
+_A_MILLION = 1_000_000
+_DESTINATION_MAC = 0
+_CHAIN = "egress"
+_VLAN_TAG = 4
+_UNUSED_INDEX = 0x7FFFFFFF
+"""An interface index that no interface in a lab has."""
+_DROPPED: Rule = (verdict(DROP),)
+_SILENTLY_DROPPED: Rule = send_by(_UNUSED_INDEX)
+
+_KINDS: dict[FrameKind, tuple[Rule, ...]] = {
+    FrameKind.ALL: ((),),
+    # RFC 1112 section 6.4 and RFC 2464 section 7.
+    FrameKind.MULTICAST: (
+        (payload((_DESTINATION_MAC, 3), base=Base.LINK), compare(b"\x01\x00\x5e")),
+        (payload((_DESTINATION_MAC, 2), base=Base.LINK), compare(b"\x33\x33")),
+    ),
+    FrameKind.UNICAST: ((payload((_DESTINATION_MAC, 1), base=Base.LINK), mask(b"\x01"), compare(b"\x00")),),
+    FrameKind.IGMP: (IGMP,),
+    FrameKind.MLD: MLD,
+    FrameKind.LAST_HOP: LAST_HOP,
+}
+
+
+def drop_action(*, unnoticed: bool) -> tuple[Rule, str]:
+    """Return the nftables action that drops a frame at the egress hook, and the kernel feature that the
+    action requires.
+
+    If ``unnoticed`` is true, the sender does not get an error for the dropped frame.
+    """
+    return (_SILENTLY_DROPPED, FORWARDING) if unnoticed else (_DROPPED, EGRESS_HOOK)
+
+
+def require_silent_drops(namespace: int) -> None:
+    """Raise HostRefusedError if the kernel cannot drop a frame without an error for its sender."""
+    table = "silent-drop-test"
+    _commit(
+        namespace,
+        (
+            new_table(NFPROTO_NETDEV, table),
+            new_chain(NFPROTO_NETDEV, table, _CHAIN),
+            new_rule(NFPROTO_NETDEV, table, _CHAIN, _SILENTLY_DROPPED),
+            del_table(NFPROTO_NETDEV, table),
+        ),
+        "hide packet loss from the sender",
+    )
+
+
+def drop_oversized(namespace: int, device: str, far_mtu: int) -> None:
+    """Silently drop the outgoing UDP packets that exceed the MTU at the far end of an interface's link.
+
+    The veth driver would drop these packets too, but it reports the drop to the sender. Like the driver, the
+    rule leaves room for a VLAN tag. TCP is exempt because its packets are segmented after this hook.
+    """
+    table = f"oversized-{device}"
+    limit = far_mtu + _ETHERNET_HEADER + _VLAN_TAG
+    size = (meta(Meta.NFT_META_LEN), to_network_order(), _compare_number(limit, Cmp.NFT_CMP_GT))
+    udp = (meta(Meta.NFT_META_L4PROTO), compare(bytes((socket.IPPROTO_UDP,))))
+    _commit(
+        namespace,
+        (
+            new_table(NFPROTO_NETDEV, table),
+            new_chain(NFPROTO_NETDEV, table, _CHAIN, Hook.NETDEV_EGRESS, 0, device),
+            new_rule(NFPROTO_NETDEV, table, _CHAIN, (*size, *udp, *_SILENTLY_DROPPED)),
+        ),
+        f"drop oversized packets on {device}",
+    )
+
+
+def _commit(namespace: int, messages: tuple[bytes, ...], purpose: str) -> None:
+    with inside(namespace):
+        netlink = NetlinkSocket(NETLINK_NETFILTER)
+    with netlink:
+        netlink.transaction(messages, purpose, needs=FORWARDING)
+
+
+def loss_rules(impairment: Impairment, lost: Rule = _DROPPED) -> tuple[Rule, ...]:
+    """Return the nftables rules that implement the packet loss of a link impairment.
+
+    ``lost`` is the action that the rules apply to a lost packet. The result is empty if the impairment causes
+    no loss.
+    """
+    if not impairment.loss or impairment.cable is not None:  # the relay handles bond member links
+        return ()
+    size: Rule = ()
+    if impairment.larger_than is not None:
+        least = impairment.larger_than + _ETHERNET_HEADER
+        size = (meta(Meta.NFT_META_LEN), to_network_order(), _compare_number(least, Cmp.NFT_CMP_GT))
+    chance: Rule = ()
+    if impairment.loss < 1:
+        limit = round(impairment.loss * _A_MILLION)
+        chance = (random_below(_A_MILLION), to_network_order(), _compare_number(limit, Cmp.NFT_CMP_LT))
+    return tuple((*kind, *size, *chance, *lost) for kind in _KINDS[impairment.kind])
+
+
+def _compare_number(number: int, op: Cmp) -> Expression:
+    return compare(struct.pack("!I", number), op)
+
+
+class Losses:
+    """The nftables rules that drop outgoing frames on one interface to simulate packet loss.
+
+    The interface's namespace is given by a file descriptor. With ``unnoticed``, drops are hidden even from
+    senders that use packet sockets or IP_RECVERR.
+    """
+
+    def __init__(self, namespace: int, device: str, *, unnoticed: bool = False) -> None:
+        self._device = device
+        self._lost, self._needs = drop_action(unnoticed=unnoticed)
+        self._table = f"losses-{device}"
+        self._is_there = False
+        with inside(namespace):
+            self._socket = NetlinkSocket(NETLINK_NETFILTER)
+
+    def set(self, impairments: Iterable[Impairment]) -> None:
+        """Replace the interface's packet loss rules in one transaction, so that they match the given
+        impairments.
+        """
+        rules = [rule for impairment in impairments for rule in loss_rules(impairment, self._lost)]
+        messages = [del_table(NFPROTO_NETDEV, self._table)] if self._is_there else []
+        if rules:
+            messages += [
+                new_table(NFPROTO_NETDEV, self._table),
+                new_chain(NFPROTO_NETDEV, self._table, _CHAIN, Hook.NETDEV_EGRESS, 0, self._device),
+                *(new_rule(NFPROTO_NETDEV, self._table, _CHAIN, rule) for rule in rules),
+            ]
+        if messages:
+            self._socket.transaction(
+                messages, f"set the packet loss rules on {self._device}", needs=self._needs
+            )
+        self._is_there = bool(rules)
+
+    def close(self) -> None:
+        """Close the socket. The rules remain until the namespace is destroyed."""
+        self._socket.close()

@@ -1,0 +1,102 @@
+"""The built-in ``Wiring``, which creates namespaces, bridges and links with batched netlink requests.
+
+This implementation is fast because all veth pairs of a switch are created in one request, links are never
+deleted explicitly, and all namespaces are released together (measured on Linux 6.18). The module is
+independent of addresses, multicast groups, scenarios and traffic.
+"""
+
+from __future__ import annotations
+
+import os
+from collections.abc import Mapping
+from contextlib import ExitStack
+from functools import cached_property
+
+from multicast_harness._internal.engine.netns.links.bonds import Bonds
+from multicast_harness._internal.engine.netns.links.cabling import RELAY, Cable
+from multicast_harness._internal.engine.netns.links.descriptor_fabric import DescriptorFabric
+from multicast_harness._internal.engine.netns.links.relayed_links import RelayedLinks
+from multicast_harness._internal.engine.netns.links.wiring import BRIDGE, SwitchSpec
+from multicast_harness._internal.engine.netns.linux import messages
+from multicast_harness._internal.engine.netns.linux.namespaces import (
+    create_namespace,
+    creating_namespaces,
+    inside,
+    quiet_namespace,
+)
+from multicast_harness._internal.engine.netns.linux.netlink import NetlinkSocket
+from multicast_harness._internal.engine.netns.linux.sockets import INTERFACE_INDEX
+
+
+class VethWiring(DescriptorFabric):
+    """Builds a lab's network from switch, host and link specifications, using veth pairs."""
+
+    def build(self) -> None:
+        """Create all namespaces, bridges and links."""
+        with ExitStack() as stack:
+            sockets = {switch.name: self._make_switch(switch, stack) for switch in self._switches}
+            if self._cabling.inner:
+                self._cut = RelayedLinks(create_namespace(), self._cabling.inner)
+                sockets[RELAY] = self._prepare_namespace(self._cut.fd, stack)
+            with creating_namespaces() as create:
+                for host in self._hosts:
+                    own = create() if not host.node else os.dup(self._host_fds[host.node])
+                    self._host_fds[host.name] = own
+            self._create_links(sockets)
+            self._bridge_over_cables()
+
+    def carrier_follows(self, device: str, port: str, *, up: bool) -> None:
+        """Propagate a port's up or down state to the carrier at the far end of its link.
+
+        This is needed for links that pass through the delay relay and for LACP bundles.
+        """
+        super().carrier_follows(device, port, up=up)
+        self._bonds.follow((device, port), up=up)
+
+    @cached_property
+    def _bonds(self) -> Bonds:
+        return Bonds(self._cabling.cables, lambda device: (self._host_fds | self._switch_fds)[device])
+
+    def _make_switch(self, switch: SwitchSpec, stack: ExitStack) -> NetlinkSocket:
+        self._switch_fds[switch.name] = create_namespace()
+        socket = self._prepare_namespace(self._switch_fds[switch.name], stack)
+        if switch.bridged:
+            off = {"mcast_snooping": 0}
+            bridge = messages.new_bridge(INTERFACE_INDEX, BRIDGE, switch.mac, switch.mtu, off)
+            socket.request((bridge,), f"create the bridge of {switch.name}")
+        return socket
+
+    def _prepare_namespace(self, fd: int, stack: ExitStack) -> NetlinkSocket:
+        """Disable IPv6 and bridge netfilter in a namespace, and open a netlink socket in it."""
+        with inside(fd):
+            quiet_namespace()
+            return stack.enter_context(NetlinkSocket())
+
+    def _create_links(self, sockets: Mapping[str, NetlinkSocket]) -> None:
+        """Create each switch's links in one netlink request.
+
+        Where the far end of a link is a port of another switch, that port is then attached to its bridge.
+        """
+        masters = {switch.name: INTERFACE_INDEX if switch.bridged else 0 for switch in self._switches}
+        fds = self._host_fds | self._switch_fds
+        made: dict[str, list[Cable]] = {device: [] for device in sockets}
+        single = [cable for cable in self._cabling.cables if not cable.members]
+        for cable in single:
+            made[cable.near.device].append(cable)
+        for device, cables in made.items():
+            master = masters.get(device, 0)
+            sockets[device].request(
+                [
+                    messages.new_veth(
+                        cable.near.veth, master, cable.far.veth, fds[cable.far.device], up=bool(cable.near.up)
+                    )
+                    for cable in cables
+                ],
+                [str(cable) for cable in cables],
+            )
+        self._bonds.build(masters)
+        for cable in single:
+            far = cable.far
+            if far.up is not None:
+                join = messages.set_link(far.veth.index, up=far.up, master=masters[far.device])
+                sockets[far.device].request((join,), str(cable))

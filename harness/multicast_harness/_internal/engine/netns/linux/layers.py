@@ -1,0 +1,212 @@
+"""Build rtnetlink messages for bridge VLANs and LACP bonds, and detect whether the kernel supports them.
+
+Attribute numbers follow include/uapi/linux/if_link.h and if_bridge.h.
+"""
+
+from __future__ import annotations
+
+import errno
+import os
+import struct
+from collections.abc import Mapping
+from functools import cache
+
+from multicast_harness._internal.engine.netns.linux.namespaces import create_namespace, inside
+from multicast_harness._internal.engine.netns.linux.netlink import (
+    HEADER,
+    NLM_F_ACK,
+    NLM_F_CREATE,
+    NLM_F_DUMP,
+    NLM_F_EXCL,
+    NLM_F_REQUEST,
+    NetlinkSocket,
+    RefusedError,
+    attributes,
+)
+
+_RTM_NEWLINK, _RTM_SETLINK = 16, 19
+_AF_BRIDGE = 7
+_LINK = struct.Struct("=BxHiII")
+_IFLA_ADDRESS, _IFLA_IFNAME, _IFLA_MTU, _IFLA_LINKINFO, _IFLA_AF_SPEC = 1, 3, 4, 18, 26
+_IFLA_INFO_KIND, _IFLA_INFO_DATA, _IFLA_INFO_SLAVE_KIND, _IFLA_INFO_SLAVE_DATA = 1, 2, 4, 5
+_IFLA_BR_VLAN_FILTERING, _IFLA_BR_VLAN_DEFAULT_PVID = 7, 39
+_IFLA_BRIDGE_FLAGS, _IFLA_BRIDGE_VLAN_INFO = 0, 2
+_BRIDGE_FLAGS_SELF = 2
+_ONLY_OPTIONS = 1 << 6
+_PVID_AND_UNTAGGED = 0b110
+_IFLA_BOND_MODE, _IFLA_BOND_MIIMON = 1, 3
+_MODE_8023AD = 4
+_MIIMON_MS = 100
+_ACTOR_PORT_STATE, _PARTNER_PORT_STATE = 7, 8
+_COLLECTING_AND_DISTRIBUTING = 0x30
+_CREATE = NLM_F_CREATE | NLM_F_EXCL
+_IFLA_BR_MULTI_BOOLOPT = 46
+_MCAST_VLAN_SNOOPING = 1 << 1
+_RTM_NEWVLAN, _RTM_GETVLAN = 112, 114
+_VLAN = struct.Struct("=BxxxI")
+_NESTED = 0x8000
+_VLANDB_ENTRY, _VLANDB_GLOBAL_OPTIONS = 1 | _NESTED, 2 | _NESTED
+_ENTRY_INFO, _ENTRY_MCAST_ROUTER = 1, 6
+_DUMP_FLAGS, _DUMP_GLOBAL = 1, 2
+_GOPTS_ID, _GOPTS_RANGE, _GOPTS_ROUTER_PORTS, _GOPTS_QUERIER_STATE = 1, 2, 16, 17
+VLAN_OPTIONS = {
+    "mcast_snooping": (3, "=B"),
+    "mcast_igmp_version": (4, "=B"),
+    "mcast_mld_version": (5, "=B"),
+    "mcast_last_member_count": (6, "=I"),
+    "mcast_startup_query_count": (7, "=I"),
+    "mcast_last_member_interval": (8, "=Q"),
+    "mcast_membership_interval": (10, "=Q"),
+    "mcast_querier_interval": (11, "=Q"),
+    "mcast_query_interval": (12, "=Q"),
+    "mcast_query_response_interval": (13, "=Q"),
+    "mcast_startup_query_interval": (14, "=Q"),
+    "mcast_querier": (15, "=B"),
+}
+"""The netlink attribute number and struct format of each ``bridge vlan global set`` option.
+
+The querier option is applied last.
+"""
+
+
+def _attribute(kind: int, *parts: bytes) -> bytes:
+    payload = b"".join(parts)
+    return struct.pack("=HH", 4 + len(payload), kind) + payload + bytes(-len(payload) % 4)
+
+
+def _message(kind: int, index: int, body: bytes, *, flags: int = 0, family: int = 0) -> bytes:
+    payload = _LINK.pack(family, 0, index, 0, 0) + body
+    return HEADER.pack(HEADER.size + len(payload), kind, NLM_F_REQUEST | NLM_F_ACK | flags, 0, 0) + payload
+
+
+def _link_info(kind: bytes, *data: bytes) -> bytes:
+    return _attribute(_IFLA_LINKINFO, _attribute(_IFLA_INFO_KIND, kind), _attribute(_IFLA_INFO_DATA, *data))
+
+
+_NO_DEFAULT_VLAN = _link_info(b"bridge", _attribute(_IFLA_BR_VLAN_DEFAULT_PVID, bytes(2)))
+_FILTERING = _link_info(b"bridge", _attribute(_IFLA_BR_VLAN_FILTERING, b"\1"))
+_LACP = _link_info(
+    b"bond",
+    _attribute(_IFLA_BOND_MODE, bytes((_MODE_8023AD,))),
+    _attribute(_IFLA_BOND_MIIMON, struct.pack("=I", _MIIMON_MS)),
+)
+
+
+def filter_vlans(bridge: int) -> tuple[bytes, ...]:
+    """Return the netlink messages that remove the default VLAN from a bridge's ports and enable VLAN
+    filtering.
+
+    Two messages are needed because the kernel changes the default VLAN only while filtering is off.
+    """
+    return _message(_RTM_NEWLINK, bridge, _NO_DEFAULT_VLAN), _message(_RTM_NEWLINK, bridge, _FILTERING)
+
+
+def add_vlan(port: int, vlan: int, *, tagged: bool) -> bytes:
+    """Return the message that adds a VLAN to a bridge port. An untagged VLAN is also the port's PVID."""
+    info = struct.pack("=HH", 0 if tagged else _PVID_AND_UNTAGGED, vlan)
+    body = _attribute(_IFLA_AF_SPEC, _attribute(_IFLA_BRIDGE_VLAN_INFO, info))
+    return _message(_RTM_SETLINK, port, body, family=_AF_BRIDGE)
+
+
+def add_own_vlan(bridge: int, vlan: int) -> bytes:
+    """Return the message that makes the bridge device itself a tagged member of a VLAN."""
+    flags = _attribute(_IFLA_BRIDGE_FLAGS, struct.pack("=H", _BRIDGE_FLAGS_SELF))
+    body = _attribute(_IFLA_AF_SPEC, flags, _attribute(_IFLA_BRIDGE_VLAN_INFO, struct.pack("=HH", 0, vlan)))
+    return _message(_RTM_SETLINK, bridge, body, family=_AF_BRIDGE)
+
+
+def vlan_snooping(bridge: int, *, on: bool) -> bytes:
+    """Return the netlink message that enables or disables per-VLAN snooping (``mcast_vlan_snooping``) on a
+    bridge.
+    """
+    value = struct.pack("=II", _MCAST_VLAN_SNOOPING if on else 0, _MCAST_VLAN_SNOOPING)
+    return _message(_RTM_NEWLINK, bridge, _link_info(b"bridge", _attribute(_IFLA_BR_MULTI_BOOLOPT, value)))
+
+
+def _vlan_message(kind: int, flags: int, index: int, body: bytes) -> bytes:
+    payload = _VLAN.pack(_AF_BRIDGE, index) + body
+    return HEADER.pack(HEADER.size + len(payload), kind, NLM_F_REQUEST | flags, 0, 0) + payload
+
+
+def vlan_options(bridge: int, vlan: int, options: Mapping[str, int]) -> bytes:
+    """Return the netlink message that sets the multicast options (``VLAN_OPTIONS``) of one bridge VLAN."""
+    fields = [_attribute(_GOPTS_ID, struct.pack("=H", vlan))]
+    for name, value in options.items():
+        kind, layout = VLAN_OPTIONS[name]
+        fields.append(_attribute(kind, struct.pack(layout, value)))
+    return _vlan_message(_RTM_NEWVLAN, NLM_F_ACK, bridge, _attribute(_VLANDB_GLOBAL_OPTIONS, *fields))
+
+
+def vlan_router_port(port: int, vlan: int, router: int) -> bytes:
+    """Return the netlink message that sets a bridge port's multicast router mode (``mcast_router``) in one
+    VLAN.
+    """
+    info = _attribute(_ENTRY_INFO, struct.pack("=HH", _ONLY_OPTIONS, vlan))
+    body = _attribute(_VLANDB_ENTRY, info, _attribute(_ENTRY_MCAST_ROUTER, bytes((router,))))
+    return _vlan_message(_RTM_NEWVLAN, NLM_F_ACK, port, body)
+
+
+def read_vlan_state(socket: NetlinkSocket, bridge: int, vlan: int) -> tuple[bytes, bytes]:
+    """Return the encoded querier state and router ports of a VLAN. Either may be empty."""
+    flags = _attribute(_DUMP_FLAGS, struct.pack("=I", _DUMP_GLOBAL))
+    for message in socket.dump(_vlan_message(_RTM_GETVLAN, NLM_F_DUMP, bridge, flags)):
+        for _, start, end in attributes(message, HEADER.size + _VLAN.size, len(message)):
+            found = _nested(message[start:end])
+            (first,) = struct.unpack("=H", found[_GOPTS_ID])
+            (last,) = struct.unpack("=H", found.get(_GOPTS_RANGE, found[_GOPTS_ID]))
+            if first <= vlan <= last:
+                return found.get(_GOPTS_QUERIER_STATE, b""), found.get(_GOPTS_ROUTER_PORTS, b"")
+    return b"", b""
+
+
+def new_bond(index: int, name: bytes, mac: bytes, mtu: int) -> bytes:
+    """Return the message that creates an 802.3ad bond without members, initially down."""
+    fields = (_IFLA_IFNAME, name), (_IFLA_ADDRESS, mac), (_IFLA_MTU, struct.pack("=I", mtu))
+    return _message(
+        _RTM_NEWLINK, index, b"".join(_attribute(*field) for field in fields) + _LACP, flags=_CREATE
+    )
+
+
+def is_negotiating(message: bytes) -> bool:
+    """Return whether an RTM_NEWLINK message describes a bond member that is still negotiating LACP.
+
+    Negotiation is incomplete until both ends use the member link.
+    """
+    info = _nested(_nested(message[HEADER.size + _LINK.size :]).get(_IFLA_LINKINFO, b""))
+    if info.get(_IFLA_INFO_SLAVE_KIND) != b"bond\0":
+        return False
+    member = _nested(info[_IFLA_INFO_SLAVE_DATA])
+    states = (member.get(kind, b"\0")[0] for kind in (_ACTOR_PORT_STATE, _PARTNER_PORT_STATE))
+    return any(state & _COLLECTING_AND_DISTRIBUTING != _COLLECTING_AND_DISTRIBUTING for state in states)
+
+
+def _nested(data: bytes) -> dict[int, bytes]:
+    return {kind: data[first:last] for kind, first, last in attributes(data, 0, len(data))}
+
+
+def has_vlan_filtering() -> bool:
+    """Return whether the kernel can create a VLAN-filtering bridge."""
+    return _can_create(_FILTERING)
+
+
+def has_bonding() -> bool:
+    """Return whether the kernel can create an 802.3ad bond."""
+    return _can_create(_LACP)
+
+
+@cache
+def _can_create(link_info: bytes) -> bool:
+    """Return whether the kernel can create a given type of network device, by trying in a temporary
+    namespace.
+    """
+    namespace = create_namespace()
+    try:
+        with inside(namespace), NetlinkSocket() as socket:
+            socket.request((_message(_RTM_NEWLINK, 0, link_info, flags=_CREATE),))
+    except RefusedError as error:
+        if error.errno not in {errno.EOPNOTSUPP, errno.EPERM}:
+            raise
+        return False
+    finally:
+        os.close(namespace)
+    return True

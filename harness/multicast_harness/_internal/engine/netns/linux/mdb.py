@@ -1,0 +1,257 @@
+"""Read and modify the multicast database of a Linux bridge: its member entries and router ports.
+
+The layout follows struct br_mdb_entry and MDBA_* in include/uapi/linux/if_bridge.h, for which pyroute2 has no
+class. Dumps and notifications have the same format and share one parser.
+
+A port's source filter is spread over several entries. The group entry specifies whether sources without an
+entry are forwarded (EXCLUDE mode) or not (INCLUDE mode). Each reported source has an entry that marks it as
+forwarded or blocked. ``MemberTable`` combines these entries into one filter.
+"""
+
+from __future__ import annotations
+
+import struct
+from collections.abc import Iterator
+from dataclasses import dataclass
+from enum import IntEnum
+from ipaddress import IPv4Address, IPv6Address
+
+from multicast_harness._internal.engine.netns.linux.netlink import (
+    HEADER,
+    NLM_F_ACK,
+    NLM_F_CREATE,
+    NLM_F_DUMP,
+    NLM_F_EXCL,
+    NLM_F_REQUEST,
+    NetlinkSocket,
+    attributes,
+)
+from multicast_harness._internal.engine.netns.linux.sockets import INTERFACE_INDEX
+from multicast_harness._internal.net.protocols.dialect import Dialect
+from multicast_harness._internal.net.protocols.effects import FilterMode, SourceFilter
+from multicast_harness._internal.net.wire.membership import Address
+
+RTM_NEWMDB = 84
+RTM_DELMDB = 85
+RTM_GETMDB = 86
+RTNLGRP_MDB = 26
+
+_AF_BRIDGE = 7
+_BODY = struct.Struct("=BxxxI")
+_ENTRY = struct.Struct("=IBBH16s")
+_MDBA_SET_ENTRY = 1
+_MDB_PERMANENT = 1
+_MDBA_MDB = 1
+_MDBA_ROUTER = 2
+_MDB_FLAGS_BLOCKED = 8
+_MDBA_MDB_EATTR_GROUP_MODE = 3
+_MDBA_MDB_EATTR_SOURCE = 4
+_MDBA_ROUTER_PATTR_TYPE = 2
+_MDBA_ROUTER_PATTR_INET_TIMER = 3
+_MDBA_ROUTER_PATTR_INET6_TIMER = 4
+_MCAST_INCLUDE = 1
+_ETH_P_IP = b"\x08\x00"
+_ETH_P_IPV6 = b"\x86\xdd"
+
+
+class RouterKind(IntEnum):
+    """The multicast router mode of a bridge port (MDB_RTR_TYPE_*)."""
+
+    DISABLED = 0
+    LEARNED = 1
+    """The router port was learned from a query and can age out."""
+    PERMANENT = 2
+    TEMPORARY = 3
+    """The administrator has configured the port as a router port for a limited time."""
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class Member:
+    """A multicast database entry for a group, or a group and source, on a bridge port.
+
+    ``port`` is an interface index, and ``present`` is False if the entry was deleted. ``include`` means that
+    the group is in INCLUDE mode, so sources without an entry are not forwarded. ``blocked`` means that this
+    source is not forwarded. Neither flag is ever set with IGMPv2 or MLDv1.
+    """
+
+    present: bool
+    bridge: int
+    port: int
+    group: Address
+    source: Address | None
+    include: bool = False
+    blocked: bool = False
+    vlan: int = 0
+    """The entry's VLAN, or 0 if the bridge does not filter VLANs."""
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class RouterPort:
+    """A bridge port that leads to a multicast router. The port is identified by its interface index.
+
+    Netlink notifications omit some details, so ``kind`` is None and ``dialects`` is empty for a port that was
+    parsed from a notification.
+    """
+
+    present: bool
+    bridge: int
+    port: int
+    kind: RouterKind | None
+    dialects: tuple[Dialect, ...] = ()
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class Mdb:
+    """The multicast database of all bridges in a namespace. Ports are interface indexes.
+
+    ``members`` contains the (group, source, port) entries that are forwarded.
+    """
+
+    members: frozenset[tuple[Address, Address | None, int]]
+    router_ports: dict[int, RouterKind | None]
+    routers: tuple[RouterPort, ...]
+
+
+def read_lines(socket: NetlinkSocket) -> Iterator[Member | RouterPort]:
+    """Yield every entry of the bridge multicast database. Raises RefusedError.
+
+    The entries have the same types as the entries that are parsed from netlink notifications.
+    """
+    request = HEADER.pack(HEADER.size + _BODY.size, RTM_GETMDB, NLM_F_REQUEST | NLM_F_DUMP, 0, 0)
+    for message in socket.dump(request + _BODY.pack(_AF_BRIDGE, 0)):
+        yield from parse(message)
+
+
+def read_mdb(socket: NetlinkSocket) -> Mdb:
+    """Dump the multicast database of the socket's namespace. Raises RefusedError."""
+    members: set[tuple[Address, Address | None, int]] = set()
+    routers: list[RouterPort] = []
+    for line in read_lines(socket):
+        if isinstance(line, RouterPort):
+            routers.append(line)
+        elif not line.blocked:
+            members.add((line.group, line.source, line.port))
+    return Mdb(
+        members=frozenset(members),
+        router_ports={line.port: line.kind for line in routers},
+        routers=tuple(routers),
+    )
+
+
+def permanent_member(port: int, group: Address, *, present: bool, vlan: int = 0) -> bytes:
+    """Return the message that adds or removes a permanent group entry on a port (``bridge mdb add``).
+
+    ``port`` is an ifindex.
+    """
+    protocol = _ETH_P_IP if group.version == 4 else _ETH_P_IPV6
+    entry = _ENTRY.pack(port, _MDB_PERMANENT, 0, vlan, group.packed) + protocol + bytes(2)
+    attribute = struct.pack("=HH", 4 + len(entry), _MDBA_SET_ENTRY) + entry
+    kind, flags = (RTM_NEWMDB, NLM_F_CREATE | NLM_F_EXCL) if present else (RTM_DELMDB, 0)
+    size = HEADER.size + _BODY.size + len(attribute)
+    header = HEADER.pack(size, kind, NLM_F_REQUEST | NLM_F_ACK | flags, 0, 0)
+    return header + _BODY.pack(_AF_BRIDGE, INTERFACE_INDEX) + attribute
+
+
+class MemberTable:
+    """Tracks the source filters of a bridge's ports from the kernel's individual MDB entries."""
+
+    def __init__(self) -> None:
+        self._groups: dict[tuple[Address, int], Member] = {}
+        self._sources: dict[tuple[Address, int], dict[Address, bool]] = {}
+
+    def take(self, line: Member) -> SourceFilter | None:
+        """Apply a multicast database entry and return the port's new source filter for the group.
+
+        Return None if the port is not a member of the group.
+        """
+        entry = (line.group, line.port)
+        if line.source is not None:
+            sources = self._sources.setdefault(entry, {})
+            sources.pop(line.source, None)
+            if line.present:
+                sources[line.source] = line.blocked
+        elif line.present:
+            self._groups[entry] = line
+        else:
+            self._groups.pop(entry, None)
+        return self._filter(entry)
+
+    def _filter(self, entry: tuple[Address, int]) -> SourceFilter | None:
+        sources = self._sources.get(entry, {})
+        group = self._groups.get(entry)
+        blocked = group is not None and not group.include
+        named = tuple(sorted(source for source, is_blocked in sources.items() if is_blocked == blocked))
+        if blocked:
+            return SourceFilter(mode=FilterMode.EXCLUDE, sources=named)
+        return SourceFilter(mode=FilterMode.INCLUDE, sources=named) if named else None
+
+
+def parse(message: bytes) -> Iterator[Member | RouterPort]:
+    """Yield the multicast database entries in an RTM_NEWMDB or RTM_DELMDB message.
+
+    ``message`` must include the netlink header. RTM_GETMDB is also accepted because, unlike other dumps, an
+    MDB dump uses that type for its responses. Messages of other types are ignored.
+    """
+    kind = HEADER.unpack_from(message)[1]
+    if kind not in {RTM_NEWMDB, RTM_DELMDB, RTM_GETMDB}:
+        return
+    present = kind != RTM_DELMDB
+    bridge = int(_BODY.unpack_from(message, HEADER.size)[1])
+    for table, start, end in attributes(message, HEADER.size + _BODY.size, len(message)):
+        if table == _MDBA_MDB:
+            for _, first, last in attributes(message, start, end):
+                for _, entry, stop in attributes(message, first, last):
+                    yield from _member(message, entry, stop, bridge=bridge, present=present)
+        elif table == _MDBA_ROUTER:
+            for _, first, last in attributes(message, start, end):
+                yield _router_port(message, first, last, bridge=bridge, present=present)
+
+
+def _parse_router_ports(data: bytes) -> Iterator[RouterPort]:
+    """Yield the ports in a sequence of MDBA_ROUTER attributes, as found in the options of a VLAN."""
+    for _, start, end in attributes(data, 0, len(data)):
+        for _, first, last in attributes(data, start, end):
+            yield _router_port(data, first, last, bridge=INTERFACE_INDEX, present=True)
+
+
+def _member(message: bytes, start: int, end: int, *, bridge: int, present: bool) -> Iterator[Member]:
+    port, _, flags, vlan, group = _ENTRY.unpack_from(message, start)
+    protocol_at = start + _ENTRY.size
+    protocol = message[protocol_at : protocol_at + 2]
+    if protocol not in {_ETH_P_IP, _ETH_P_IPV6}:
+        return
+    source: Address | None = None
+    include = False
+    for kind, first, last in attributes(message, protocol_at + 4, end):
+        if kind == _MDBA_MDB_EATTR_SOURCE:
+            source = _address(message[first:last], protocol)
+        elif kind == _MDBA_MDB_EATTR_GROUP_MODE:
+            include = message[first] == _MCAST_INCLUDE
+    yield Member(
+        present=present,
+        bridge=bridge,
+        port=port,
+        group=_address(group, protocol),
+        source=source,
+        include=include,
+        blocked=bool(flags & _MDB_FLAGS_BLOCKED),
+        vlan=vlan,
+    )
+
+
+def _address(data: bytes, protocol: bytes) -> Address:
+    return IPv4Address(data[:4]) if protocol == _ETH_P_IP else IPv6Address(data[:16])
+
+
+def _router_port(message: bytes, start: int, end: int, *, bridge: int, present: bool) -> RouterPort:
+    port = int(struct.unpack_from("=I", message, start)[0])
+    router: RouterKind | None = None
+    dialects: list[Dialect] = []
+    for kind, first, _ in attributes(message, start + 4, end):
+        if kind == _MDBA_ROUTER_PATTR_TYPE:
+            router = RouterKind(message[first])
+        elif kind == _MDBA_ROUTER_PATTR_INET_TIMER:
+            dialects.append(Dialect.IGMP)
+        elif kind == _MDBA_ROUTER_PATTR_INET6_TIMER:
+            dialects.append(Dialect.MLD)
+    return RouterPort(present=present, bridge=bridge, port=port, kind=router, dialects=tuple(dialects))

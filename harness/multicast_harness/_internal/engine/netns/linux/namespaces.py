@@ -1,0 +1,168 @@
+"""Create and enter anonymous network namespaces, which are referenced only by file descriptors.
+
+These namespaces do not appear under /run/netns or in ``ip netns``. A namespace exists as long as a
+descriptor, socket or process references it, so it is destroyed when its creator exits for any reason.
+Namespaces are a per-thread property (namespaces(7), setns(2)), and all functions here affect only the calling
+thread. This module must not use netlink or depend on the purpose of a namespace.
+"""
+
+from __future__ import annotations
+
+import errno
+import os
+import resource
+from collections.abc import Callable, Iterator
+from contextlib import contextmanager
+from pathlib import Path
+
+from multicast_harness._internal.errors import HostError
+from multicast_harness._internal.net.sockets import system_calls
+from multicast_harness._internal.net.sockets.system_calls import CLONE_NEWNET, unshare
+
+PREFERRED_FD_LIMIT = 65536
+"""The preferred limit on open file descriptors for a lab process.
+
+The limit is enough for the largest bridge (1023 ports), including the namespace, sockets and taps of every
+host.
+"""
+
+_NO_IPV6 = Path("/proc/sys/net/ipv6/conf/default/disable_ipv6")
+_BRIDGE_NETFILTER = Path("/proc/sys/net/bridge")
+_THIS_NAMESPACE = "/proc/thread-self/ns/net"
+
+
+def setns(fd: int) -> None:
+    """Move the calling thread into the network namespace ``fd`` (setns(2)). Raises OSError."""
+    system_calls.setns(fd, CLONE_NEWNET)
+
+
+def current_namespace() -> int:
+    """Return a new descriptor of the calling thread's network namespace. Raises HostError."""
+    try:
+        return os.open(_THIS_NAMESPACE, os.O_RDONLY | os.O_CLOEXEC)
+    except OSError as error:
+        raise _host_error(error) from error
+
+
+def create_namespace() -> int:
+    """Create a network namespace and return its only descriptor (close-on-exec).
+
+    The calling thread remains in its original namespace. The new namespace contains only ``lo``, which is
+    down. Raises HostError if the operation is not permitted or a system limit is reached.
+    """
+    with creating_namespaces() as create:
+        return create()
+
+
+@contextmanager
+def creating_namespaces() -> Iterator[Callable[[], int]]:
+    """Provide a function that creates a network namespace and returns its file descriptor.
+
+    The function leaves the calling thread in the new namespace, and raises HostError on failure. Use this
+    context manager to create many namespaces, because a socket can be opened in each namespace without
+    switching back and forth. The original namespace is restored when the block exits.
+    """
+
+    def create() -> int:
+        try:
+            unshare(CLONE_NEWNET)
+        except OSError as error:
+            raise _host_error(error) from error
+        return current_namespace()
+
+    home = current_namespace()
+    try:
+        yield create
+    finally:
+        setns(home)
+        os.close(home)
+
+
+@contextmanager
+def inside(fd: int) -> Iterator[None]:
+    """Run the block in the namespace ``fd``, then return to the original namespace.
+
+    Sockets opened in the block remain in that namespace. Only the calling thread is affected.
+    """
+    home = current_namespace()
+    try:
+        setns(fd)
+        try:
+            yield
+        finally:
+            setns(home)
+    finally:
+        os.close(home)
+
+
+@contextmanager
+def switching_namespaces() -> Iterator[Callable[[int], None]]:
+    """Provide a function that moves the calling thread into a given network namespace.
+
+    The thread stays in that namespace after the function returns. Use this context manager to visit many
+    namespaces in sequence. The original namespace is restored when the block exits.
+    """
+    home = current_namespace()
+    try:
+        yield setns
+    finally:
+        setns(home)
+        os.close(home)
+
+
+def quiet_namespace() -> None:
+    """Disable IPv6 and the bridge netfilter hooks in the current thread's namespace."""
+    if _NO_IPV6.exists():
+        _NO_IPV6.write_text("1", encoding="utf-8")
+    for hook in ("iptables", "ip6tables", "arptables"):
+        path = _BRIDGE_NETFILTER / f"bridge-nf-call-{hook}"
+        if path.exists():
+            path.write_text("0", encoding="utf-8")
+
+
+def raise_fd_limit(needed: int = 0) -> int:
+    """Raise this process's soft limit on open files as far as allowed, and return the new limit.
+
+    Raises HostError if the limit is still lower than ``needed``.
+    """
+    soft, hard = resource.getrlimit(resource.RLIMIT_NOFILE)
+    if hard == resource.RLIM_INFINITY:
+        hard = max(soft, needed, PREFERRED_FD_LIMIT)
+    wanted = max(needed, PREFERRED_FD_LIMIT, hard)
+    for limit in ((wanted, wanted), (hard, hard)):
+        try:
+            resource.setrlimit(resource.RLIMIT_NOFILE, limit)
+        except (PermissionError, ValueError):
+            continue
+        soft = limit[0]
+        break
+    if soft < needed:
+        raise HostError(
+            f"a lab of this size needs {needed} open files, but this process is limited to {soft}",
+            f"ulimit -n {needed} (or set LimitNOFILE= in the systemd unit)",
+        )
+    return soft
+
+
+def _host_error(error: OSError) -> HostError:
+    match error.errno:
+        case errno.EPERM:
+            return HostError(
+                "creating a network namespace is not permitted",
+                "run as root, or in a user namespace: unshare --user --map-root-user --net",
+            )
+        case errno.ENOSPC:
+            return HostError(
+                "the maximum number of network namespaces has been reached",
+                "sysctl -w user.max_net_namespaces=65536",
+            )
+        case errno.EMFILE | errno.ENFILE:
+            return HostError("cannot create a network namespace: too many open files", "ulimit -n 65536")
+        case errno.ENOENT:
+            return HostError(f"{_THIS_NAMESPACE} is missing", "mount -t proc proc /proc")
+        case _:
+            return HostError(
+                f"cannot create a network namespace: {error.strerror}",
+                "use a kernel with CONFIG_NET_NS, and make sure there is enough free memory (about 0.3 MB "
+                "per lab host)",
+            )

@@ -1,0 +1,34 @@
+"""Disable checksum offload on a host's interface with the ethtool ioctl (linux/ethtool.h).
+
+A veth leaves the UDP checksum to be completed when the frame leaves the kernel. A userspace switch does not
+complete it, so the receiver drops the datagram as corrupt (measured with Open vSwitch 3.1).
+"""
+
+from __future__ import annotations
+
+import array
+import fcntl
+import socket
+import struct
+
+from multicast_harness._internal.engine.netns.linux.error_hints import hint_for_errno
+from multicast_harness._internal.errors import HostRefusedError
+
+_SIOCETHTOOL = 0x8946
+_ETHTOOL_STXCSUM = 0x17
+_IFREQ = struct.Struct("16sP16x")
+
+
+def compute_checksums(interface: str) -> None:
+    """Disable transmit checksum offload on an interface in the current thread's namespace.
+
+    Raises HostRefusedError if the kernel rejects the request.
+    """
+    off = array.array("I", (_ETHTOOL_STXCSUM, 0))
+    request = _IFREQ.pack(interface.encode(), off.buffer_info()[0])
+    with socket.socket(socket.AF_INET, socket.SOCK_DGRAM) as sock:
+        try:
+            fcntl.ioctl(sock, _SIOCETHTOOL, request)
+        except OSError as error:
+            msg = f"cannot disable checksum offload on {interface}: {error.strerror}"
+            raise HostRefusedError(msg, hint_for_errno(error.errno)) from error

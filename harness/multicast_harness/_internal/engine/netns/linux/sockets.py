@@ -1,0 +1,209 @@
+"""IPv4 and IPv6 sockets for lab hosts: senders, receivers, group memberships and packet capture sockets.
+
+Every function operates in the current thread's network namespace and propagates OSError from the kernel.
+"""
+
+from __future__ import annotations
+
+import socket
+from collections.abc import Iterable
+from contextlib import suppress
+from pathlib import Path
+
+from multicast_harness._internal.net.sockets import groups
+from multicast_harness._internal.net.sockets.bpf import UDP6_TO_GROUPS, UDP_TO_GROUPS, attach
+from multicast_harness._internal.net.sockets.groups import InterfaceSelector, sockaddr
+from multicast_harness._internal.net.sockets.packet import grow_buffer
+from multicast_harness._internal.net.wire import ethernet, ipv6
+from multicast_harness._internal.net.wire.membership import Address
+from multicast_harness._internal.plan.types.model import PlanHost
+
+INTERFACE = "eth0"
+"""The name of a lab host's network interface. A node with several interfaces uses other names."""
+INTERFACE_INDEX = 1000
+"""The interface index of a host's first interface.
+
+A node's additional interfaces use successively lower indexes.
+
+Low indexes are avoided because kernel modules may add devices (sit0, tunl0, ...) to a new namespace, and
+those devices are numbered from 2.
+"""
+MAX_SOURCES_PER_SOCKET = {4: 10, 6: 64}
+"""The default number of source filters per socket: net.ipv4.igmp_max_msf and net.ipv6.mld_max_msf.
+
+The IPv4 limit can be set per namespace, but the IPv6 limit is system-wide.
+"""
+
+_FAMILIES = {4: socket.AF_INET, 6: socket.AF_INET6}
+_DISCARD_PORT = 9
+_FRAGMENT_HEADER, _UDP_HEADER = 8, 8
+PORTLESS_HEADER = bytes(_UDP_HEADER)
+"""Padding that replaces the UDP header in protocols without ports, to keep sizes and offsets the same."""
+_TAPS = {4: (ethernet.ETHERTYPE_IPV4, UDP_TO_GROUPS), 6: (ethernet.ETHERTYPE_IPV6, UDP6_TO_GROUPS)}
+
+
+def index_of(host: PlanHost) -> int:
+    """Return the index of a host's interface in the current thread's namespace."""
+    return socket.if_nametoindex(host.interface)
+
+
+def open_sender(version: int, hops: int, index: int, port: int = 0) -> socket.socket:
+    """Open a socket that sends multicast through an interface, with a TTL of ``hops`` and loopback disabled.
+
+    Other sockets may share the source ``port``. If ``port`` is 0, the kernel selects a port.
+    """
+    sock = socket.socket(_FAMILIES[version], socket.SOCK_DGRAM | socket.SOCK_NONBLOCK)
+    if port:
+        sock.setsockopt(socket.SOL_SOCKET, socket.SO_REUSEADDR, 1)
+        sock.bind(("", port))
+    groups.send_groups_via(sock, version, InterfaceSelector(index=index), hops=hops, loop=False)
+    return sock
+
+
+def open_raw_sender(version: int, index: int) -> socket.socket:
+    """Open a raw socket that sends complete IP packets through an interface and loops them back.
+
+    For IPv6, the zone of the destination address selects the interface.
+    """
+    sock = socket.socket(_FAMILIES[version], socket.SOCK_RAW, socket.IPPROTO_RAW)
+    if version == 4:
+        groups.send_groups_via(sock, version, InterfaceSelector(index=index), loop=True)
+    return sock
+
+
+def open_receiver(address: Address, port: int, index: int) -> socket.socket:
+    """Open a UDP socket that is bound to a group address or a local address, without joining any group.
+
+    If the address is a group address or 0.0.0.0, other sockets may bind the same address and port. corosync
+    allows this too, so that mcfirst can run alongside it.
+    """
+    sock = socket.socket(_FAMILIES[address.version], socket.SOCK_DGRAM | socket.SOCK_NONBLOCK)
+    grow_buffer(sock)
+    if address.is_multicast or address.is_unspecified:
+        sock.setsockopt(socket.SOL_SOCKET, socket.SO_REUSEADDR, 1)
+    if address.version == 6:
+        sock.setsockopt(socket.IPPROTO_IPV6, socket.IPV6_V6ONLY, 1)
+    groups.receive_only_joined(sock, address.version)
+    sock.bind(sockaddr(address, port, index))
+    return sock
+
+
+def open_portless_sender(version: int, hops: int, index: int, protocol: int) -> socket.socket:
+    """Open a socket like ``open_sender`` for an IP protocol without ports. The kernel adds the IP header."""
+    sock = _open_portless(version, protocol)
+    groups.send_groups_via(sock, version, InterfaceSelector(index=index), hops=hops, loop=False)
+    return sock
+
+
+def open_portless_receiver(address: Address, protocol: int, index: int) -> socket.socket:
+    """Open a socket like ``open_receiver`` for an IP protocol without ports.
+
+    Packets arrive after the host's firewall has accepted them. See ``portless_payload`` for their format.
+    """
+    sock = _open_portless(address.version, protocol)
+    grow_buffer(sock)
+    sock.bind(sockaddr(address, 0, index))
+    return sock
+
+
+def _open_portless(version: int, protocol: int) -> socket.socket:
+    sock = socket.socket(_FAMILIES[version], socket.SOCK_RAW | socket.SOCK_NONBLOCK, protocol)
+    groups.receive_only_joined(sock, version)
+    return sock
+
+
+def portless_payload(packet: bytes, version: int) -> bytes:
+    """Return the payload of a packet that was read from a socket opened by ``open_portless_receiver``.
+
+    A raw socket returns the IP header for IPv4 but not for IPv6.
+    """
+    return packet[payload_at(packet, version) if version == 4 else len(PORTLESS_HEADER) :]
+
+
+def change_membership(
+    sock: socket.socket,
+    group: Address,
+    via: InterfaceSelector,
+    *,
+    joined: bool,
+    sources: Iterable[Address] | None,
+) -> None:
+    """Join or leave a multicast group on a socket.
+
+    The membership applies to the given ``sources``, or to any source if ``sources`` is None. ``via`` selects
+    the interface and must contain the host's address.
+    """
+    if sources is None:
+        groups.change_membership(sock, group, InterfaceSelector(index=via.index), joined=joined)
+        return
+    for source in sources:
+        if source != via.address:
+            groups.change_membership(sock, group, via, joined=joined, source=source)
+
+
+def allow_sources(count: int) -> None:
+    """Set how many source filters an IPv4 socket in this namespace may have (10 by default)."""
+    Path("/proc/sys/net/ipv4/igmp_max_msf").write_text(str(count), encoding="ascii")
+
+
+def allow_memberships(count: int) -> None:
+    """Set how many groups an IPv4 socket of this namespace may join (20 by default)."""
+    Path("/proc/sys/net/ipv4/igmp_max_memberships").write_text(str(count), encoding="ascii")
+
+
+def announce(interface: str) -> None:
+    """Broadcast one datagram so that the switches learn a host's MAC address before the host receives
+    traffic.
+
+    Neighbour entries in a lab are permanent, so there is no address resolution traffic from which the
+    switches could learn. Without the broadcast, unicast to a host that has never transmitted would be flooded
+    to every port.
+    """
+    with socket.socket(socket.AF_INET, socket.SOCK_DGRAM) as sock:
+        sock.setsockopt(socket.SOL_SOCKET, socket.SO_BROADCAST, 1)
+        sock.setsockopt(socket.SOL_SOCKET, socket.SO_BINDTODEVICE, interface.encode())
+        with suppress(OSError):  # the host's port may initially be down
+            sock.sendto(b"", ("255.255.255.255", _DISCARD_PORT))
+
+
+def overflows() -> int:
+    """Return how many datagrams the UDP sockets in this namespace have dropped on buffer overflow."""
+    found = 0
+    for name, family in (("snmp", "Udp:"), ("snmp6", "Udp6RcvbufErrors")):
+        path = Path("/proc/thread-self/net") / name
+        lines = path.read_text(encoding="ascii").splitlines() if path.exists() else []
+        rows = [line.split() for line in lines if line.startswith(family)]
+        if name == "snmp6":
+            found += sum(int(row[1]) for row in rows)
+        elif len(rows) == 2:
+            found += int(rows[1][rows[0].index("RcvbufErrors")])
+    return found
+
+
+def frames_received(interfaces: Iterable[str]) -> int:
+    """Return the number of frames that the given interfaces in the current namespace have received."""
+    lines = Path("/proc/thread-self/net/dev").read_text(encoding="ascii").splitlines()[2:]
+    counts = {name.strip(): row.split() for name, _, row in (line.partition(":") for line in lines)}
+    return sum(int(counts[name][1]) for name in interfaces)
+
+
+def open_tap(version: int, interface: str) -> socket.socket:
+    """Open a packet socket that captures an interface's incoming IPv4 or IPv6 multicast datagrams.
+
+    Datagrams are captured whether or not the host has joined their group. Captured packets start at the IP
+    header and are truncated to 128 bytes.
+    """
+    ethertype, program = _TAPS[version]
+    sock = socket.socket(socket.AF_PACKET, socket.SOCK_DGRAM | socket.SOCK_NONBLOCK, 0)
+    attach(sock, program)
+    grow_buffer(sock)
+    sock.bind((interface, ethertype))
+    return sock
+
+
+def payload_at(packet: bytes, version: int) -> int:
+    """Return the offset of the UDP payload in an IP packet that was read from a packet capture socket."""
+    if version == 4:
+        return (packet[0] & 0x0F) * 4 + _UDP_HEADER
+    fragment = _FRAGMENT_HEADER if packet[6] == ipv6.PROTOCOL_FRAGMENT else 0
+    return ipv6.HEADER.size + fragment + _UDP_HEADER

@@ -1,0 +1,28 @@
+"""Detect quorum devices that the built-in programs cannot reach through a lab's real firewalls."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+
+from multicast_harness._internal.plan.types.model import Plan
+from multicast_harness._internal.plan.types.tools import Made
+from multicast_harness._internal.plan.workloads.corosync import PlanCorosync
+from multicast_harness._internal.plan.workloads.quorum_rules import device_users, find_block
+
+
+def refusals(plan: Plan) -> Iterator[str]:
+    """Yield a message for each cluster whose firewall rules block only the built-in quorum device.
+
+    The built-in device connects to qnetd over UDP, whereas the real device uses TCP.
+    """
+    for cluster in plan.tools:
+        if not isinstance(cluster, PlanCorosync) or cluster.made is Made.SYSTEM:
+            continue
+        for node in device_users(cluster):
+            real, replaced = (find_block(plan, cluster, node, protocol=name) for name in ("tcp", "udp"))
+            if replaced is not None and replaced.rule and (real is None or not real.rule):
+                yield (
+                    f"{cluster.name}: the built-in quorum device uses UDP, which the firewall on "
+                    f'{replaced.host} drops although it accepts TCP; set "tool: system" or use the model'
+                )
+                break

@@ -1,0 +1,564 @@
+"""The devices of a lab: its network namespaces and links, and the drivers on its switches and hosts.
+
+This module maps device names to file descriptors and drivers. All other code accesses devices through this
+module.
+"""
+
+from __future__ import annotations
+
+import os
+import time
+from collections.abc import Iterable
+from contextlib import AbstractContextManager
+from ipaddress import IPv6Address
+from pathlib import Path
+
+from multicast_harness._internal.analysis.observations.model import HostDisturbance, Remark
+from multicast_harness._internal.engine.common.base import Emit
+from multicast_harness._internal.engine.netns.hosts import firewall
+from multicast_harness._internal.engine.netns.hosts.emulated_host import EmulatedHost
+from multicast_harness._internal.engine.netns.hosts.failover_reports import FailoverReporter
+from multicast_harness._internal.engine.netns.hosts.multicast_router import MulticastRouters
+from multicast_harness._internal.engine.netns.hosts.packet_injection import Forger
+from multicast_harness._internal.engine.netns.hosts.router import RouterQuerier
+from multicast_harness._internal.engine.netns.links.impairments import ImpairedLinks
+from multicast_harness._internal.engine.netns.links.veth_wiring import VethWiring
+from multicast_harness._internal.engine.netns.links.wiring import MakeWiring
+from multicast_harness._internal.engine.netns.linux.address_setup import wait_for_ipv6_addresses
+from multicast_harness._internal.engine.netns.linux.namespaces import inside
+from multicast_harness._internal.engine.netns.linux.offload import compute_checksums
+from multicast_harness._internal.engine.netns.linux.sockets import announce
+from multicast_harness._internal.engine.netns.network.drivers import DriverFactory, SwitchDriver
+from multicast_harness._internal.engine.netns.network.neighbours import StaticNeighbours
+from multicast_harness._internal.engine.netns.network.planned_fabric import fabric_of
+from multicast_harness._internal.engine.netns.network.real_devices import RealDevices
+from multicast_harness._internal.engine.netns.recording.clock import Clock
+from multicast_harness._internal.engine.netns.switches.bond import BondDriver
+from multicast_harness._internal.engine.netns.switches.emulated import EmulatedSwitch
+from multicast_harness._internal.engine.netns.switches.kernel_bridge import KernelBridge
+from multicast_harness._internal.engine.netns.switches.open_vswitch import OpenVSwitch
+from multicast_harness._internal.engine.netns.switches.vswitchd import bring_up
+from multicast_harness._internal.engine.netns.switches.vxlan import VxlanSwitch
+from multicast_harness._internal.errors import LabError
+from multicast_harness._internal.net.protocols.dialect import Dialect
+from multicast_harness._internal.net.protocols.effects import ANY_SOURCE, FilterMode, SourceFilter
+from multicast_harness._internal.net.protocols.snooping_config import SnoopingConfig
+from multicast_harness._internal.net.sockets.loop import Loop
+from multicast_harness._internal.net.wire.membership import Address
+from multicast_harness._internal.plan.settings.hosts import igmp_querier, mld_version, sort_by_querier_address
+from multicast_harness._internal.plan.types.model import (
+    ActionKind,
+    End,
+    Forgery,
+    ImpairedEnd,
+    Plan,
+    PlanHost,
+    PlanStream,
+)
+
+_STACK_SOCKET = -1
+"""A placeholder stream number for the groups that a host's network stack joins automatically."""
+_FIRST_QUERY_TIMEOUT_S = 0.1
+"""The time, in seconds, to wait for a Linux bridge's first query.
+
+The bridge sends that query on the next kernel tick.
+"""
+_CARRIER_TIMEOUT_S = 0.2
+"""The time limit for the kernel to detect a carrier on a busy host (measured: 0.5 ms on an idle host)."""
+_POLL_INTERVAL_S = 0.0005
+"""The interval, in seconds, for polling a port's carrier state.
+
+Sleeping between polls leaves the CPU free for the kernel to detect the carrier.
+"""
+_CLOCK_MONOTONIC_COARSE = 6
+"""CLOCK_MONOTONIC_COARSE from linux/time.h, which advances once per kernel tick."""
+_TICKS_UNTIL_FIRED = 2
+"""The number of kernel ticks to wait until a timer that was set for the next tick has certainly fired.
+
+Two ticks are needed because a tick may be imminent when the timer is set.
+"""
+
+
+class Devices:
+    """Builds, controls and removes the switches, hosts and links of a lab.
+
+    Test traffic is handled elsewhere.
+    """
+
+    def __init__(
+        self, plan: Plan, loop: Loop, clock: Clock, emit: Emit, wiring: MakeWiring = VethWiring
+    ) -> None:
+        self._plan = plan
+        self._loop = loop
+        self._clock = clock
+        self._emit = emit
+        self._real = RealDevices(plan, possible=wiring is VethWiring)
+        self._fabric = fabric_of(plan, wiring, self._real)
+        self._neighbours = StaticNeighbours(plan, self._fabric)
+        self._switches: dict[str, SwitchDriver] = {}
+        self._cables: ImpairedLinks | None = None
+        self._queriers: dict[tuple[Dialect, str], RouterQuerier] = {}
+        self._emulated: dict[str, EmulatedHost] = {}
+        self._forgers: dict[str, Forger] = {}
+        self._vxlans = {vxlan.name: vxlan for vxlan in plan.vxlans}
+        self._routers: MulticastRouters | None = None
+        self._bonded: dict[str, FailoverReporter] = {}
+        self._behaviours = {
+            (dialect, switch.name): behaviour
+            for switch in plan.switches
+            for dialect, behaviour in switch.behaviour.items()
+        }
+
+    # --- lifecycle ----------------------------------------------------------------------------------------
+
+    def build(self) -> None:
+        """Create the namespaces and links, wait until the ports forward, and attach the device drivers.
+
+        Host firewalls are then set up with the real firewall tools. These tools add no rules to the switches.
+        """
+        self._fabric.build()
+        for text in self._real.remarks():
+            self._emit(Remark(at_s=0.0, text=text))
+        self._cables = ImpairedLinks(self._plan, self._fabric, self._loop)
+        self._neighbours.add_to(tuple(host.name for host in self._plan.hosts))
+        factory = DriverFactory(
+            plan=self._plan,
+            fabric=self._fabric,
+            real=self._real,
+            loop=self._loop,
+            clock=self._clock,
+            emit=self._emit,
+        )
+        for switch in self._plan.switches:
+            self._switches[switch.name] = factory.create(switch, self._vxlans.get(switch.name))
+        EmulatedSwitch.connect_vlans(self._switches.values())
+        self._bring_up_standby_links()
+        self._bring_up_open_vswitches()
+        self._create_host_helpers()
+        self._routers = MulticastRouters(self._plan, self._loop, self.enter_host)
+        for host in self._plan.hosts:
+            if host.firewall and not host.node:
+                with self.enter_host(host.name):
+                    firewall.set_up(host)
+        self._wait_for_addresses(self._plan.hosts)
+        self._snoop()
+
+    def _wait_for_addresses(self, hosts: Iterable[PlanHost]) -> None:
+        """Block until the kernel has set up the IPv6 addresses of the given hosts."""
+        wait_for_ipv6_addresses(
+            {host.name: self._fabric.host_fd(host.name) for host in hosts if host.address6 is not None}
+        )
+
+    def _bring_up_standby_links(self) -> None:
+        """Bring up the standby links of bonds.
+
+        This must happen after the bonds' filter rules are installed, because the links would otherwise form
+        loops.
+        """
+        links = [link for link in self._plan.links if link.up and link.blocked]
+        for link in links:
+            self._fabric.set_link(*link.a, up=True)
+        if links:
+            self._fabric.wait_ready()
+
+    def _snoop(self) -> None:
+        """Enable snooping on all Linux bridges before any querier starts. Other switches already snoop.
+
+        Enabling snooping arms the bridge's own query timer for the next kernel tick, even if its querier is
+        disabled. The bridge rejects every MLD querier until that timer has fired
+        (br_ip6_multicast_select_querier).
+        """
+        bridges = [driver for driver in self._switches.values() if isinstance(driver, KernelBridge)]
+        for bridge in bridges:
+            bridge.listen()
+        tick_s = time.clock_getres(_CLOCK_MONOTONIC_COARSE)
+        # End the wait halfway between two ticks, so that rounding cannot affect its length.
+        fired_s = time.clock_gettime(_CLOCK_MONOTONIC_COARSE) + (_TICKS_UNTIL_FIRED - 0.5) * tick_s
+        while bridges and time.clock_gettime(_CLOCK_MONOTONIC_COARSE) < fired_s:
+            self._loop.poll(tick_s)
+
+    def _create_host_helpers(self) -> None:
+        """Create the helper objects that send packets on behalf of each host.
+
+        The helpers are queriers, emulated IGMP and MLD stacks, senders of forged frames, and senders of
+        membership reports after a bond failover.
+        """
+        forging = {action.target for action in self._plan.actions if action.kind is ActionKind.FORGE}
+        behind_bonds = {
+            name for switch in self._plan.switches if switch.is_bond for name in self._behind(switch.name)
+        }
+        for host in self._plan.hosts:
+            name = host.name
+            bonded = name in behind_bonds
+            if not host.querier and not host.emulated and not bonded and name not in forging:
+                continue
+            with self.enter_host(name):
+                if bonded:
+                    version = mld_version(self._plan, host)
+                    self._bonded[name] = FailoverReporter(
+                        host, host.prefix_length or self._plan.prefix_length, version
+                    )
+                for dialect in host.querier:
+                    self._queriers[dialect, name] = RouterQuerier(
+                        host, self._loop, self._clock, self._emit, dialect=dialect
+                    )
+                if host.emulated:
+                    self._emulated[name] = EmulatedHost(host, self._loop, self._clock, self._plan.seed)
+                if name in forging:
+                    self._forgers[name] = Forger(host.interface, self._clock.speed)
+
+    def _bring_up_open_vswitches(self) -> None:
+        """Start all Open vSwitch daemons together, and disable checksum offload on the hosts, as Open vSwitch
+        requires.
+        """
+        drivers = [driver for driver in self._switches.values() if isinstance(driver, OpenVSwitch)]
+        bring_up([(driver.vswitchd, driver.settings()) for driver in drivers])
+        for host in self._plan.hosts if drivers else ():
+            with self.enter_host(host.name):
+                compute_checksums(host.interface)
+
+    def programs(self) -> tuple[int, ...]:
+        """Return the process IDs of the lab's switch daemons."""
+        drivers = (driver for driver in self._switches.values() if isinstance(driver, OpenVSwitch))
+        return tuple(process for driver in drivers for process in driver.vswitchd.processes)
+
+    def start(self, names: frozenset[str] | None = None) -> None:
+        """Start the given switches, and the initially enabled queriers on the hosts attached to those
+        switches.
+
+        By default, all switches are started. The start order ensures that every switch receives the first
+        query.
+        """
+        if names is None:
+            names = frozenset(switch.name for switch in self._plan.switches)
+        ordered = sort_by_querier_address(switch for switch in self._plan.switches if switch.name in names)
+        if any(switch.querier_group for switch in ordered):  # emulated switches relay only once started
+            ordered.sort(key=lambda switch: igmp_querier(switch) is not None)
+        for switch in ordered:
+            driver = self._switches[switch.name]
+            driver.start()
+            if isinstance(driver, KernelBridge):  # otherwise the next querier would query first
+                self._loop.wait_until(driver.has_begun, self._loop.now() + _FIRST_QUERY_TIMEOUT_S)
+        for querier in self._at_start():
+            if self._plan.host(querier[1]).switch in names:
+                self._queriers[querier].start()
+
+    def announce_over_vxlans(self) -> None:
+        """Send one broadcast from each host on a VXLAN, so that the hypervisors learn where each host is."""
+        behind = (host for host in self._plan.hosts if host.switch not in self._plan.carriers)
+        for host in behind if self._vxlans else ():
+            with self.enter_host(host.name):
+                announce(host.interface)
+
+    def close(self) -> None:
+        """Remove all of the lab's devices in reverse order of creation."""
+        if self._routers is not None:
+            self._routers.close()
+        for owned in (self._queriers, self._emulated, self._forgers, self._bonded):
+            for driver in owned.values():
+                driver.close()
+        for switch in self._switches.values():
+            switch.close()
+        if self._cables is not None:
+            self._cables.close()
+        self._fabric.close()
+
+    # --- namespace access ---------------------------------------------------------------------------------
+
+    def enter_host(self, name: str) -> AbstractContextManager[None]:
+        """Return a context manager that enters a host's network namespace."""
+        return inside(self._fabric.host_fd(name))
+
+    def interface_index(self, host: str) -> int:
+        """Return the index of a host's interface in its namespace."""
+        return self._fabric.host_index(host)
+
+    def enter_switch(self, name: str) -> AbstractContextManager[None]:
+        """Return a context manager that enters a switch's network namespace."""
+        return inside(self._fabric.switch_fd(name))
+
+    def link_interface(self, switch: str, port: str) -> tuple[int, str]:
+        """Return the namespace descriptor and the name of the interface that carries a switch port's frames
+        for one VLAN.
+        """
+        return self._fabric.link_interface(switch, port)
+
+    def switch(self, name: str) -> SwitchDriver:
+        """Return the driver of a switch. Raises KeyError for an unknown switch."""
+        return self._switches[name]
+
+    def namespaces(self) -> dict[str, int]:
+        """Return the network namespace descriptors of all switches and hosts, keyed by name."""
+        found = {switch.name: self._fabric.switch_fd(switch.name) for switch in self._plan.switches}
+        hosts = (host.name for host in self._plan.hosts if not host.node)
+        return found | {name: self._fabric.host_fd(name) for name in hosts}
+
+    def ports_of(self, device: str) -> tuple[str, ...]:
+        """Return the names of the connected interfaces in the namespace of a switch or host."""
+        ports = tuple(
+            port.name for switch in self._plan.switches if switch.name == device for port in switch.ports
+        )
+        return ports or tuple(host.interface for host in self._plan.hosts if device in {host.name, host.node})
+
+    def members_of(self, group: Address) -> dict[str, list[str]]:
+        """Return the member ports of a group on each snooping switch, formatted as ``p3 (n3)``."""
+        return {
+            switch.name: [
+                f"{port.name} ({port.peer})"
+                for port in switch.ports
+                if self._switches[switch.name].knows(group, port.name)
+            ]
+            for switch in self._plan.switches
+            if (behaviour := self._behaviours.get((Dialect.of(group), switch.name))) and behaviour.snooping
+        }
+
+    def nsenter_commands(self) -> str:
+        """Return the commands for entering the lab's namespaces, one per line."""
+        descriptors = [(switch.name, self._fabric.switch_fd(switch.name)) for switch in self._plan.switches]
+        descriptors += [(host.name, self._fabric.host_fd(host.name)) for host in self._plan.hosts]
+        user = f"--user=/proc/{os.getpid()}/ns/user --preserve-credentials "
+        prefix = "" if os.geteuid() == 0 and _in_first_user_namespace() else user
+        return "\n".join(
+            f"{name}: nsenter {prefix}--net=/proc/{os.getpid()}/fd/{fd}" for name, fd in descriptors
+        )
+
+    # --- settling -----------------------------------------------------------------------------------------
+
+    def queriers_settled(self) -> bool:
+        """Return whether every initially enabled querier on a host has sent a query or lost the querier
+        election.
+        """
+        up = (self._queriers[key] for key in self._at_start() if self._plan.host(key[1]).up)
+        return all(querier.is_settled for querier in up)
+
+    def describe_pending_queriers(self) -> str:
+        """Describe the hosts that have not sent a query yet, for use in a timeout message."""
+        silent = [key[1] for key in self._at_start() if not self._queriers[key].is_settled]
+        return f"the first query from {', '.join(dict.fromkeys(silent))}"
+
+    def _at_start(self) -> tuple[tuple[Dialect, str], ...]:
+        """Return the queriers on hosts that are enabled at the start, as (protocol, host name) pairs."""
+        return tuple(
+            (dialect, host.name)
+            for dialect in Dialect
+            for host in self._plan.querying_hosts
+            if dialect in host.querier and host.querier[dialect].on
+        )
+
+    def keep_reports_from_nodes(self, kept: bool) -> None:
+        """Stop or resume forwarding membership reports to nodes on all switches.
+
+        When forwarding resumes, each switch follows its configured behaviour.
+        """
+        for switch in self._switches.values():
+            switch.keep_reports_from_nodes(kept)
+
+    def join_own_groups(self) -> None:
+        """Make hosts send new reports for the groups that their network stacks join automatically.
+
+        The original reports were sent before snooping was enabled.
+        """
+        mld = (switch.behaviour.get(Dialect.MLD) for switch in self._plan.switches)
+        if not any(config is not None and config.snooping for config in mld):
+            return
+        for host in self._plan.hosts:
+            emulated = self._emulated.get(host.name)
+            if emulated is None:
+                self._fabric.renew_addresses(host.name)
+                continue
+            for group in host.own_groups:
+                emulated.want(_STACK_SOCKET, group, ANY_SOURCE)
+        self._wait_for_addresses(self._plan.hosts)
+
+    def last_due_s(self) -> float | None:
+        """Return the departure time of the last frame queued on any link, or None if no frame is queued."""
+        return None if self._cables is None else self._cables.last_due_s()
+
+    def catch_up(self) -> None:
+        """Wait until all frames sent so far have passed through every Open vSwitch daemon.
+
+        Once the scenario has started, also record the frames that a daemon lost.
+        """
+        drivers = [driver for driver in self._switches.values() if isinstance(driver, OpenVSwitch)]
+        for _ in drivers:
+            for driver in drivers:
+                driver.catch_up()
+        for driver in drivers if self._clock.zero_s is not None else ():
+            driver.report_lost()
+
+    def report_drops(self) -> None:
+        """Emit records for frames that were dropped because the test host was overloaded.
+
+        The records cover the switches, the routers, and the relay that forwards frames on impaired links.
+        """
+        for switch in self._switches.values():
+            switch.report_drops()
+        for reader_name, reader in (("the relay", self._cables), ("a router", self._routers)):
+            if reader is not None and (lost := reader.newly_dropped()):
+                self._emit(
+                    HostDisturbance(at_s=self._clock.now(), what="socket", count=lost, host=reader_name)
+                )
+
+    # --- changes ------------------------------------------------------------------------------------------
+
+    def configure(self, switch: str, *behaviours: SnoopingConfig) -> None:
+        """Change a switch's IGMP and MLD settings. Unchanged settings are not reapplied."""
+        for behaviour in behaviours:
+            if behaviour == self._behaviours[behaviour.dialect, switch]:
+                continue
+            self._behaviours[behaviour.dialect, switch] = behaviour
+            driver, querier = self._switches[switch], behaviour.querier
+            if isinstance(driver, KernelBridge) and querier is not None:
+                self._set_link_local(switch, querier.address)
+            driver.configure(behaviour)
+
+    def _set_link_local(self, switch: str, address: Address) -> None:
+        """Set or remove the link-local address from which a kernel bridge sends MLD queries."""
+        if isinstance(address, IPv6Address):
+            self._fabric.set_switch_link_local(switch, None if address.is_unspecified else address)
+
+    def restart_switch(self, switch: str) -> None:
+        """Restart a switch, which clears its tables."""
+        self._switches[switch].restart()
+
+    def set_querier(self, host: str, dialect: Dialect, *, on: bool) -> None:
+        """Start or stop a host's querier."""
+        querier = self._queriers.get((dialect, host))
+        if querier is None:
+            msg = f"{host} is not a host with an {dialect.name} querier"
+            raise LabError(msg)
+        (querier.start if on else querier.stop)()
+
+    def forge(self, host: str, forgery: Forgery) -> None:
+        """Send a forged packet from a host."""
+        if host not in self._forgers:  # the step was not in the scenario file
+            with self.enter_host(host):
+                self._forgers[host] = Forger(self._plan.host(host).interface, self._clock.speed)
+        self._forgers[host].send(forgery)
+
+    def change_membership(self, node: str, stream: PlanStream, *, joined: bool) -> None:
+        """Notify a node's emulated network stack and VXLAN endpoint, if present, that the node has joined or
+        left a group.
+        """
+        driver = self._switches.get(stream.name)
+        if isinstance(driver, VxlanSwitch) and self._vxlans[stream.name].stream == stream.number:
+            driver.set_member(node, joined=joined)
+        wanted = None
+        if joined:
+            sources = tuple(sorted(self.sources_of(node, stream), key=int))
+            named = SourceFilter(mode=FilterMode.INCLUDE, sources=sources)
+            wanted = named if stream.source_specific else ANY_SOURCE
+        self.want(node, stream.number, stream.group, wanted)
+
+    def want(self, node: str, number: int, group: Address, wanted: SourceFilter | None) -> None:
+        """Update the source filter with which a stream or probe tool on a node listens to a group.
+
+        The filter is passed to the node's emulated network stack and to the helper that resends membership
+        reports after a bond failover, if the node has either. A filter of None leaves the group.
+        """
+        if (bonded := self._bonded.get(node)) is not None:
+            bonded.want(number, group, wanted)
+        if (host := self._emulated.get(node)) is not None:
+            host.want(number, group, wanted)
+
+    def sources_of(self, node: str, stream: PlanStream) -> tuple[Address, ...]:
+        """Return the source addresses that a node requests in a source-specific join of a stream.
+
+        These are the addresses of all the stream's senders except the node itself.
+        """
+        return tuple(
+            self._plan.host(name).address_for(stream.group) for name in stream.senders if name != node
+        )
+
+    def set_cable(self, ends: Iterable[End], *, up: bool) -> None:
+        """Bring the switch ports of a link up or down. An attached host regains or loses its carrier.
+
+        A switch is notified that a port has come up only once the port forwards. The kernel drops frames that
+        are sent before it has detected the carrier, so an earlier notification would lose the switch's
+        initial query on that port.
+        """
+        ports = [end for end in ends if end.device in self._switches]
+        for end in ports:
+            self._fabric.set_link(end.device, end.port, up=up)
+        if up:
+            self._wait_until_forwarding(ports)
+            for end in ports:
+                self._fabric.start_queues(end.device, end.port)
+        for end in ports:
+            self._switches[end.device].port_changed(end.port, up=up)
+
+    def _wait_until_forwarding(self, ports: Iterable[End]) -> None:
+        """Block until the given switch ports are forwarding.
+
+        Events that become due during the wait run late, and their delay is reported.
+        """
+        limit_s = self._loop.now() + _CARRIER_TIMEOUT_S
+        while self._loop.now() < limit_s:
+            if all(self._fabric.forwards(end.device, end.port) for end in ports):
+                return
+            time.sleep(_POLL_INTERVAL_S)
+
+    def impair(self, ends: Iterable[ImpairedEnd]) -> None:
+        """Replace the egress impairments of the given link ends."""
+        if self._cables is not None:
+            for impaired in ends:
+                self._cables.set(impaired)
+
+    def topology_changed(self, switch: str) -> None:
+        """Notify a switch of a spanning tree topology change."""
+        self._switches[switch].topology_changed()
+
+    def restart_host(self, name: str) -> None:
+        """Bring a host's interface down and up again.
+
+        The host sends no leave messages, and afterwards sends new membership reports for its groups. The
+        host's switch sees the link go down and up, unless the port is already down. The switch port is
+        toggled too, because a kernel bridge does not notice a very brief loss of carrier.
+        """
+        host = self._plan.host(name)
+        cables = (*((link.a, link.b) for link in self._plan.links_of_bond(name)), ((host.switch, host.port),))
+        ends = [
+            End(device=device, port=port)
+            for cable in cables
+            if self._fabric.is_up(*cable[0])
+            for device, port in cable
+        ]
+        for up in (False, True):
+            self._fabric.set_host_link(name, up=up)
+            self._wait_for_addresses((host,))
+            self.set_cable(ends, up=up)
+        self._neighbours.add_to((name,))
+        if (emulated := self._emulated.get(name)) is not None:
+            emulated.rejoin()
+
+    def change_over(self, bond: str, ports: Iterable[str]) -> None:
+        """Fail over a bond to the member links on the given ports, and make the switches learn the new
+        location of the nodes behind the bond.
+        """
+        driver, carrying = self._switches[bond], tuple(ports)
+        if isinstance(driver, BondDriver):
+            driver.carry(carrying)
+        for node in self._behind(bond) if carrying else ():
+            with self.enter_host(node):
+                self._bonded[node].announce()
+
+    def _behind(self, bond: str) -> tuple[str, ...]:
+        """Return the nodes whose traffic passes through a bond.
+
+        The result is the node that owns the bond or, if a bridge owns the bond, the nodes that are attached
+        to that bridge in the bond's VLAN.
+        """
+        owner = self._plan.switch(bond).ports[0].peer
+        return tuple(host.name for host in self._plan.hosts if owner in {host.name, host.switch})
+
+    def report_again(self, host: str) -> None:
+        """Make a host report all its memberships immediately."""
+        if (emulated := self._emulated.get(host)) is not None:
+            emulated.report_again()
+            return
+        with self.enter_host(host):
+            self._bonded[host].send()
+
+
+def _in_first_user_namespace() -> bool:
+    return Path("/proc/self/uid_map").read_text(encoding="ascii").split() == ["0", "0", "4294967295"]

@@ -1,0 +1,105 @@
+"""The driver interface for lab switches, and the factory that selects a driver for each switch."""
+
+from __future__ import annotations
+
+from dataclasses import dataclass
+from typing import Protocol, assert_never
+
+from multicast_harness._internal.engine.common.base import Emit
+from multicast_harness._internal.engine.netns.links.fabric import Fabric
+from multicast_harness._internal.engine.netns.links.wiring import HOST_BRIDGE_PORT
+from multicast_harness._internal.engine.netns.network.real_devices import RealDevices
+from multicast_harness._internal.engine.netns.recording.clock import Clock
+from multicast_harness._internal.engine.netns.switches.bond import BondDriver
+from multicast_harness._internal.engine.netns.switches.bridge_vlan import KernelBridgeVlan
+from multicast_harness._internal.engine.netns.switches.emulated import EmulatedSwitch
+from multicast_harness._internal.engine.netns.switches.emulated_bridge import EmulatedBridgeVlan
+from multicast_harness._internal.engine.netns.switches.kernel_bridge import KernelBridge
+from multicast_harness._internal.engine.netns.switches.open_vswitch import OpenVSwitch
+from multicast_harness._internal.engine.netns.switches.vxlan import VxlanSwitch
+from multicast_harness._internal.net.protocols.snooping_config import SnoopingConfig
+from multicast_harness._internal.net.sockets.loop import Loop
+from multicast_harness._internal.net.wire.membership import Address
+from multicast_harness._internal.plan.types.model import Plan, PlanSwitch, PlanVxlan
+from multicast_harness._internal.scenario.profiles import DataPlane
+
+
+class SwitchDriver(Protocol):
+    """The interface to a lab switch, independent of its implementation."""
+
+    name: str
+
+    def start(self) -> None:
+        """Start the switch."""
+
+    def knows(self, group: Address, port: str, sources: tuple[Address, ...] = ()) -> bool:
+        """Return whether a switch port is ready to receive a group from the given sources.
+
+        A port is ready if it is a member of the group, or if no membership is required, for example because
+        snooping is off.
+        """
+
+    def configure(self, behaviour: SnoopingConfig) -> None:
+        """Apply new snooping settings to the switch. Times in the settings are in scenario seconds."""
+
+    def port_changed(self, port: str, *, up: bool) -> None:
+        """Handle a port going down or coming up."""
+
+    def restart(self) -> None:
+        """Clear all of the switch's tables and restart the switch."""
+
+    def keep_reports_from_nodes(self, kept: bool) -> None:
+        """Stop or resume forwarding membership reports to nodes.
+
+        When forwarding resumes, the switch follows its configured behaviour.
+        """
+
+    def topology_changed(self) -> None:
+        """Handle a spanning tree topology change."""
+
+    def report_drops(self) -> None:
+        """Emit records for frames that were dropped because of host load."""
+
+    def close(self) -> None:
+        """Close all file descriptors."""
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class DriverFactory:
+    """Creates the drivers for the switches of a lab whose namespaces and links already exist."""
+
+    plan: Plan
+    fabric: Fabric
+    real: RealDevices
+    loop: Loop
+    clock: Clock
+    emit: Emit
+
+    def create(self, switch: PlanSwitch, vxlan: PlanVxlan | None) -> SwitchDriver:
+        """Create the driver of a switch. ``vxlan`` is the overlay that the switch represents, if any."""
+        namespace = self.fabric.switch_fd(switch.name)
+        if switch.is_bond:
+            carrying = [link.a[1] for link in self.plan.links if link.a[0] == switch.name and link.carries]
+            return BondDriver(switch, namespace, carrying)
+        if vxlan is not None:
+            return VxlanSwitch(switch, vxlan, namespace, self._interface_of, self.fabric.port_index)
+        if switch.querier_group:
+            return self._bridge_vlan_driver(switch, namespace)
+        match switch.data_plane:
+            case DataPlane.LINUX_BRIDGE:
+                return KernelBridge(switch, self.fabric, self.loop, self.clock, self.emit)
+            case DataPlane.OPENVSWITCH:
+                return OpenVSwitch(switch, namespace, self.loop, self.clock, self.emit)
+            case DataPlane.EMULATED:
+                return EmulatedSwitch(switch, namespace, self.loop, self.clock, self.emit)
+            case _:
+                assert_never(switch.data_plane)
+
+    def _bridge_vlan_driver(self, switch: PlanSwitch, namespace: int) -> SwitchDriver:
+        if vlans := self.real.vlans.get(switch.querier_group):
+            return KernelBridgeVlan(switch, vlans, self.fabric, self.loop, self.clock, self.emit)
+        return EmulatedBridgeVlan(switch, namespace, self.loop, self.clock, self.emit)
+
+    def _interface_of(self, host: str, vxlan: PlanVxlan) -> tuple[int, int]:
+        on_port = host in vxlan.on_port
+        return self.fabric.host_fd(host), HOST_BRIDGE_PORT[1] if on_port else self.fabric.host_index(host)

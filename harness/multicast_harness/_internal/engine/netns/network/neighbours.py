@@ -1,0 +1,79 @@
+"""Permanent neighbour entries for the hosts of a lab.
+
+The kernel's neighbour table is shared by all namespaces and holds at most 1024 learned entries, so a mesh of
+32 nodes would fill it. Permanent entries do not count towards the limit, and they keep ARP out of captures.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+
+from multicast_harness._internal.engine.common.host_programs import address_of
+from multicast_harness._internal.engine.netns.links.fabric import Fabric
+from multicast_harness._internal.net.wire.membership import Address
+from multicast_harness._internal.plan.topology.next_hops import NextHops, Routes
+from multicast_harness._internal.plan.types.model import Cast, Plan, PlanHost
+from multicast_harness._internal.plan.types.tools import PlanTool
+
+
+class StaticNeighbours:
+    """Adds the neighbour entries that the unicast traffic of a plan needs."""
+
+    def __init__(self, plan: Plan, fabric: Fabric) -> None:
+        self._plan = plan
+        self._fabric = fabric
+        self._routes = Routes(plan.hosts, plan.switches, plan.links)
+        self._next_hops = NextHops(plan.hosts, plan.links)
+
+    def add_to(self, names: tuple[str, ...]) -> None:
+        """Add the entries on those of the named hosts that send or forward unicast."""
+        for tool in self._plan.tools:
+            parties = self._addresses_of(tool) if tool.unicasts else []
+            owners = {party.owner for _, party in parties}
+            for owner in dict.fromkeys(self._plan.host(name).owner for name in names):
+                if owner in owners:
+                    self._add_neighbours(owner, [entry for entry in parties if entry[1].owner != owner])
+        for stream in self._plan.streams:
+            if stream.cast is Cast.MULTICAST:
+                continue
+            for name in names:
+                if name in stream.senders:
+                    others = (self._plan.host(other) for other in stream.receivers if other != name)
+                    self._add_neighbours(name, [(o.unicast_for(stream.group), o) for o in others])
+        for name in names:
+            if self._plan.host(name).forwards:
+                self._add_neighbours(name, list(self._addressed()))
+
+    def _addressed(self) -> Iterator[tuple[Address, PlanHost]]:
+        """Yield every unicast destination that a router may have to forward to."""
+        for tool in self._plan.tools:
+            if tool.unicasts:
+                yield from self._addresses_of(tool)
+        for stream in self._plan.streams:
+            if stream.cast is Cast.UNICAST:
+                receivers = map(self._plan.host, stream.receivers)
+                yield from ((receiver.unicast_for(stream.group), receiver) for receiver in receivers)
+
+    def _addresses_of(self, tool: PlanTool) -> list[tuple[Address, PlanHost]]:
+        """Return the address of every interface of the nodes that run a tool, paired with the interface."""
+        interfaces = (
+            interface
+            for party in (*tool.parties, *tool.helpers)
+            for interface in self._plan.interfaces_of(party)
+        )
+        return [(address_of(interface, tool), interface) for interface in interfaces]
+
+    def _add_neighbours(self, name: str, neighbours: list[tuple[Address, PlanHost]]) -> None:
+        """Add permanent neighbour entries to a host.
+
+        Each entry is added on the interface through which the neighbour is reached, and uses the MAC address
+        of the next hop.
+        """
+        host = self._plan.host(name)
+        by: dict[str, list[tuple[Address, str]]] = {}
+        for address, other in neighbours:
+            interface = self._routes.interface(host, address)
+            neighbour = self._next_hops.neighbour(self._plan.host(interface), other)
+            by.setdefault(interface, []).append((address, neighbour.mac))
+        for interface, found in by.items():
+            self._fabric.set_neighbours(interface, found)

@@ -1,0 +1,251 @@
+"""Decide which VLAN-aware bridges and LACP bundles a lab builds as kernel devices, and report the decision.
+
+The remaining bridges and bundles are emulated: each VLAN becomes a separate bridge, and each bundle becomes a
+single link.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Mapping, Sequence
+from dataclasses import dataclass
+from itertools import groupby
+
+from multicast_harness._internal.engine.netns.links.vlan_fabric import Lane, VlanBridge, VlanPort
+from multicast_harness._internal.engine.netns.links.wiring import End
+from multicast_harness._internal.engine.netns.linux import layers
+from multicast_harness._internal.name_matching import format_names
+from multicast_harness._internal.net.protocols.dialect import Dialect
+from multicast_harness._internal.net.protocols.snooping_config import SnoopingConfig
+from multicast_harness._internal.plan.types.model import ActionKind, Plan, PlanSwitch, Port
+from multicast_harness._internal.scenario.profiles import DataPlane
+
+_OTHER_WIRING = "this backend builds only plain links and bridges"
+_TRY_VIRTUAL = "; use --backend virtual for real devices"
+_LINK_CHANGES = frozenset({ActionKind.LINK_DOWN, ActionKind.LINK_UP})
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class _Bundle:
+    """An LACP bundle between two devices.
+
+    The plan represents a bundle as one link per VLAN, and ``ends`` contains the ends of those links.
+    """
+
+    name: str
+    members: int
+    ends: frozenset[End]
+    trunk: End | None
+    """The trunk port on which the bundle carries tagged frames, if the bundle ends at a VLAN-aware kernel
+    bridge.
+    """
+
+
+class RealDevices:
+    """Decides which VLAN-aware bridges and LACP bundles of a plan are built as kernel devices instead of
+    being emulated.
+
+    ``possible`` is False if the lab's wiring implementation cannot build these kernel devices.
+    """
+
+    def __init__(self, plan: Plan, *, possible: bool = True) -> None:
+        self._plan = plan
+        self._possible = possible
+        self._bridge_reasons: dict[str, str] = {}
+        """The reason why each VLAN-aware bridge is emulated, or an empty string if the bridge is built as a
+        kernel device.
+        """
+        self._bundle_reasons: dict[str, str] = {}
+        self.vlans: dict[str, tuple[PlanSwitch, ...]] = {}
+        """The VLANs of each bridge that is built as a VLAN-aware kernel bridge, keyed by bridge name."""
+        self._members: dict[End, int] = {}
+        groups: dict[str, list[PlanSwitch]] = {}
+        for switch in plan.switches:
+            if switch.querier_group and switch.data_plane is DataPlane.LINUX_BRIDGE:
+                groups.setdefault(switch.querier_group, []).append(switch)
+        for name, vlans in groups.items():
+            self._bridge_reasons[name] = self._bridge_obstacle(vlans)
+            if not self._bridge_reasons[name]:
+                self.vlans[name] = tuple(vlans)
+        for bundle in self._bundles():
+            self._bundle_reasons[bundle.name] = self._bundle_obstacle(bundle)
+            if not self._bundle_reasons[bundle.name]:
+                self._members |= dict.fromkeys(
+                    (bundle.trunk,) if bundle.trunk else bundle.ends, bundle.members
+                )
+
+    def members(self, switch: str, port: str) -> int:
+        """Return the number of member links in the LACP bundle on a switch port.
+
+        Return 0 if the port's link is not built as a kernel bond.
+        """
+        return self._members.get((switch, port), 0)
+
+    def bridges(self) -> Iterator[VlanBridge]:
+        """Yield the specification of each bridge that is built as a VLAN-aware kernel bridge."""
+        for name, vlans in self.vlans.items():
+            lanes: dict[str, list[Lane]] = {}
+            ports: dict[str, Port] = {}
+            for switch in vlans:
+                for port in switch.ports:
+                    lane = Lane(switch=switch.name, vlan=switch.vlan or 0, tagged=port.tagged)
+                    lanes.setdefault(port.name, []).append(lane)
+                    ports[port.name] = max(ports.get(port.name, port), port, key=lambda own: own.mtu)
+            yield VlanBridge(
+                name=name,
+                vlans={switch.name: switch.vlan or 0 for switch in vlans},
+                vlan_aware=vlans[0].vlan_aware,
+                ports=tuple(
+                    VlanPort(
+                        name=port.name,
+                        mac=port.mac,
+                        mtu=port.mtu,
+                        lanes=tuple(lanes[port.name]),
+                        is_trunk=_is_trunk(vlans, port.name),
+                        members=self.members(name, port.name),
+                    )
+                    for port in ports.values()
+                ),
+            )
+
+    def remarks(self) -> Iterator[str]:
+        """Yield messages for the user that state which bridges and LACP bundles are kernel devices and which
+        are emulated.
+        """
+        for kind, real, reasons in (
+            ("Linux bridges with VLANs", "kernel bridges with 802.1Q tags", self._bridge_reasons),
+            ("LACP bundles", "kernel bonds", self._bundle_reasons),
+        ):
+            for reason in dict.fromkeys(reasons.values()):
+                names = format_names(name for name, own in reasons.items() if own == reason)
+                yield f"emulated {kind}: {names} ({reason})" if reason else f"real {kind}: {names} ({real})"
+
+    # --- bridges --------------------------------------------------------------------------------------------
+
+    def _bridge_obstacle(self, vlans: Sequence[PlanSwitch]) -> str:
+        if not self._possible:
+            return _OTHER_WIRING
+        if any(switch.filters for switch in vlans):
+            return "they have port filters or a firewall"
+        if not self._fits_one_bridge(vlans) or self._splits_a_port(vlans):
+            return "their VLANs differ in a setting or step that the kernel applies to a whole bridge or port"
+        if not layers.has_vlan_filtering():
+            return f"this kernel has no bridge VLAN filtering{_TRY_VIRTUAL}"
+        return ""
+
+    def _fits_one_bridge(self, vlans: Sequence[PlanSwitch]) -> bool:
+        """Return whether one kernel bridge can implement all the given VLANs.
+
+        The VLANs must have the same bridge-wide settings at all times, and must restart together.
+        """
+        current = {switch.name: dict(switch.behaviour) for switch in vlans}
+        actions = (action for action in self._plan.actions if action.target in current)
+        for _, together in groupby(actions, key=lambda action: action.at_s):
+            if not _agree(vlans, current):
+                return False
+            restarted = set()
+            for action in together:
+                current[action.target].update(action.behaviour)
+                if action.kind is ActionKind.RESTART_SWITCH:
+                    restarted.add(action.target)
+            if restarted and restarted != set(current):
+                return False
+        return _agree(vlans, current)
+
+    def _splits_a_port(self, vlans: Sequence[PlanSwitch]) -> bool:
+        """Return whether a bridge port is ever up in some of its VLANs while it is down in others."""
+        up = {(switch.name, port.name): True for switch in vlans for port in switch.ports}
+        up |= {
+            end: False for link in self._plan.links if not link.up for end in (link.a, link.b) if end in up
+        }
+        changes = (action for action in self._plan.actions if action.kind in _LINK_CHANGES)
+        for _, together in groupby(changes, key=lambda action: action.at_s):
+            for action in together:
+                ends = ((end.device, end.port) for end in action.ends)
+                up |= {end: action.kind is ActionKind.LINK_UP for end in ends if end in up}
+            states = {(port, is_up) for (_, port), is_up in up.items()}
+            if len(states) > len({port for port, _ in states}):
+                return True
+        return False
+
+    # --- bundles --------------------------------------------------------------------------------------------
+
+    def _bundles(self) -> Iterator[_Bundle]:
+        """Yield each LACP bundle in the plan.
+
+        A bundle is yielded only once, although it has two ends and the plan contains a separate link for each
+        of its VLANs.
+        """
+        chassis = {switch.name: switch.chassis for switch in self._plan.switches}
+        links: dict[frozenset[End], list[tuple[PlanSwitch, Port]]] = {}
+        for switch in self._plan.switches:
+            for port in switch.ports:
+                if port.lacp and port.members:
+                    far = (chassis[port.peer], port.peer_port) if port.peer in chassis else ("", "")
+                    links.setdefault(frozenset({(switch.chassis, port.name), far}), []).append((switch, port))
+        for ports in links.values():
+            real = [(switch, port) for switch, port in ports if switch.chassis in self.vlans]
+            trunks = [
+                (switch, port) for switch, port in real if _is_trunk(self.vlans[switch.chassis], port.name)
+            ]
+            switch, port = (trunks or ports)[0]
+            yield _Bundle(
+                name=f"{switch.chassis}:{port.label or port.name}",
+                members=min(len(own.members) for _, own in ports),
+                ends=frozenset(
+                    end for near, own in ports for end in ((near.name, own.name), (own.peer, own.peer_port))
+                ),
+                trunk=(switch.chassis, port.name) if trunks else None,
+            )
+
+    def _bundle_obstacle(self, bundle: _Bundle) -> str:
+        plan = self._plan
+        changed = {end for action in plan.actions if action.kind in _LINK_CHANGES for end in action.ends}
+        changed |= {end for cable in plan.relayed for end in cable}
+        interrupted = {(end.device, end.port) for end in changed}
+        interrupted |= {end for link in plan.links if not link.carries for end in (link.a, link.b)}
+        restarted = {action.target for action in plan.actions if action.kind is ActionKind.RESTART_NODE}
+        interrupted |= {
+            (host.switch, host.port) for host in plan.hosts if host.name in restarted or not host.up
+        }
+        if not self._possible:
+            return _OTHER_WIRING
+        if bundle.ends & interrupted:
+            return "the scenario interrupts or delays their links"
+        if not layers.has_bonding():
+            return f"this kernel has no bonding driver{_TRY_VIRTUAL}"
+        if bundle.trunk is None and not self._is_plain_link(bundle):
+            return "their devices have a separate link for each VLAN, or no kernel bridge"
+        return ""
+
+    def _is_plain_link(self, bundle: _Bundle) -> bool:
+        """Return whether an LACP bundle corresponds to a single link in the plan, and connects only hosts or
+        bridge-based switches.
+        """
+        plan = self._plan
+        unbridged = {switch.name for switch in plan.switches if switch.data_plane is DataPlane.OPENVSWITCH}
+        unbridged |= {name for vxlan in plan.vxlans for name in (vxlan.name, *vxlan.on_port)}
+        return len(bundle.ends) == 2 and not any(device in unbridged for device, _ in bundle.ends)
+
+
+def _is_trunk(vlans: Sequence[PlanSwitch], name: str) -> bool:
+    tagged = (port.tagged for switch in vlans for port in switch.ports if port.name == name)
+    return not vlans[0].vlan_aware or any(tagged)
+
+
+def _agree(vlans: Sequence[PlanSwitch], current: Mapping[str, Mapping[Dialect, SnoopingConfig]]) -> bool:
+    """Return whether the VLANs of a bridge have the same values for the settings that the kernel cannot set
+    per VLAN.
+
+    The kernel stores these settings per bridge or per port.
+    """
+    values: dict[object, set[object]] = {}
+    for switch in vlans:
+        for dialect, behaviour in current[switch.name].items():
+            if behaviour.querier is not None:
+                values.setdefault(dialect, set()).add(behaviour.querier.address)
+        igmp = current[switch.name][Dialect.IGMP]
+        values.setdefault(None, set()).add(igmp.most_groups)
+        for port in switch.ports:
+            own = igmp.has_fast_leave(port.name), port.name in igmp.no_unregistered_ports
+            values.setdefault(port.name, set()).add(own)
+    return all(len(found) == 1 for found in values.values())

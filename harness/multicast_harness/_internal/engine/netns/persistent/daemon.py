@@ -1,0 +1,199 @@
+"""Handle user commands in a persistent lab, using the same mechanisms as a normal run.
+
+Each change that the user requests is added to the scenario's timeline as a step. The plan is then rebuilt
+from the scenario, and the resulting actions are executed immediately or when they are due. The network itself
+is never rebuilt.
+"""
+
+from __future__ import annotations
+
+import math
+import os
+import time
+from collections.abc import Callable
+from contextlib import suppress
+from dataclasses import replace
+from functools import partial
+
+from multicast_harness._internal.engine.common.base import Emit, PersistentLabSettings
+from multicast_harness._internal.engine.common.timeline import Timeline
+from multicast_harness._internal.engine.control import addresses
+from multicast_harness._internal.engine.control.messages import Message
+from multicast_harness._internal.engine.netns.linux.namespaces import inside
+from multicast_harness._internal.engine.netns.network.devices import Devices
+from multicast_harness._internal.engine.netns.persistent.control_connections import Answer, ControlServer
+from multicast_harness._internal.engine.netns.persistent.live_limits import check_live_plan
+from multicast_harness._internal.engine.netns.persistent.live_timeline import LiveTimeline
+from multicast_harness._internal.engine.netns.persistent.live_traffic import Deliveries, LiveTraffic
+from multicast_harness._internal.engine.netns.persistent.sandboxes import Sandboxes, hosts_file
+from multicast_harness._internal.engine.netns.recording.clock import Clock
+from multicast_harness._internal.engine.netns.workloads.traffic import Traffic
+from multicast_harness._internal.name_matching import format_names, resolve_name
+from multicast_harness._internal.net.sockets.loop import Loop
+from multicast_harness._internal.plan.live_steps import StepError
+from multicast_harness._internal.plan.types.model import Plan
+
+
+class LabDaemon:
+    """Serves user requests for a running lab. ``close`` terminates the programs that users run in the lab."""
+
+    def __init__(  # noqa: PLR0913  the parts of a lab
+        self,
+        keep: PersistentLabSettings,
+        plan: Plan,
+        devices: Devices,
+        traffic: Traffic,
+        deliveries: Deliveries,
+        loop: Loop,
+        clock: Clock,
+        emit: Emit,
+        *,
+        allow_host_control: bool = False,
+    ) -> None:
+        self._allow_host_control = allow_host_control
+        self._keep = keep
+        self._built = self._plan = plan
+        self._devices = devices
+        self._clock = clock
+        self._began_s = time.monotonic()
+        self._scenario = keep.scenario
+        self._timeline = LiveTimeline(
+            lambda plan: Timeline(plan, devices, traffic, emit).carry_out,
+            loop,
+            clock,
+            partial(
+                print, flush=True
+            ),  # log the error, because no client is waiting for it and the lab remains usable
+        )
+        self._streams = LiveTraffic(plan, traffic, deliveries, devices.members_of, loop, clock)
+        self._rooms = Sandboxes(hosts_file(plan))
+        self._entered: set[str] = set()
+        self._user = os.open("/proc/self/ns/user", os.O_RDONLY | os.O_CLOEXEC)
+        self._visitors = ControlServer(
+            loop,
+            {
+                "about": self._status,
+                "enter": self._enter,
+                "look": self._capture_point,
+                "change": self._change,
+                "steps": self._steps,
+                "traffic": self._control_streams,
+                "end": self._end,
+            },
+        )
+
+    def open(self) -> None:
+        """Start accepting control connections, and schedule the scenario's remaining timeline actions."""
+        now_s = self._clock.now()
+        if not self._scenario.at_rest:
+            self._timeline.executed = sum(action.at_s <= now_s for action in self._plan.actions)
+        self._timeline.follow(self._plan, now_s)
+        self._visitors.listen(self._keep.address)
+
+    def close(self) -> None:
+        """Stop accepting requests and terminate every program in the lab."""
+        self._visitors.close()
+        self._rooms.close()
+        os.close(self._user)
+
+    # --- status requests ----------------------------------------------------------------------------------
+
+    def _status(self, request: Message) -> Answer:
+        del request
+        response = {
+            "name": self._keep.name,
+            "scenario": self._built.name,
+            "file": str(self._built.file.absolute()),
+            "process": os.getpid(),
+            "real_s": round(time.monotonic() - self._began_s, 3),
+            "at_s": self._clock.now(),
+            "speed": self._clock.speed,
+            "nodes": [host.name for host in self._built.nodes if not host.node],
+            "routers": [host.name for host in self._built.routers if not host.node],
+            "switches": list(dict.fromkeys(switch.chassis for switch in self._built.switches)),
+        }
+        return response, ()
+
+    def _steps(self, request: Message) -> Answer:
+        del request
+        return {"timeline": self._scenario.text()}, ()
+
+    # --- namespace access ---------------------------------------------------------------------------------
+
+    def _enter(self, request: Message) -> Answer:
+        """Return the namespaces of a device's sandbox."""
+        device, network = self._resolve_device(request["device"])
+        kinds = {"user": self._user, **self._rooms.enter(device, network)}
+        if device not in self._entered:
+            self._entered.add(device)
+            with inside(network), suppress(addresses.NameTakenError):
+                self._visitors.listen(addresses.bind(self._keep.name))
+        response = {"device": device, "kinds": list(kinds), "allow_host_control": self._allow_host_control}
+        return response, tuple(kinds.values())
+
+    def _capture_point(self, request: Message) -> Answer:
+        """Return the namespaces and the port name that a client needs for a packet capture.
+
+        A capture does not need to enter all the namespaces of the device's sandbox.
+        """
+        name, _, port = request["place"].partition(":")
+        device, network = self._resolve_device(name)
+        ports = self._devices.ports_of(device)
+        if not port and len(ports) > 1:
+            raise StepError(
+                f"{device} has several ports; specify one of: "
+                f"{format_names(f'{device}:{other}' for other in ports)}"
+            )
+        port = resolve_name(port, ports, f"port of {device}") if port else ports[0]
+        processes = self._rooms.enter(device, network)["pid"]
+        kinds = {"user": self._user, "pid": processes, "net": network}
+        return {"device": device, "port": port, "kinds": list(kinds)}, tuple(kinds.values())
+
+    def _resolve_device(self, word: str) -> tuple[str, int]:
+        """Resolve a device name and return it with its network namespace. Raises UnknownNameError."""
+        doors = self._devices.namespaces()
+        device = resolve_name(word, doors, "node or switch")
+        return device, doors[device]
+
+    # --- changes ------------------------------------------------------------------------------------------
+
+    def _change(self, request: Message) -> Answer:
+        """Handle a request to execute timeline steps at the current time.
+
+        The response lists the actions that were executed, the actions that are pending, and any warnings.
+        """
+        now_s = math.ceil(self._clock.now() * 1000) / 1000  # the precision used in the timeline
+        scenario = self._scenario.with_steps(request["steps"], now_s, self._plan)
+        plan = replace(scenario.plan(), speed=self._built.speed, seed=self._built.seed)
+        check_live_plan(self._built, plan, "start the lab with: mcast up --delays FILE")
+        self._scenario, self._plan = scenario, plan
+        done = self._timeline.follow(plan, now_s)
+        own = {step.where.file for step in scenario.steps[-len(request["steps"]) :]}
+        return {
+            "done": [action.text for action in done],
+            "later": [
+                {"text": action.text, "in_s": round(action.at_s - now_s, 3)}
+                for action in plan.actions[self._timeline.executed :]
+            ],
+            "warnings": [warning.message for warning in plan.warnings if warning.file in own],
+        }, ()
+
+    def _control_streams(self, request: Message) -> Answer:
+        """Handle a request to start or stop the named streams, or all streams if the request names none.
+
+        The response contains the state and the recent deliveries of the streams.
+        """
+        acts: dict[str, Callable[[list[str]], None]] = {
+            "start": self._streams.start,
+            "stop": self._streams.stop,
+        }
+        names = [resolve_name(word, self._streams.names, "stream") for word in request.get("streams", ())]
+        if (act := acts.get(request.get("act", ""))) is not None:
+            act(names or list(self._streams.names))
+        states = self._streams.stream_states()
+        return {"streams": [state for state in states if not names or state["name"] in names]}, ()
+
+    def _end(self, request: Message) -> Answer:
+        """Shut down the lab, as Ctrl-C does."""
+        del request
+        raise KeyboardInterrupt

@@ -1,0 +1,36 @@
+"""Check whether a running lab can execute additional steps."""
+
+from __future__ import annotations
+
+from multicast_harness._internal.engine.netns.network.limits import refusals
+from multicast_harness._internal.plan.live_steps import StepError
+from multicast_harness._internal.plan.types.model import Plan
+
+
+def check_live_plan(built: Plan, plan: Plan, delays_hint: str) -> None:
+    """Raise StepError if a lab that was built from ``built`` cannot follow ``plan``.
+
+    ``delays_hint`` is the suggested fix for a step that needs a link with support for delays.
+    """
+    if problems := refusals(plan):
+        raise StepError("\n".join(dict.fromkeys(problems)))
+    if sum(action.program is not None for action in plan.actions) > sum(
+        action.program is not None for action in built.actions
+    ):
+        raise StepError(
+            "a running lab cannot add steps for programs; use mcast exec, or edit the scenario file"
+        )
+    if missing := set(plan.relayed) - set(built.relayed):
+        first, second = min(missing, key=str)
+        raise StepError(
+            f"the link {first.device} - {second.device} supports only packet loss in this lab; to add "
+            f"delay, jitter, duplication or a rate limit, {delays_hint}"
+        )
+    before, after = (
+        [(host.name, host.address6, host.emulated.keys()) for host in candidate.hosts]
+        for candidate in (built, plan)
+    )
+    if before != after:
+        raise StepError(
+            "this step requires IPv6, but the lab was built without it; add the step to the scenario file"
+        )

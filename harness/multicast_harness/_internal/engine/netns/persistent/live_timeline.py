@@ -1,0 +1,62 @@
+"""Execute a timeline to which steps can be added while the lab is running."""
+
+from __future__ import annotations
+
+from collections.abc import Callable
+from functools import partial
+
+from multicast_harness._internal.engine.netns.recording.clock import Clock
+from multicast_harness._internal.errors import HarnessError
+from multicast_harness._internal.net.sockets.loop import Loop
+from multicast_harness._internal.plan.types.model import Action, Plan
+
+MakeExecutor = Callable[[Plan], Callable[[Action], None]]
+"""A factory that takes a plan and returns a function that executes one of the plan's actions."""
+
+
+class LiveTimeline:
+    """Follows a sequence of plans, each of which extends the previous plan with later steps.
+
+    ``on_error`` is called if a scheduled action fails, because there is no pending request to return the
+    error to. ``executed`` is the number of actions that the lab has already executed.
+    """
+
+    def __init__(
+        self,
+        executor: MakeExecutor,
+        loop: Loop,
+        clock: Clock,
+        on_error: Callable[[HarnessError | OSError], None],
+        executed: int = 0,
+    ) -> None:
+        self._executor = executor
+        self._loop = loop
+        self._clock = clock
+        self._on_error = on_error
+        self._plan: Plan | None = None
+        self.executed = executed
+
+    def follow(self, plan: Plan, now_s: float) -> list[Action]:
+        """Switch the lab to a new plan.
+
+        The actions that are already due are executed and returned. The remaining actions are scheduled.
+        """
+        self._plan = plan
+        execute = self._executor(plan)
+        due = [action for action in plan.actions[self.executed :] if action.at_s <= now_s]
+        self.executed += len(due)
+        for number in range(self.executed, len(plan.actions)):
+            when_s = self._clock.real(plan.actions[number].at_s)
+            self._loop.call_at(when_s, partial(self._execute_scheduled, execute, plan, number))
+        for action in due:
+            execute(action)
+        return due
+
+    def _execute_scheduled(self, execute: Callable[[Action], None], plan: Plan, number: int) -> None:
+        """Execute a scheduled action, unless its plan has been replaced in the meantime."""
+        if plan is self._plan and number == self.executed:
+            self.executed += 1
+            try:
+                execute(plan.actions[number])
+            except (HarnessError, OSError) as error:
+                self._on_error(error)

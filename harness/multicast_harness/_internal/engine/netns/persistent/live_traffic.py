@@ -1,0 +1,191 @@
+"""Start and stop streams on demand in a persistent lab, and track which hosts received their latest
+datagrams.
+"""
+
+from __future__ import annotations
+
+import math
+from collections import Counter
+from collections.abc import Callable, Iterable
+from functools import partial
+from typing import Any
+
+from multicast_harness._internal.analysis.observations.model import Arrived, Record, Sent
+from multicast_harness._internal.engine.common.base import Emit
+from multicast_harness._internal.engine.netns.recording.clock import Clock
+from multicast_harness._internal.engine.netns.workloads.traffic import Traffic
+from multicast_harness._internal.net.sockets.loop import Loop
+from multicast_harness._internal.net.wire.membership import Address
+from multicast_harness._internal.plan.types.model import Cast, Plan, PlanStream
+
+_HISTORY_LENGTH = 10
+"""The number of recent datagrams per sender that are used to determine which hosts receive a stream."""
+_IN_TRANSIT_S = 0.2
+"""The time, in real seconds, for which a sent datagram may still be in transit or unreported.
+
+Arrivals are reported ten times a second.
+"""
+_MAX_BACKLOG_S = 0.25
+"""The time, in real seconds, by which a stream may fall behind its schedule.
+
+A stream that is further behind skips its overdue datagrams and pauses for the same time, so that an
+overloaded lab still responds to commands.
+"""
+
+RecentDatagrams = dict[tuple[int, str], dict[int, tuple[float, set[str]]]]
+"""The recent datagrams of each sender, keyed by (stream number, sender).
+
+Each value maps a sequence number to the datagram's timestamp and the set of its receivers.
+"""
+
+
+class Deliveries:
+    """Tracks which hosts received the most recent datagrams of each sender."""
+
+    def __init__(self, plan: Plan) -> None:
+        self._on_the_way_s = _IN_TRANSIT_S * plan.speed
+        self._kept = {
+            stream.number: _HISTORY_LENGTH + 1 + math.ceil(self._on_the_way_s / stream.period_s)
+            for stream in plan.streams
+        }
+        self._heard: RecentDatagrams = {}
+
+    def tee(self, emit: Emit) -> Emit:
+        """Wrap the ``emit`` callback so that each emitted record also updates the delivery history."""
+
+        def both(record: Record) -> None:
+            match record:
+                case Sent():
+                    for sequence in range(record.first, record.first + record.count)[-_HISTORY_LENGTH:]:
+                        self._note(record.stream, record.sender, sequence, record.at_s)
+                case Arrived():
+                    self._note(record.stream, record.sender, record.sequence, record.at_s).update(
+                        record.hosts
+                    )
+                case _:
+                    pass
+            emit(record)
+
+        return both
+
+    def _note(self, stream: int, sender: str, sequence: int, at_s: float) -> set[str]:
+        sent = self._heard.setdefault((stream, sender), {})
+        if sequence not in sent:
+            sent[sequence] = (at_s, set())
+            if len(sent) > self._kept[stream]:
+                del sent[min(sent)]
+        return sent[sequence][1]
+
+    def forget(self, stream: PlanStream) -> None:
+        """Discard the delivery history of a stream."""
+        for sender in stream.senders:
+            self._heard.pop((stream.number, sender), None)
+
+    def row(self, stream: PlanStream, sender: str, now_s: float) -> str:
+        """Return a string that summarises the recent deliveries from a sender, with one character per
+        receiver.
+
+        ``#`` means that all datagrams arrived, ``+`` that some arrived, and ``.`` that no datagram arrived. A
+        space means that there is nothing to evaluate.
+        """
+        sent = self._heard.get((stream.number, sender), {})
+        over = [hosts for at_s, hosts in sent.values() if at_s <= now_s - self._on_the_way_s]
+        recent = over[-_HISTORY_LENGTH:]
+        if not recent:
+            return " " * len(stream.receivers)
+        all_, some = set.intersection(*recent), set.union(*recent)
+        return "".join(
+            " " if name == sender else "#" if name in all_ else "+" if name in some else "."
+            for name in stream.receivers
+        )
+
+
+class LiveTraffic:
+    """Sends the streams of a plan on demand."""
+
+    def __init__(
+        self,
+        plan: Plan,
+        traffic: Traffic,
+        deliveries: Deliveries,
+        members_of: Callable[[Address], dict[str, list[str]]],
+        loop: Loop,
+        clock: Clock,
+    ) -> None:
+        self._streams = [stream for stream in plan.streams if stream.senders]
+        self._traffic = traffic
+        self._deliveries = deliveries
+        self._members_of = members_of
+        self._loop = loop
+        self._clock = clock
+        self._next = {stream.number: stream.sequence_at(plan.duration_s) for stream in plan.streams}
+        """The next sequence number of each stream."""
+        self._skipped: Counter[int] = Counter()
+        """The number of datagrams per sender that each stream has skipped since it was last started."""
+        self._runs: dict[int, object] = {}
+        """The streams that are currently being sent.
+
+        Each stream number maps to a token object that identifies the current transmission. Restarting a
+        stream replaces its token.
+        """
+
+    @property
+    def names(self) -> tuple[str, ...]:
+        """The distinct names of all streams.
+
+        Several streams in a plan can share a name, which is then listed only once.
+        """
+        return tuple(dict.fromkeys(stream.name for stream in self._streams))
+
+    def start(self, names: Iterable[str]) -> None:
+        """Start the named streams. Streams that are already running are not affected."""
+        for stream in self._named(names):
+            if stream.number not in self._runs:
+                self._deliveries.forget(stream)
+                self._skipped[stream.number] = 0
+                token = self._runs[stream.number] = object()
+                self._send(stream, token, self._clock.now())
+
+    def stop(self, names: Iterable[str]) -> None:
+        """Stop the named streams. Their receivers stay in the group."""
+        for stream in self._named(names):
+            self._runs.pop(stream.number, None)
+
+    def _named(self, names: Iterable[str]) -> list[PlanStream]:
+        wanted = frozenset(names)
+        return [stream for stream in self._streams if stream.name in wanted]
+
+    def _send(self, stream: PlanStream, token: object, due_s: float) -> None:
+        if self._runs.get(stream.number) is not token:
+            return
+        sequence = self._next[stream.number]
+        self._next[stream.number] += 1
+        for name in stream.senders:
+            self._traffic.send_one(stream, name, sequence, due_s)
+        next_s, limit_s = due_s + stream.period_s, _MAX_BACKLOG_S * self._clock.speed
+        if (late_s := self._clock.now() - next_s) > limit_s:
+            skipped = math.ceil((late_s + limit_s) / stream.period_s)
+            self._skipped[stream.number] += skipped
+            next_s += skipped * stream.period_s
+        self._loop.call_at(self._clock.real(next_s), partial(self._send, stream, token, next_s))
+
+    def stream_states(self) -> list[dict[str, Any]]:
+        """Return the state of every stream, with its recent deliveries and the switches' member ports."""
+        self._traffic.flush()
+        now_s = self._clock.now()
+        return [
+            {
+                "name": stream.name,
+                "cast": stream.cast.value,
+                "group": str(stream.group),
+                "port": stream.port,
+                "period_s": stream.period_s,
+                "runs": stream.number in self._runs,
+                "skipped": self._skipped[stream.number],
+                "senders": stream.senders,
+                "receivers": stream.receivers,
+                "members": self._members_of(stream.group) if stream.cast is Cast.MULTICAST else {},
+                "rows": [self._deliveries.row(stream, sender, now_s) for sender in stream.senders],
+            }
+            for stream in self._streams
+        ]

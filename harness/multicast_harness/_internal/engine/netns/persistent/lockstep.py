@@ -1,0 +1,123 @@
+"""Serve the requests of a test that controls a lab step by step."""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Callable, Mapping
+from typing import assert_never
+
+from multicast_harness._internal.analysis.observations.model import ProgramExited, ProgramOutput, Record
+from multicast_harness._internal.engine.common.base import Emit
+from multicast_harness._internal.engine.common.programs import (
+    Advance,
+    Controller,
+    Finish,
+    Flush,
+    FollowPlan,
+    ProgramSettings,
+    ProgramStartError,
+    Reply,
+    SignalProgram,
+    StartProgram,
+)
+from multicast_harness._internal.engine.netns.persistent.live_timeline import LiveTimeline, MakeExecutor
+from multicast_harness._internal.engine.netns.persistent.supervisor import Supervisor
+from multicast_harness._internal.engine.netns.recording.clock import Clock
+from multicast_harness._internal.errors import HarnessError
+from multicast_harness._internal.net.sockets.loop import Loop
+from multicast_harness._internal.plan.types.model import Action, Plan
+
+
+class Lockstep:
+    """Executes a test's requests on a settled lab. ``close`` kills the test's programs."""
+
+    def __init__(
+        self,
+        plan: Plan,
+        settings: ProgramSettings,
+        networks: Mapping[str, int],
+        executor: MakeExecutor,
+        loop: Loop,
+        clock: Clock,
+        emit: Emit,
+    ) -> None:
+        self._plan = plan
+        self._executor = executor
+        self._loop = loop
+        self._clock = clock
+        self._emit = emit
+        self._unseen: list[Record] = []
+        """The program records that have been neither sent to the test nor checked by ``_has_happened``.
+
+        In a real-time lab, programs can also produce output between requests.
+        """
+        self._programs = Supervisor(plan, settings, networks, loop, clock, self._observe)
+        self._timeline = LiveTimeline(self._executor_for, loop, clock, _raise)
+
+    def serve(self, controller: Controller) -> None:
+        """Serve requests until the test has finished."""
+        self._timeline.follow(self._plan, 0.0)
+        error: HarnessError | None = None
+        while True:
+            self._unseen.clear()
+            request = controller.exchange(Reply(at_s=self._clock.now(), error=error), self._loop)
+            if isinstance(request, Finish):
+                return
+            try:
+                error = None
+                self._handle(request)
+            except ProgramStartError as rejected:
+                error = rejected
+
+    def close(self) -> None:
+        """Record the remaining output and kill all programs."""
+        self._programs.close()
+
+    def _handle(self, request: StartProgram | SignalProgram | FollowPlan | Advance | Flush) -> None:
+        match request:
+            case StartProgram():
+                self._programs.start(request)
+            case SignalProgram():
+                self._programs.signal(request.program, request.host, request.number)
+            case FollowPlan():
+                self._timeline.follow(request.plan, request.at_s)
+            case Advance():
+                end_s = self._loop.now() + request.duration_s
+                self._loop.wait_until(
+                    lambda: self._has_happened(request), end_s, recheck_s=request.duration_s
+                )
+            case Flush():
+                self._programs.flush()
+            case _:
+                assert_never(request)
+
+    def _executor_for(self, plan: Plan) -> Callable[[Action], None]:
+        execute = self._executor(plan)
+
+        def execute_with_programs(action: Action) -> None:
+            execute(action)
+            self._programs.follow(action)
+
+        return execute_with_programs
+
+    def _observe(self, record: Record) -> None:
+        self._emit(record)
+        self._unseen.append(record)
+
+    def _has_happened(self, request: Advance) -> bool:
+        """Return whether a program has exited or has printed the line that the test is waiting for."""
+        records, self._unseen = self._unseen, []
+        return any(isinstance(record, ProgramExited) or _is_awaited(record, request) for record in records)
+
+
+def _is_awaited(record: Record, request: Advance) -> bool:
+    return (
+        isinstance(record, ProgramOutput)
+        and (record.program, record.host) == (request.program, request.host)
+        and request.pattern is not None
+        and re.search(request.pattern, record.text) is not None
+    )
+
+
+def _raise(error: Exception) -> None:
+    raise error

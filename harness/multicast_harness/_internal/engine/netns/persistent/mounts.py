@@ -1,0 +1,102 @@
+"""Give a node's sandbox private directories and files without changing the host's file system.
+
+All functions must be called inside the sandbox's mount namespace.
+"""
+
+from __future__ import annotations
+
+import errno
+import os
+import stat
+from collections.abc import Iterable
+from contextlib import ExitStack
+from pathlib import Path
+
+from multicast_harness._internal.net.sockets import system_calls as kernel
+
+OWN_FILES = Path("/run/mcast")
+_ROOT = Path("/")
+
+
+class PrivateMounts:
+    """The private file systems of one sandbox. The host paths in ``shared`` remain visible."""
+
+    def __init__(self, shared: Iterable[Path]) -> None:
+        self._shared = tuple(shared)
+        self._devices: set[int] = set()
+        """The device numbers of the file systems that belong to this sandbox."""
+        self._files = 0
+
+    def replace_directory(self, directory: Path) -> None:
+        """Mount an empty file system on an existing directory, unless the directory itself is shared."""
+        directory = Path(os.path.realpath(directory))
+        if directory.is_dir() and directory not in self._shared:
+            below = (path.relative_to(directory) for path in self._shared if path.is_relative_to(directory))
+            self._cover(directory, {path.parts[0] for path in below})
+
+    def add_directory(self, directory: Path) -> None:
+        """Make a directory private to the sandbox, creating it if necessary.
+
+        A directory that is already private keeps its contents.
+        """
+        directory = Path(os.path.realpath(directory))
+        if not directory.exists():
+            self._create_directory(directory)
+        elif not directory.is_dir():
+            raise OSError(errno.ENOTDIR, os.strerror(errno.ENOTDIR), str(directory))
+        elif directory in self._shared or directory == _ROOT:
+            raise OSError(errno.EINVAL, "this directory must stay shared with the host", str(directory))
+        elif not self._is_private(directory):
+            self.replace_directory(directory)
+
+    def add_file(self, file: Path, content: bytes) -> None:
+        """Create a file that is visible only in this sandbox."""
+        file = Path(os.path.realpath(file))
+        if not file.exists():
+            self._create_directory(file.parent)
+        elif not self._is_private(file):
+            self._files += 1
+            copy = OWN_FILES / f"{self._files}-{file.name}"
+            copy.write_bytes(content)
+            kernel.mount(str(copy), str(file), None, kernel.MS_BIND)
+            return
+        file.write_bytes(content)
+
+    def _is_private(self, path: Path) -> bool:
+        return path.stat().st_dev in self._devices
+
+    def _create_directory(self, directory: Path) -> None:
+        """Make sure that a directory exists, and that new entries in it are private."""
+        existing = next(path for path in (directory, *directory.parents) if path.exists())
+        if not self._is_private(existing):
+            if existing == _ROOT:
+                reason = "cannot add an entry to the root directory; use a path below /etc, /run or /var/lib"
+                raise OSError(errno.EINVAL, reason, str(directory))
+            self._cover(existing, [entry.name for entry in existing.iterdir()])
+        directory.mkdir(parents=True, exist_ok=True)
+
+    def _cover(self, directory: Path, kept: Iterable[str]) -> None:
+        """Mount a tmpfs on a directory, and keep the named entries of the old directory visible."""
+        with ExitStack() as stack:
+            old = os.open(directory, os.O_PATH | os.O_DIRECTORY)
+            stack.callback(os.close, old)
+            mode = stat.S_IMODE(os.fstat(old).st_mode)
+            kernel.mount("tmpfs", str(directory), "tmpfs", options=f"mode={mode:o}")
+            self._devices.add(directory.stat().st_dev)
+            for name in sorted(kept):
+                _expose(Path(f"/proc/self/fd/{old}/{name}"), directory / name)
+
+
+def _expose(source: Path, target: Path) -> None:
+    try:
+        mode = source.lstat().st_mode
+    except (FileNotFoundError, PermissionError):
+        return
+    if stat.S_ISLNK(mode):
+        target.symlink_to(source.readlink())
+        return
+    if stat.S_ISDIR(mode):
+        target.mkdir()
+    else:
+        os.mknod(target)
+    kernel.mount(str(source), str(target), None, kernel.MS_BIND | kernel.MS_REC)

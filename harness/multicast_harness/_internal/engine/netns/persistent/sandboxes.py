@@ -1,0 +1,193 @@
+"""Per-device sandboxes for running user programs in a lab.
+
+A sandbox combines one of the lab's network namespaces with its own host name and mounts. /etc/hosts contains
+the scenario's names. /run, /dev/shm and corosync's state directory are empty and private, and /proc and /sys
+reflect the sandbox. If the lab starts the programs itself, /tmp and the state directories below /var are
+private too. All other files are shared with the host.
+
+All sandboxes share one PID namespace, whose init process creates the sandboxes. The init process exits when
+the lab's process exits for any reason, and the kernel then kills every program in the namespace.
+"""
+
+from __future__ import annotations
+
+import os
+import pickle
+import select
+import socket
+from collections.abc import Iterator, Sequence
+
+from multicast_harness._internal.engine.common.programs import (
+    ProgramSettings,
+    ProgramStartError,
+    StartProgram,
+)
+from multicast_harness._internal.engine.netns.persistent import sandbox_init as init
+from multicast_harness._internal.errors import HostError, LabError
+from multicast_harness._internal.net.sockets import system_calls as kernel
+from multicast_harness._internal.plan.types.model import Plan
+
+_RESPONSE_TIMEOUT_S = 10.0
+_MESSAGE_SIZE = 1 << 16
+SANDBOX_HINT = (
+    "use a kernel with CONFIG_PID_NS and CONFIG_UTS_NS; in a container, also grant permission to mount "
+    "file systems"
+)
+
+
+class Sandboxes:
+    """The sandboxes in which user programs run on a lab's devices.
+
+    Each device's sandbox is created when it is first entered.
+    """
+
+    def __init__(self, hosts: str, settings: ProgramSettings | None = None) -> None:
+        """Initialise the sandbox manager. ``hosts`` is the content of /etc/hosts in every sandbox.
+
+        ``settings`` is required for ``start``.
+        """
+        self._hosts = hosts
+        self._settings = settings
+        self._init: _InitProcess | None = None
+        self._made: dict[str, dict[str, int]] = {}
+
+    def enter(self, device: str, network: int) -> dict[str, int]:
+        """Return the namespace file descriptors of a device's sandbox, keyed by namespace type.
+
+        The caller must not close the descriptors. Raises HostError if the kernel cannot provide the
+        namespaces.
+        """
+        if device not in self._made:
+            result, made = self._process.ask(init.CreateSandbox(device), [network])
+            if isinstance(result, str):
+                raise _unavailable(result)
+            self._made[device] = dict(zip(("mnt", "uts"), made, strict=True))
+        return {"pid": self._process.namespace, "net": network, **self._made[device]}
+
+    def start(self, request: StartProgram, network: int, streams: Sequence[int]) -> int:
+        """Start a program with the given standard streams, and return the ID of its process group.
+
+        Raises ProgramStartError if the program cannot be started.
+        """
+        self.enter(request.host, network)
+        result, _ = self._process.ask(request, streams)
+        if isinstance(result, str):
+            raise ProgramStartError(f"cannot start {request.program} on {request.host}: {result}")
+        return result
+
+    def signal(self, group: int, number: int) -> None:
+        """Send a signal to a process group that ``start`` created."""
+        result, _ = self._process.ask(init.SignalGroup(group, number))
+        if isinstance(result, str):
+            raise LabError(f"cannot send signal {number}: {result}")
+
+    def kill_all(self, device: str) -> None:
+        """Kill every process on a device."""
+        if device in self._made:
+            self._process.ask(init.KillAll(device))
+
+    def exits_fileno(self) -> int:
+        """Return a file descriptor that is readable while exit reports are pending for ``exits``."""
+        return self._process.exits.fileno()
+
+    def exits(self) -> Iterator[tuple[int, int]]:
+        """Yield the process ID and exit status of each process that has exited.
+
+        If a signal killed the process, the status is the negated signal number.
+        """
+        while True:
+            try:
+                report = self._process.exits.recv(init.EXIT.size)
+            except BlockingIOError:
+                return
+            if not report:
+                raise LabError("the process that supervises the programs exited unexpectedly")
+            process, status = init.EXIT.unpack(report)
+            yield process, status
+
+    def close(self) -> None:
+        """Terminate all programs in the sandboxes and release the namespaces."""
+        if self._init is not None:
+            self._init.close(wait=self._settings is not None)
+            self._init = None
+        for made in self._made.values():
+            for descriptor in made.values():
+                os.close(descriptor)
+        self._made.clear()
+
+    @property
+    def _process(self) -> _InitProcess:
+        if self._init is None:
+            self._init = _InitProcess(self._hosts, self._settings)
+        return self._init
+
+
+def hosts_file(plan: Plan) -> str:
+    """Return the content of /etc/hosts for a lab, listing localhost and the plan's hosts."""
+    lines = ["127.0.0.1 localhost", "::1 localhost ip6-localhost ip6-loopback"]
+    for host in plan.hosts:
+        addresses = (host.address, host.address6) if host.address6 is not None else (host.address,)
+        lines += [f"{address} {host.name}" for address in addresses]
+    return "".join(f"{line}\n" for line in lines)
+
+
+class _InitProcess:
+    """The lab's connection to the init process of the sandboxes."""
+
+    def __init__(self, hosts: str, settings: ProgramSettings | None) -> None:
+        self._control, control = socket.socketpair(socket.AF_UNIX, socket.SOCK_SEQPACKET)
+        self.exits, exits = socket.socketpair(socket.AF_UNIX, socket.SOCK_SEQPACKET)
+        # Unsharing a PID namespace affects all future children, so do it in a short-lived child process.
+        between = os.fork()
+        if not between:
+            try:
+                kernel.unshare(kernel.CLONE_NEWPID)
+                if not os.fork():
+                    init.run(control, exits, hosts, settings)
+            except OSError as error:
+                control.send(pickle.dumps(init.describe(error)))
+            finally:
+                os._exit(0)
+        control.close()
+        exits.close()
+        os.waitpid(between, 0)
+        self._control.settimeout(_RESPONSE_TIMEOUT_S)
+        self.exits.setblocking(False)
+        result, descriptors = self._receive()
+        if isinstance(result, str):
+            self._control.close()
+            self.exits.close()
+            raise _unavailable(result)
+        self.namespace, self._pidfd = descriptors
+
+    def ask(self, request: init.InitRequest, descriptors: Sequence[int] = ()) -> tuple[int | str, list[int]]:
+        """Send a request. Return the result or an error message, and the descriptors of the response."""
+        with os.fdopen(kernel.memfd_create("request"), "wb") as file:
+            file.write(pickle.dumps(request))
+            file.flush()
+            socket.send_fds(self._control, [b"?"], [file.fileno(), *descriptors])
+        return self._receive()
+
+    def _receive(self) -> tuple[int | str, list[int]]:
+        try:
+            response, descriptors, _, _ = socket.recv_fds(self._control, _MESSAGE_SIZE, 2)
+        except TimeoutError:
+            return "the sandbox process did not respond", []
+        if not response:
+            return "the sandbox process exited", []
+        return pickle.loads(response), descriptors  # noqa: S301  from our own child
+
+    def close(self, *, wait: bool) -> None:
+        """Make the process exit. If ``wait`` is true, wait until the kernel has killed all programs."""
+        self._control.close()
+        self.exits.close()
+        if wait:
+            poll = select.poll()
+            poll.register(self._pidfd, select.POLLIN)
+            poll.poll(_RESPONSE_TIMEOUT_S * 1000)
+        os.close(self._pidfd)
+        os.close(self.namespace)
+
+
+def _unavailable(reason: str) -> HostError:
+    return HostError(f"cannot run programs on the devices of this lab: {reason}", SANDBOX_HINT)

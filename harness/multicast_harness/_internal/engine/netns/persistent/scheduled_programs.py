@@ -1,0 +1,140 @@
+"""Start and stop the programs of a scenario file according to its timeline."""
+
+from __future__ import annotations
+
+import signal
+from collections.abc import Mapping
+from functools import partial
+
+from multicast_harness._internal.analysis.observations.model import (
+    ProgramExited,
+    ProgramStarted,
+    Record,
+    Remark,
+)
+from multicast_harness._internal.analysis.observations.phrases import format_time
+from multicast_harness._internal.engine.common.base import Emit
+from multicast_harness._internal.engine.common.programs import (
+    ProgramSettings,
+    ProgramStartError,
+    StartProgram,
+)
+from multicast_harness._internal.engine.netns.persistent.supervisor import Supervisor
+from multicast_harness._internal.engine.netns.recording.clock import Clock
+from multicast_harness._internal.net.sockets.loop import Loop
+from multicast_harness._internal.plan.types.model import Action, ActionKind, Plan
+from multicast_harness._internal.plan.types.programs import PlanProgram, ProgramOperation
+
+_STOP_LIMIT_S = 10.0
+"""The time, in seconds, that a program gets to exit after SIGTERM before it is killed."""
+_BOOT_S = 0.1
+"""The delay, in seconds, between a host's boot and the start of its programs, to let its network come up."""
+_SIGNALS = {
+    ProgramOperation.STOP: signal.SIGTERM,
+    ProgramOperation.KILL: signal.SIGKILL,
+    ProgramOperation.PAUSE: signal.SIGSTOP,
+    ProgramOperation.RESUME: signal.SIGCONT,
+}
+_Key = tuple[str, str]
+"""The name of a program and its host."""
+
+
+class ScheduledPrograms:
+    """Starts and signals the programs of a plan. ``close`` kills them."""
+
+    def __init__(
+        self,
+        plan: Plan,
+        settings: ProgramSettings,
+        networks: Mapping[str, int],
+        loop: Loop,
+        clock: Clock,
+        emit: Emit,
+    ) -> None:
+        self._plan = plan
+        self._directory = settings.directory
+        self._loop = loop
+        self._clock = clock
+        self._emit = emit
+        self._programs = {(program.name, program.host): program for program in plan.programs}
+        self._running: dict[_Key, ProgramStarted] = {}
+        self._ending: dict[_Key, bool] = {}
+        """The programs that are being stopped, each mapped to whether it must restart after it exits."""
+        self._supervisor = Supervisor(plan, settings, networks, loop, clock, self._observe)
+
+    def start(self) -> None:
+        """Schedule the first start of the programs that start with their hosts."""
+        for key, program in self._programs.items():
+            if program.autostart:
+                starts_s = self._plan.host(program.host).starts_s
+                self._loop.call_at(self._clock.real(starts_s), partial(self._start, key))
+
+    def follow(self, action: Action) -> None:
+        """Apply a timeline action's effect on the programs, if it has one."""
+        self._supervisor.follow(action)
+        if action.kind is ActionKind.BOOT:
+            for key, program in self._programs.items():
+                if program.autostart and program.host == action.target:
+                    self._loop.call_at(self._loop.now() + _BOOT_S, partial(self._start, key))
+        elif action.kind in {ActionKind.CRASH, ActionKind.SHUTDOWN}:
+            self._ending |= {key: False for key in self._running if key[1] == action.target}
+        elif action.program is not None:
+            self._control(action, action.program.name, action.program.operation)
+
+    def flush(self) -> None:
+        """Record all exits and all output so far."""
+        self._supervisor.flush()
+
+    def close(self) -> None:
+        """Kill the programs."""
+        self._supervisor.close()
+
+    def _control(self, action: Action, name: str, operation: ProgramOperation) -> None:
+        key = name, action.target
+        if operation is ProgramOperation.START:
+            self._start(key)
+        elif (started := self._running.get(key)) is None:
+            step = f'the step "{action.text}" at {format_time(action.at_s)}'
+            self._emit(Remark(at_s=action.at_s, text=f"{step} had no effect, because {name} was not running"))
+        else:
+            if operation in {ProgramOperation.STOP, ProgramOperation.KILL}:
+                self._ending[key] = False
+            if operation is ProgramOperation.STOP:
+                self._loop.call_at(self._loop.now() + _STOP_LIMIT_S, partial(self._kill, key, started))
+            self._supervisor.signal(*key, _SIGNALS[operation])
+
+    def _kill(self, key: _Key, started: ProgramStarted) -> None:
+        if self._running.get(key) is started:
+            self._supervisor.signal(*key, signal.SIGKILL)
+
+    def _start(self, key: _Key) -> None:
+        if key in self._ending:
+            self._ending[key] = True
+        else:
+            self._supervisor.start(self._request(self._programs[key]))
+
+    def _request(self, program: PlanProgram) -> StartProgram:
+        try:
+            files = {path: (self._directory / source).read_bytes() for path, source in program.files}
+        except OSError as error:
+            problem = f"{error.filename}: {error.strerror}"
+            raise ProgramStartError(f"cannot start {program.name} on {program.host}: {problem}") from error
+        return StartProgram(
+            program=program.name,
+            host=program.host,
+            argv=program.argv,
+            environment=dict(program.environment),
+            private=program.private,
+            files=files,
+            may_exit=program.may_exit,
+        )
+
+    def _observe(self, record: Record) -> None:
+        self._emit(record)
+        if isinstance(record, ProgramStarted):
+            self._running[record.program, record.host] = record
+        elif isinstance(record, ProgramExited):
+            key = record.program, record.host
+            self._running.pop(key, None)
+            if self._ending.pop(key, False):
+                self._loop.call_at(self._loop.now(), partial(self._start, key))

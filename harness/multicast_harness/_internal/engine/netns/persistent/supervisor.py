@@ -1,0 +1,292 @@
+"""Run user programs on the nodes of a lab, and record their output and exits on the lab's event loop."""
+
+from __future__ import annotations
+
+import os
+import signal
+import tty
+from collections.abc import Mapping
+from contextlib import ExitStack
+from dataclasses import dataclass, field, replace
+from functools import partial
+
+from multicast_harness._internal.analysis.observations.model import (
+    OUTPUT_LIMIT_EXCEEDED,
+    ProgramExited,
+    ProgramOutput,
+    ProgramStarted,
+)
+from multicast_harness._internal.engine.common.base import Emit
+from multicast_harness._internal.engine.common.programs import (
+    PROGRAM_VARIABLE,
+    ProgramSettings,
+    ProgramStartError,
+    StartProgram,
+)
+from multicast_harness._internal.engine.netns.persistent.output import LineSplitter
+from multicast_harness._internal.engine.netns.persistent.sandboxes import Sandboxes, hosts_file
+from multicast_harness._internal.engine.netns.recording.clock import Clock
+from multicast_harness._internal.net.sockets.loop import Loop
+from multicast_harness._internal.net.sockets.system_calls import memfd_create
+from multicast_harness._internal.plan.types.model import Action, ActionKind, Plan
+from multicast_harness._internal.secrets import redact_command
+from multicast_harness._internal.terminal import strip_controls
+
+_READ_SIZE = 1 << 16
+_MAX_DRAIN_READS = 64
+"""The maximum number of reads when draining a stream. It is reached only if a process keeps writing."""
+_UNFINISHED_LINE_S = 0.5
+"""The time, in seconds, after which a line without a newline is recorded as a partial line."""
+_MIN_LINE_COST = 100
+"""The minimum number of bytes that each line counts towards the output limit.
+
+This minimum ensures that the limit also bounds the number of records.
+"""
+_SHUTDOWN_S = 1.5
+"""The time, in seconds, that programs get to exit on a shutdown. The host's links stay up slightly longer."""
+_ENDING_SIGNALS = frozenset({signal.SIGTERM, signal.SIGKILL, signal.SIGINT, signal.SIGQUIT, signal.SIGABRT})
+
+
+@dataclass(slots=True, kw_only=True, eq=False)
+class _Process:
+    """One execution of a program. Its descendants may still write to its streams after it has exited."""
+
+    program: str
+    host: str
+    group: int
+    may_exit: bool
+    streams: list[_Stream] = field(default_factory=list)
+    printed: int = 0
+    is_running: bool = True
+
+
+@dataclass(slots=True, kw_only=True, eq=False)
+class _Stream:
+    process: _Process
+    descriptor: int
+    is_stderr: bool
+    is_terminal: bool
+    lines: LineSplitter = field(default_factory=LineSplitter)
+    last_read_s: float = 0.0
+    is_timer_set: bool = False
+
+
+class Supervisor:
+    """Starts, signals and observes the user programs of one lab. ``close`` kills all of them."""
+
+    def __init__(
+        self,
+        plan: Plan,
+        settings: ProgramSettings,
+        networks: Mapping[str, int],
+        loop: Loop,
+        clock: Clock,
+        emit: Emit,
+    ) -> None:
+        self._settings = settings
+        self._networks = networks
+        self._loop = loop
+        self._clock = clock
+        self._emit = emit
+        self._sandboxes = Sandboxes(hosts_file(plan), settings)
+        self._processes: list[_Process] = []
+        self._exits: int | None = None
+        if settings.heartbeat is not None:
+            self._beat()
+
+    def start(self, request: StartProgram) -> None:
+        """Start a program. Raises ProgramStartError if it cannot be started or is already running."""
+        if self._running(request.program, request.host) is not None:
+            raise ProgramStartError(f"cannot start {request.program} on {request.host}: it is still running")
+        identity = {PROGRAM_VARIABLE: f"{request.program} on {request.host}", "MCAST_NODE": request.host}
+        request = replace(request, environment={**request.environment, **identity})
+        at_s = self._clock.now()
+        with ExitStack() as theirs, ExitStack() as ours:
+            stdin = theirs.enter_context(os.fdopen(memfd_create("stdin"), "w+b"))
+            stdin.write(request.stdin)
+            stdin.seek(0)
+            # The C library buffers output to a pipe, which would make the line timestamps inaccurate.
+            pairs = [os.openpty()] if request.terminal else [os.pipe(), os.pipe()]
+            for reader, writer in pairs:
+                ours.callback(os.close, reader)
+                theirs.callback(os.close, writer)
+            if request.terminal:
+                tty.setraw(pairs[0][1])
+            streams = (stdin.fileno(), pairs[0][1], pairs[-1][1])
+            group = self._sandboxes.start(request, self._networks[request.host], streams)
+            ours.pop_all()
+        process = _Process(program=request.program, host=request.host, group=group, may_exit=request.may_exit)
+        self._processes.append(process)
+        command = " ".join(redact_command(request.argv))
+        self._emit(ProgramStarted(at_s=at_s, program=request.program, host=request.host, command=command))
+        for number, (reader, _) in enumerate(pairs):
+            stream = _Stream(
+                is_terminal=request.terminal, process=process, descriptor=reader, is_stderr=number == 1
+            )
+            process.streams.append(stream)
+            os.set_blocking(reader, False)
+            self._loop.watch(reader, partial(self._on_readable, stream))
+        if self._exits is None:
+            self._exits = self._sandboxes.exits_fileno()
+            self._loop.watch(self._exits, self._record_exits)
+
+    def signal(self, program: str, host: str, number: int) -> None:
+        """Signal a program's process group, if the program is running.
+
+        If the signal is a termination signal, the program's subsequent exit is recorded as expected.
+        """
+        self._record_exits()  # an earlier crash must not be attributed to this signal
+        if (process := self._running(program, host)) is None:
+            return
+        self._sandboxes.signal(process.group, number)
+        if number in _ENDING_SIGNALS:
+            process.may_exit = True
+            self._sandboxes.signal(process.group, signal.SIGCONT)  # a paused program must see the signal
+
+    def follow(self, action: Action) -> None:
+        """Apply a timeline action's effect on the programs, if it has one."""
+        if action.kind is ActionKind.SHUTDOWN:
+            for process in tuple(self._processes):
+                if process.host == action.target:
+                    self.signal(process.program, process.host, signal.SIGTERM)
+            self._loop.call_at(self._loop.now() + _SHUTDOWN_S, partial(self._power_off, action.target))
+        elif action.kind is ActionKind.CRASH:
+            self._power_off(action.target)
+
+    def _power_off(self, host: str) -> None:
+        self._record_exits()
+        for process in self._processes:
+            process.may_exit |= process.host == host
+        self._sandboxes.kill_all(host)
+
+    def flush(self) -> None:
+        """Record all exits and all output so far, including unfinished lines."""
+        self._record_exits()
+        for process in self._processes:
+            self._drain(process)
+
+    def close(self) -> None:
+        """Record the remaining output and kill all programs."""
+        try:
+            self.flush()
+        finally:
+            if self._exits is not None:
+                self._loop.unwatch(self._exits)
+            self._sandboxes.close()
+            for process in self._processes:
+                for stream in tuple(process.streams):
+                    self._close_stream(stream)
+
+    def _running(self, program: str, host: str) -> _Process | None:
+        running = (process for process in self._processes if process.is_running)
+        return next(
+            (process for process in running if (process.program, process.host) == (program, host)), None
+        )
+
+    def _beat(self) -> None:
+        assert self._settings.heartbeat is not None
+        self._settings.heartbeat()
+        self._loop.call_at(self._loop.now() + 1, self._beat)
+
+    def _record_exits(self) -> None:
+        for group, status in () if self._exits is None else self._sandboxes.exits():
+            for process in self._processes:
+                if process.group == group and process.is_running:
+                    self._drain(process)
+                    self._record_exit(process, status, "" if process.may_exit else "exited unexpectedly")
+        self._processes = [process for process in self._processes if process.is_running or process.streams]
+
+    def _record_exit(self, process: _Process, status: int, problem: str) -> None:
+        if process.is_running or problem == self._overflow:
+            process.is_running = False
+            self._emit(
+                ProgramExited(
+                    at_s=self._clock.now(),
+                    program=process.program,
+                    host=process.host,
+                    status=status,
+                    problem=problem,
+                )
+            )
+
+    @property
+    def _overflow(self) -> str:
+        return f"{OUTPUT_LIMIT_EXCEEDED} of {self._settings.output_limit} bytes"
+
+    # --- output -------------------------------------------------------------------------------------------
+
+    def _on_readable(self, stream: _Stream) -> None:
+        self._read(stream)
+        if stream.lines.has_unreported_text and not stream.is_timer_set:
+            stream.is_timer_set = True
+            self._loop.call_at(self._loop.now() + _UNFINISHED_LINE_S, partial(self._on_timer, stream))
+
+    def _on_timer(self, stream: _Stream) -> None:
+        """Record an unfinished line once the program has stopped writing to it."""
+        due_s = stream.last_read_s + _UNFINISHED_LINE_S
+        if stream.lines.has_unreported_text and due_s > self._loop.now():
+            self._loop.call_at(due_s, partial(self._on_timer, stream))
+        else:
+            stream.is_timer_set = False
+            self._record_unfinished(stream)
+
+    def _drain(self, process: _Process) -> None:
+        for stream in tuple(process.streams):
+            for _ in range(_MAX_DRAIN_READS):
+                if not self._read(stream):
+                    break
+            self._record_unfinished(stream)
+
+    def _read(self, stream: _Stream) -> bool:
+        """Record the lines that are available on a stream. Return whether there was any data."""
+        if stream.descriptor < 0:
+            return False
+        try:
+            data = os.read(stream.descriptor, _READ_SIZE)
+        except BlockingIOError:
+            return False
+        except OSError:  # the other end of the terminal is closed
+            data = b""
+        if not data:
+            self._record_unfinished(stream)
+            self._close_stream(stream)
+            return False
+        stream.last_read_s = self._loop.now()
+        for line in stream.lines.feed(data):
+            self._record(stream, line, partial=False)
+        return True
+
+    def _record_unfinished(self, stream: _Stream) -> None:
+        if text := stream.lines.unfinished():
+            self._record(stream, text, partial=True)
+
+    def _record(self, stream: _Stream, text: str, *, partial: bool) -> None:
+        process = stream.process
+        if process.printed > self._settings.output_limit:
+            return
+        process.printed += max(len(text), _MIN_LINE_COST)
+        if process.printed > self._settings.output_limit:
+            # If output were discarded silently, a check that a line is absent could wrongly pass.
+            self._sandboxes.signal(process.group, signal.SIGKILL)
+            self._record_exit(process, -signal.SIGKILL, self._overflow)
+            for other in tuple(process.streams):
+                self._close_stream(other)
+            return
+        self._emit(
+            ProgramOutput(
+                at_s=self._clock.scenario(stream.last_read_s),
+                program=process.program,
+                host=process.host,
+                # Colour codes would prevent a pattern from matching the text that the user sees.
+                text=strip_controls(text).replace("\n", " ") if stream.is_terminal else text,
+                partial=partial,
+                stderr=stream.is_stderr,
+            )
+        )
+
+    def _close_stream(self, stream: _Stream) -> None:
+        if stream.descriptor >= 0:
+            self._loop.unwatch(stream.descriptor)
+            os.close(stream.descriptor)
+            stream.descriptor = -1
+            stream.process.streams.remove(stream)

@@ -1,0 +1,34 @@
+"""Write the records of a lab switch or router in a format common to all implementations.
+
+Events are passed in using the types that the protocol state machines produce, even if they come from the
+kernel or a daemon. Timestamps are taken from the event loop's clock.
+"""
+
+from __future__ import annotations
+
+from multicast_harness._internal.analysis.observations.model import HostDisturbance
+from multicast_harness._internal.engine.common.base import Emit
+from multicast_harness._internal.engine.common.protocol_records import Journal
+from multicast_harness._internal.engine.netns.recording.clock import Clock
+from multicast_harness._internal.net.sockets.packet import Tap
+
+
+class LabJournal(Journal):
+    """Writes the records of one lab device, including records of frames that the test host dropped before
+    they reached the device.
+    """
+
+    __slots__ = ("_clock",)
+
+    def __init__(self, device: str, clock: Clock, emit: Emit) -> None:
+        super().__init__(device, emit, clock.scenario)
+        self._clock = clock
+
+    def report_drops(self, tap: Tap) -> None:
+        """Record the number of frames that a capture socket has dropped since the last call, if any."""
+        if lost := tap.drops():
+            self.lost(lost)
+
+    def lost(self, count: int) -> None:
+        """Record that the test host dropped frames before they reached the lab device."""
+        self._emit(HostDisturbance(at_s=self._clock.now(), what="socket", count=count, host=self._device))

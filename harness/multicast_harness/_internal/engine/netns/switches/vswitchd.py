@@ -1,0 +1,337 @@
+"""Manage a private ovsdb-server and ovs-vswitchd in the namespace of one Open vSwitch.
+
+Each switch has its own pair of daemons, so that the ports keep their names and, as for other switch types,
+one namespace represents one switch. The userspace datapath has the type ``dummy``, which differs from
+``netdev`` only in its local port. That port needs no tap device, so the datapath also works in a user
+namespace. The dummy datapath also allows advancing the daemon's clock (``time/warp``), which accelerates all
+ageing, including timers that Open vSwitch has no setting for.
+
+Nothing outlives the parent process. The kernel kills the daemons when the parent exits (PR_SET_PDEATHSIG).
+The daemons' files are in an anonymous directory, and are removed as soon as all connections are established.
+This module contains no multicast logic.
+"""
+
+from __future__ import annotations
+
+import os
+import shutil
+import subprocess
+import tempfile
+from collections.abc import Callable, Mapping, Sequence
+from contextlib import ExitStack
+from dataclasses import dataclass
+from functools import partial
+from pathlib import Path
+from typing import Any
+
+from multicast_harness._internal.engine.netns.links.wiring import BRIDGE
+from multicast_harness._internal.engine.netns.linux.namespaces import inside
+from multicast_harness._internal.engine.netns.switches.json_rpc import JsonRpc
+from multicast_harness._internal.errors import HostError, HostRefusedError, LabError
+from multicast_harness._internal.net.sockets.system_calls import anonymous_tmpfs, memfd_create
+from multicast_harness._internal.plan.types.model import Plan
+from multicast_harness._internal.scenario.profiles import DataPlane
+
+LIMIT_S = 10.0
+"""The time limit, in seconds, for each step in starting Open vSwitch.
+
+On an idle host, all steps together take a tenth of a second.
+"""
+PATH = "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin"
+TOOLS = {
+    "ovs-vswitchd": "openvswitch-switch",
+    "ovsdb-server": "openvswitch-switch",
+    "ovsdb-tool": "openvswitch-switch",
+    "setpriv": "util-linux",
+}
+"""The required programs and the Debian packages that provide them."""
+VERSION_HINT = (
+    "use another version of Open vSwitch (3.1 is known to work), or set emulated: on for the switch"
+)
+"""The suggested fix that is shown if the installed Open vSwitch daemons do not behave as a lab requires."""
+_QUIET = ("-vconsole:warn", "-vsyslog:off", "-vfile:off")
+_DATABASE = "Open_vSwitch"
+
+Row = dict[str, object]
+
+
+def find(tool: str) -> str | None:
+    """Return the path of a program, or None if it is not installed."""
+    return shutil.which(tool, path=PATH)
+
+
+def missing() -> tuple[str, str] | None:
+    """Return the first missing program and its package, or None if all are installed."""
+    return next(((tool, package) for tool, package in TOOLS.items() if find(tool) is None), None)
+
+
+def check_tools(plan: Plan) -> None:
+    """Raise HostError if the plan uses Open vSwitch and a required program is not installed.
+
+    The error names the package that provides the program.
+    """
+    genuine = [switch.name for switch in plan.switches if switch.data_plane is DataPlane.OPENVSWITCH]
+    lacking = missing() if genuine else None
+    if lacking is not None:
+        raise HostError(
+            f"{genuine[0]} is a native Open vSwitch and requires {lacking[0]}, which is not installed",
+            f"apt-get install {lacking[1]}, or set emulated: on for the switch",
+        )
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class BridgeSettings:
+    """The database columns of the bridge and of each named port. See ovs-vswitchd.conf.db(5)."""
+
+    snooping: bool
+    other_config: Mapping[str, str]
+    ports: Mapping[str, Mapping[str, str]]
+
+
+class Vswitchd:
+    """One Open vSwitch instance with one bridge. Start it with ``bring_up`` and stop it with ``close``."""
+
+    def __init__(self, name: str, namespace: int, ports: Sequence[tuple[str, int]]) -> None:
+        """Prepare the switch without starting it. ``ports`` contains (name, OpenFlow number) pairs."""
+        self.name = name
+        self._namespace = namespace
+        self._ports = tuple(ports)
+        self._stack = ExitStack()
+        self._folder = Path()
+        self._remove: Callable[[], None] = _nothing
+        self._daemons: list[subprocess.Popen[bytes]] = []
+        self._stderr = memfd_create(f"stderr of {name}")
+        self._stack.callback(os.close, self._stderr)
+        self._database: JsonRpc | None = None
+        self._control: JsonRpc | None = None
+        self._configured = 0
+
+    @property
+    def ready(self) -> bool:
+        """Whether the switch has been brought up."""
+        return self._control is not None
+
+    @property
+    def control(self) -> JsonRpc:
+        """The control connection that ovs-appctl would use. Raises LabError until the switch is ready."""
+        if self._control is None:
+            msg = f"{self.name}: ovs-vswitchd has not been started"
+            raise LabError(msg)
+        return self._control
+
+    def launch_database(self) -> None:
+        """Start ovsdb-server on an empty database."""
+        try:
+            files = anonymous_tmpfs()
+            self._folder = Path(f"/proc/{os.getpid()}/fd/{files}")
+            self._remove = partial(os.close, files)
+        except OSError:  # a container's seccomp filter may reject the system call
+            self._folder = Path(tempfile.mkdtemp(prefix="mcast-ovs-"))
+            self._remove = partial(shutil.rmtree, self._folder, ignore_errors=True)
+        self._stack.callback(self._remove_files)
+        tool = (_require_tool("ovsdb-tool"), "create", str(self._folder / "conf.db"))
+        try:
+            subprocess.run(  # noqa: S603  a known program by its full path, without a shell
+                tool, check=True, capture_output=True, text=True, timeout=LIMIT_S, env=self._environment()
+            )
+        except subprocess.CalledProcessError as error:
+            msg = f"{self.name}: ovsdb-tool failed to create the database: {error.stderr.strip()}"
+            raise HostRefusedError(msg, VERSION_HINT) from error
+        except subprocess.TimeoutExpired as error:
+            msg = f"{self.name}: timed out after {LIMIT_S:g} s waiting for ovsdb-tool to create the database"
+            raise LabError(msg) from error
+        here = self._folder
+        self._launch(
+            "ovsdb-server", f"{here}/conf.db", f"--remote=punix:{here}/db.sock", f"--unixctl={here}/db.ctl"
+        )
+
+    def launch_switch(self, settings: BridgeSettings) -> None:
+        """Start ovs-vswitchd, and add the bridge and its ports to the database."""
+        self._database = self._connect("db.sock", "ovsdb-server")
+        here, datapath = self._folder, ("--enable-dummy", "--disable-system")
+        self._launch("ovs-vswitchd", f"unix:{here}/db.sock", f"--unixctl={here}/vs.ctl", *datapath)
+        self._transact(*self._new_bridge(settings))
+
+    def await_ready(self) -> None:
+        """Wait until ovs-vswitchd has applied its configuration and added every port to its datapath.
+
+        On failure, raise a LabError that contains the condition that was not met and the daemons' error
+        output.
+        """
+        self._control = self._connect("vs.ctl", "ovs-vswitchd")
+        self._await_configured()
+        shown = str(self.control.call("dpif/show", limit_s=LIMIT_S))
+        absent = [name for name, _ in self._ports if f" {name} " not in shown]
+        if absent:
+            msg = f"{self.name}: ovs-vswitchd failed to add port {absent[0]}: {self._last_errors()}"
+            raise HostRefusedError(msg, VERSION_HINT)
+        self._remove_files()
+
+    def configure(self, settings: BridgeSettings) -> None:
+        """Change the bridge and port settings and wait until they take effect. Raises LabError."""
+        ports = (
+            _update("Port", name, {"other_config": _map(values)}) for name, values in settings.ports.items()
+        )
+        self._transact(_update("Bridge", BRIDGE, _bridge_row(settings)), *ports)
+        self._await_configured()
+
+    def close(self) -> None:
+        """Kill the daemons and remove any remaining files."""
+        for connection in (self._control, self._database):
+            if connection is not None:
+                connection.close()
+        self._stack.close()
+
+    # --- processes ----------------------------------------------------------------------------------------
+
+    @property
+    def processes(self) -> tuple[int, ...]:
+        """The process IDs of the daemons."""
+        return tuple(process.pid for process in self._daemons)
+
+    def _launch(self, program: str, *arguments: str) -> None:
+        with inside(self._namespace):
+            process = subprocess.Popen(  # noqa: S603  known programs by their full paths, without a shell
+                (
+                    _require_tool("setpriv"),
+                    "--pdeathsig",
+                    "KILL",
+                    _require_tool(program),
+                    *arguments,
+                    *_QUIET,
+                ),
+                cwd="/",  # the daemons need a working directory that has a path
+                env=self._environment(),
+                stdin=subprocess.DEVNULL,
+                stdout=self._stderr,
+                stderr=self._stderr,
+            )
+        self._daemons.append(process)
+        self._stack.callback(process.wait)
+        self._stack.callback(process.kill)
+
+    def _connect(self, socket: str, program: str) -> JsonRpc:
+        try:
+            return JsonRpc(self._folder / socket, f"{self.name}: {program}", LIMIT_S)
+        except LabError as error:
+            msg = f"{error}; {self._last_errors()}"
+            raise HostRefusedError(msg, VERSION_HINT) from error
+
+    def _environment(self) -> dict[str, str]:
+        folder = str(self._folder)
+        return {"PATH": PATH, "LC_ALL": "C", "OVS_RUNDIR": folder, "OVS_LOGDIR": folder, "OVS_DBDIR": folder}
+
+    def _last_errors(self) -> str:
+        size = os.lseek(self._stderr, 0, os.SEEK_END)
+        lines = os.pread(self._stderr, size, 0).decode(errors="replace").splitlines()
+        return " / ".join(lines[-3:]) or "no error was logged"
+
+    def _remove_files(self) -> None:
+        remove, self._remove = self._remove, _nothing
+        remove()
+
+    # --- database -----------------------------------------------------------------------------------------
+
+    def _new_bridge(self, settings: BridgeSettings) -> tuple[Row, ...]:
+        operations: list[Row] = []
+        for name, number in ((BRIDGE, 0), *self._ports):
+            interface: Row = {"name": name, "type": "" if number else "internal"}
+            if number:
+                interface["ofport_request"] = number
+            port: Row = {
+                "name": name,
+                "interfaces": ["named-uuid", f"i_{number}"],
+                "other_config": _map(settings.ports.get(name, {})),
+            }
+            operations += [
+                _insert("Interface", f"i_{number}", interface),
+                _insert("Port", f"p_{number}", port),
+            ]
+        ports = [["named-uuid", f"p_{number}"] for number in (0, *(number for _, number in self._ports))]
+        bridge: Row = {"name": BRIDGE, "datapath_type": "dummy", "ports": ["set", ports]}
+        root: Row = {"bridges": ["named-uuid", "bridge"]}
+        return (
+            *operations,
+            _insert("Bridge", "bridge", bridge | _bridge_row(settings)),
+            _insert("Open_vSwitch", "root", root),
+        )
+
+    def _transact(self, *operations: Row) -> None:
+        """Execute operations atomically and increment the configuration sequence number."""
+        if self._database is None:
+            msg = f"{self.name}: ovsdb-server has not been started"
+            raise LabError(msg)
+        self._configured += 1
+        numbered: Row = {"op": "update", "table": "Open_vSwitch", "where": []}
+        numbered["row"] = {"next_cfg": self._configured}
+        answers = self._database.call("transact", _DATABASE, *operations, numbered, limit_s=LIMIT_S)
+        for answer in answers:
+            if answer is not None and "error" in answer:
+                msg = (
+                    f"{self.name}: ovsdb-server rejected the transaction: {answer['error']}: "
+                    f"{answer.get('details', '')}"
+                )
+                raise HostRefusedError(msg, VERSION_HINT)
+
+    def _await_configured(self) -> None:
+        """Wait until ovs-vswitchd has applied all configuration changes.
+
+        This uses OVSDB's ``wait`` operation, which blocks in the server (RFC 7047 section 5.2.6).
+        """
+        if self._database is None:
+            return
+        wait: Row = {
+            "op": "wait",
+            "table": "Open_vSwitch",
+            "where": [],
+            "columns": ["cur_cfg"],
+            "until": "==",
+            "rows": [{"cur_cfg": self._configured}],
+            "timeout": round(LIMIT_S * 1000),
+        }
+        answers: list[dict[str, Any]] = self._database.call("transact", _DATABASE, wait, limit_s=LIMIT_S + 1)
+        if answers[0].get("error"):
+            msg = (
+                f"{self.name}: timed out after {LIMIT_S:g} s waiting for ovs-vswitchd to apply its "
+                "configuration; "
+            )
+            raise LabError(msg + self._last_errors())
+
+
+def _nothing() -> None:
+    """Do nothing. This function is the placeholder for the cleanup callback while there are no files to
+    remove.
+    """
+
+
+def bring_up(switches: Sequence[tuple[Vswitchd, BridgeSettings]]) -> None:
+    """Start all switches of a lab concurrently. Raises LabError. The caller must close each switch."""
+    for switch, _ in switches:
+        switch.launch_database()
+    for switch, settings in switches:
+        switch.launch_switch(settings)
+    for switch, _ in switches:
+        switch.await_ready()
+
+
+def _require_tool(tool: str) -> str:
+    path = find(tool)
+    if path is None:
+        raise HostError(f"{tool} is not installed", f"apt-get install {TOOLS[tool]}")
+    return path
+
+
+def _bridge_row(settings: BridgeSettings) -> Row:
+    return {"mcast_snooping_enable": settings.snooping, "other_config": _map(settings.other_config)}
+
+
+def _map(values: Mapping[str, str]) -> list[object]:
+    return ["map", [[key, value] for key, value in values.items()]]
+
+
+def _insert(table: str, name: str, row: Row) -> Row:
+    return {"op": "insert", "table": table, "uuid-name": name, "row": row}
+
+
+def _update(table: str, name: str, row: Row) -> Row:
+    return {"op": "update", "table": table, "where": [["name", "==", name]], "row": row}

@@ -1,0 +1,83 @@
+"""A VXLAN in a lab, using one kernel VXLAN device per hypervisor.
+
+The overlay switch is a namespace without a main bridge. Each port of the switch is bridged to a VXLAN device
+that was created from a hypervisor's namespace. Such a device keeps using the hypervisor's namespace for its
+underlay traffic, wherever the device is placed (``link-netns`` in ip-link(8)). The device's packets therefore
+leave through the hypervisor's interface. When the device is brought up, the hypervisor's stack joins and
+reports the group on that interface.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Callable
+
+from multicast_harness._internal.engine.netns.linux import messages
+from multicast_harness._internal.engine.netns.linux.namespaces import inside
+from multicast_harness._internal.engine.netns.linux.netlink import NetlinkSocket
+from multicast_harness._internal.engine.netns.switches.passthrough import PassthroughSwitch
+from multicast_harness._internal.plan.types.model import PlanSwitch, PlanVxlan
+from multicast_harness._internal.plan.types.overlays import PORT
+
+_FIRST_INDEX = 100
+"""The first interface index for the bridge and the VXLAN device that are created for each overlay port.
+
+These indexes stay below the indexes of the ports themselves.
+"""
+
+
+class VxlanSwitch(PassthroughSwitch):
+    """The lab switch that represents all tunnel endpoints of one VXLAN. The switch has no tables and does not
+    snoop.
+    """
+
+    def __init__(
+        self,
+        switch: PlanSwitch,
+        vxlan: PlanVxlan,
+        namespace: int,
+        interface_of: Callable[[str, PlanVxlan], tuple[int, int]],
+        port_index: Callable[[str, str], int],
+    ) -> None:
+        """Create the VXLAN's tunnel endpoints.
+
+        The callback ``interface_of`` returns a host's namespace and the index of the interface on which the
+        VXLAN joins its multicast group.
+        """
+        self.name = switch.name
+        self._devices: dict[str, int] = {}
+        with inside(namespace):
+            self._socket = NetlinkSocket()
+        for number, (port, host) in enumerate(vxlan.endpoints):
+            bridge, device = _FIRST_INDEX + 2 * number, _FIRST_INDEX + 2 * number + 1
+            host_namespace, interface = interface_of(host, vxlan)
+            description = f"create the VXLAN endpoint of {switch.name} on {host}"
+            data = _settings(vxlan, interface)
+            made = messages.new_device(device, f"vx{number}", switch.mtu, namespace, "vxlan", data)
+            with inside(host_namespace), NetlinkSocket() as socket:
+                socket.request((made,), description)
+            mac = next(candidate.mac for candidate in switch.ports if candidate.name == port)
+            joint = messages.new_bridge(bridge, f"b{number}", mac, switch.mtu, {"mcast_snooping": 0})
+            ports = (device, port_index(switch.name, port))
+            self._socket.request(
+                (joint, *(messages.set_link(index, master=bridge) for index in ports)), description
+            )
+            self._devices[host] = device
+
+    def set_member(self, host: str, *, joined: bool) -> None:
+        """Bring a hypervisor's VXLAN device up or down, which joins or leaves the underlay multicast group.
+
+        Raises RefusedError.
+        """
+        message = messages.set_link(self._devices[host], up=joined)
+        self._socket.request((message,), f"update the VXLAN endpoint of {self.name} on {host}")
+
+
+def _settings(vxlan: PlanVxlan, interface: int) -> messages.Attributes:
+    group = "IFLA_VXLAN_GROUP" if vxlan.group.version == 4 else "IFLA_VXLAN_GROUP6"
+    return [
+        ("IFLA_VXLAN_ID", vxlan.vni),
+        (group, str(vxlan.group)),
+        ("IFLA_VXLAN_LINK", interface),
+        ("IFLA_VXLAN_PORT", PORT),
+        ("IFLA_VXLAN_TTL", vxlan.ttl),
+    ]

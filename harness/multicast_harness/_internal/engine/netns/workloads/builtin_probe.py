@@ -1,0 +1,139 @@
+"""Run a built-in probe program on a lab host, with its sockets in the host's namespace.
+
+If the sockets cannot be opened, the program prints the reason and exits with status 1, like the original
+tool. This is recorded as a result and is not a lab failure.
+"""
+
+from __future__ import annotations
+
+from multicast_harness._internal.engine.common.host_programs import KILLED, ScheduledProgram
+from multicast_harness._internal.engine.common.probe_records import HostToolRecorder
+from multicast_harness._internal.engine.netns.linux.sockets import overflows
+from multicast_harness._internal.engine.netns.network.devices import Devices
+from multicast_harness._internal.engine.netns.recording.clock import Clock
+from multicast_harness._internal.net.protocols.probes.program import OutputLine, ProgramExited
+from multicast_harness._internal.net.sockets.driver import Driver
+from multicast_harness._internal.net.sockets.groups import InterfaceSelector
+from multicast_harness._internal.net.sockets.loop import Loop
+from multicast_harness._internal.net.sockets.packet import grow_buffer
+from multicast_harness._internal.net.wire.membership import Address
+
+_FAILED = 1
+_INTERRUPTS = 2
+_OVERFLOW_CHECK_PERIOD = 10
+"""The number of checks for dropped datagrams between two reads of the namespace's UDP buffer overflow
+counter.
+
+Reading the counter requires file access, so most checks skip the counter.
+"""
+
+
+class BuiltinProbe:
+    """Runs one built-in probe program on a lab host.
+
+    Control the program with ``open``, ``start`` and ``interrupt``. ``close`` is safe to call in any state.
+    """
+
+    def __init__(
+        self,
+        hosted: ScheduledProgram,
+        address: Address,
+        account: HostToolRecorder,
+        loop: Loop,
+        clock: Clock,
+        devices: Devices,
+    ) -> None:
+        self._hosted = hosted
+        self._account = account
+        self._loop = loop
+        self._clock = clock
+        self._devices = devices
+        self._address = address
+        self._driver: Driver | None = None
+        self._reported = 0
+        self._overflows = 0
+        self._asked = 0
+        self._is_settled = False
+        self._has_failed = False
+
+    @property
+    def has_ended(self) -> bool:
+        """Whether the program has exited."""
+        return self._has_failed or (self._driver is not None and self._driver.ended is not None)
+
+    def open(self) -> None:
+        """Open the sockets, so that datagrams from peers are not rejected before the program starts."""
+        with self._devices.enter_host(self._hosted.host):
+            via = InterfaceSelector(
+                index=self._devices.interface_index(self._hosted.host), address=self._address
+            )
+            try:
+                self._driver = Driver(
+                    self._hosted.program, self._loop, self._account, via=via, clock=self._clock
+                )
+            except OSError as error:
+                self._fail(error, "Can't open sockets")
+                return
+        for sock in (self._driver.sockets.own, self._driver.sockets.group):
+            if sock is not None:
+                grow_buffer(sock)
+
+    def start(self) -> None:
+        """Start the probe program if its sockets are open.
+
+        The program exits with an error if it cannot join its multicast group.
+        """
+        if self._driver is None:
+            return
+        try:
+            self._driver.start()
+        except OSError as error:
+            self._driver.close()
+            self._driver = None
+            self._fail(error, "Can't join multicast group")
+
+    def interrupt(self) -> None:
+        """Interrupt the program as Ctrl-C would, if it is running."""
+        if self._driver is not None and not self.has_ended:
+            self._driver.interrupt()
+
+    def kill(self) -> None:
+        """End the program without letting it send or print anything."""
+        if self._driver is not None and not self.has_ended:
+            self._driver.close()
+            self._driver, self._has_failed = None, True
+            self._account(ProgramExited(status=KILLED), self._clock.now())
+
+    def end(self) -> None:
+        """Force the probe program to exit by interrupting it repeatedly.
+
+        After a single interrupt, the program may still be notifying its peers.
+        """
+        for _ in range(_INTERRUPTS):
+            self.interrupt()
+
+    def newly_dropped(self) -> int:
+        """Return the number of datagrams dropped since the last call because the program did not read them in
+        time.
+        """
+        if self._driver is None:
+            return 0
+        sockets = self._driver.sockets
+        if sockets.is_filtered and not self._is_settled:
+            self._asked += 1
+            self._is_settled = self.has_ended
+            if self._is_settled or self._asked % _OVERFLOW_CHECK_PERIOD == 0:
+                with self._devices.enter_host(self._hosted.host):
+                    self._overflows = overflows()
+        before, self._reported = self._reported, sockets.dropped() + self._overflows
+        return self._reported - before
+
+    def close(self) -> None:
+        """Close the sockets without notifying the program."""
+        if self._driver is not None:
+            self._driver.close()
+
+    def _fail(self, error: OSError, message: str) -> None:
+        at_s, self._has_failed = self._clock.now(), True
+        self._account(OutputLine(text=f"{message}: {error.strerror}", error=True), at_s)
+        self._account(ProgramExited(status=_FAILED), at_s)

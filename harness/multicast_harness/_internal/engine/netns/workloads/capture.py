@@ -1,0 +1,49 @@
+"""Capture the traffic of one port in both directions and stream it to a pcap file."""
+
+from __future__ import annotations
+
+import time
+from pathlib import Path
+
+from multicast_harness._internal.errors import write_error
+from multicast_harness._internal.net.sockets.loop import Loop
+from multicast_harness._internal.net.sockets.packet import Tap
+from multicast_harness._internal.net.wire.pcap import PcapWriter
+
+
+class Capture:
+    """Writes every frame on a switch port to a pcap file.
+
+    The object must be created inside the switch's network namespace.
+    """
+
+    def __init__(self, port: str, path: Path, loop: Loop) -> None:
+        self._loop = loop
+        self._path = path
+        try:
+            self._file = path.open("wb")
+        except OSError as error:
+            raise write_error(path, error) from error
+        self._writer = PcapWriter(self._file)
+        self._tap = Tap(port, outgoing=True)
+        self._wall_clock_s = time.time() - time.monotonic()
+        loop.watch(self._tap.fileno(), self._read)
+
+    def _read(self) -> None:
+        for frame in self._tap.frames():
+            try:
+                self._writer.write(frame.data, frame.at_s + self._wall_clock_s)
+            except OSError as error:
+                raise write_error(self._path, error) from error
+
+    def close(self) -> None:
+        """Write the remaining frames and close the file. Raises HostError if writing fails."""
+        try:
+            self._read()
+        finally:
+            self._loop.unwatch(self._tap.fileno())
+            self._tap.close()
+            try:
+                self._file.close()
+            except OSError as error:
+                raise write_error(self._path, error) from error

@@ -1,0 +1,225 @@
+"""Make hosts join their initial groups before the scenario starts, and wait until the switches learn them.
+
+The wait is based on the observed switch tables. It ends when every snooping switch has learned its directly
+attached members, except for members that the plan predicts the switch will never learn.
+
+While the nodes join, kernel bridges do not forward reports to nodes. Bridges flood version 3 reports to every
+port, so many simultaneous joins would overflow the host's queues. A flooded version 2 report suppresses the
+reports of other members (RFC 2236 section 3), and the bridge would then never learn those members.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Callable
+from functools import cached_property
+
+from multicast_harness._internal.analysis.observations.model import Remark
+from multicast_harness._internal.engine.common.base import Emit
+from multicast_harness._internal.engine.netns.network.devices import Devices
+from multicast_harness._internal.engine.netns.recording.clock import Clock
+from multicast_harness._internal.engine.netns.switches.kernel_bridge import KernelBridge
+from multicast_harness._internal.engine.netns.workloads.traffic import Traffic
+from multicast_harness._internal.net.sockets.loop import Loop
+from multicast_harness._internal.plan.settings.hosts import (
+    LearningCertainty,
+    count_initial_groups,
+    learning_certainty,
+    longest_response_s,
+    may_use_unsupported_version,
+    queriers_at_start,
+)
+from multicast_harness._internal.plan.types.model import (
+    Cast,
+    PeerKind,
+    Plan,
+    PlanHost,
+    PlanStream,
+    PlanSwitch,
+    Port,
+)
+
+_LIMIT_S = 10.0
+_MIN_REPORT_WAIT_S = 0.1
+"""The minimum time, in seconds, to wait for a membership report to reach the host's switch.
+
+On a busy system, a report that is not blocked or delayed by an impairment takes at most this long.
+"""
+_MAX_FLOODED_JOINS = 30
+"""The maximum number of simultaneous group joins for which a bridge can safely flood the membership reports.
+
+With more joins, each report is flooded to as many ports as there are joining hosts, which overflows the
+kernel's per-CPU queue of 1000 frames.
+"""
+
+Join = tuple[PlanHost, PlanStream]
+
+
+class InitialJoins:
+    """Makes the hosts join the multicast groups of which they are members when the scenario starts."""
+
+    def __init__(
+        self, plan: Plan, devices: Devices, traffic: Traffic, loop: Loop, clock: Clock, emit: Emit
+    ) -> None:
+        self._plan = plan
+        self._devices = devices
+        self._traffic = traffic
+        self._loop = loop
+        self._clock = clock
+        self._emit = emit
+        self._groups = count_initial_groups(plan)
+        self._joins: tuple[Join, ...] = tuple(
+            (plan.host(node), stream)
+            for stream in plan.streams
+            if stream.cast is Cast.MULTICAST
+            for node in stream.receivers
+        )
+
+    @cached_property
+    def patience_s(self) -> float:
+        """The time, in real seconds, to wait for hosts to send their membership reports."""
+        response_s = longest_response_s(self._plan) / self._clock.speed
+        certain = all(self._is_certain(*join) for join in self._joins)
+        return response_s if certain else max(response_s, _MIN_REPORT_WAIT_S)
+
+    def join_vxlans(self) -> None:
+        """Make the hypervisors join their VXLAN underlay groups, and wait until the switches learn the
+        memberships.
+        """
+        numbers = {vxlan.stream for vxlan in self._plan.vxlans}
+        joins = [(host, stream) for host, stream in self._joins if stream.number in numbers]
+        for host, stream in joins:
+            self._traffic.join(host.name, stream)
+        self._wait_for(
+            [join for join in joins if self._is_certain(*join)], self._is_known, "the switches to learn"
+        )
+
+    def join_all(self) -> None:
+        """Make all hosts join their initial groups, and wait until the switches learn the memberships.
+
+        Raises LabError.
+        """
+        self._devices.keep_reports_from_nodes(True)
+        self._loop.worst_late_s = 0.0
+        self._devices.join_own_groups()
+        for host, stream in self._joins:
+            self._traffic.join(host.name, stream)
+        joined = [join for join in self._joins if not self._traffic.is_refused(join[0].name, join[1])]
+        certain = [join for join in joined if self._is_certain(*join)]
+        self._wait_for(certain, self._is_known, "the switches to learn")
+        if len(self._joins) > _MAX_FLOODED_JOINS and not self._old_versions_asked():
+            self._wait_for(certain, self._is_reported, "the hosts to repeat their reports for")
+        self._wait_for_uncertain_joins([join for join in joined if not self._is_certain(*join)])
+        self._devices.keep_reports_from_nodes(False)
+
+    # --- waiting ------------------------------------------------------------------------------------------
+
+    def _wait_for(
+        self, joins: list[Join], done: Callable[[PlanHost, PlanStream], bool], description: str
+    ) -> None:
+        waiting = [(host, stream) for host, stream in joins if host.up]
+
+        def all_done() -> bool:
+            waiting[:] = [(host, stream) for host, stream in waiting if not done(host, stream)]
+            return not waiting
+
+        def missing() -> str:
+            host, stream = waiting[0]
+            count = f"{len(waiting)} memberships" if len(waiting) > 1 else "1 membership"
+            return (
+                f"{description} {count}, starting with {host.name} in {stream.group} "
+                f"on {host.port} of {host.switch}"
+            )
+
+        self._loop.wait_for(all_done, _LIMIT_S + self.patience_s, missing)
+
+    def _wait_for_uncertain_joins(self, joins: list[Join]) -> None:
+        """Wait up to ``patience_s`` for joins that the switches may or may not learn.
+
+        After that time, continue even if some of these joins have not been learned.
+        """
+        waiting = [(host, stream) for host, stream in joins if host.up]
+
+        def all_done() -> bool:
+            waiting[:] = [(host, stream) for host, stream in waiting if not self._is_known(host, stream)]
+            return not waiting
+
+        if self._loop.wait_until(all_done, self._loop.now() + self.patience_s):
+            return
+        for host, stream in waiting:
+            switch, _ = self._plan.place_of(host)
+            why = (
+                "the node's firewall may be blocking its outgoing reports"
+                if host.firewall
+                else "a port filter may be dropping the node's reports"
+                if any(other.filters for other in self._plan.switches)
+                else "the switch does not support the IGMP or MLD version of the node's reports"
+                if may_use_unsupported_version(self._plan.switch(switch), host, stream.group)
+                else "the switch's group table may be full, or the node's reports may lack the required "
+                "source list"
+                if stream.source_specific
+                else "the switch's group table may be full"
+            )
+            text = f"{switch} has not learned that {host.name} is a member of {stream.group}: {why}"
+            self._emit(Remark(at_s=self._clock.now(), text=text))
+
+    # --- membership state ---------------------------------------------------------------------------------
+
+    def _learning(self, switch: PlanSwitch, host: PlanHost, stream: PlanStream) -> LearningCertainty:
+        return learning_certainty(switch, host, stream, self._groups)
+
+    def _is_certain(self, host: PlanHost, stream: PlanStream) -> bool:
+        """Return whether the plan alone determines which switches will learn a host's group membership."""
+        return not any(
+            self._learning(switch, host, stream) is LearningCertainty.POSSIBLE
+            for switch in self._plan.switches
+        )
+
+    def _is_known(self, host: PlanHost, stream: PlanStream) -> bool:
+        """Return whether every switch that is expected to learn a host's group membership has learned it.
+
+        The host's own switch must learn the membership. If that switch does not snoop, it forwards the
+        report, so the neighbouring switches must learn the membership too, and so on. A switch is excluded if
+        the plan predicts that it will never learn the membership. For a source-specific join, every source
+        must have been learned.
+        """
+        waiting, seen = [(host.switch, host.port)], {host.switch}
+        sources = self._devices.sources_of(host.name, stream) if stream.source_specific else ()
+        while waiting:
+            name, port = waiting.pop()
+            switch = self._plan.switch(name)
+            if self._learning(switch, host, stream) is LearningCertainty.NEVER:
+                continue
+            if not self._devices.switch(name).knows(stream.group, port, sources):
+                return False
+            if switch.snoops(stream.group):
+                continue
+            for own in switch.ports:
+                if own.peer_kind is PeerKind.SWITCH and own.peer not in seen and self._is_joined(switch, own):
+                    seen.add(own.peer)
+                    waiting.append((own.peer, own.peer_port))
+        return True
+
+    def _is_joined(self, switch: PlanSwitch, port: Port) -> bool:
+        """Return whether a switch port is connected to another switch by a link that is active when the
+        scenario starts.
+        """
+        end = (switch.name, port.name)
+        return any(link.carries for link in self._plan.links if end in (link.a, link.b))
+
+    def _is_reported(self, host: PlanHost, stream: PlanStream) -> bool:
+        """Return whether a host has sent all the unsolicited membership reports for a group join.
+
+        The lab waits for these reports because a Linux bridge would flood them.
+        """
+        if self._learning(self._plan.switch(host.switch), host, stream) is LearningCertainty.NEVER:
+            return True
+        driver = self._devices.switch(host.switch)
+        return not isinstance(driver, KernelBridge) or driver.reported(stream.group, host.port)
+
+    def _old_versions_asked(self) -> bool:
+        """Return whether any host may be using a protocol version older than IGMPv3 or MLDv2."""
+        versions = [pair for host in self._plan.hosts for pair in host.forced_version.items()]
+        machines = (machine for host in self._plan.hosts for machine in host.emulated.values())
+        versions += ((machine.dialect, machine.newest_version) for machine in machines)
+        versions += ((querier.dialect, querier.version) for querier in queriers_at_start(self._plan))
+        return any(version < dialect.records_version for dialect, version in versions)

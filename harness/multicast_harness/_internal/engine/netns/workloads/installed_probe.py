@@ -1,0 +1,187 @@
+"""Run an installed probe tool as a separate process on a lab host.
+
+The only source of information is the program's output, which reports the total number of requests only when
+the program exits. The program is stopped with SIGINT, as a user would stop it, and is killed if it does not
+exit.
+"""
+
+from __future__ import annotations
+
+import signal
+from pathlib import Path
+
+from multicast_harness._internal.analysis.observations.model import Remark, ToolCrashed
+from multicast_harness._internal.analysis.observations.program_log import format_status
+from multicast_harness._internal.engine.common.base import Emit
+from multicast_harness._internal.engine.common.host_programs import ProgramRole, ScheduledProgram
+from multicast_harness._internal.engine.common.priority import run_below_lab
+from multicast_harness._internal.engine.common.probe_programs import KINDS, installed_program
+from multicast_harness._internal.engine.common.probe_records import HostToolRecorder
+from multicast_harness._internal.engine.netns.network.devices import Devices
+from multicast_harness._internal.engine.netns.recording.clock import Clock
+from multicast_harness._internal.engine.netns.workloads.probe_output import ToolOutput
+from multicast_harness._internal.engine.netns.workloads.probe_process import ToolProcess
+from multicast_harness._internal.net.protocols.probes.program import OutputLine, ProgramExited
+from multicast_harness._internal.net.sockets.loop import Loop
+
+EXIT_TIMEOUT_S = 3.0
+"""How long an interrupted program may take to exit before it is killed."""
+
+
+class InstalledProbe:
+    """Runs one installed probe program as a process on a lab host.
+
+    Control the program with ``start`` and ``interrupt``. ``close`` is safe to call in any state.
+    """
+
+    def __init__(
+        self,
+        hosted: ScheduledProgram,
+        argv: tuple[str, ...],
+        account: HostToolRecorder,
+        loop: Loop,
+        clock: Clock,
+        devices: Devices,
+        emit: Emit,
+    ) -> None:
+        self._argv = argv
+        self._name = argv[0]
+        if argv[0] == "unshare":  # the script that runs the corosync daemons
+            self._name = "corosync-qnetd" if hosted.role is ProgramRole.SERVER else account.tool.program
+        self._hosted = hosted
+        self._account = account
+        self._output = ToolOutput(account.tool)
+        self._reads = hosted.role is not ProgramRole.SERVER
+        self._is_service = KINDS[type(account.tool)].is_service
+        self._has_terminal = installed_program(account.tool).needs_terminal
+        tcp_port = installed_program(account.tool).tcp_port(account.tool)
+        self._port = tcp_port or dict(account.tool.ports).get(hosted.host)
+        self._protocol = "tcp" if tcp_port else "udp"
+        self._loop = loop
+        self._clock = clock
+        self._devices = devices
+        self._emit = emit
+        self._process: ToolProcess | None = None
+        self._is_interrupted = False
+        self._deliberate_exits = installed_program(account.tool).deliberate_exits
+        self._is_exit_explained = False
+        """Whether the lab has killed the program, or the program has announced a deliberate exit."""
+
+    @property
+    def has_ended(self) -> bool:
+        """Whether the program has exited and all its output has been processed."""
+        return self._process is not None and self._process.status is not None
+
+    # --- lifecycle ----------------------------------------------------------------------------------------
+
+    def open(self) -> None:
+        """Do nothing, because the program opens its own sockets."""
+
+    def start(self) -> None:
+        """Start the program unless it has already been started. Raises HostError or LabError."""
+        if self._process is None:
+            with self._devices.enter_host(self._hosted.host):
+                self._process = ToolProcess(
+                    self._argv, self._loop, self._on_line, self._on_end, terminal=self._has_terminal
+                )
+            if self._is_service:
+                run_below_lab(self._process.pid)
+
+    def interrupt(self) -> None:
+        """Send SIGINT, and kill the program if it does not exit. Only the first call has an effect."""
+        if self._process is None or self.has_ended or self._is_interrupted:
+            return
+        self._is_interrupted = True
+        self._process.interrupt()
+        self._loop.call_at(self._loop.now() + EXIT_TIMEOUT_S, self._kill_if_running)
+
+    def kill(self) -> None:
+        """End the program without letting it send or print anything."""
+        if self._process is not None:
+            self._is_exit_explained = True
+            self._process.kill()
+
+    def end(self) -> None:
+        """Interrupt the program if it has not been interrupted yet."""
+        self.interrupt()
+
+    def _kill_if_running(self) -> None:
+        if self._process is not None and self._process.status is None:
+            text = (
+                f"killed {self._name} on {self._hosted.host} because it did not exit within "
+                f"{EXIT_TIMEOUT_S:g} s of SIGINT"
+            )
+            self._emit(Remark(at_s=self._clock.now(), text=text))
+            self._process.kill()
+
+    def close(self) -> None:
+        """Kill the program."""
+        if self._process is not None:
+            self._process.close()
+
+    # --- server port --------------------------------------------------------------------------------------
+
+    def is_bound(self) -> bool:
+        """Return whether the server's port is bound in its namespace, or the server has exited."""
+        with self._devices.enter_host(self._hosted.host):
+            return self.has_ended or any(
+                int(line.split()[1].rpartition(":")[2], 16) == self._port
+                for name in (self._protocol, f"{self._protocol}6")
+                for line in _sockets(name)
+            )
+
+    def unbound(self) -> str:
+        """Describe which server and port the lab is waiting for, for use in a timeout message."""
+        return f"{self._name} on {self._hosted.host} to bind port {self._port}"
+
+    # --- output handling ----------------------------------------------------------------------------------
+
+    def _on_line(self, line: str, error: bool) -> None:
+        at_s = self._clock.now()
+        if any(message in line for message in self._deliberate_exits):
+            self._is_exit_explained = True
+        if error or not self._reads:
+            self._account(OutputLine(text=line, error=error), at_s)
+            return
+        for event in self._output.feed(line):
+            self._account(event, at_s)
+
+    def _on_end(self, status: int) -> None:
+        at_s = self._clock.now()
+        for event in self._output.close():
+            self._account(event, at_s)
+        self._account(ProgramExited(status=status), at_s)
+        tool, host = self._account.tool, self._hosted.host
+        is_crash = self._is_crash(status)
+        if is_crash:
+            self._emit(ToolCrashed(at_s=at_s, tool=tool.number, host=host, program=self._name, status=status))
+        if is_crash or (status > 0 and not self._is_interrupted and self._is_service):
+            text = (
+                f"{self._name} on {host} exited with {format_status(status)} at {at_s:.1f} s; "
+                f"see {tool.name}-{host}.txt in the run folder"
+            )
+            self._emit(Remark(at_s=at_s, text=text))
+
+    def _is_crash(self, status: int) -> bool:
+        """Return whether an exit was neither requested by the lab nor part of the program's behaviour."""
+        if self._is_interrupted or self._is_exit_explained:
+            return status < 0 and -status not in {signal.SIGINT, signal.SIGKILL}
+        # A daemon runs until it is stopped. A probe client ends by itself, and its status is its result.
+        return self._is_service or self._hosted.role is ProgramRole.SERVER or status < 0
+
+    @staticmethod
+    def newly_dropped() -> int:
+        """Return 0, because socket drops in an installed program are not attributed to the test host.
+
+        Such drops are part of the program's own behaviour and appear in its statistics.
+        """
+        return 0
+
+
+def _sockets(name: str) -> list[str]:
+    """Return the lines of the current namespace's socket table in /proc, without the header.
+
+    Return an empty list if the file is missing.
+    """
+    path = Path("/proc/thread-self/net") / name
+    return path.read_text(encoding="ascii").splitlines()[1:] if path.exists() else []

@@ -1,0 +1,189 @@
+"""Run an installed program as a child process in the current thread's namespace.
+
+Output lines are reported as they arrive, and the exit status is reported after the last line. The process
+cannot outlive the lab, because the kernel kills it when its parent exits (PR_SET_PDEATHSIG). It receives only
+the environment defined here. Nothing in this module is specific to probe tools.
+"""
+
+from __future__ import annotations
+
+import os
+import shutil
+import signal
+import subprocess
+import termios
+from collections.abc import Callable, Sequence
+
+from multicast_harness._internal.engine.netns.linux.error_hints import hint_for_errno
+from multicast_harness._internal.errors import HostError, HostRefusedError
+from multicast_harness._internal.net.sockets.loop import Loop
+from multicast_harness._internal.net.sockets.system_calls import pidfd_open, pidfd_send_signal
+
+PATH = "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin"
+SETPRIV = "setpriv"
+_READ_SIZE = 1 << 16
+_MAX_LINE_BYTES = 1 << 16
+_OUTPUT_FLAGS = 1  # index into the result of tcgetattr
+
+Line = Callable[[str, bool], None]
+"""A callback for each line of a program's output.
+
+The arguments are the line without its line feed, and a flag that is true if the line came from standard
+error.
+"""
+
+
+def find(program: str) -> str | None:
+    """Return the path of a program, or None if it is not installed."""
+    return shutil.which(program, path=PATH)
+
+
+class _Output:
+    """One output stream of the process, split into lines."""
+
+    def __init__(self, descriptor: int, loop: Loop, on_line: Callable[[str], None]) -> None:
+        os.set_blocking(descriptor, False)
+        self._descriptor = descriptor
+        self._loop = loop
+        self._on_line = on_line
+        self._rest = bytearray()
+        self._is_open = True
+        loop.watch(descriptor, self.read)
+
+    def read(self) -> None:
+        """Read the available output and report each complete line."""
+        while self._is_open:
+            try:
+                data = os.read(self._descriptor, _READ_SIZE)
+            except BlockingIOError:
+                return
+            except OSError:  # EIO: the other end of the terminal is closed
+                data = b""
+            if not data:
+                self.close()
+                return
+            self._rest += data
+            *lines, rest = self._rest.split(b"\n")
+            self._rest = rest
+            for line in lines:
+                self._emit_line(line)
+            if len(rest) >= _MAX_LINE_BYTES:
+                self._emit_line(rest)
+                self._rest = bytearray()
+
+    def _emit_line(self, line: bytearray) -> None:
+        self._on_line(line.decode(errors="replace").removesuffix("\r"))
+
+    def close(self) -> None:
+        """Close the stream and report any unterminated last line."""
+        if not self._is_open:
+            return
+        self._is_open = False
+        self._loop.unwatch(self._descriptor)
+        os.close(self._descriptor)
+        if self._rest:
+            self._emit_line(self._rest)
+
+
+class ToolProcess:
+    """One child process. ``on_end`` receives its exit status, or the negated number of a fatal signal.
+
+    With ``terminal``, standard output is a pseudo-terminal, for programs that buffer their output to a pipe.
+    Raises HostError if the program is missing or cannot be started.
+    """
+
+    def __init__(
+        self,
+        argv: Sequence[str],
+        loop: Loop,
+        on_line: Line,
+        on_end: Callable[[int], None],
+        *,
+        terminal: bool = False,
+    ) -> None:
+        self._loop = loop
+        self._on_end = on_end
+        self._status: int | None = None
+        reader, writer = _terminal() if terminal else os.pipe()
+        error_reader, error_writer = os.pipe()
+        try:
+            self._process = _launch(argv, writer, error_writer)
+        except HostError:
+            os.close(reader)
+            os.close(error_reader)
+            raise
+        finally:
+            os.close(writer)
+            os.close(error_writer)
+        self.pid = self._process.pid
+        self._outputs = (
+            _Output(reader, loop, lambda line: on_line(line, False)),
+            _Output(error_reader, loop, lambda line: on_line(line, True)),
+        )
+        self._pidfd = pidfd_open(self.pid)
+        loop.watch(self._pidfd, self._ended)
+
+    @property
+    def status(self) -> int | None:
+        """The exit status, or None while the process is running."""
+        return self._status
+
+    def interrupt(self) -> None:
+        """Send SIGINT, as Ctrl-C does."""
+        self._signal(signal.SIGINT)
+
+    def kill(self) -> None:
+        """Send SIGKILL."""
+        self._signal(signal.SIGKILL)
+
+    def close(self) -> None:
+        """Kill the process and collect its exit status. Safe to call more than once."""
+        if self._status is None:
+            self.kill()
+            self._collect()
+
+    def _signal(self, number: signal.Signals) -> None:
+        if self._status is None:
+            pidfd_send_signal(self._pidfd, number)
+
+    def _ended(self) -> None:
+        """Read the remaining output of a process that has exited, and then report its exit status."""
+        for output in self._outputs:
+            output.read()
+        self._on_end(self._collect())
+
+    def _collect(self) -> int:
+        self._status = self._process.wait()
+        for output in self._outputs:
+            output.close()
+        self._loop.unwatch(self._pidfd)
+        os.close(self._pidfd)
+        return self._status
+
+
+def _launch(argv: Sequence[str], output: int, errors: int) -> subprocess.Popen[bytes]:
+    paths = [find(name) for name in (SETPRIV, argv[0])]
+    for name, path in zip((SETPRIV, argv[0]), paths, strict=True):
+        if path is None:
+            raise HostError(f"{name} is not installed", f"install {name}")
+    setpriv, program = (path or "" for path in paths)
+    try:
+        return subprocess.Popen(  # noqa: S603  known programs by their full paths, without a shell
+            (setpriv, "--pdeathsig", "KILL", program, *argv[1:]),
+            env={"PATH": PATH, "LC_ALL": "C"},
+            stdin=subprocess.DEVNULL,
+            stdout=output,
+            stderr=errors,
+        )
+    except OSError as error:
+        msg = f"{argv[0]} could not be started: {error.strerror}"
+        raise HostRefusedError(msg, hint_for_errno(error.errno, f"reinstall {argv[0]}")) from error
+
+
+def _terminal() -> tuple[int, int]:
+    """Return both ends of a pseudo-terminal that does not translate line feeds."""
+    reader, writer = os.openpty()
+    settings = termios.tcgetattr(writer)
+    settings[_OUTPUT_FLAGS] &= ~termios.OPOST
+    termios.tcsetattr(writer, termios.TCSANOW, settings)
+    return reader, writer

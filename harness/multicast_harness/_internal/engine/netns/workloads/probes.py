@@ -1,0 +1,181 @@
+"""Start and stop the probe tools of a lab on their hosts according to the plan.
+
+A tool is either a built-in program that runs on the lab's event loop in scenario time (``BuiltinProbe``), or
+an installed program in a separate process (``InstalledProbe``). ``ToolRecords`` records both. Installed
+servers are started before the scenario begins, so that no request is lost during their startup.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterable
+from dataclasses import replace
+from functools import partial
+
+from multicast_harness._internal.analysis.observations.model import HostDisturbance
+from multicast_harness._internal.engine.common.base import Emit
+from multicast_harness._internal.engine.common.host_programs import ProgramRole, ScheduledProgram, address_of
+from multicast_harness._internal.engine.common.probe_programs import KINDS, programs_of
+from multicast_harness._internal.engine.common.probe_records import ToolRecords
+from multicast_harness._internal.engine.netns.linux.sockets import (
+    MAX_SOURCES_PER_SOCKET,
+    allow_sources,
+    announce,
+)
+from multicast_harness._internal.engine.netns.network.devices import Devices
+from multicast_harness._internal.engine.netns.recording.clock import Clock
+from multicast_harness._internal.engine.netns.workloads.builtin_probe import BuiltinProbe
+from multicast_harness._internal.engine.netns.workloads.early_joins import EarlyJoins
+from multicast_harness._internal.engine.netns.workloads.installed_probe import EXIT_TIMEOUT_S, InstalledProbe
+from multicast_harness._internal.engine.netns.workloads.installed_programs import scheduled_command_line
+from multicast_harness._internal.net.sockets.loop import Loop
+from multicast_harness._internal.plan.types.model import Plan
+from multicast_harness._internal.plan.types.outages import find_outages, is_running
+from multicast_harness._internal.plan.types.tools import Made, PlanTool
+
+_BIND_TIMEOUT_S = 20.0
+"""How long an installed server may take to open its port on a busy host."""
+_KILL_TIMEOUT_S = 1.0
+_LISTENER_GRACE_S = 1.5
+"""The time, in seconds, that mcfirst is given to exit by itself after the scenario has ended.
+
+mcfirst may need this time to notice that its time limit has expired.
+"""
+_SLACK_REAL_S = 0.005
+"""The extra timing tolerance, in real seconds, for treating a probe reply as part of a regular series.
+
+The replies in a regular series are stored in a single record.
+"""
+
+Part = BuiltinProbe | InstalledProbe
+
+
+class Probes:
+    """Runs all probe tools of a lab.
+
+    No socket or process is created until ``open`` is called, and ``close`` is safe to call in any state.
+    """
+
+    def __init__(self, plan: Plan, loop: Loop, clock: Clock, emit: Emit, devices: Devices) -> None:
+        self._plan = plan
+        self._loop = loop
+        self._clock = clock
+        self._emit = emit
+        self._devices = devices
+        self._records = tuple(
+            ToolRecords(tool, plan.hosts, emit, slack_s=_SLACK_REAL_S * plan.speed, wanted=devices.want)
+            for tool in plan.tools
+        )
+        self._parts: list[tuple[ScheduledProgram, Part]] = []
+        self.early_joins = EarlyJoins(plan, loop, clock, devices)
+
+    # --- phases -------------------------------------------------------------------------------------------
+
+    def open(self) -> None:
+        """Prepare the probe tools before the scenario starts. Raises LabError or HostError.
+
+        Each participating host sends a broadcast so that the switches learn its MAC address. Third-party
+        servers, such as an installed ssmpingd, are then started.
+        """
+        for tool, records in zip(self._plan.tools, self._records, strict=True):
+            for name in tool.parties:
+                with self._devices.enter_host(name):
+                    announce(self._plan.host(name).interface)
+                    if tool.version == 4 and len(tool.hosts) > MAX_SOURCES_PER_SOCKET[4]:
+                        allow_sources(len(tool.hosts))
+            for hosted in programs_of(self._plan, tool, self._plan.seed, installed=tool.made is Made.SYSTEM):
+                self._parts.append((hosted, self._part(tool, hosted, records)))
+        outages = find_outages(self._plan.actions)
+        for hosted, part in self._parts:
+            has_stopped = any(outage.from_s < hosted.start_s for outage in outages.get(hosted.host, ()))
+            if isinstance(part, InstalledProbe) and hosted.role is ProgramRole.SERVER and not has_stopped:
+                part.start()
+                self._loop.wait_for(part.is_bound, _BIND_TIMEOUT_S, part.unbound)
+
+    def _part(self, tool: PlanTool, hosted: ScheduledProgram, records: ToolRecords) -> Part:
+        account, devices = records.of(hosted.host), self._devices
+        if tool.made is Made.NATIVE:
+            address = address_of(self._plan.host(hosted.host), tool)
+            local = hosted.program.sockets.local
+            if local is not None and (bound := self._plan.host_with(local)) and bound.name != hosted.host:
+                hosted, address = replace(hosted, host=bound.name), local  # another interface of the node
+            group = hosted.program.sockets.group
+            if KINDS[type(tool)].is_service and group is not None and group.is_multicast:
+                self.early_joins.add(hosted.host, group, hosted.start_s)
+            return BuiltinProbe(hosted, address, account, self._loop, self._clock, devices)
+        argv = scheduled_command_line(self._plan, tool, hosted)
+        return InstalledProbe(hosted, argv, account, self._loop, self._clock, devices, self._emit)
+
+    def start(self) -> None:
+        """Schedule the start and stop of every program. Servers start first and stop last."""
+        order = list(ProgramRole)
+        for start_s in dict.fromkeys(hosted.start_s for hosted, _ in self._parts):
+            parts = [(hosted, part) for hosted, part in self._parts if hosted.start_s == start_s]
+            parts.sort(key=lambda entry: order.index(entry[0].role))
+            self._loop.call_at(self._clock.real(start_s), partial(self._begin, [part for _, part in parts]))
+            self._loop.call_at(self._clock.real(start_s), partial(self.early_joins.release, start_s))
+        outages = find_outages(self._plan.actions)
+        for hosted, part in self._in_stop_order():
+            is_stopped = not is_running(outages, hosted.host, hosted.stop_s)
+            if hosted.killed:
+                self._loop.call_at(self._clock.real(hosted.stop_s), part.kill)
+            elif is_stopped or (
+                hosted.role is not ProgramRole.LISTENER and hosted.stop_s < self._plan.duration_s
+            ):
+                self._loop.call_at(self._clock.real(hosted.stop_s), part.interrupt)
+
+    def _in_stop_order(self) -> list[tuple[ScheduledProgram, Part]]:
+        order = list(ProgramRole)
+        return sorted(self._parts, key=lambda entry: -order.index(entry[0].role))
+
+    @staticmethod
+    def _begin(parts: Iterable[Part]) -> None:
+        """Open the sockets of all given programs, and then start the programs.
+
+        This order ensures that every socket is open before any program sends a datagram.
+        """
+        for part in parts:
+            part.open()
+        for part in parts:
+            part.start()
+
+    def finish(self) -> None:
+        """Stop the probe programs that are still running at the end of the scenario, and wait for their
+        output.
+
+        Programs that only listen, such as mcfirst, are given time to exit by themselves. Such programs have
+        their own time limit, and print no summary if they are interrupted.
+        """
+        listeners = [part for hosted, part in self._parts if hosted.role is ProgramRole.LISTENER]
+        self._loop.wait_until(lambda: _have_ended(listeners), self._loop.now() + _LISTENER_GRACE_S)
+        for _, part in self._in_stop_order():
+            part.end()
+        parts = [part for _, part in self._parts]
+        end_s = self._loop.now() + EXIT_TIMEOUT_S + _KILL_TIMEOUT_S
+        self._loop.wait_until(lambda: _have_ended(parts), end_s)
+
+    # --- reporting ----------------------------------------------------------------------------------------
+
+    def flush(self) -> None:
+        """Emit the records accumulated since the last call."""
+        for records in self._records:
+            records.flush()
+
+    def report_drops(self) -> None:
+        """Record the number of datagrams dropped since the last call because probe programs read them too
+        late.
+        """
+        for hosted, part in self._parts:
+            if lost := part.newly_dropped():
+                self._emit(
+                    HostDisturbance(at_s=self._clock.now(), what="socket", count=lost, host=hosted.host)
+                )
+
+    def close(self) -> None:
+        """Close all sockets, and kill all processes."""
+        for _, part in reversed(self._parts):
+            part.close()
+        self.early_joins.close()
+
+
+def _have_ended(parts: Iterable[Part]) -> bool:
+    return all(part.has_ended for part in parts)

@@ -1,0 +1,69 @@
+"""Record the IGMP and MLD queries that reach hosts covered by a ``queries`` expectation.
+
+A packet socket captures the queries before the host's firewall, including any that the kernel would ignore. A
+host's own queries are not captured.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Callable
+from contextlib import AbstractContextManager
+from functools import partial
+
+from multicast_harness._internal.engine.common.base import Emit
+from multicast_harness._internal.engine.netns.recording.clock import Clock
+from multicast_harness._internal.engine.netns.recording.journal import LabJournal
+from multicast_harness._internal.net.protocols.dialect import read
+from multicast_harness._internal.net.sockets.bpf import CONTROL_FRAMES
+from multicast_harness._internal.net.sockets.loop import Loop
+from multicast_harness._internal.net.sockets.packet import Tap
+from multicast_harness._internal.net.wire.ethernet import is_addressed_to
+from multicast_harness._internal.net.wire.membership import Query
+from multicast_harness._internal.plan.resolve.addresses import mac_bytes
+from multicast_harness._internal.plan.types.model import Plan, PlanHost
+
+
+class QuerySniffers:
+    """Captures queries on hosts between ``start`` and ``close``."""
+
+    def __init__(
+        self,
+        plan: Plan,
+        loop: Loop,
+        clock: Clock,
+        emit: Emit,
+        enter_host: Callable[[str], AbstractContextManager[None]],
+    ) -> None:
+        self._hosts = tuple(host for host in plan.hosts if host.name in plan.query_recording_hosts)
+        self._loop = loop
+        self._clock = clock
+        self._emit = emit
+        self._enter_host = enter_host
+        self._ears: list[tuple[Tap, LabJournal]] = []
+
+    def start(self) -> None:
+        """Open the sockets and start recording queries."""
+        for host in self._hosts:
+            with self._enter_host(host.name):
+                tap = Tap(host.interface, CONTROL_FRAMES)
+            journal = LabJournal(host.name, self._clock, self._emit)
+            self._ears.append((tap, journal))
+            self._loop.watch(tap.fileno(), partial(self._read_queries, host, tap, journal))
+
+    def _read_queries(self, host: PlanHost, tap: Tap, journal: LabJournal) -> None:
+        own = mac_bytes(host.mac)
+        for frame in tap.frames():
+            found = read(frame.data) if is_addressed_to(own, frame.data) else None
+            if found is not None and isinstance(found[1].message, Query):
+                journal.queried(found[0], found[1].message, found[1].source, frame.at_s)
+
+    def report_drops(self) -> None:
+        """Record how many frames the sockets have dropped since the last call."""
+        for tap, journal in self._ears:
+            journal.report_drops(tap)
+
+    def close(self) -> None:
+        """Close the sockets."""
+        for tap, _ in self._ears:
+            self._loop.unwatch(tap.fileno())
+            tap.close()

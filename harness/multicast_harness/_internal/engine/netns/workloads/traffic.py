@@ -1,0 +1,444 @@
+"""Send the plan's streams from the hosts' sockets and account for every datagram that arrives.
+
+Sockets are opened in their host's namespace and served by the lab's single event loop, so nodes need no
+processes. A member receives on a socket that has joined the group, and the kernel handles IGMP. A packet
+socket detects datagrams that reach the interface of a non-member, and they count as flooded. Arrivals are
+grouped by datagram and emitted ten times a second.
+"""
+
+from __future__ import annotations
+
+import errno
+import socket
+import struct
+from collections.abc import Callable, Iterable
+from contextlib import AbstractContextManager
+from dataclasses import dataclass, field
+from ipaddress import IPv4Address
+from typing import Protocol
+
+from multicast_harness._internal.analysis.observations.model import Arrived, HostDisturbance, Membership, Sent
+from multicast_harness._internal.engine.common.base import Emit
+from multicast_harness._internal.engine.netns.linux.error_hints import hint_for_errno
+from multicast_harness._internal.engine.netns.linux.sockets import (
+    MAX_SOURCES_PER_SOCKET,
+    PORTLESS_HEADER,
+    allow_memberships,
+    allow_sources,
+    announce,
+    change_membership,
+    index_of,
+    open_portless_receiver,
+    open_portless_sender,
+    open_receiver,
+    open_sender,
+    open_tap,
+    payload_at,
+    portless_payload,
+)
+from multicast_harness._internal.engine.netns.recording.clock import Clock, to_microseconds
+from multicast_harness._internal.engine.netns.workloads.batch_receive import BatchReader
+from multicast_harness._internal.errors import HostRefusedError
+from multicast_harness._internal.net.protocols.firewall.frames import EPHEMERAL_PORT
+from multicast_harness._internal.net.sockets.groups import InterfaceSelector, Target, sockaddr
+from multicast_harness._internal.net.sockets.loop import Loop
+from multicast_harness._internal.net.sockets.packet import newly_dropped
+from multicast_harness._internal.net.wire import probe
+from multicast_harness._internal.net.wire.membership import Address
+from multicast_harness._internal.plan.types.devices import targets_bond_member
+from multicast_harness._internal.plan.types.model import Cast, Plan, PlanHost, PlanStream
+from multicast_harness._internal.plan.workloads.shared_sockets import find_socket_sharing_streams
+
+_SO_MEMINFO = 55
+_SENDS_BETWEEN_READS = 8
+_SMALL_SENDS_BETWEEN_READS, _SMALL_BYTES = 32, 1500
+"""The maximum number and size, in bytes, of the small datagrams that are sent between two reads of the
+receiving sockets.
+
+This many small multicast datagrams fit comfortably into the default 208 KB socket buffer.
+"""
+_READ_BYTES = 128
+"""The number of bytes to read from each datagram.
+
+This is enough for the IP header, the UDP header, and the payload header that identifies the datagram.
+"""
+
+Enter = Callable[[str], AbstractContextManager[None]]
+"""A function that returns a context manager for entering the network namespace of the named host."""
+
+
+class MembershipChanged(Protocol):
+    """A callback for every join and leave on a node's socket."""
+
+    def __call__(self, node: str, stream: PlanStream, *, joined: bool) -> None:
+        """Handle ``node`` joining or leaving the group of ``stream``."""
+
+
+ReceiverKey = tuple[str, Address, int, frozenset[int]]
+"""The key of a receiving socket: the host, the address, the port, and the accepted streams.
+
+An empty set of streams means that the socket accepts any stream. Streams that share a group and port each
+have their own socket, as separate programs would. Each socket joins with its own sources, receives the
+group's traffic, and keeps only the datagrams of its own stream. If a host limits the memberships per socket,
+all groups of a stream share one socket bound to the wildcard address.
+"""
+_WILDCARD_ADDRESS = IPv4Address(0)
+
+Key = tuple[int, int, int]
+"""The stream number, sender number and sequence number of a datagram."""
+
+
+@dataclass(slots=True)
+class _Arrival:
+    at_s: float
+    hosts: list[str] = field(default_factory=list)
+    flooded: list[str] = field(default_factory=list)
+
+
+@dataclass(slots=True)
+class _SentBatch:
+    """The datagrams that one sender has sent in one stream since records were last emitted."""
+
+    first: int
+    count: int
+    at_s: float
+    late_s: float
+    error: str
+
+
+class Traffic:
+    """The sockets on which the lab's hosts send and receive streams.
+
+    ``open`` creates the sockets, and ``close`` closes them.
+    """
+
+    def __init__(
+        self, plan: Plan, loop: Loop, clock: Clock, emit: Emit, enter: Enter, changed: MembershipChanged
+    ) -> None:
+        self._plan = plan
+        self._changed = changed
+        self._loop = loop
+        self._clock = clock
+        self._emit = emit
+        self._enter = enter
+        self._hosts = {host.name: host for host in plan.hosts}
+        self._by_number = {_wire_number(index): host.name for index, host in enumerate(plan.hosts)}
+        self._numbers = {name: number for number, name in self._by_number.items()}
+        self._streams = {stream.number: stream for stream in plan.streams}
+        self._senders: dict[tuple[str, int, int, int], socket.socket] = {}
+        """The sockets that send stream datagrams, keyed by host, IP version, TTL and IP protocol."""
+        self._receivers: dict[ReceiverKey, socket.socket] = {}
+        self._taps: dict[tuple[str, int], socket.socket] = {}
+        """The packet sockets that detect flooded datagrams, keyed by host and IP version."""
+        self._indexes: dict[str, int] = {}
+        """The interface index of each host."""
+        self._joined: dict[str, set[int]] = {host.name: set() for host in plan.hosts}
+        """The streams whose multicast groups each host has attempted to join, keyed by host name."""
+        self._refused: set[tuple[str, int]] = set()
+        """The (host, stream) pairs whose join the kernel rejected."""
+        self._together = find_socket_sharing_streams(plan.streams)
+        self._of_vxlans = frozenset(vxlan.stream for vxlan in plan.vxlans)
+        """The streams whose multicast group is joined by a kernel VXLAN device instead of a socket."""
+        self._arrivals: dict[Key, _Arrival] = {}
+        self._outgoing: dict[tuple[int, str], _SentBatch] = {}
+        self._drops: dict[str, int] = {}
+        self._payloads: dict[int, bytearray] = {}
+        self._addresses: dict[tuple[int, str], tuple[Target, ...]] = {}
+        self._source_port = EPHEMERAL_PORT if targets_bond_member(plan.impaired_ever) else 0
+        """The UDP source port of stream datagrams, or 0 to let the kernel choose a port.
+
+        If a bond hashes on the source port, the lab must use the same port as the model backend.
+        """
+        self._reader = BatchReader(_READ_BYTES)
+        self.delivered = 0
+
+    # --- sockets ------------------------------------------------------------------------------------------
+
+    def open(self) -> None:
+        """Open every socket that the streams need, without joining any group."""
+        members = {stream.number: _ever_members(self._plan, stream) for stream in self._plan.streams}
+        for host in self._plan.hosts:
+            with self._enter(host.name):
+                self._indexes[host.name] = index_of(host)
+                if host.most_memberships:
+                    allow_memberships(host.most_memberships)
+                for stream in self._plan.streams:
+                    if host.name in stream.senders:
+                        self._open_sender(host, stream)
+                    if host.name in members[stream.number] and stream.number not in self._of_vxlans:
+                        self._open_receiver(host, stream)
+                    if host.name in stream.watchers:
+                        self._open_tap(host, stream.group.version)
+                if any(host.name in s.receivers for s in self._plan.streams if s.cast is Cast.UNICAST):
+                    announce(host.interface)
+
+    def _open_sender(self, host: PlanHost, stream: PlanStream) -> None:
+        version = stream.group.version
+        if (key := (host.name, version, stream.ttl, stream.protocol)) not in self._senders:
+            index = 0 if host.lacks_route_to(stream.group) else self._indexes[host.name]
+            if stream.is_udp:
+                self._senders[key] = open_sender(version, stream.ttl, index, self._source_port)
+            else:
+                self._senders[key] = open_portless_sender(version, stream.ttl, index, stream.protocol)
+
+    def _open_receiver(self, host: PlanHost, stream: PlanStream) -> None:
+        ear = self._receiver_key(host, stream)
+        if ear in self._receivers:
+            return
+        _, address, port, own = ear
+        if stream.is_udp:
+            sock = open_receiver(address, port, self._indexes[host.name])
+        else:
+            sock = open_portless_receiver(address, stream.protocol, self._indexes[host.name])
+        self._receivers[ear] = sock
+        self._loop.watch(sock.fileno(), lambda: self._read_socket(sock, host.name, own, stream))
+        count = len(stream.senders)
+        if stream.source_specific and address.version == 4 and count > MAX_SOURCES_PER_SOCKET[4]:
+            allow_sources(count)
+
+    def _receiver_key(self, host: PlanHost, stream: PlanStream) -> ReceiverKey:
+        """Return the key of the socket on which a host receives a stream."""
+        if stream.cast is Cast.UNICAST:
+            return host.name, host.unicast_for(stream.group), stream.port, frozenset()
+        if host.most_memberships and stream.number in self._together:
+            return host.name, _WILDCARD_ADDRESS, stream.port, self._together[stream.number]
+        return host.name, stream.group, stream.port, frozenset({stream.number})
+
+    def _open_tap(self, host: PlanHost, version: int) -> None:
+        if (host.name, version) in self._taps:
+            return
+        sock = self._taps[host.name, version] = open_tap(version, host.interface)
+        self._loop.watch(sock.fileno(), lambda: self._read_tap(sock, host.name, version))
+
+    def close(self) -> None:
+        """Close every socket."""
+        for sock in (*self._senders.values(), *self._receivers.values(), *self._taps.values()):
+            self._loop.unwatch(sock.fileno())
+            sock.close()
+        self._senders.clear()
+        self._receivers.clear()
+        self._taps.clear()
+
+    # --- membership ---------------------------------------------------------------------------------------
+
+    def join(self, node: str, stream: PlanStream) -> None:
+        """Join a stream's group on a node's socket. Does nothing if the node has already joined."""
+        if stream.number not in self._joined[node]:
+            self._change_membership(node, stream, joined=True)
+
+    def leave(self, node: str, stream: PlanStream) -> None:
+        """Leave a stream's group on a node's socket. Does nothing if the node has not joined."""
+        if stream.number in self._joined[node]:
+            self._change_membership(node, stream, joined=False)
+
+    def is_refused(self, node: str, stream: PlanStream) -> bool:
+        """Return whether the kernel rejected a node's join because of a condition that the scenario sets."""
+        return (node, stream.number) in self._refused
+
+    def _change_membership(self, node: str, stream: PlanStream, *, joined: bool) -> None:
+        entry = (node, stream.number)
+        error = ""
+        if entry in self._refused:
+            self._refused.discard(entry)
+        elif stream.number not in self._of_vxlans and not self._holds_for_another(node, stream):
+            error = self._set_socket_membership(node, stream, joined=joined)
+        if error:
+            self._refused.add(entry)
+        else:
+            self._changed(node, stream, joined=joined)
+        (self._joined[node].add if joined else self._joined[node].discard)(stream.number)
+        at_s = self._clock.now()
+        self._emit(Membership(at_s=at_s, node=node, stream=stream.number, joined=joined, error=error))
+
+    def _holds_for_another(self, node: str, stream: PlanStream) -> bool:
+        """Return whether another stream needs a node's socket to be a member of the given stream's group.
+
+        A socket can join each group only once, so such streams share the membership.
+        """
+        if stream.source_specific:
+            return False  # each source is joined separately
+        own = self._receiver_key(self._hosts[node], stream)[3]
+        others = (self._streams[number] for number in own & self._joined[node] if number != stream.number)
+        return any(other.group == stream.group and not self.is_refused(node, other) for other in others)
+
+    def _set_socket_membership(self, node: str, stream: PlanStream, *, joined: bool) -> str:
+        """Join or leave a stream's group on the node's socket.
+
+        Return the name of the error if the socket has reached its membership limit or the node has no route
+        for the group. Otherwise, return an empty string.
+        """
+        host = self._hosts[node]
+        senders = (self._hosts[name].address_for(stream.group) for name in stream.senders)
+        sources = senders if stream.source_specific else None
+        via = InterfaceSelector(index=self._indexes[node], address=host.address_for(stream.group))
+        if host.lacks_route_to(stream.group):
+            via = InterfaceSelector()
+            sources = None if sources is None else (s for s in sources if s != host.address)
+        if (ear := self._receiver_key(host, stream)) not in self._receivers:  # step not in the scenario file
+            with self._enter(node):
+                self._open_receiver(host, stream)
+        sock = self._receivers[ear]
+        try:
+            change_membership(sock, stream.group, via, joined=joined, sources=sources)
+        except OSError as error:
+            if host.most_memberships and joined and error.errno == errno.ENOBUFS:
+                return errno.errorcode[errno.ENOBUFS]
+            if host.lacks_default_route and joined and error.errno == errno.ENODEV:
+                return errno.errorcode[errno.ENODEV]
+            verb = "join" if joined else "leave"
+            msg = f"{node} could not {verb} {stream.group}: {error.strerror}"
+            raise HostRefusedError(msg, hint_for_errno(error.errno)) from error
+        return ""
+
+    # --- sending ------------------------------------------------------------------------------------------
+
+    def start(self) -> None:
+        """Schedule the first datagram of every stream."""
+        for stream in self._plan.streams:
+            if stream.senders and stream.stop_s > stream.start_s:
+                self._schedule(stream, 0)
+
+    def _schedule(self, stream: PlanStream, sequence: int) -> None:
+        at_s = stream.sent_at(sequence)
+        if at_s < min(stream.stop_s, self._plan.duration_s):
+            self._loop.call_at(self._clock.real(at_s), lambda: self._send(stream, sequence, at_s))
+
+    def _send(self, stream: PlanStream, sequence: int, due_s: float) -> None:
+        small = stream.cast is Cast.MULTICAST and stream.size <= _SMALL_BYTES
+        between_reads = _SMALL_SENDS_BETWEEN_READS if small else _SENDS_BETWEEN_READS
+        for count, name in enumerate(stream.senders, 1):
+            self.send_one(stream, name, sequence, due_s)
+            if count % between_reads == 0:
+                self._loop.poll()
+        self._schedule(stream, sequence + 1)
+
+    def send_one(self, stream: PlanStream, name: str, sequence: int, due_s: float) -> None:
+        """Send a stream datagram from one sender.
+
+        Multicast is sent once to the group. Unicast is sent separately to each of the other receivers.
+        """
+        payload = self._payloads.setdefault(stream.number, bytearray(stream.size))
+        probe.pack_into(payload, stream.number, self._numbers[name], sequence)
+        if not stream.is_udp:
+            payload = bytearray(PORTLESS_HEADER) + payload
+        sock = self._senders[name, stream.group.version, stream.ttl, stream.protocol]
+        error = ""
+        for target in self._targets(stream, name):
+            try:
+                sock.sendto(payload, target)
+            except OSError as failure:
+                error = errno.errorcode.get(failure.errno or 0, str(failure))
+        late_s = max(0.0, self._clock.now() - due_s)
+        out = self._outgoing.get((stream.number, name))
+        if out is not None and out.error == error and out.first + out.count == sequence:
+            out.count += 1
+            out.at_s, out.late_s = due_s, max(out.late_s, late_s)
+            return
+        if out is not None:
+            self._report_sent(stream.number, name, out)
+        self._outgoing[stream.number, name] = _SentBatch(sequence, 1, due_s, late_s, error)
+
+    def _targets(self, stream: PlanStream, sender: str) -> tuple[Target, ...]:
+        key = (stream.number, sender)
+        if key not in self._addresses:
+            hosts = (self._hosts[name] for name in stream.receivers if name != sender)
+            unicast = (host.unicast_for(stream.group) for host in hosts)
+            targets = (stream.group,) if stream.cast is Cast.MULTICAST else unicast
+            self._addresses[key] = tuple(
+                sockaddr(address, stream.port, self._indexes[sender]) for address in targets
+            )
+        return self._addresses[key]
+
+    # --- receiving ----------------------------------------------------------------------------------------
+
+    def _read_socket(self, sock: socket.socket, host: str, own: frozenset[int], opener: PlanStream) -> None:
+        parse, arrivals = probe.HEADER.unpack_from, self._arrivals
+        at_s = self._clock.now()
+        payloads: Iterable[bytes] = self._reader.read(sock)
+        if not opener.is_udp:
+            payloads = (portless_payload(packet, opener.group.version) for packet in payloads)
+        for payload in payloads:
+            if len(payload) < probe.MINIMUM_SIZE:
+                continue
+            magic, stream, sender, sequence = parse(payload)
+            if magic != probe.MAGIC or (own and stream not in own):
+                continue
+            self.delivered += 1
+            arrival = arrivals.get((stream, sender, sequence))
+            if arrival is None:
+                arrivals[stream, sender, sequence] = arrival = _Arrival(at_s)
+            arrival.hosts.append(host)
+
+    def _read_tap(self, sock: socket.socket, host: str, version: int) -> None:
+        joined = self._joined[host]
+        at_s = self._clock.now()
+        for packet in self._reader.read(sock):
+            start = payload_at(packet, version)
+            if len(packet) < start + probe.MINIMUM_SIZE:
+                continue
+            magic, stream, sender, sequence = probe.HEADER.unpack_from(packet, start)
+            if magic != probe.MAGIC or stream in joined:
+                continue
+            arrival = self._arrivals.setdefault((stream, sender, sequence), _Arrival(at_s))
+            arrival.flooded.append(host)
+
+    # --- reporting ----------------------------------------------------------------------------------------
+
+    def flush(self) -> None:
+        """Emit records for the datagrams sent and received since the last call."""
+        outgoing, self._outgoing = self._outgoing, {}
+        for (stream, name), out in outgoing.items():
+            self._report_sent(stream, name, out)
+        # The readers only reference this dictionary during a single call, so it is safe to replace.
+        arrivals, self._arrivals = self._arrivals, {}
+        for (stream, sender, sequence), arrival in arrivals.items():
+            self._emit(
+                Arrived(
+                    at_s=arrival.at_s,
+                    stream=stream,
+                    sender=self._by_number.get(sender, f"#{sender}"),
+                    sequence=sequence,
+                    hosts=tuple(arrival.hosts),
+                    flooded=tuple(arrival.flooded),
+                )
+            )
+
+    def _report_sent(self, stream: int, name: str, out: _SentBatch) -> None:
+        self._emit(
+            Sent(
+                at_s=out.at_s,
+                stream=stream,
+                sender=name,
+                first=out.first,
+                count=out.count,
+                late_s=to_microseconds(out.late_s),
+                error=out.error,
+            )
+        )
+
+    def report_drops(self) -> None:
+        """Record the number of datagrams that the sockets dropped since the last call.
+
+        A socket drops datagrams if the lab does not read them in time.
+        """
+        for (host, *_), sock in self._receivers.items():
+            drops = struct.unpack_from("9I", sock.getsockopt(socket.SOL_SOCKET, _SO_MEMINFO, 36))[8]
+            self._report_drops(f"{host}/{sock.fileno()}", host, drops)
+        for (host, version), sock in self._taps.items():
+            key = f"{host}/tap{version}"
+            self._report_drops(key, host, self._drops.get(key, 0) + newly_dropped(sock))
+
+    def _report_drops(self, key: str, host: str, total: int) -> None:
+        if new := total - self._drops.get(key, 0):
+            self._drops[key] = total
+            self._emit(HostDisturbance(at_s=self._clock.now(), what="socket", count=new, host=host))
+
+
+def _wire_number(index: int) -> int:
+    return index + 1
+
+
+def _ever_members(plan: Plan, stream: PlanStream) -> frozenset[str]:
+    """Return the hosts that receive a stream at any time, initially or after a timeline step."""
+    later = {action.target for action in plan.actions if action.stream == stream.number}
+    return frozenset(stream.receivers) | later

@@ -1,0 +1,115 @@
+"""Backend registry. Backends are imported on first use, so that inspecting a plan stays cheap."""
+
+from __future__ import annotations
+
+import gc
+import sys
+from collections.abc import Callable, Iterable
+from importlib import import_module
+
+from multicast_harness._internal.engine.common.base import Backend
+from multicast_harness._internal.engine.runner.unavailable import UnavailableBackend
+from multicast_harness._internal.errors import HarnessError, HostError
+from multicast_harness._internal.net.sockets.platform import is_linux
+
+Factory = Callable[..., Backend]
+
+DEFAULT = "netns"
+MODEL = "model"
+VIRTUAL = "virtual"
+"""The name of the virtual-time backend.
+
+A kernel version may be appended after a colon, as in ``virtual:6.12``.
+"""
+_FACTORIES: dict[str, str | Factory] = {
+    MODEL: "multicast_harness._internal.engine.model:ModelBackend",
+    "netns": "multicast_harness._internal.engine.netns:NetnsBackend",
+    "mininet": "multicast_harness._internal.engine.mininet:MininetBackend",
+    VIRTUAL: "multicast_harness._internal.engine.virtual:VirtualBackend",
+}
+_LINUX_ONLY = frozenset({"netns", "mininet", VIRTUAL})
+
+_PRELOADED_MODULES: dict[str, str] = {
+    "netns": "multicast_harness._internal.engine.netns.lab",
+    "mininet": "multicast_harness._internal.engine.netns.lab",
+    MODEL: "multicast_harness._internal.engine.model.simulation",
+}
+"""Maps each backend to a module that its runs need and that is slow to import.
+
+For labs, the import takes a large part of a second because of pyroute2.
+"""
+
+
+class UnknownBackendError(HarnessError):
+    """Raised when no backend has the requested name."""
+
+    def __init__(self, name: str) -> None:
+        super().__init__(f"unknown backend {name!r}; available backends: {', '.join(names())}")
+
+
+def names() -> tuple[str, ...]:
+    """Return the names of all backends, sorted."""
+    return tuple(sorted(_FACTORIES))
+
+
+def register(name: str, factory: str | Factory) -> None:
+    """Register a backend factory.
+
+    The factory is a callable without arguments, or a ``"module:attribute"`` string that is imported on first
+    use.
+    """
+    _FACTORIES[name] = factory
+
+
+def is_known(name: str) -> bool:
+    """Return whether a backend with the given name exists."""
+    kind, colon, _ = name.partition(":")
+    return kind in _FACTORIES and (not colon or kind == VIRTUAL)
+
+
+def create(name: str) -> Backend:
+    """Return a new backend. Raises UnknownBackendError."""
+    if not is_known(name):
+        raise UnknownBackendError(name)
+    kind, _, kernel = name.partition(":")
+    factory = _FACTORIES[kind]
+    if kind in _LINUX_ONLY and not is_linux():
+        return UnavailableBackend(name)
+    if isinstance(factory, str):
+        module, _, attribute = factory.partition(":")
+        factory = _as_factory(getattr(import_module(module), attribute))
+    return factory(kernel) if kernel else factory()
+
+
+def first_available(names: Iterable[str] = (DEFAULT, "virtual")) -> str:
+    """Return the first of the named backends that can run on this host.
+
+    If no backend can run, raise a HostError that contains the suggested fix for each backend.
+    """
+    refused = []
+    for name in names:
+        try:
+            create(name).check_host()
+        except HostError as error:
+            refused.append(error)
+        else:
+            return name
+    problems = dict.fromkeys(error.missing for error in refused)
+    remedies = dict.fromkeys(error.cure for error in refused)
+    raise HostError("; ".join(problems), "; or ".join(remedies))
+
+
+def preload(name: str) -> None:
+    """Import the modules that a backend's runs need, so that forked processes inherit the modules.
+
+    All objects that exist after the import live until the process exits. These objects are frozen so that the
+    garbage collector skips them, both in this process and in every lab process.
+    """
+    if name in _PRELOADED_MODULES and _PRELOADED_MODULES[name] not in sys.modules:
+        import_module(_PRELOADED_MODULES[name])
+        gc.freeze()
+    gc.enable()
+
+
+def _as_factory(found: Factory) -> Factory:
+    return found

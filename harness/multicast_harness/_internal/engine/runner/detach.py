@@ -1,0 +1,13 @@
+"""Detach the process of a persistent lab from its parent."""
+
+from __future__ import annotations
+
+import signal
+
+from multicast_harness._internal.net.sockets.system_calls import set_parent_death_signal
+
+
+def outlive_parent() -> None:
+    """Let this lab process keep running after its parent and terminal are gone."""
+    set_parent_death_signal(0)
+    signal.signal(signal.SIGHUP, signal.SIG_IGN)

@@ -1,0 +1,103 @@
+"""A common interface for running plans on any backend.
+
+Labs run in a process pool, each in a separate process, and start as soon as there is capacity. Simulations
+take milliseconds, and run in the current process when the caller waits for their result. Callers need not
+distinguish between labs and simulations.
+"""
+
+from __future__ import annotations
+
+from multicast_harness._internal.analysis.observations.model import Record
+from multicast_harness._internal.analysis.observations.record import read
+from multicast_harness._internal.engine.runner.backends import create
+from multicast_harness._internal.engine.runner.events import Finished, Listener, ignore
+from multicast_harness._internal.engine.runner.folder import DEFAULT_PARENT
+from multicast_harness._internal.engine.runner.outcome import Outcome
+from multicast_harness._internal.engine.runner.pool import Pool
+from multicast_harness._internal.engine.runner.predict import predict
+from multicast_harness._internal.engine.runner.session import RunRequest, preload, run_plan
+from multicast_harness._internal.errors import HarnessError, LabError
+from multicast_harness._internal.plan.types.model import Plan
+
+
+class Runs:
+    """Manages a set of runs, each of which is identified by a unique key.
+
+    Use the object as a context manager. On exit, all runs are cancelled and their processes are reaped.
+    """
+
+    def __init__(self, *, jobs: int | None = None, listen: Listener = ignore) -> None:
+        self._jobs = jobs
+        self._listen = listen
+        self._pool: Pool | None = None
+        self._computed: dict[str, RunRequest] = {}
+        self._interrupted: dict[str, Outcome] = {}
+
+    def __enter__(self) -> Runs:
+        return self
+
+    def __exit__(self, *exception: object) -> None:
+        self.close()
+
+    def submit(self, key: str, request: RunRequest) -> None:
+        """Submit a run under a new key. A lab starts as soon as there is capacity."""
+        if create(request.backend).virtual:
+            self._computed[key] = request
+            return
+        if self._pool is None:
+            self._pool = Pool(jobs=self._jobs, listen=self._listen)
+        self._pool.submit(key, request)
+
+    def wait(self, key: str) -> Outcome:
+        """Return the outcome of a run, once it has ended. Raises KeyboardInterrupt."""
+        if key in self._interrupted:
+            return self._interrupted[key]
+        if key in self._computed:
+            return self._compute(key, self._computed.pop(key))
+        if self._pool is None:
+            raise KeyError(key)
+        return self._pool.wait(key)
+
+    def _compute(self, key: str, request: RunRequest) -> Outcome:
+        preload(request)
+        outcome = run_plan(request, self._listen, key)
+        self._listen(Finished(key=key, outcome=outcome))
+        if outcome.interrupted:
+            self._interrupted[key] = outcome
+            raise KeyboardInterrupt
+        return outcome
+
+    def close(self) -> None:
+        """Cancel the remaining runs and wait for their labs to be torn down. Outcomes remain available."""
+        for key, request in self._computed.items():
+            self._interrupted[key] = Outcome(plan=request.plan, backend=request.backend, interrupted=True)
+        self._computed.clear()
+        if self._pool is not None:
+            self._pool.close()
+
+
+def observe(plan: Plan, backend: str) -> tuple[Record, ...]:
+    """Run a plan and return its records.
+
+    The records of a simulation come from memory, and the records of a lab are read from the run folder.
+    Raises HarnessError if the run ended with an error, and KeyboardInterrupt if it was interrupted.
+    """
+    if create(backend).virtual:
+        prediction = predict(plan, backend=backend)
+        _raise_error(prediction.outcome)
+        return prediction.records
+    with Pool(jobs=1) as pool:
+        pool.submit(plan.name, RunRequest(plan=plan, backend=backend, parent=DEFAULT_PARENT))
+        outcome = pool.wait(plan.name)
+    _raise_error(outcome)
+    if outcome.folder is None:
+        raise LabError(f"the run of {plan.name} did not produce a run folder")
+    return tuple(read(outcome.folder))
+
+
+def _raise_error(outcome: Outcome) -> None:
+    """Raise the outcome's error, or KeyboardInterrupt if the run was interrupted."""
+    if isinstance(outcome.error, HarnessError):
+        raise outcome.error
+    if outcome.interrupted:
+        raise KeyboardInterrupt

@@ -1,0 +1,171 @@
+"""Run folders, named ``.harness/<stem>-<variant>-<backend>-<seed>/``.
+
+A run locks its folder with flock(2) until the run ends, so concurrent runs never share a folder: the second
+run takes the next free name. An unlocked folder is replaced entirely by a new run of the same variant of the
+same scenario file. A run of a different scenario file with the same file name also takes the next free name.
+"""
+
+from __future__ import annotations
+
+import os
+import re
+import shutil
+from dataclasses import dataclass
+from pathlib import Path
+
+from multicast_harness._internal.engine.runner import plan_file
+from multicast_harness._internal.engine.runner.locks import try_lock
+from multicast_harness._internal.engine.runner.paths import relative_path
+from multicast_harness._internal.errors import HostError, Problem, ScenarioError, write_error
+from multicast_harness._internal.plan.types.model import Plan
+
+DEFAULT_PARENT = Path(".harness")
+LOG = "lab.log"
+PLAN = "plan.json"
+RECORDS = "run.jsonl"
+SOURCE = "scenario-as-run.yaml"
+"""The file name of the scenario's copy in a run folder.
+
+The name deliberately lacks the suffix of scenario files, so that the copy is not collected as a scenario.
+"""
+_MAX_VERSION_LENGTH = 80
+"""The maximum length of the kernel version in a run folder's name.
+
+The limit keeps folder names within 255 bytes (NAME_MAX in linux/limits.h).
+"""
+_ATTEMPTS = 1000
+_TRASH_PREFIX = ".gone-"
+_UNPORTABLE = re.compile(r'[<>:"/\\|?*\x00-\x1f]')
+"""Matches the characters that Windows does not allow in file names.
+
+These include every character that GitHub's artifact upload rejects.
+"""
+_RESERVED_START = re.compile(r"(?i)^(?=(?:con|prn|aux|nul|com[0-9]|lpt[0-9])?\.)")
+"""Matches the start of a folder name that is not portable and therefore needs a prefix.
+
+GitHub does not upload hidden files, whose names start with a dot, and Windows reserves device names such as
+CON and NUL.
+"""
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class RunFolder:
+    """A run folder that this process has locked until ``release`` is called."""
+
+    path: Path
+    lock: int
+    origin: str = ""
+    """The identifier of the scenario that was run.
+
+    The identifier consists of the scenario file's path, relative to the run folder's parent, and the variant
+    name.
+    """
+
+    @property
+    def log(self) -> Path:
+        """The file that captures the stdout and stderr of the lab process."""
+        return self.path / LOG
+
+    @property
+    def plan(self) -> Path:
+        """The path of the file that stores the plan that was run."""
+        return self.path / PLAN
+
+    @property
+    def source(self) -> Path:
+        """The path of the run folder's copy of the scenario file."""
+        return self.path / SOURCE
+
+    @property
+    def records(self) -> Path:
+        """The file that contains the run's records."""
+        return self.path / RECORDS
+
+    def release(self) -> None:
+        """Close this process's file descriptor for the folder lock.
+
+        A child process that inherited the descriptor continues to hold the lock.
+        """
+        os.close(self.lock)
+
+
+def check_folder(path: Path) -> None:
+    """Raise ScenarioError if ``path`` is not a run folder."""
+    for name in (PLAN, RECORDS):
+        if not (path / name).exists():
+            message = f"not a run folder: {name} is missing"
+            raise ScenarioError((Problem(file=path, line=1, column=1, message=message),))
+
+
+def is_locked(path: Path) -> bool:
+    """Return whether a run in progress has locked the folder."""
+    lock = try_lock(path)
+    if lock is None:
+        return path.exists()
+    os.close(lock)
+    return False
+
+
+def name_of(plan: Plan, backend: str) -> str:
+    """Return the name of the run folder for a plan and a backend.
+
+    The name is valid on Linux, on Windows and in CI artifacts. If the backend specifies a kernel by its path,
+    the name includes the last two components of that path.
+    """
+    kind, colon, version = backend.partition(":")
+    kernel = "-".join(version.split("/")[-2:])[-_MAX_VERSION_LENGTH:]
+    name = f"{plan.name.replace('::', '-')}-{kind}{colon}{kernel}-{plan.seed}"
+    return _RESERVED_START.sub("_", _UNPORTABLE.sub("-", name))
+
+
+def origin_of(plan: Plan, parent: Path) -> str:
+    """Return an identifier for the scenario file and variant that a run comes from.
+
+    The identifier distinguishes runs that would get the same folder name in one parent directory.
+    """
+    return f"{relative_path(plan.file.resolve(), parent.resolve()).as_posix()}::{plan.variant}"
+
+
+def claim(parent: Path, name: str, origin: str = "") -> RunFolder:
+    """Create and lock an empty run folder.
+
+    The folder of a finished run with the same name is replaced. If the folder is locked or has a different
+    ``origin``, ``name-2`` is tried next, and so on. Raises HostError if the location is not writable.
+    """
+    try:
+        parent.mkdir(parents=True, exist_ok=True)
+        for left in parent.glob(f"{_TRASH_PREFIX}*"):  # left by a process killed during removal
+            shutil.rmtree(left, ignore_errors=True)
+        for number in range(1, _ATTEMPTS):
+            path = parent / (name if number == 1 else f"{name}-{number}")
+            lock = _replace(path, origin)
+            if lock is not None:
+                return RunFolder(path=path, lock=lock, origin=origin)
+    except OSError as error:
+        raise write_error(f"the run folder {parent}/{name}", error) from error
+    raise HostError(
+        f"cannot create a run folder: the name {name} is already used by {_ATTEMPTS} other runs",
+        "use --folder DIR",
+    )
+
+
+def _replace(path: Path, origin: str) -> int | None:
+    """Create a new folder at ``path`` and return its lock.
+
+    Return None if the existing folder belongs to another run.
+    """
+    old = try_lock(path)
+    if old is not None:
+        try:
+            if origin and plan_file.origin(path / PLAN) not in ("", origin):
+                return None
+            gone = path.with_name(f"{_TRASH_PREFIX}{os.getpid()}-{path.name}")
+            path.rename(gone)
+            shutil.rmtree(gone, ignore_errors=True)
+        finally:
+            os.close(old)
+    try:
+        path.mkdir()
+    except FileExistsError:
+        return None
+    return try_lock(path)

@@ -1,0 +1,54 @@
+"""Decide whether a lab is left running after its run, and reserve a name for the lab."""
+
+from __future__ import annotations
+
+from collections.abc import Callable
+
+from multicast_harness._internal.engine.common.base import PersistentLabSettings
+from multicast_harness._internal.engine.control import addresses
+from multicast_harness._internal.engine.runner.detach import outlive_parent
+from multicast_harness._internal.engine.runner.outcome import Outcome
+from multicast_harness._internal.engine.runner.request import RunRequest
+from multicast_harness._internal.engine.runner.retry import is_final
+from multicast_harness._internal.errors import ExitCode, HarnessError
+from multicast_harness._internal.plan.live_steps import LiveScenario
+from multicast_harness._internal.plan.types.model import Plan
+from multicast_harness._internal.scenario.loader import load
+
+
+def of_run(request: RunRequest, outcome: Callable[[], Outcome]) -> PersistentLabSettings | None:
+    """Return the settings for keeping a lab running after its scenario has ended.
+
+    The callback ``outcome`` provides the run's result. Return None if the scenario file no longer matches the
+    plan, because timeline steps that the user adds later could not be interpreted.
+    """
+    plan = request.plan
+    try:
+        scenario = LiveScenario(variant=load(plan.file).variant(plan.variant), at_rest=False)
+        now = scenario.plan()
+    except (HarnessError, KeyError):
+        return None
+    if (now.hosts, now.switches, now.links) != (plan.hosts, plan.switches, plan.links):
+        return None
+
+    def is_wanted() -> bool:
+        """Return whether the lab should be left running.
+
+        This is the case if the user asked to keep the lab unconditionally, or if the run failed and will not
+        be retried.
+        """
+        if request.hold:
+            return True
+        found = outcome()
+        if found.exit_code is not ExitCode.FAILED or not is_final(request, found):
+            return False
+        outlive_parent()
+        return True
+
+    name, address = addresses.claim(name_of(plan))
+    return PersistentLabSettings(name=name, address=address, scenario=scenario, wanted=is_wanted)
+
+
+def name_of(plan: Plan) -> str:
+    """Return the default name of a plan's lab, derived from its scenario file."""
+    return addresses.as_name(plan.file.name.removesuffix(".scenario.yaml"))

@@ -1,0 +1,76 @@
+"""Finds the line in a scenario file that causes a backend to reject the scenario.
+
+The error message points to the unsupported duration or, failing that, to the ``speed`` setting. The lookup
+uses the file as written, and a variant's own lines take precedence over the lines of the base scenario.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+
+from multicast_harness._internal.engine.common.base import Backend, UnsupportedSetting
+from multicast_harness._internal.errors import Problem, ScenarioError
+from multicast_harness._internal.plan.types.model import Plan
+from multicast_harness._internal.scenario import source
+from multicast_harness._internal.scenario.source import duration
+from multicast_harness._internal.scenario.values import split_vlan
+
+_SECTIONS = ("switches", "bridges", "routers", "nodes")
+
+
+def check_supported(plan: Plan, backend: Backend) -> None:
+    """Raise ScenarioError, with source locations, if the backend does not support the plan."""
+    refusals = backend.refusals(plan)
+    if refusals:
+        raise ScenarioError(tuple(problem(plan, text) for text in refusals))
+
+
+def problem(plan: Plan, refusal: str) -> Problem:
+    """Attach a location in the scenario file to a backend's error message.
+
+    The location is the relevant setting or, if no such setting is found, the start of the file.
+    """
+    tree = source.read(plan.file)
+    written = (_at(tree, "variants", plan.variant), tree)
+    places = [_at(part, "speed") for part in written]
+    if isinstance(refusal, UnsupportedSetting) and refusal.setting:
+        found = (place for part in written for place in _settings(part, refusal))
+        places = [*(place for place in found if _has_duration(place, refusal.value_s)), *places]
+    for place in places:
+        if place is not None:
+            return place.where.problem(str(refusal))
+    return Problem(file=plan.file, line=1, column=1, message=str(refusal))
+
+
+def _settings(part: source.Node | None, refusal: UnsupportedSetting) -> Iterator[source.Node | None]:
+    """Yield the YAML nodes of a scenario file that may define an unsupported setting.
+
+    The setting may be under the device's name, under the name of a group of devices that is declared with
+    ``count``, or in a ``set`` step of the timeline.
+    """
+    chassis, vlan = split_vlan(refusal.device)
+    for section in _SECTIONS:
+        for name in (chassis, chassis.rstrip("0123456789")):
+            if vlan:
+                yield _at(part, "network", section, name, "vlans", vlan, *refusal.setting)
+            yield _at(part, "network", section, name, *refusal.setting)
+    timeline = _at(part, "timeline")
+    for step in timeline.items if isinstance(timeline, source.Sequence) else ():
+        switch = _at(step, "set", "switch")
+        if isinstance(switch, source.Scalar) and switch.text in {refusal.device, chassis}:
+            yield _at(step, "set", *refusal.setting)
+
+
+def _has_duration(place: source.Node | None, value_s: float) -> bool:
+    """Return whether a YAML node is a scalar that specifies the given duration."""
+    try:
+        return isinstance(place, source.Scalar) and duration.parse(place.value) == value_s
+    except ValueError:
+        return False
+
+
+def _at(node: source.Node | None, *path: str) -> source.Node | None:
+    """Return the YAML node at the given key path, or None if there is no such node."""
+    for name in path:
+        node = node.get(name) if isinstance(node, source.Mapping) else None
+    return node

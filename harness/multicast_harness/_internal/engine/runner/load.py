@@ -1,0 +1,167 @@
+"""Measure the host's CPU load and estimate the load that a lab adds.
+
+Labs are mostly idle, so a host can run many more labs than it has cores, as long as they do not delay each
+other.
+"""
+
+from __future__ import annotations
+
+import math
+import time
+from collections.abc import Callable, Iterable
+from dataclasses import replace
+from pathlib import Path
+
+from multicast_harness._internal.engine.common.priority import can_raise_priority
+from multicast_harness._internal.net.sockets import platform
+from multicast_harness._internal.plan.types.model import Cast, Plan
+from multicast_harness._internal.plan.workloads.cluster_pace import sustainable_speed
+from multicast_harness._internal.plan.workloads.corosync import PlanCorosync
+
+LABS_PER_CORE = 12
+"""Maximum number of concurrent labs per core, regardless of the measured load."""
+LABS_PER_CORE_WITH_PRIORITY = 20
+"""The maximum number of concurrent labs per core if labs have scheduling priority.
+
+With priority, building or evaluating one lab does not delay the other labs.
+"""
+BUSY_SHARE = 0.75
+"""The CPU utilisation, from 0 to 1, above which no further lab is started."""
+WINDOW_S = 0.05
+"""The shortest interval over which the kernel's counters (10 ms ticks) give a usable load figure."""
+EXCLUSIVE_HOSTS = 100
+EXCLUSIVE_DELIVERIES_PER_SECOND = 50_000.0
+HOSTS_PER_SLOT = 16
+DELIVERIES_PER_SLOT = 8_000.0
+MESSAGES_PER_SLOT = 500.0
+"""The corosync message rate, per second, at which a lab occupies one slot in the pool of concurrent labs.
+
+Each message is processed at both the sender and the receiver, and the token adds further load.
+"""
+COST_FACTORS = {"mininet": 4}
+"""Cost multipliers for backends whose labs are CPU-intensive to build.
+
+Such labs occupy more pool slots and take more time.
+"""
+SPEEDUP_FACTORS = {"model": 20}
+"""The factor by which each simulated backend runs faster than a lab.
+
+The factors were measured on the bundled scenarios.
+"""
+
+
+class CpuLoad:
+    """Measures the host's CPU utilisation since the last call to ``mark``.
+
+    The optional ``labs`` callback returns the process IDs of the labs. If the callback is given, only the CPU
+    time of those processes and the kernel's network processing are counted. Other load is ignored because a
+    lab with scheduling priority can be delayed only by other labs.
+    """
+
+    def __init__(
+        self, source: Path = Path("/proc/stat"), labs: Callable[[], Iterable[int]] | None = None
+    ) -> None:
+        self._source = source
+        self._labs = labs
+        self.mark()
+
+    def mark(self) -> None:
+        """Start a new measurement interval."""
+        self._began_s = time.monotonic()
+        self._busy, self._total = self._read()
+
+    def share(self) -> float | None:
+        """Return the CPU utilisation, from 0 to 1.
+
+        Return None if the measurement interval is still too short.
+        """
+        if time.monotonic() - self._began_s < WINDOW_S:
+            return None
+        busy, total = self._read()
+        return (busy - self._busy) / (total - self._total) if total > self._total else 0.0
+
+    def _read(self) -> tuple[int, int]:
+        """Return the busy and total CPU ticks of all cores.
+
+        Return zeros if the counters are unavailable, so that the host appears idle.
+        """
+        try:
+            line = self._source.read_text(encoding="ascii").splitlines()[0]
+        except OSError:
+            return 0, 0
+        ticks = [int(field) for field in line.split()[1:9]]
+        if self._labs is not None:
+            interrupts = ticks[5] + ticks[6]
+            return interrupts + sum(map(_ticks_of, self._labs())), sum(ticks)
+        idle = ticks[3] + ticks[4]
+        return sum(ticks) - idle, sum(ticks)
+
+
+def _ticks_of(process: int) -> int:
+    """Return the CPU ticks of a process and its reaped children (proc_pid_stat(5), fields 14 to 17)."""
+    try:
+        text = Path(f"/proc/{process}/stat").read_text(encoding="utf-8", errors="replace")
+    except OSError:  # the process has exited
+        return 0
+    return sum(int(field) for field in text.rpartition(")")[2].split()[11:15])
+
+
+def cores() -> int:
+    """Return how many cores this process may use."""
+    return platform.cores()
+
+
+def slot_count() -> int:
+    """Return how many small labs may run at once on this host."""
+    return (LABS_PER_CORE_WITH_PRIORITY if can_raise_priority() else LABS_PER_CORE) * cores()
+
+
+def deliveries_per_second(plan: Plan) -> float:
+    """Return the maximum number of datagrams that the plan's streams deliver to hosts per real second."""
+    total = 0.0
+    for stream in plan.streams:
+        watchers = len(stream.watchers) if stream.cast is Cast.MULTICAST else 0
+        hearers = len(stream.receivers) + watchers
+        total += len(stream.senders) * hearers * plan.speed / stream.period_s
+    return total
+
+
+def messages_per_second(plan: Plan) -> float:
+    """Return the total number of messages that the plan's corosync nodes receive per wall-clock second."""
+    rings = (tool for tool in plan.tools if isinstance(tool, PlanCorosync))
+    return sum(len(ring.hosts) * (len(ring.hosts) - 1) * plan.speed / ring.period_s for ring in rings)
+
+
+def limit_speed(plan: Plan) -> tuple[Plan, tuple[str, ...]]:
+    """Return the plan at a speed that a lab can sustain, and a remark if the speed was lowered."""
+    speed = sustainable_speed(plan)
+    if speed == plan.speed:
+        return plan, ()
+    remark = (
+        f"the lab ran at speed {speed:g} instead of {plan.speed:g}, because the cluster's nodes cannot "
+        "keep up with a higher speed"
+    )
+    return replace(plan, speed=speed), (remark,)
+
+
+def weight(plan: Plan, backend: str = "") -> int:
+    """Return the number of slots that a lab occupies in the pool of concurrent labs.
+
+    A small lab occupies one slot.
+    """
+    by_hosts = math.ceil(len(plan.hosts) / HOSTS_PER_SLOT)
+    by_traffic = (
+        deliveries_per_second(plan) / DELIVERIES_PER_SLOT + messages_per_second(plan) / MESSAGES_PER_SLOT
+    )
+    return max(1, by_hosts, math.ceil(by_traffic)) * COST_FACTORS.get(backend, 1)
+
+
+def needs_exclusive_run(plan: Plan) -> bool:
+    """Return whether a lab is so large that it must run alone, because concurrent labs would delay it."""
+    return len(plan.hosts) >= EXCLUSIVE_HOSTS or deliveries_per_second(plan) > EXCLUSIVE_DELIVERIES_PER_SECOND
+
+
+def expected_real_s(plan: Plan, backend: str = "") -> float:
+    """Estimate the wall-clock duration of a lab, including its build time (measured at 2 ms per host)."""
+    in_lab_s = plan.duration_s / plan.speed + 0.1 + 0.002 * len(plan.hosts)
+    return in_lab_s / SPEEDUP_FACTORS.get(backend, 1)

@@ -1,0 +1,155 @@
+"""Start a lab that a test controls step by step, in a child process or in a kernel with virtual time."""
+
+from __future__ import annotations
+
+import pickle
+import select
+import socket
+import struct
+from contextlib import suppress
+from dataclasses import replace
+from pathlib import Path
+from typing import TYPE_CHECKING, Any
+
+from multicast_harness._internal.analysis.observations.model import Record
+from multicast_harness._internal.engine.common.base import Backend, Emit, Options
+from multicast_harness._internal.engine.common.programs import Advance, Finish, LabConnection, Reply, Request
+from multicast_harness._internal.engine.runner import backends
+from multicast_harness._internal.engine.runner.folder import LOG
+from multicast_harness._internal.engine.runner.pool import GRACE_PER_HOST_S, GRACE_S
+from multicast_harness._internal.engine.runner.workers import Worker, check_host
+from multicast_harness._internal.errors import HarnessError, LabError
+from multicast_harness._internal.plan.types.model import Plan
+
+if TYPE_CHECKING:
+    from multicast_harness._internal.net.sockets.loop import Loop
+
+_HEADER = struct.Struct("!I")
+_TEARDOWN_LIMIT_S = 20.0
+
+
+def connect(backend: Backend, plan: Plan, options: Options, emit: Emit) -> LabConnection:
+    """Start building a lab, and return the connection to it. ``options.programs`` must be set."""
+    if (own := getattr(backend, "connect", None)) is not None:
+        connection: LabConnection = own(plan, options, emit)
+        return connection
+    check_host()
+    backends.preload(backend.name)
+    return _ChildConnection(backend, plan, options, emit)
+
+
+class _ChildConnection:
+    """The connection to a lab in a child process. The lab keeps running between requests."""
+
+    def __init__(self, backend: Backend, plan: Plan, options: Options, emit: Emit) -> None:
+        self._emit = emit
+        self._log = options.folder / LOG
+        self._grace_s = GRACE_S + GRACE_PER_HOST_S * len(plan.hosts)
+        self._is_idle = False
+        self._socket, theirs = socket.socketpair()
+        with theirs:
+            self._worker = Worker(
+                lambda _: _run_lab(backend, plan, options, theirs),
+                self._log,
+                plan,
+                "",
+                needs=(theirs.fileno(),),
+            )
+
+    def exchange(self, request: Request | None) -> Reply:
+        """Send a request and wait for the reply."""
+        self._is_idle = False
+        self._socket.settimeout(self._grace_s + (request.duration_s if isinstance(request, Advance) else 0))
+        try:
+            if request is not None:
+                with suppress(ConnectionError):  # the lab may have sent an error before it exited
+                    _send(self._socket, request)
+            records, outcome = _receive(self._socket)
+        except TimeoutError:
+            raise LabError(f"the lab did not respond within {self._grace_s:.0f} s") from None
+        except (EOFError, ConnectionError):
+            raise LabError(f"the lab process exited unexpectedly\n{_tail(self._log)}".strip()) from None
+        for record in records:
+            self._emit(record)
+        if isinstance(outcome, HarnessError):
+            raise outcome
+        self._is_idle = True
+        reply: Reply = outcome
+        return reply
+
+    def close(self) -> None:
+        """Tear the lab down and wait until its process has exited."""
+        try:
+            if self._is_idle:
+                self.exchange(Finish())
+            else:
+                self._worker.interrupt()
+            self._socket.close()
+            poll = select.poll()
+            poll.register(self._worker.pidfd, select.POLLIN)
+            poll.poll(_TEARDOWN_LIMIT_S * 1000)
+        finally:
+            self._socket.close()
+            self._worker.kill()
+            self._worker.reap()
+
+
+class _SocketController:
+    """The lab's end of a ``_ChildConnection``."""
+
+    def __init__(self, sock: socket.socket) -> None:
+        self._socket = sock
+        self.records: list[Record] = []
+
+    def exchange(self, reply: Reply, loop: Loop) -> Request:
+        """Send a reply, and run the lab until the next request arrives."""
+        self.send(reply)
+        requests: list[Request] = []
+        loop.watch(self._socket.fileno(), lambda: requests.append(_receive(self._socket)))
+        try:
+            loop.wait_until(lambda: bool(requests), float("inf"))
+        finally:
+            loop.unwatch(self._socket.fileno())
+        return requests[0]
+
+    def send(self, outcome: Reply | HarnessError) -> None:
+        """Send the new records with a reply, or with the error that ended the lab."""
+        _send(self._socket, (self.records, outcome))
+        self.records.clear()
+
+
+def _run_lab(backend: Backend, plan: Plan, options: Options, sock: socket.socket) -> None:
+    controller = _SocketController(sock)
+    with suppress(KeyboardInterrupt, EOFError, ConnectionError):  # the test has abandoned the lab
+        try:
+            backend.run(plan, replace(options, controller=controller), controller.records.append)
+        except HarnessError as error:
+            controller.send(error)
+        else:
+            controller.send(Reply(at_s=0.0))
+
+
+def _send(sock: socket.socket, message: object) -> None:
+    data = pickle.dumps(message)
+    sock.sendall(_HEADER.pack(len(data)) + data)
+
+
+def _receive(sock: socket.socket) -> Any:
+    (length,) = _HEADER.unpack(_read(sock, _HEADER.size))
+    return pickle.loads(_read(sock, length))  # noqa: S301  the other end is our parent or our child
+
+
+def _read(sock: socket.socket, length: int) -> bytearray:
+    data = bytearray()
+    while len(data) < length:
+        if not (chunk := sock.recv(length - len(data))):
+            raise EOFError
+        data += chunk
+    return data
+
+
+def _tail(log: Path) -> str:
+    try:
+        return "\n".join(log.read_text(encoding="utf-8", errors="replace").splitlines()[-20:])
+    except OSError:
+        return ""

@@ -1,0 +1,120 @@
+"""The result of one run: its verdicts, or the error that prevented the evaluation.
+
+Outcomes are sent through a pipe from the lab process, so all of their contents must be picklable. This module
+does not run, print or evaluate anything.
+"""
+
+from __future__ import annotations
+
+import shlex
+from dataclasses import dataclass
+from pathlib import Path
+from typing import TYPE_CHECKING
+
+from multicast_harness._internal.analysis.verdicts.judge import Status, Verdict
+from multicast_harness._internal.analysis.verdicts.model import _assumptions_of
+from multicast_harness._internal.assumptions import Assumption
+from multicast_harness._internal.engine.runner.program_checks import ALLOW_OPTION
+from multicast_harness._internal.errors import ExitCode, HarnessError
+from multicast_harness._internal.plan.types.model import Plan
+
+if TYPE_CHECKING:
+    from multicast_harness._internal.analysis.comparison.model import Comparison
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class Outcome:
+    """The result of one run.
+
+    ``status`` is None if the run could not be evaluated, because of ``error`` or an interruption. ``remarks``
+    are sentences that every report must show, for example that the run was retried. ``impairments`` describes
+    drops and delays caused by the host rather than by the scenario.
+
+    If a second backend was requested, ``other`` is its outcome. ``comparison`` is set if both runs produced
+    verdicts.
+    """
+
+    plan: Plan
+    backend: str
+    virtual: bool = False
+    """Whether the run was simulated. A simulated run has no lab that could be left running."""
+    kernel: str = ""
+    verdicts: tuple[Verdict, ...] = ()
+    status: Status | None = None
+    folder: Path | None = None
+    real_s: float = 0.0
+    error: HarnessError | None = None
+    interrupted: bool = False
+    impairments: str = ""
+    lost: bool = False
+    """Whether the test host dropped frames during the run, which is more serious than a scheduling delay."""
+    delay_s: float = 0.0
+    """The longest scheduling delay that the test host caused, in scenario seconds."""
+    suspended_s: float = 0.0
+    """The wall-clock time for which the test host or the lab's process was suspended during the run."""
+    fault: str = ""
+    """A description of a crash, an unexpected exit or forbidden output, which a retry must not cancel."""
+    retries: int = 0
+    """The number of earlier attempts that were discarded because the test host disturbed them."""
+    remarks: tuple[str, ...] = ()
+    other: Outcome | None = None
+    comparison: Comparison | None = None
+    given: tuple[str, ...] = ()
+    """The command-line options that are needed to repeat the run, such as ("--folder", "runs")."""
+    strict: bool = False
+    """Whether a passing run counts as unverified if the result depends on assumptions."""
+
+    @property
+    def assumptions(self) -> tuple[Assumption, ...]:
+        """Return the assumptions that could affect this result."""
+        compared = () if self.other is None else self.other.verdicts
+        return _assumptions_of(self.plan, (*self.verdicts, *compared))
+
+    @property
+    def is_unverified(self) -> bool:
+        """Return whether the run passed but the result depends on assumptions."""
+        return self._lenient_exit_code is ExitCode.PASSED and bool(self.assumptions)
+
+    @property
+    def exit_code(self) -> ExitCode:
+        """Return the exit code that ``mcast run`` would return for this run alone."""
+        return ExitCode.UNVERIFIED if self.strict and self.is_unverified else self._lenient_exit_code
+
+    @property
+    def _lenient_exit_code(self) -> ExitCode:
+        if self.error is not None:
+            return self.error.exit_code
+        if self.interrupted or self.status is None:
+            return ExitCode.INTERRUPTED
+        if self.status is not Status.PASSED:
+            return ExitCode.FAILED
+        return self._exit_code_of_comparison
+
+    @property
+    def _exit_code_of_comparison(self) -> ExitCode:
+        other = self.other
+        if other is not None and (other.error is not None or other.status is None):
+            return other.exit_code
+        if self.comparison is None or self.comparison.passes:
+            return ExitCode.PASSED
+        return ExitCode.FAILED
+
+    @property
+    def replay(self) -> str:
+        """Return a shell command that repeats the run from the same directory.
+
+        The command never leaves the lab running, so it terminates without user action.
+        """
+        plan = self.plan
+        file = f"./{plan.file}" if str(plan.file).startswith("-") else str(plan.file)
+        in_memory = self.virtual and self.folder is None
+        how: tuple[str, ...] = () if in_memory else ("--backend", self.backend)
+        if self.other is not None:
+            how = (*how, "--compare", self.other.backend)
+        same = ("--seed", str(plan.seed), "--speed", f"{plan.speed:.15g}")
+        strict = ("--strict",) if self.strict else ()
+        programs = (ALLOW_OPTION,) if plan.programs and self.folder is not None else ()
+        command = "predict" if in_memory else "run"
+        return shlex.join(
+            ("mcast", command, f"{file}::{plan.variant}", *how, *same, *strict, *programs, *self.given)
+        )

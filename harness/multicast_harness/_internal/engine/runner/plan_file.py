@@ -1,0 +1,154 @@
+"""Read and write ``plan.json``, which contains the complete plan so that a run can be re-evaluated anywhere.
+
+The format mirrors the plan classes. An object is stored as ``{"is": class, key: value ...}`` with the keys
+from ``to_keys``, and a tuple as a list. Only classes that a Plan can contain are loaded, so a file cannot
+instantiate any other class.
+"""
+
+from __future__ import annotations
+
+import json
+import typing
+from collections.abc import Iterator
+from dataclasses import is_dataclass
+from enum import Enum
+from functools import cache
+from ipaddress import IPv4Address, IPv6Address
+from pathlib import Path
+from typing import Any
+
+from multicast_harness._internal.errors import Problem, ScenarioError
+from multicast_harness._internal.plan.serialize.keys import from_keys, to_keys
+from multicast_harness._internal.plan.serialize.tool_keys import COMMON_CLASS, to_specific_tool_record
+from multicast_harness._internal.plan.types.model import Plan
+from multicast_harness._internal.plan.types.tools import PlanTool
+from multicast_harness._internal.plan.workloads.tool_kinds import PLAN_CLASSES
+
+_TEXT_TYPES: dict[str, Any] = {
+    "IPv4Address": IPv4Address,
+    "IPv6Address": IPv6Address,
+    "Path": Path,
+    "bytes": bytes.fromhex,
+}
+
+_FORMER_NAMES = {"Where": "Origin"}
+"""Maps former class names, which may appear in run folders of format 1, to the current names."""
+
+_ORIGIN = "origin"
+_MAX_ORIGIN_LENGTH = 8192
+"""The number of characters to read from a plan file to find its origin field.
+
+The value is twice the maximum length of a path.
+"""
+
+
+def dump(plan: Plan, origin: str = "") -> str:
+    """Serialise a plan as JSON.
+
+    ``origin`` identifies the scenario file and variant. If it is given, it is written first so that it can be
+    read without parsing the whole plan.
+    """
+    before = {_ORIGIN: origin} if origin else {}
+    return json.dumps({**before, **_encode(plan)}, ensure_ascii=False)
+
+
+def origin(path: Path) -> str:
+    """Return the origin field of a plan file without reading the whole file.
+
+    Return an empty string if the file has no origin field.
+    """
+    try:
+        with path.open(encoding="utf-8") as file:
+            head = file.read(_MAX_ORIGIN_LENGTH)
+        before, found, rest = head.partition(f'{{"{_ORIGIN}": ')
+        return str(json.JSONDecoder().raw_decode(rest)[0]) if found and not before else ""
+    except (OSError, ValueError):
+        return ""
+
+
+def load(path: Path) -> Plan:
+    """Read a plan that ``dump`` wrote. Raises ScenarioError if the file does not contain a plan."""
+    try:
+        data = json.loads(path.read_text(encoding="utf-8"))
+        if isinstance(data, dict):
+            data.pop(_ORIGIN, None)
+        plan = _decode(data)
+    except (OSError, ValueError, KeyError, TypeError) as error:
+        problem = Problem(file=path, line=1, column=1, message=f"not a valid plan file: {error}")
+        raise ScenarioError((problem,)) from error
+    if not isinstance(plan, Plan):
+        raise ScenarioError((Problem(file=path, line=1, column=1, message="not a valid plan file"),))
+    return plan
+
+
+def _encode(value: Any) -> Any:  # noqa: PLR0911  one return per type
+    match value:
+        case Enum():
+            return {"is": type(value).__name__, "value": value.value}
+        case None | bool() | int() | float() | str():
+            return value
+        case tuple():
+            return [_encode(item) for item in value]
+        case frozenset():
+            return {"is": "frozenset", "items": [_encode(item) for item in sorted(value)]}
+        case IPv4Address() | IPv6Address():
+            return {"is": type(value).__name__, "text": str(value)}
+        case Path():
+            return {"is": "Path", "text": str(value)}
+        case bytes():
+            return {"is": "bytes", "text": value.hex()}
+        case _ if type(value).__name__ in classes():
+            encoded = {key: _encode(item) for key, item in to_keys(value).items()}
+            return {"is": type(value).__name__, **encoded}
+        case _:
+            raise TypeError(f"cannot serialise a value of type {type(value).__name__} in a plan")
+
+
+def _decode(value: Any) -> Any:
+    if isinstance(value, list):
+        return tuple(_decode(item) for item in value)
+    if not isinstance(value, dict):
+        return value
+    if value["is"] == COMMON_CLASS:
+        value = to_specific_tool_record(value)
+    kind: str = value["is"]
+    if kind in _TEXT_TYPES:
+        return _TEXT_TYPES[kind](value["text"])
+    if kind == "frozenset":
+        return frozenset(_decode(item) for item in value["items"])
+    found = classes()[_FORMER_NAMES.get(kind, kind)]
+    if issubclass(found, Enum):
+        return found(value["value"])
+    return found(**from_keys(found, {key: _decode(item) for key, item in value.items() if key != "is"}))
+
+
+def classes() -> dict[str, type]:
+    """Return every dataclass and enum that a Plan can contain, by name. The first call takes about 20 ms."""
+    return _classes(*PLAN_CLASSES.values())
+
+
+@cache
+def _classes(*tools: type[PlanTool]) -> dict[str, type]:
+    found: dict[str, type] = {}
+    waiting: list[type] = [Plan, *tools]
+    while waiting:
+        current = waiting.pop()
+        if current.__name__ in found:
+            continue
+        found[current.__name__] = current
+        if is_dataclass(current):
+            for hint in typing.get_type_hints(current).values():
+                waiting.extend(_named(hint))
+    return found
+
+
+def _named(hint: Any) -> Iterator[type]:
+    """Yield the dataclasses and enums in a type hint, recursively."""
+    for part in typing.get_args(hint):
+        yield from _named(part)
+    if (
+        isinstance(hint, type)
+        and not typing.get_args(hint)
+        and (is_dataclass(hint) or issubclass(hint, Enum))
+    ):
+        yield hint

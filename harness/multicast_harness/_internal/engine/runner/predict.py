@@ -1,0 +1,55 @@
+"""Run a plan in the simulator and evaluate the result, without a run folder or a worker process.
+
+This module serves callers that need an immediate result: ``mcast predict``, what-if analysis, explanations
+and comparisons. The records stay in memory, and are identical to the records that a run folder would contain.
+"""
+
+from __future__ import annotations
+
+import time
+from dataclasses import dataclass
+from pathlib import Path
+
+from multicast_harness._internal.analysis.observations.model import Record
+from multicast_harness._internal.engine.common.base import Options
+from multicast_harness._internal.engine.runner.backends import MODEL, create
+from multicast_harness._internal.engine.runner.events import Listener, ignore
+from multicast_harness._internal.engine.runner.limit_locations import check_supported
+from multicast_harness._internal.engine.runner.outcome import Outcome
+from multicast_harness._internal.engine.runner.recorder import MemoryStore, RunMonitor
+from multicast_harness._internal.errors import HarnessError
+from multicast_harness._internal.plan.types.model import Plan
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class Prediction:
+    """The predicted result of a plan.
+
+    If the plan was rejected, ``records`` is empty and the outcome has an error.
+    """
+
+    outcome: Outcome
+    records: tuple[Record, ...]
+
+
+def predict(plan: Plan, *, backend: str = MODEL, listen: Listener = ignore, key: str = "") -> Prediction:
+    """Run a plan in virtual time and evaluate it.
+
+    Errors and KeyboardInterrupt are reported in the outcome. ``backend`` may name any simulated backend.
+    Raises ValueError if it names a backend that builds labs.
+    """
+    began_s = time.monotonic()
+    chosen = create(backend)
+    if not chosen.virtual:
+        raise ValueError(f"backend {backend} builds a lab and cannot be used for predictions")
+    try:
+        check_supported(plan, chosen)
+    except HarnessError as error:
+        refused = Outcome(plan=plan, backend=chosen.name, virtual=True, error=error)
+        return Prediction(outcome=refused, records=())
+    memory = MemoryStore()
+    watch = RunMonitor(
+        plan, chosen, memory, lambda: memory.records, listen=listen, key=key, folder=None, began_s=began_s
+    )
+    broke = watch.run(Options(folder=Path()))
+    return Prediction(outcome=watch.outcome(broke), records=tuple(memory.records))

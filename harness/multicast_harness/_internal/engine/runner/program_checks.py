@@ -1,0 +1,51 @@
+"""Pre-run checks for scenarios that contain user programs."""
+
+from __future__ import annotations
+
+import os
+import shutil
+from collections.abc import Iterator
+
+from multicast_harness._internal.errors import Problem, ScenarioError
+from multicast_harness._internal.plan.types.model import Plan
+from multicast_harness._internal.plan.types.programs import PlanProgram
+
+ALLOW_OPTION = "--allow-programs"
+
+
+def check_allowed(plan: Plan, *, allowed: bool) -> None:
+    """Raise ScenarioError if a plan has programs and the user has not allowed them to run."""
+    if plan.programs and not allowed:
+        message = (
+            "this scenario runs programs with your permissions; if you trust the file, use mcast run "
+            f"{ALLOW_OPTION}, pytest --harness-allow-programs or allow_programs=True"
+        )
+        raise ScenarioError((_problem(plan, plan.programs[0], message),))
+
+
+def check_program_files(plan: Plan) -> None:
+    """Raise ScenarioError if a program's executable or one of its input files is missing."""
+    problems = [
+        _problem(plan, program, message) for program in plan.programs for message in _missing(plan, program)
+    ]
+    if problems:
+        raise ScenarioError(tuple(problems))
+
+
+def _missing(plan: Plan, program: PlanProgram) -> Iterator[str]:
+    directory, command = plan.file.parent, program.argv[0]
+    if "/" not in command:
+        if shutil.which(command, path=dict(program.environment).get("PATH")) is None:
+            hint = f"use ./{command}" if (directory / command).is_file() else "install it or give its path"
+            yield f"the command {command} is not in PATH; {hint}"
+    elif not (directory / command).is_file():
+        yield f"the program {command} does not exist; paths are relative to the scenario file"
+    elif not os.access(directory / command, os.X_OK):
+        yield f"the program {command} is not executable; run chmod +x {directory / command}"
+    for _, source in program.files:
+        if not (directory / source).is_file():
+            yield f"the file {source} does not exist; paths are relative to the scenario file"
+
+
+def _problem(plan: Plan, program: PlanProgram, message: str) -> Problem:
+    return Problem(file=plan.file, line=program.line, column=1, message=f"{program.name}: {message}")

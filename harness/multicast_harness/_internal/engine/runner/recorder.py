@@ -1,0 +1,273 @@
+"""Collect a backend's records for evaluation and report the progress of the run.
+
+Records are stored in a file (``Recorder``) or in ``MemoryStore``. Records that arrive after the end of the
+scenario, from a lab that is left running or from teardown, are discarded because the run has already been
+evaluated. This module builds no labs, contains no verdict logic and prints nothing.
+"""
+
+from __future__ import annotations
+
+import platform
+import time
+from collections import Counter
+from collections.abc import Callable, Iterable
+from contextlib import suppress
+from datetime import UTC, datetime
+from pathlib import Path
+from typing import Protocol
+
+import multicast_harness
+from multicast_harness._internal.analysis.observations.history import History
+from multicast_harness._internal.analysis.observations.model import (
+    Ended,
+    HostDisturbance,
+    Phase,
+    Record,
+    Remark,
+    Started,
+)
+from multicast_harness._internal.analysis.verdicts.crashes import describe_crashes
+from multicast_harness._internal.analysis.verdicts.host_load import _describe_aborts
+from multicast_harness._internal.analysis.verdicts.judge import Verdict, judge_history, overall
+from multicast_harness._internal.engine.common.base import Backend, Options, is_cpu_bound
+from multicast_harness._internal.engine.runner.events import LabLeftRunning, Listener, PhaseEntered, Progress
+from multicast_harness._internal.engine.runner.outcome import Outcome
+from multicast_harness._internal.errors import HarnessError, HostError, LabError
+from multicast_harness._internal.plan.serialize.text import digest
+from multicast_harness._internal.plan.types.model import Plan
+from multicast_harness._internal.plan.types.tools import Made
+from multicast_harness._internal.scenario.source.duration import format_elapsed
+
+HOLD_PHASE = "hold"
+"""The name of the phase in which a lab is left running after its scenario has ended.
+
+The detail field of the phase record explains how to enter the lab.
+"""
+_PROGRESS_EVERY_S = 0.2
+
+
+class LabAborted(KeyboardInterrupt):
+    """Raised in a lab's process when the harness stops the lab. The argument is the reason.
+
+    The lab is torn down as it is after Ctrl-C, but the run is recorded as an error.
+    """
+
+
+class RecordStore(Protocol):
+    """Storage for the records of a run."""
+
+    def write(self, record: Record) -> None:
+        """Store one record."""
+        ...
+
+    def flush(self) -> None:
+        """Make all stored records visible to readers."""
+        ...
+
+
+class MemoryStore:
+    """Stores records in a list."""
+
+    def __init__(self) -> None:
+        self.records: list[Record] = []
+        self.write = self.records.append
+
+    def flush(self) -> None:
+        """Do nothing, because records are not buffered."""
+
+
+class RunMonitor:
+    """Stores the records of one run, reports progress to a listener, and evaluates the run when it ends.
+
+    ``kept`` is a function that returns all records stored so far. ``began_s`` is the start time of the run,
+    from ``time.monotonic``.
+    """
+
+    def __init__(
+        self,
+        plan: Plan,
+        backend: Backend,
+        keeper: RecordStore,
+        kept: Callable[[], Iterable[Record]],
+        *,
+        listen: Listener,
+        key: str,
+        folder: Path | None,
+        began_s: float,
+    ) -> None:
+        self._plan = plan
+        self._backend = backend
+        self._keeper = keeper
+        self._kept = kept
+        self._listen = listen
+        self._key = key
+        self._folder = folder
+        self._began_s = began_s
+        self._at_s = 0.0
+        self._last_progress_s = began_s
+        self._status = ""
+        self._lab = ""
+        self._real_s = 0.0
+        self._impaired: list[HostDisturbance] = []
+        self._remarks: list[str] = []
+
+    def run(self, options: Options) -> HarnessError | None:
+        """Run the backend to completion. Return the error that aborted the run, if any."""
+        self._lab = "" if options.keep is None else options.keep.name
+        try:
+            self.start()
+            self._backend.run(self._plan, options, self.emit)
+            self.end("complete")
+        except LabAborted as aborted:
+            self.end("broken", str(aborted))
+            return LabError(str(aborted))
+        except KeyboardInterrupt:
+            self.end("interrupted", "stopped by the user")
+        except HarnessError as error:
+            with suppress(HostError):  # the original error may be a full disk
+                self.end("broken", str(error))
+            return error
+        return None
+
+    def start(self) -> None:
+        """Write the first record."""
+        self._keeper.write(_started(self._plan, self._backend))
+
+    def emit(self, record: Record) -> None:
+        """Handle one record from the backend."""
+        if isinstance(record, Phase):
+            self._listen(PhaseEntered(key=self._key, phase=record.name, real_s=record.real_s))
+            if record.name == HOLD_PHASE:
+                self._hold(record)
+                return
+        if self._status:
+            return
+        self._keeper.write(record)
+        match record:
+            case Phase() | Started():
+                pass
+            case HostDisturbance():
+                self._impaired.append(record)
+                self._progress(record.at_s)
+            case Remark():
+                self._remarks.append(record.text)
+            case _:
+                self._progress(record.at_s)
+
+    def _hold(self, record: Phase) -> None:
+        if not self._status:
+            self._keeper.write(record)
+            self.end("complete")
+        self._listen(
+            LabLeftRunning(key=self._key, doors=record.detail, outcome=self.outcome(), lab=self._lab)
+        )
+
+    def end(self, status: str, detail: str = "", at_s: float = 0.0) -> None:
+        """Write the final record, at the time of the last record or at ``at_s`` if that is later.
+
+        Subsequent calls have no effect.
+        """
+        if self._status:
+            return
+        self._status = status
+        self._real_s = round(time.monotonic() - self._began_s, 6)
+        real_s = 0.0 if is_cpu_bound(self._backend) else self._real_s
+        self._keeper.write(Ended(at_s=max(self._at_s, at_s), status=status, detail=detail, real_s=real_s))
+        self._keeper.flush()
+
+    def outcome_so_far(self) -> Outcome:
+        """Mark the run as complete and evaluate it, while its lab is still running."""
+        self.end("complete")
+        return self.outcome()
+
+    def outcome(self, error: HarnessError | None = None) -> Outcome:
+        """Evaluate the stored records. A run that did not complete has no verdicts."""
+        plan, virtual = self._plan, self._backend.virtual
+        interrupted = self._status == "interrupted"
+        verdicts: tuple[Verdict, ...] = ()
+        fault = ""
+        if not interrupted and (error is None or runs_real_programs(plan)):
+            history = History(self._kept(), plan)
+            verdicts = judge_history(history, plan.expectations) if error is None else ()
+            fault = _describe_fault(history)
+        return Outcome(
+            plan=plan,
+            backend=self._backend.name,
+            virtual=virtual,
+            kernel=_kernel(self._backend),
+            verdicts=verdicts,
+            status=None if error or interrupted else overall(verdicts),
+            folder=self._folder,
+            real_s=self._real_s,
+            error=error,
+            interrupted=interrupted,
+            impairments=impairments(self._impaired, plan.speed),
+            lost=any(record.count for record in self._impaired),
+            delay_s=max((record.late_s for record in self._impaired), default=0.0),
+            fault=fault,
+            remarks=tuple(self._remarks),
+        )
+
+    def _progress(self, at_s: float) -> None:
+        self._at_s = max(self._at_s, at_s)
+        now_s = time.monotonic()
+        if now_s - self._last_progress_s >= _PROGRESS_EVERY_S:
+            self._last_progress_s = now_s
+            self._listen(Progress(key=self._key, at_s=self._at_s, of_s=self._plan.duration_s))
+
+
+def impairments(records: Iterable[HostDisturbance], speed: float) -> str:
+    """Describe the frame drops, delays and crashes that the host machine caused, in wall-clock time.
+
+    Return an empty string if there were none.
+    """
+    records = tuple(records)
+    dropped: Counter[str] = Counter()
+    late_s = 0.0
+    for record in records:
+        late_s = max(late_s, record.late_s / speed)
+        if record.count:
+            dropped[record.what] += record.count
+    words = [f"dropped {count} frames ({place})" for place, count in sorted(dropped.items())]
+    if late_s:
+        words.append(f"had scheduling delays of up to {format_elapsed(late_s)}")
+    load = f"this host {' and '.join(words)}" if words else ""
+    return ", and ".join(filter(None, (_describe_aborts(records), load)))
+
+
+def runs_real_programs(plan: Plan) -> bool:
+    """Return whether a plan runs user programs or installed tools, which can crash."""
+    return bool(plan.programs) or any(tool.made is Made.SYSTEM for tool in plan.tools)
+
+
+def _describe_fault(history: History) -> str:
+    """Describe a crash, an unexpected exit or forbidden output, or return an empty string."""
+    if history.plan.programs:
+        from multicast_harness._internal.analysis.verdicts.programs import describe_misbehaviour  # noqa: PLC0415  most plans have no programs
+
+        if misbehaviour := describe_misbehaviour(history):
+            return misbehaviour
+    return describe_crashes(history)
+
+
+def _kernel(backend: Backend) -> str:
+    """Return the release of the kernel that a lab runs on.
+
+    This is the host's kernel, unless the backend specifies a different kernel.
+    """
+    return "" if backend.virtual else getattr(backend, "kernel", "") or platform.release()
+
+
+def _started(plan: Plan, backend: Backend) -> Started:
+    """Build the first record of a run."""
+    return Started(
+        scenario=str(plan.file),
+        variant=plan.variant,
+        backend=backend.name,
+        seed=plan.seed,
+        speed=plan.speed,
+        kernel=_kernel(backend),
+        version=multicast_harness.__version__,
+        wall_clock="" if is_cpu_bound(backend) else datetime.now(tz=UTC).isoformat(timespec="milliseconds"),
+        plan_digest=digest(plan),
+    )

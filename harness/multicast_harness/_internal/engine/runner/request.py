@@ -1,0 +1,45 @@
+"""The parameters of a run, shared by the code that executes, schedules and retries runs."""
+
+from __future__ import annotations
+
+from dataclasses import dataclass
+from pathlib import Path
+
+from multicast_harness._internal.engine.runner.folder import DEFAULT_PARENT
+from multicast_harness._internal.plan.types.model import Plan
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class RunRequest:
+    """The parameters of a run.
+
+    ``captures`` contains the (switch, port) pairs to capture. ``suffix`` is appended to the folder name of a
+    retry.
+
+    ``hold`` keeps the lab running until it is interrupted. ``hold_failed`` keeps the lab running only if the
+    run failed, in which case the lab outlives the requesting process.
+
+    ``compare`` names a simulated backend that runs the same plan for comparison. ``compare_leads`` makes the
+    simulated run the primary run for evaluation and reporting.
+    """
+
+    plan: Plan
+    backend: str
+    parent: Path = DEFAULT_PARENT
+    captures: tuple[tuple[str, str], ...] = ()
+    hold: bool = False
+    hold_failed: bool = False
+    suffix: str = ""
+    compare: str = ""
+    compare_leads: bool = False
+    allow_programs: bool = False
+    """Whether the user trusts the scenario file enough to run its programs."""
+    allow_host_control: bool = False
+    """Whether programs keep the privileges to set the host's clock, reboot it and load kernel modules."""
+    retry: bool = True
+    """Whether the run is retried if the test host disturbed it."""
+    max_delay_s: float | None = None
+    """The maximum acceptable scheduling delay for a run without expectations, in scenario seconds.
+
+    A longer delay causes a retry. None means that there is no limit.
+    """

@@ -1,0 +1,194 @@
+"""Retry policy for runs that host load may have affected.
+
+A run is retried if the test host disturbed it (see ``HostDisturbance``), and the result was not as expected.
+A run without expectations is retried if frames were dropped or a delay exceeded the request's limit.
+A lab that ends with an error, such as a timeout, is retried only if the host was suspended.
+
+A run with a crash, an unexpected exit or forbidden output (``Outcome.fault``) is never retried. Such events
+are often rare races, which a second attempt would hide.
+
+If a suitable kernel is available, the retry uses virtual time, which has no scheduling delays.
+Otherwise the retry runs with no other lab on the host and at a lower speed, so that the same delay amounts to
+less scenario time. A verdict that still depends on host delays after the retries is inconclusive.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from dataclasses import replace
+
+from multicast_harness._internal.analysis.comparison.model import Agreement
+from multicast_harness._internal.analysis.verdicts.judge import Status
+from multicast_harness._internal.engine.runner import load
+from multicast_harness._internal.engine.runner.backends import DEFAULT, VIRTUAL, create
+from multicast_harness._internal.engine.runner.outcome import Outcome
+from multicast_harness._internal.engine.runner.request import RunRequest
+from multicast_harness._internal.errors import ExitCode, HarnessError, LabError
+from multicast_harness._internal.plan.types.model import Plan
+from multicast_harness._internal.plan.types.tools import Made
+from multicast_harness._internal.plan.workloads.corosync import PlanCorosync
+from multicast_harness._internal.scenario.source.duration import format_elapsed
+
+MAX_RETRIES = 2
+"""The maximum number of times that a run is retried in real time.
+
+In virtual time, a single retry is conclusive.
+"""
+MIN_SUSPENSION_S = 2.0
+"""The shortest stall, in seconds of wall-clock time, that counts as a suspension rather than as a delay."""
+SLOWDOWN_FACTOR = 4.0
+"""The factor by which each retry runs more slowly than the previous attempt.
+
+``MAX_RETRY_DURATION_S`` limits the slowdown.
+"""
+MAX_RETRY_DURATION_S = 120.0
+"""The maximum duration, in seconds, of a scenario that is slowed down for a retry."""
+MAX_VIRTUAL_DELIVERIES = 1_000_000.0
+"""The maximum number of datagram deliveries for a retry in virtual time.
+
+This many deliveries take one or two minutes of CPU time. Larger runs are retried in real time.
+"""
+
+
+def plan_retry(request: RunRequest, outcome: Outcome, earlier: Sequence[Outcome] = ()) -> RunRequest | None:
+    """Return the request for a retry of this run, given the outcomes of the ``earlier`` attempts.
+
+    Return None if the outcome is final.
+    """
+    if request.backend.partition(":")[0] == VIRTUAL:
+        if not earlier or outcome.error is None or outcome.interrupted or _describe_fault(outcome):
+            return None
+        first = earlier[0]  # the virtual kernel does not work here; fall back to real time
+        return _exclusive_retry(replace(request, plan=first.plan, backend=first.backend, suffix=""), 0)
+    in_real_time = sum(attempt.backend != VIRTUAL for attempt in earlier)
+    if not _should_retry(request, outcome, in_real_time):
+        return None
+    return (None if earlier else _in_virtual_time(request)) or _exclusive_retry(request, in_real_time)
+
+
+def is_final(request: RunRequest, outcome: Outcome) -> bool:
+    """Return whether an outcome is final, meaning that the run will not be retried."""
+    _, alone, number = request.suffix.partition("-alone")
+    earlier = int(number.removeprefix("-") or 1) if alone else 0
+    return not _should_retry(request, outcome, earlier)
+
+
+def remark(spoilt: Sequence[Outcome], last: Outcome) -> str:
+    """Return a message for the run's report that states that the run was retried and gives the reason."""
+    first = spoilt[0]
+    why = describe_disturbance(first) or "this host may have been overloaded"
+    seen = f" (see {first.folder})" if first.folder else ""
+    if last.backend == VIRTUAL:
+        return f"retried in virtual time because {why} during the first run{seen}"
+    broken = "".join(
+        f"; a retry in virtual time failed: {attempt.error}"
+        for attempt in spoilt
+        if attempt.backend == VIRTUAL
+    )
+    count = len(spoilt) - bool(broken)
+    times = "" if count == 1 else f" {count} times"
+    slower = f" at speed {last.plan.speed:g}" if last.plan.speed != first.plan.speed else ""
+    return (
+        f"retried{times}{slower} with no other labs running, because {why} during the first run{seen}{broken}"
+    )
+
+
+def explain_no_retry(request: RunRequest, outcome: Outcome) -> str:
+    """Return a message for the report of a run that the host disturbed and that must not be retried.
+
+    Return an empty string for any other run.
+    """
+    disturbance = describe_disturbance(outcome)
+    if not disturbance or outcome.interrupted or not _may_depend_on_load(request, outcome):
+        return ""
+    if fault := _describe_fault(outcome):
+        return f"not retried although {disturbance}, because {fault}"
+    return "" if request.retry else f"not retried although {disturbance}, because retries are disabled"
+
+
+def describe_disturbance(outcome: Outcome) -> str:
+    """Describe the delays, frame drops and crashes that the test host caused in a run or its comparison run.
+
+    Return an empty string if there were none.
+    """
+    if suspended_s := _suspension_s(outcome):
+        return f"this host was suspended or stalled for {format_elapsed(suspended_s)}"
+    return outcome.impairments or (outcome.other.impairments if outcome.other is not None else "")
+
+
+def _suspension_s(outcome: Outcome) -> float:
+    """Return the duration of the suspension that may have caused a lab's error, or 0 if there was none.
+
+    The pool sees a suspension only while it is waiting for labs, so the lab's own longest delay counts too.
+    """
+    if type(outcome.error) is not LabError:  # the subclasses report a rejection, not a timeout
+        return 0.0
+    suspended_s = max(outcome.suspended_s, outcome.delay_s / outcome.plan.speed)
+    return suspended_s if suspended_s >= MIN_SUSPENSION_S else 0.0
+
+
+def _describe_fault(outcome: Outcome) -> str:
+    return outcome.fault or (outcome.other.fault if outcome.other is not None else "")
+
+
+def _should_retry(request: RunRequest, outcome: Outcome, earlier: int) -> bool:
+    if not request.retry or earlier >= MAX_RETRIES or request.hold or outcome.interrupted:
+        return False
+    if _describe_fault(outcome) or not _may_depend_on_load(request, outcome):
+        return False
+    return not earlier or bool(describe_disturbance(outcome))  # otherwise the host is not the cause
+
+
+def _may_depend_on_load(request: RunRequest, outcome: Outcome) -> bool:
+    """Return whether host load may have determined the result of a run."""
+    if outcome.error is not None:
+        return bool(_suspension_s(outcome))
+    comparison = outcome.comparison
+    if comparison is not None and comparison.agreement is Agreement.INCONCLUSIVE:
+        return True
+    if not outcome.verdicts:
+        # The run has no expectations. Delays are visible in the records, so they cause a retry only if they
+        # exceed the request's ``max_delay_s``.
+        return outcome.lost or (request.max_delay_s is not None and outcome.delay_s > request.max_delay_s)
+    if outcome.status is Status.INCONCLUSIVE:
+        return True
+    return outcome.exit_code is ExitCode.FAILED and bool(describe_disturbance(outcome))
+
+
+def _in_virtual_time(request: RunRequest) -> RunRequest | None:
+    """Return a request to repeat a run in virtual time.
+
+    Return None if the virtual backend cannot run the plan or would take too long. A lab that is to be left
+    running on failure must run in real time. The same applies to a plan with user programs, because a program
+    that never sleeps would stall virtual time.
+    """
+    plan = replace(request.plan, speed=1.0)
+    if request.backend != DEFAULT or request.hold_failed or plan.programs or _is_expensive(plan):
+        return None
+    backend = create(VIRTUAL)
+    try:
+        backend.check_host()
+        backend.check_tools(plan)
+    except HarnessError:
+        return None
+    return None if backend.refusals(plan) else replace(request, plan=plan, backend=VIRTUAL, suffix="-again")
+
+
+def _is_expensive(plan: Plan) -> bool:
+    """Return whether a plan would be expensive to run in virtual time.
+
+    A plan is expensive if it delivers very many datagrams, or if it runs the real corosync, which busy-waits.
+    """
+    waits = any(isinstance(tool, PlanCorosync) and tool.made is Made.SYSTEM for tool in plan.tools)
+    return waits or load.deliveries_per_second(plan) * plan.duration_s > MAX_VIRTUAL_DELIVERIES
+
+
+def _exclusive_retry(request: RunRequest, earlier: int) -> RunRequest:
+    number = "" if earlier == 0 else f"-{earlier + 1}"
+    suffix = f"{request.suffix.partition('-alone')[0]}-alone{number}"
+    return replace(request, plan=_slower(request.plan), suffix=suffix)
+
+
+def _slower(plan: Plan) -> Plan:
+    slowest = max(1.0, plan.duration_s / MAX_RETRY_DURATION_S)
+    return replace(plan, speed=min(plan.speed, max(plan.speed / SLOWDOWN_FACTOR, slowest)))

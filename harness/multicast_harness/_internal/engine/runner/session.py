@@ -1,0 +1,183 @@
+"""Run one plan in the current process, producing an outcome and a run folder that can be re-evaluated.
+
+``prepare_run`` performs the checks that are possible before the lab is built. ``execute_run`` runs the lab,
+and records and evaluates the run. ``execute_run`` may be called in a dedicated worker process, because a lab
+may move its process into namespaces. This module contains no verdict logic and prints nothing.
+"""
+
+from __future__ import annotations
+
+import shutil
+import time
+from collections.abc import Callable, Sequence
+from dataclasses import replace
+from importlib import import_module
+from pathlib import Path
+
+from multicast_harness._internal.analysis.observations.model import Record
+from multicast_harness._internal.analysis.observations.record import Recorder
+from multicast_harness._internal.engine.common.base import Backend, Options
+from multicast_harness._internal.engine.common.programs import default_settings
+from multicast_harness._internal.engine.runner import backends, plan_file
+from multicast_harness._internal.engine.runner.backends import MODEL, create
+from multicast_harness._internal.engine.runner.events import Listener, PhaseEntered, ignore
+from multicast_harness._internal.engine.runner.folder import RunFolder, claim, name_of, origin_of
+from multicast_harness._internal.engine.runner.limit_locations import check_supported
+from multicast_harness._internal.engine.runner.outcome import Outcome
+from multicast_harness._internal.engine.runner.program_checks import check_allowed, check_program_files
+from multicast_harness._internal.engine.runner.recorder import RunMonitor
+from multicast_harness._internal.engine.runner.request import RunRequest as RunRequest  # noqa: PLC0414  re-exported
+from multicast_harness._internal.engine.runner.scenario_copy import scenario_copy
+from multicast_harness._internal.engine.runner.transcripts import Transcripts
+from multicast_harness._internal.errors import HarnessError, HostError, write_error
+from multicast_harness._internal.files import write_atomically
+from multicast_harness._internal.plan.types.model import Plan
+
+JUDGE_PHASE = "judge"
+"""The CPU-bound phase after teardown, in which the records are evaluated and compared."""
+
+_Run = tuple[Outcome, Sequence[Record]]
+
+
+def order_backends(backend: str, compare: str) -> tuple[str, str, bool]:
+    """Decide which of two backends executes a run and which is used for comparison.
+
+    Return the values of the ``RunRequest`` fields ``backend``, ``compare`` and ``compare_leads``. The
+    ``backend`` argument is the user's primary backend. Raises ValueError, with a message for the user, if the
+    two backends cannot be compared.
+    """
+    if backend == compare:
+        raise ValueError(
+            f"cannot compare backend {backend} with itself; choose a different backend to compare with"
+        )
+    if create(compare).virtual:
+        return backend, compare, False
+    if create(backend).virtual:
+        return compare, backend, True
+    raise ValueError(
+        f"cannot compare {backend} with {compare} because both build labs; one of the two backends must be "
+        f"{MODEL}"
+    )
+
+
+def preload(request: RunRequest) -> None:
+    """Import the modules that a run needs, so that forked processes inherit them."""
+    backends.preload(request.backend)
+    import_module("multicast_harness._internal.analysis.explanation.trace")
+    plan_file.classes()
+    if request.compare:
+        backends.preload(request.compare)
+        import_module("multicast_harness._internal.engine.runner.reseeding")
+        if request.plan.tools:
+            import_module("multicast_harness._internal.engine.model.probes")
+
+
+def run_plan(request: RunRequest, listen: Listener = ignore, key: str = "") -> Outcome:
+    """Run a plan in the current process. Errors and KeyboardInterrupt are reported in the outcome."""
+    return _run_plan(request, listen, key)[0]
+
+
+def _run_plan(request: RunRequest, listen: Listener, key: str) -> _Run:
+    backend = create(request.backend)
+    try:
+        folder = prepare_run(request, backend, backend.check_host)
+    except HarnessError as error:
+        return Outcome(plan=request.plan, backend=request.backend, virtual=backend.virtual, error=error), ()
+    try:
+        outcome, records = _carry_out(request, backend, folder, listen, key)
+        return _compared(request, outcome, records), records
+    finally:
+        folder.release()
+
+
+def prepare_run(request: RunRequest, backend: Backend, check_host: Callable[[], None]) -> RunFolder:
+    """Perform the pre-run checks, then create and lock the run folder.
+
+    Raises ScenarioError if the backend does not support the plan, and HostError if the host lacks a
+    requirement.
+    """
+    plan, parent = request.plan, request.parent
+    check_supported(plan, backend)
+    if request.compare and plan.programs:
+        check_supported(plan, create(request.compare))
+    check_allowed(plan, allowed=request.allow_programs)
+    check_program_files(plan)
+    check_host()
+    backend.check_tools(plan)
+    return claim(parent, name_of(plan, request.backend) + request.suffix, origin_of(plan, parent))
+
+
+def execute_run(
+    request: RunRequest, backend: Backend, folder: RunFolder, listen: Listener = ignore, key: str = ""
+) -> Outcome:
+    """Run the lab, record and evaluate it, and compare it with another backend if requested.
+
+    The run folder is always complete when this function returns.
+    """
+    return _compared(request, *_carry_out(request, backend, folder, listen, key))
+
+
+def _compared(request: RunRequest, outcome: Outcome, records: Sequence[Record]) -> Outcome:
+    if not request.compare or outcome.status is None:
+        return outcome
+    other, others = _run_plan(replace(request, backend=request.compare, captures=(), compare=""), ignore, "")
+    comparison = None
+    if other.status is not None:
+        from multicast_harness._internal.engine.runner.reseeding import compare_with_reseeding  # noqa: PLC0415  only needed for comparisons
+
+        leads = request.compare_leads
+        comparison = compare_with_reseeding(request.plan, records, others, request.compare, model_leads=leads)
+    if request.compare_leads:
+        outcome, other = other, outcome
+    return replace(outcome, other=other, comparison=comparison)
+
+
+def _carry_out(request: RunRequest, backend: Backend, folder: RunFolder, listen: Listener, key: str) -> _Run:
+    began_s = time.monotonic()
+    plan = request.plan
+    options = Options(
+        folder=folder.path,
+        captures=request.captures,
+        hold=request.hold or request.hold_failed,
+        allow_host_control=request.allow_host_control,
+    )
+    try:
+        with Recorder(folder.records) as recorder, Transcripts(recorder, folder.path, plan) as keeper:
+            # The records file exists first, so reports notice this run even if its plan cannot be written.
+            _save_plan_and_scenario(plan, folder)
+            if plan.programs and request.allow_programs:
+                options = replace(options, programs=default_settings(plan.file.parent, (Path.cwd(),)))
+            watch = RunMonitor(
+                plan,
+                backend,
+                keeper,
+                lambda: keeper.records,
+                listen=listen,
+                key=key,
+                folder=folder.path,
+                began_s=began_s,
+            )
+            if options.hold and not backend.virtual:
+                from multicast_harness._internal.engine.runner.keep_running import of_run  # noqa: PLC0415  rarely needed
+
+                keep = of_run(request, watch.outcome_so_far)
+                options = replace(options, hold=request.hold or keep is not None, keep=keep)
+            error = watch.run(options)
+    except HostError as full:
+        return Outcome(
+            plan=plan, backend=backend.name, virtual=backend.virtual, folder=folder.path, error=full
+        ), ()
+    listen(PhaseEntered(key=key, phase=JUDGE_PHASE, real_s=time.monotonic() - began_s))
+    return watch.outcome(error), keeper.records
+
+
+def _save_plan_and_scenario(plan: Plan, folder: RunFolder) -> None:
+    """Write the plan and a copy of its scenario file to the run folder. Raises HostError."""
+    at = folder.plan
+    try:
+        write_atomically(at, plan_file.dump(plan, folder.origin))
+        at = folder.source
+        write_atomically(at, scenario_copy(plan.file))
+        shutil.copymode(plan.file, at)
+    except OSError as error:
+        raise write_error(at, error) from error

@@ -1,0 +1,83 @@
+"""Write the output of probe tools and user programs to ``<name>-<host>.txt`` in the run folder.
+
+The files show the output as an engineer would have seen it on that node, and ``mcast read`` can parse them.
+"""
+
+from __future__ import annotations
+
+from contextlib import ExitStack
+from pathlib import Path
+from types import TracebackType
+from typing import Self, TextIO
+
+from multicast_harness._internal.analysis.observations.model import (
+    ProgramOutput,
+    ProgramStarted,
+    Record,
+    ToolOutputLine,
+)
+from multicast_harness._internal.analysis.observations.record import Recorder
+from multicast_harness._internal.errors import write_error
+from multicast_harness._internal.plan.types.model import Plan
+
+
+class Transcripts:
+    """Passes records to a recorder and also writes tool output to transcript files."""
+
+    def __init__(self, recorder: Recorder, folder: Path, plan: Plan) -> None:
+        self.records: list[Record] = []
+        """All records written so far, kept in memory so that evaluation does not have to read the file."""
+        self._recorder = recorder
+        self._folder = folder
+        self._names = {tool.number: tool.name for tool in plan.tools}
+        self._files: dict[tuple[str, str], TextIO] = {}
+        self._unfinished: dict[tuple[str, str, bool], int] = {}
+        """The length of each partial line that has been written already."""
+        self._stack = ExitStack()
+
+    def __enter__(self) -> Self:
+        return self
+
+    def __exit__(
+        self, kind: type[BaseException] | None, error: BaseException | None, trace: TracebackType | None
+    ) -> None:
+        try:
+            self._stack.close()
+        except OSError as full:
+            raise write_error(self._folder, full) from full
+
+    def write(self, record: Record) -> None:
+        """Store one record. Raises HostError if a file cannot be written."""
+        self._recorder.write(record)
+        self.records.append(record)
+        if isinstance(record, ToolOutputLine):
+            self._append(self._names[record.tool], record.host, f"{record.text}\n")
+        elif isinstance(record, ProgramOutput):
+            stream = record.program, record.host, record.stderr
+            text = record.text[self._unfinished.pop(stream, 0) :]
+            if record.partial:
+                self._unfinished[stream] = len(record.text)
+            self._append(record.program, record.host, text if record.partial else f"{text}\n")
+        elif isinstance(record, ProgramStarted) and self._unfinished.pop(
+            (record.program, record.host, False), 0
+        ):
+            self._append(record.program, record.host, "\n")
+
+    def flush(self) -> None:
+        """Flush the recorder and all transcripts. Raises HostError if a write fails."""
+        self._recorder.flush()
+        try:
+            for file in self._files.values():
+                file.flush()
+        except OSError as error:
+            raise write_error(self._folder, error) from error
+
+    def _append(self, name: str, host: str, text: str) -> None:
+        path = self._folder / f"{name}-{host}.txt"
+        try:
+            if (name, host) not in self._files:
+                file = path.open("w", encoding="utf-8", buffering=1)
+                self._files[name, host] = self._stack.enter_context(file)
+            self._files[name, host].write(text)
+        except OSError as error:
+            raise write_error(path, error) from error

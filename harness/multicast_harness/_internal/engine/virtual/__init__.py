@@ -1,0 +1,139 @@
+"""The ``virtual`` backend, which runs netns labs in a separate kernel whose clock skips to the next event.
+
+The kernel is User Mode Linux (UML) in time-travel mode and runs as an ordinary process. Its clock only
+advances while all processes are idle. A scenario therefore runs with unscaled timers, as fast as the CPU
+allows, and no event is ever late. ``GuestKernel`` starts the kernels, whose init process runs the labs.
+"""
+
+from __future__ import annotations
+
+from contextlib import closing
+from dataclasses import replace
+from pathlib import Path
+from typing import TYPE_CHECKING
+
+from multicast_harness._internal.engine.common.base import Emit, Options
+from multicast_harness._internal.errors import HostError
+from multicast_harness._internal.net.sockets.platform import cores
+from multicast_harness._internal.plan.types.model import Plan
+
+if TYPE_CHECKING:
+    from multicast_harness._internal.engine.common.programs import LabConnection
+    from multicast_harness._internal.engine.virtual.guest_kernel import GuestKernel
+
+_machines: dict[Path, list[GuestKernel]] = {}
+"""The guest kernels that this process has started, keyed by the path of the kernel executable.
+
+The guest kernels are reused, and they exit with this process.
+"""
+
+
+class VirtualBackend:
+    """Runs a plan in a kernel built by ``mcast kernel build``.
+
+    The newest kernel is used unless a kernel is named.
+    """
+
+    virtual = False
+    """Whether the backend is a pure simulation.
+
+    This backend is not, because it builds real labs in a guest kernel.
+
+    Like the other lab backends, this backend writes packet captures to the run folder.
+    """
+    computes = True
+    """Whether the backend's runs are CPU-bound instead of paced by the wall clock.
+
+    A virtual-time run is CPU-bound: the run occupies one core until the scenario ends, and has no wall-clock
+    deadline.
+    """
+
+    def __init__(self, kernel: str = "") -> None:
+        self.name = f"virtual:{kernel}" if kernel else "virtual"
+        self._kernel = kernel
+
+    @property
+    def kernel(self) -> str:
+        """The release of the kernel in which labs run."""
+        from multicast_harness._internal.engine.kernels.cache import release  # noqa: PLC0415
+
+        return release(self._found())
+
+    def refusals(self, plan: Plan) -> tuple[str, ...]:
+        """Return the reasons why this backend cannot run the plan.
+
+        Timer limits are checked against the unscaled timers, regardless of the plan's speed.
+        """
+        from multicast_harness._internal.engine.netns.network.limits import refusals  # noqa: PLC0415
+
+        return refusals(replace(plan, speed=1.0))
+
+    def check_host(self) -> None:
+        """Raise HostError with a suggested fix if there is no kernel that runs on this host."""
+        _ = self.kernel
+
+    def check_tools(self, plan: Plan) -> None:
+        """Raise HostError with a suggested fix if a firewall, switch or tool needs a missing program."""
+        from multicast_harness._internal.engine.netns import NetnsBackend  # noqa: PLC0415
+
+        NetnsBackend().check_tools(plan)
+
+    def prepare(self) -> None:
+        """Start an additional guest kernel for the labs of this process and its child processes.
+
+        At most one kernel is started per CPU core.
+        """
+        from multicast_harness._internal.engine.virtual.guest_kernel import GuestKernel  # noqa: PLC0415
+
+        kernel = self._found()
+        started = _machines.setdefault(kernel, [])
+        if len(started) < cores():
+            started.append(GuestKernel(kernel))
+
+    def run(self, plan: Plan, options: Options, emit: Emit) -> None:
+        """Run a lab in any free guest kernel and emit the lab's records.
+
+        If the lab is to be left running, it is then rebuilt in a kernel that runs in real time.
+        """
+        keep = options.keep
+        if plan.programs and options.hold:
+            raise HostError(
+                "a lab in virtual time cannot be left running with programs", "use --backend netns"
+            )
+        if keep is None or not keep.scenario.at_rest:
+            self._run(plan, replace(options, hold=False, keep=None), emit)
+        if not options.hold:
+            return
+        if keep is None:
+            raise HostError(
+                "cannot keep the lab running because its scenario file has changed since the run started",
+                "run the scenario again",
+            )
+        if keep.wanted():
+            from multicast_harness._internal.engine.virtual.persistent_labs import hold, limit_speed  # noqa: PLC0415  rarely needed
+
+            allowed = options.allow_host_control
+            hold(self._found(), limit_speed(plan, keep), keep, emit, allow_host_control=allowed)
+
+    def connect(self, plan: Plan, options: Options, emit: Emit) -> LabConnection:
+        """Start a lab that a test controls, in a kernel that this process reuses for later tests."""
+        from multicast_harness._internal.engine.virtual.connection import GuestConnection  # noqa: PLC0415
+
+        return GuestConnection(self._found(), plan, options, emit)
+
+    def _run(self, plan: Plan, options: Options, emit: Emit) -> None:
+        from multicast_harness._internal.engine.virtual.guest_kernel import GuestKernel, run  # noqa: PLC0415
+
+        kernel = self._found()
+        if plan.programs:  # use a dedicated kernel, because a program could stall a shared kernel
+            with closing(GuestKernel(kernel)) as machine:
+                run((machine,), plan, options, emit)
+            return
+        if not _machines.get(kernel):
+            self.prepare()
+        run(_machines[kernel], plan, options, emit)
+
+    def _found(self) -> Path:
+        from multicast_harness._internal.engine.kernels.cache import find  # noqa: PLC0415
+
+        return find(self._kernel)

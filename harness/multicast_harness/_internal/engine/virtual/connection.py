@@ -1,0 +1,60 @@
+"""The connection from a test to a lab in virtual time. The guest kernel runs only during a request."""
+
+from __future__ import annotations
+
+from contextlib import ExitStack
+from pathlib import Path
+
+from multicast_harness._internal.engine.common.base import Emit, Options
+from multicast_harness._internal.engine.common.programs import Finish, Reply, Request
+from multicast_harness._internal.engine.virtual.guest_kernel import GuestKernel
+from multicast_harness._internal.engine.virtual.mailbox import Mailbox
+from multicast_harness._internal.errors import LabError
+from multicast_harness._internal.plan.types.model import Plan
+
+_idle: dict[Path, list[GuestKernel]] = {}
+"""The guest kernels that earlier tests have left in a clean state, keyed by the kernel executable."""
+
+
+class GuestConnection:
+    """Runs one lab in an idle guest kernel, which is booted if necessary.
+
+    The kernel is reused only if the lab shuts down cleanly.
+    """
+
+    def __init__(self, kernel: Path, plan: Plan, options: Options, emit: Emit) -> None:
+        self._idle = _idle.setdefault(kernel, [])
+        self._machine = self._idle.pop() if self._idle else GuestKernel(kernel)
+        self._is_waiting = False
+        with ExitStack() as stack:
+            stack.callback(self._release)
+            stack.enter_context(self._machine.taken())
+            self._machine.suspend()
+            self._job = self._machine.submit(plan, options, emit)
+            self._mailbox = Mailbox(self._job.folder)
+            self._mailbox.create()
+            self._stack = stack.pop_all()
+
+    def exchange(self, request: Request | None) -> Reply:
+        """Send a request, and run the kernel until the reply arrives."""
+        self._is_waiting = False
+        if request is not None:
+            self._mailbox.send_request(request)
+        reply = self._job.wait(self._mailbox.take_reply)
+        if reply is None:
+            raise LabError("the lab ended unexpectedly")
+        self._is_waiting = True
+        return reply
+
+    def close(self) -> None:
+        """Tear the lab down. If it is not waiting for a request, kill its kernel."""
+        with self._stack:
+            if self._is_waiting:
+                self._is_waiting = False
+                self._mailbox.send_request(Finish())
+                self._job.wait(lambda: None)
+                self._idle.append(self._machine)
+
+    def _release(self) -> None:
+        if self._machine not in self._idle:
+            self._machine.close()

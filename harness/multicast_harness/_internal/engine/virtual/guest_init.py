@@ -1,0 +1,170 @@
+"""The init process of a User Mode Linux (UML) kernel that runs in virtual time.
+
+The process mounts the file systems that labs need and runs the labs in sequence. It is started with ``python
+-m`` and the path of the guest's job folder (see ``Job``). Its root directory is the host's file system, with
+the permissions of the user who started the kernel.
+"""
+
+from __future__ import annotations
+
+import fcntl
+import gc
+import os
+import signal
+import sys
+import time
+import traceback
+from dataclasses import replace
+from importlib import import_module
+from itertools import count
+from pathlib import Path
+
+from multicast_harness._internal.analysis.observations.model import VIRTUAL_TIME_BUFFER_S
+from multicast_harness._internal.analysis.observations.record import Recorder
+from multicast_harness._internal.engine.netns import NetnsBackend
+from multicast_harness._internal.engine.virtual.job import Job, internal_error
+from multicast_harness._internal.errors import HarnessError, LabError
+from multicast_harness._internal.net.sockets.system_calls import (
+    CLONE_NEWNS,
+    CLONE_NEWPID,
+    mount,
+    setns,
+    sleep_until,
+    unshare,
+)
+
+_POLL_INTERVAL_S = 1.0
+"""The polling interval, in seconds of virtual time.
+
+Virtual time passes almost instantly while the guest kernel is idle.
+"""
+_TICK_NS = 10_000_000
+_START_ALIGNMENT_NS = 25 * 8**5 * _TICK_NS
+"""Labs start at multiples of this interval, so that timers are rounded identically in every lab.
+
+The kernel rounds timers of up to six hours to powers of eight ticks, and some timers to whole seconds
+(kernel/time/timer.c).
+"""
+_DATE_S = 946_684_800
+"""The date at which every lab without user programs starts, 1 January 2000, as a Unix timestamp.
+
+The date is fixed because programs use it to seed their random number generators.
+"""
+_BEFORE_A_TICK_NS = 10
+"""The time, in nanoseconds, by which setting the guest kernel's date precedes the next timer tick.
+
+Coarse clocks advance in steps that are counted from the time at which the date was set. If the date were set
+midway between two ticks, the clock values would depend on whether the idle kernel had skipped a tick.
+"""
+_SEED = Path("/sys/module/random/parameters/seed")
+_RNDRESEEDCRNG = 0x5207
+"""The ioctl request that reseeds the kernel's random number generator, from linux/random.h."""
+
+
+def serve(machine: Path) -> None:
+    """Run the guest kernel's jobs, each in a separate process, until the kernel is stopped."""
+    mount("proc", "/proc", "proc")
+    mount("sysfs", "/sys", "sysfs")
+    mount("tmpfs", "/dev/shm", "tmpfs")  # noqa: S108  private to the guest kernel
+    # The lab module reads /proc. Importing it here saves each lab the import.
+    import_module("multicast_harness._internal.engine.netns.lab")
+    import_module("multicast_harness._internal.engine.netns.linux.userns")
+    gc.freeze()
+    own = os.open("/proc/self/ns/pid", os.O_RDONLY | os.O_CLOEXEC)
+    for number in count(1):
+        job = Job.of(machine, number)
+        while not job.is_wanted():
+            time.sleep(_POLL_INTERVAL_S)
+        if job.has_programs():  # import once per kernel instead of once per lab
+            import_module("multicast_harness._internal.engine.virtual.guest_programs")
+        unshare(CLONE_NEWPID)  # gives repeatable PIDs, and all processes exit with the first
+        running = os.fork()
+        if running == 0:
+            try:
+                job.end(_run(job))
+            except BaseException:  # noqa: BLE001  the host must be told that the job failed
+                job.end(internal_error())
+            finally:
+                os._exit(0)
+        setns(own, CLONE_NEWPID)
+        if killer := _wait(running, Job.of(machine, number + 1)):
+            job.end(LabError(f"the lab was killed by signal {killer}; it may have run out of memory"))
+
+
+def _wait(running: int, following: Job) -> int:
+    """Wait until a job's process exits or the job is abandoned.
+
+    Return the number of the signal that killed the process unexpectedly, or 0 if there was no such signal.
+    """
+    while True:
+        sleep_until(_next_start_time() + _START_ALIGNMENT_NS // 2)
+        ended, status = os.waitpid(running, os.WNOHANG)
+        if ended:
+            return os.WTERMSIG(status)
+        if following.is_wanted():
+            os.kill(running, signal.SIGKILL)
+            os.waitpid(running, 0)
+            return 0
+
+
+def _run(job: Job) -> HarnessError | None:
+    """Run the lab that a job requests. Return the error if the lab failed, or None if it succeeded."""
+    try:
+        plan, options = job.read()
+        programs = options.programs
+        _reset_state(plan.seed, _DATE_S if programs is None else programs.start_timestamp)
+        options = replace(options, report_within_s=VIRTUAL_TIME_BUFFER_S)
+        with Recorder(job.records, VIRTUAL_TIME_BUFFER_S) as recorder:
+            if programs is not None:
+                from multicast_harness._internal.engine.virtual.guest_programs import prepare  # noqa: PLC0415  see serve
+
+                options = prepare(job, options, recorder.flush)
+            NetnsBackend().run(replace(plan, speed=1.0), options, recorder.write)
+    except HarnessError as broken:
+        return broken
+    return None
+
+
+def _reset_state(seed: int, date_s: int) -> None:
+    """Reset the state left by earlier labs, so that the results are reproducible."""
+    unshare(CLONE_NEWNS)
+    mount("proc", "/proc", "proc")
+    # With normal scheduling, the next process to run depends on what ran before, and timer slack delays
+    # wake-ups.
+    os.sched_setscheduler(0, os.SCHED_FIFO, os.sched_param(1))
+    beginning = _next_start_time()
+    sleep_until(beginning - _TICK_NS // 2 - _BEFORE_A_TICK_NS)
+    time.clock_settime(time.CLOCK_REALTIME, date_s)
+    sleep_until(beginning)
+    if _SEED.exists():  # only our patched kernels have a random seed
+        _SEED.write_text(str(seed), encoding="ascii")
+        with Path("/dev/urandom").open("rb") as random:
+            fcntl.ioctl(random, _RNDRESEEDCRNG)
+    _turn_clock_back(beginning - _START_ALIGNMENT_NS)
+
+
+def _next_start_time() -> int:
+    """Return the next monotonic time at which a lab may start.
+
+    Start times lie halfway between two kernel timer ticks.
+    """
+    return (time.monotonic_ns() // _START_ALIGNMENT_NS + 1) * _START_ALIGNMENT_NS + _TICK_NS // 2
+
+
+def _turn_clock_back(by_ns: int) -> None:
+    """Offset Python's monotonic clock so that every lab reads the same timestamps.
+
+    Identical timestamps also produce identical floating-point rounding.
+    """
+    look = time.monotonic_ns
+    changed = {"monotonic_ns": lambda: look() - by_ns, "monotonic": lambda: (look() - by_ns) / 1e9}
+    for name, function in changed.items():
+        setattr(time, name, function)
+
+
+if __name__ == "__main__":
+    try:
+        serve(Path(sys.argv[1]))
+    finally:
+        traceback.print_exc()
+        sys.stdout.flush()

@@ -1,0 +1,268 @@
+"""Start User Mode Linux (UML) kernels, run labs in them one at a time, and collect the records.
+
+Booting takes a few seconds, mostly for Python's imports, so a kernel is started once and reused. The kernel
+is suspended between labs, because its clock would otherwise keep skipping ahead. Guest programs are host
+processes that would outlive their kernel. These programs therefore share one process group, which a guard
+process kills when the parent exits for any reason.
+"""
+
+from __future__ import annotations
+
+import atexit
+import fcntl
+import os
+import signal
+import subprocess
+import sys
+import tempfile
+import time
+from collections.abc import Callable, Iterator, Sequence
+from contextlib import contextmanager, suppress
+from dataclasses import replace
+from pathlib import Path
+from typing import TypeVar
+
+import multicast_harness
+from multicast_harness._internal.analysis.observations.record import Reader
+from multicast_harness._internal.engine.common.base import Emit, Options
+from multicast_harness._internal.engine.virtual import memory
+from multicast_harness._internal.engine.virtual.cpu_affinity import pinned_to_one_cpu
+from multicast_harness._internal.engine.virtual.job import Job
+from multicast_harness._internal.engine.virtual.watchdog import Watchdog
+from multicast_harness._internal.errors import HostError, LabError
+from multicast_harness._internal.net.sockets.termination_signals import signals_blocked
+from multicast_harness._internal.plan.types.model import Plan
+
+_Result = TypeVar("_Result")
+_FIRST_POLL_INTERVAL_S = 0.0005
+_POLL_INTERVAL_S = 0.01
+_GUARD = 'read group; read _; kill -KILL "-$group"; rm -rf "$1"'
+"""The shell script that kills a guest kernel's process group and removes the kernel's folder.
+
+The script cleans up when its input pipe reaches end of file, which happens when this process exits.
+"""
+_GUARDED = 'read _ && exec "$@" </dev/null'
+"""A shell wrapper that delays a guest kernel's start until the cleanup process knows the kernel's process
+group.
+"""
+_IN_VIRTUAL_TIME = (
+    "time-travel=inf-cpu",
+    "seccomp=auto",  # faster system calls than ptrace, where supported
+    # Hours of virtual time pass between labs. The kernel would spend them scanning a large conntrack table
+    # and maintaining its Open vSwitch datapath, which no lab uses.
+    "nf_conntrack.hashsize=512",
+    "initcall_blacklist=dp_init",
+)
+_LAST_LINES = 20
+_DISK_FULL_HINT = "free some disk space, or set TMPDIR to another folder"
+
+
+class GuestKernel:
+    """A running User Mode Linux kernel, which is killed when the process that created it exits.
+
+    If the socket ``line`` is given, the socket becomes the kernel's serial line. The kernel then runs in real
+    time, is never suspended, and hosts the persistent lab that the ``wanted`` argument describes.
+    """
+
+    def __init__(self, kernel: Path, *, line: int | None = None, wanted: bytes = b"") -> None:
+        with signals_blocked():
+            self._start(kernel, line, wanted)
+        atexit.register(self.close)
+
+    def _start(self, kernel: Path, line: int | None, wanted: bytes) -> None:
+        self._folder = Path(tempfile.mkdtemp(prefix="mcast-virtual-"))
+        self._console = self._folder / "console"
+        if line is not None:
+            (self._folder / "wanted").write_bytes(wanted)
+        self._guard = subprocess.Popen(  # noqa: S603  our own temporary folder
+            ("/bin/sh", "-c", _GUARD, "guard", str(self._folder)),
+            stdin=subprocess.PIPE,
+            stderr=subprocess.DEVNULL,
+            start_new_session=True,
+        )
+        with self._console.open("wb") as console:
+            self._process = subprocess.Popen(  # noqa: S603  a kernel that the user has built
+                ("/bin/sh", "-c", _GUARDED, "guarded", *command(kernel, self._folder, line)),
+                stdin=subprocess.PIPE,
+                stdout=console,
+                stderr=subprocess.STDOUT,
+                process_group=0,
+                # The kernel creates a folder in $HOME/.uml, and panics if HOME is not set.
+                env=os.environ
+                | {"HOME": str(self._folder), "TMPDIR": memory.choose_folder(memory.candidate_folders())},
+                pass_fds=() if line is None else (line,),
+            )
+        _send_line(self._guard, f"{self._process.pid}\n")
+        _send_line(self._process, "\n")
+        if line is None:
+            self._signal(signal.SIGSTOP)
+
+    def close(self) -> None:
+        """Kill the kernel and remove its files."""
+        atexit.unregister(self.close)
+        self._guard.communicate(b"\n")
+        self._process.communicate()  # waits, and closes the pipe
+
+    @contextmanager
+    def taken(self) -> Iterator[bool]:
+        """Lock and resume the guest kernel for the duration of the ``with`` block.
+
+        Yield False if the kernel is already in use.
+        """
+        lock = os.open(self._folder, os.O_RDONLY | os.O_CLOEXEC)
+        try:
+            try:
+                fcntl.flock(lock, fcntl.LOCK_EX | fcntl.LOCK_NB)
+            except BlockingIOError:
+                yield False
+                return
+            try:
+                with pinned_to_one_cpu(self._process.pid):
+                    self._signal(signal.SIGCONT)
+                    yield True
+            finally:
+                self._signal(signal.SIGSTOP)
+        finally:
+            os.close(lock)
+
+    def suspend(self) -> None:
+        """Suspend the kernel, which stops its clock and all of its programs."""
+        self._signal(signal.SIGSTOP)
+
+    def resume(self) -> None:
+        """Resume a suspended kernel."""
+        self._signal(signal.SIGCONT)
+
+    def run(self, plan: Plan, options: Options, emit: Emit) -> None:
+        """Run a lab in this kernel. Re-raises the lab's error, and raises LabError if the kernel fails."""
+        self.submit(plan, options, emit).wait(lambda: None)
+
+    def submit(self, plan: Plan, options: Options, emit: Emit) -> RunningJob:
+        """Submit a lab to the kernel as a job. The caller must hold the lock that ``taken`` acquires."""
+        try:
+            job = Job.next_in(self._folder)
+            job.write(plan, replace(options, folder=options.folder.absolute()))
+        except OSError as full:
+            raise HostError(f"cannot write to {self._folder}: {full.strerror}", _DISK_FULL_HINT) from full
+        watchdog = None
+        if options.programs is not None:
+            watchdog = Watchdog(job.heartbeat, self._process.pid, options.programs.stall_limit_s)
+        return RunningJob(self, job, emit, watchdog)
+
+    def console_tail(self) -> str:
+        """Return the last lines of the kernel's console output.
+
+        After a kernel panic, the result includes the reason but not the dump that follows.
+        """
+        output = self._console.read_text(encoding="utf-8", errors="replace").partition("\nCPU: ")[0]
+        return "\n".join(output.splitlines()[-_LAST_LINES:])
+
+    def is_alive(self) -> bool:
+        """Return whether the kernel is running. This also works in a fork of the process that started it."""
+        try:
+            state = (
+                Path(f"/proc/{self._process.pid}/stat")
+                .read_text(encoding="ascii")
+                .rpartition(")")[2]
+                .split()[0]
+            )
+        except OSError:
+            return False
+        return state not in "ZX"
+
+    def _signal(self, number: signal.Signals) -> None:
+        with suppress(ProcessLookupError):
+            os.kill(self._process.pid, number)
+
+
+class RunningJob:
+    """The host's view of a lab that a guest kernel is running."""
+
+    def __init__(self, machine: GuestKernel, job: Job, emit: Emit, watchdog: Watchdog | None) -> None:
+        self.folder = job.folder
+        self._machine = machine
+        self._job = job
+        self._emit = emit
+        self._watchdog = watchdog
+        self._reader = Reader(job.records)
+
+    def wait(self, poll: Callable[[], _Result | None]) -> _Result | None:
+        """Run the kernel and emit the lab's records until ``poll`` returns a result, or until the lab ends.
+
+        Return None if the lab has ended. Re-raises the lab's error, and raises LabError if the kernel fails.
+        """
+        if self._watchdog is not None:
+            self._watchdog.reset()
+        interval_s = _FIRST_POLL_INTERVAL_S
+        self._machine.resume()
+        try:
+            while (result := poll()) is None and not self._job.ended()[0]:
+                self._forward_records()
+                if not self._machine.is_alive():
+                    tail = self._machine.console_tail()
+                    raise LabError(f"the User Mode Linux kernel exited unexpectedly:\n{tail}")
+                if self._watchdog is not None:
+                    self._watchdog.check()
+                time.sleep(interval_s)
+                interval_s = min(interval_s * 1.2, _POLL_INTERVAL_S)
+        finally:
+            self._machine.suspend()
+        self._forward_records()
+        if result is None:
+            self._finish()
+        return result
+
+    def _forward_records(self) -> None:
+        for record in self._reader.new():
+            self._emit(record)
+
+    def _finish(self) -> None:
+        _, error = self._job.ended()
+        self._job.remove()
+        if isinstance(error, HostError) and error.missing.startswith(str(self.folder.parent)):
+            raise HostError(error.missing, _DISK_FULL_HINT)
+        if error is not None:
+            raise error
+
+
+def _send_line(process: subprocess.Popen[bytes], line: str) -> None:
+    assert process.stdin is not None
+    process.stdin.write(line.encode())
+    process.stdin.flush()
+
+
+def run(machines: Sequence[GuestKernel], plan: Plan, options: Options, emit: Emit) -> None:
+    """Run a lab in the first guest kernel that becomes free."""
+    while True:
+        for machine in machines:
+            with machine.taken() as free:
+                if free:
+                    machine.run(plan, options, emit)
+                    return
+        time.sleep(_POLL_INTERVAL_S)
+
+
+def command(kernel: Path, folder: Path, line: int | None = None) -> tuple[str, ...]:
+    """Return the command that boots a kernel, either in virtual time or with a serial line.
+
+    The kernel joins its arguments into one string, so none of them may contain whitespace.
+    """
+    package = Path(multicast_harness.__file__).parents[1]
+    init = "guest_init" if line is None else "persistent_init"
+    words = (
+        *(f"mem={memory.MEMORY_MB}M", "root=/dev/root", "rootfstype=hostfs", "hostfs=/", "rw"),
+        *(_IN_VIRTUAL_TIME if line is None else ("ssl=null", f"ssl0=fd:{line}")),
+        "random.trust_cpu=on",  # otherwise gathering entropy takes a second
+        *("norandmaps", "quiet", "panic=-1", "con=null", "con0=null,fd:1"),
+        *(f"init={sys.executable}", f"PYTHONPATH={package}", f"PATH={os.environ.get('PATH', os.defpath)}"),
+        *("PYTHONDONTWRITEBYTECODE=1", "PYTHONHASHSEED=0"),
+        *("--", "-P", "-m", f"multicast_harness._internal.engine.virtual.{init}"),
+        str(folder),
+    )
+    for word in words:
+        if any(character.isspace() for character in word):
+            raise HostError(
+                f"cannot pass {word!r} to a User Mode Linux kernel because it contains whitespace",
+                "use a folder whose path contains no whitespace",
+            )
+    return (str(kernel), *words)

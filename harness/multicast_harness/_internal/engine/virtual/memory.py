@@ -1,0 +1,56 @@
+"""Choose the folder for the file that backs the memory of a User Mode Linux (UML) kernel.
+
+The kernel maps the file as executable. Containers often have a 64 MB /dev/shm mounted noexec, which would
+make the kernel exit without an error message. The kernel uses the folder named by ``$TMPDIR``.
+"""
+
+from __future__ import annotations
+
+import os
+import tempfile
+from collections.abc import Iterable
+
+from multicast_harness._internal.errors import HostError
+
+MEMORY_MB = 1024
+"""The memory limit of a kernel. Host memory is only allocated as it is used."""
+_SHARED = "/dev/shm"  # noqa: S108  the kernel creates an unlinked file there
+
+
+def candidate_folders() -> tuple[str, ...]:
+    """Return the folders that may hold a guest kernel's memory file, in order of preference.
+
+    The order is ``$TMPDIR``, the shared memory folder, and the default temporary folder.
+    """
+    own = os.environ.get("TMPDIR")
+    return (*((own,) if own else ()), _SHARED, tempfile.gettempdir())
+
+
+def choose_folder(places: Iterable[str]) -> str:
+    """Return the first folder that has enough free space and allows files to be executed.
+
+    Raises HostError if no folder is suitable.
+    """
+    refused = []
+    for folder in dict.fromkeys(places):
+        if why := _refusal(folder):
+            refused.append(f"{folder} {why}")
+        else:
+            return folder
+    raise HostError(
+        f"no suitable folder for the memory file of the User Mode Linux kernel: {', '.join(refused)}",
+        f"set TMPDIR to a folder that has {MEMORY_MB} MB free and is not mounted noexec",
+    )
+
+
+def _refusal(folder: str) -> str:
+    try:
+        found = os.statvfs(folder)
+    except OSError as error:
+        return f"is not accessible ({error.strerror})"
+    if not os.access(folder, os.W_OK | os.X_OK):
+        return "is not writable"
+    if found.f_flag & os.ST_NOEXEC:
+        return "is mounted noexec"
+    free_mb = found.f_bavail * found.f_frsize >> 20
+    return f"has only {free_mb} MB free" if free_mb < MEMORY_MB else ""

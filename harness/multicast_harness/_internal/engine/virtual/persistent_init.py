@@ -1,0 +1,142 @@
+"""The init process of a User Mode Linux kernel that hosts a persistent lab.
+
+The process runs the lab, and routes user connections from the serial line to the lab. The process is started
+with ``python -m`` and the path of a folder that contains the lab request, which ``hold`` writes. The kernel
+runs in real time and exits with the lab.
+"""
+
+from __future__ import annotations
+
+import gc
+import os
+import pickle
+import signal
+import socket
+import sys
+import traceback
+import tty
+from contextlib import suppress
+from importlib import import_module
+from pathlib import Path
+from typing import NoReturn
+
+from multicast_harness._internal.analysis.observations.model import Phase, Record
+from multicast_harness._internal.engine.common.base import Options, PersistentLabSettings
+from multicast_harness._internal.engine.control import addresses
+from multicast_harness._internal.engine.netns import NetnsBackend
+from multicast_harness._internal.engine.virtual import sessions
+from multicast_harness._internal.engine.virtual.devices import mount_devices
+from multicast_harness._internal.engine.virtual.job import internal_error
+from multicast_harness._internal.engine.virtual.multiplexer import Multiplexer
+from multicast_harness._internal.engine.virtual.persistent_labs import HOLD
+from multicast_harness._internal.errors import HarnessError
+from multicast_harness._internal.net.sockets.system_calls import mount
+from multicast_harness._internal.plan.live_steps import LiveScenario
+from multicast_harness._internal.plan.types.model import Plan
+
+LINE = "/dev/ttyS0"
+_MAX_NOTE_BYTES = 1 << 20
+_LAB_NICE = -3
+"""The nice value of a lab that serves commands. It gets about twice the CPU time of a user's program."""
+
+
+def serve(folder: Path) -> None:
+    """Run the persistent lab and serve client connections until the lab exits."""
+    mount("proc", "/proc", "proc")
+    mount("sysfs", "/sys", "sysfs")
+    mount_devices()
+    wanted = (folder / "wanted").read_bytes()
+    plan, scenario, name, home, allow_host_control = pickle.loads(wanted)  # noqa: S301  written by our parent
+    import_module("multicast_harness._internal.engine.netns.lab")  # reads /proc
+    os.chdir(home)
+    gc.freeze()
+    signal.signal(signal.SIGCHLD, signal.SIG_IGN)  # let the kernel reap orphaned processes
+    notes_reader, notes_writer = socket.socketpair(socket.AF_UNIX, socket.SOCK_SEQPACKET)
+    if not os.fork():
+        notes_reader.close()
+        _run_lab(plan, scenario, name, notes_writer, allow_host_control)
+    notes_writer.close()
+    line = os.open(LINE, os.O_RDWR | os.O_NOCTTY | os.O_NONBLOCK)
+    tty.setraw(line)
+
+    def visited() -> socket.socket:
+        here, there = socket.socketpair()
+        if not os.fork():
+            _run_session(there, name)
+        there.close()
+        return here
+
+    junction = Multiplexer(line, opened=visited)
+    has_ended = False
+
+    def listen() -> None:
+        nonlocal has_ended
+        note = notes_reader.recv(_MAX_NOTE_BYTES)
+        junction.note(note)
+        has_ended = not note
+
+    while not has_ended:
+        junction.turn({notes_reader.fileno(): listen}, None)
+    while True:  # the host stops this kernel after reading the last note
+        junction.turn({}, None)
+
+
+def _run_lab(
+    plan: Plan, scenario: LiveScenario, name: str, notes: socket.socket, allow_host_control: bool
+) -> NoReturn:
+    """Run the lab, and send its phases and errors to the ``notes`` socket.
+
+    An empty message signals that the lab has exited.
+    """
+    try:
+        signal.signal(signal.SIGCHLD, signal.SIG_DFL)
+        os.setpgid(0, 0)
+
+        def emit(record: Record) -> None:
+            if isinstance(record, Phase):
+                if record.name == HOLD:
+                    _share_processor()
+                notes.send(pickle.dumps(record))
+
+        keep = PersistentLabSettings(name=name, address=addresses.bind(name), scenario=scenario)
+        options = Options(folder=Path(), hold=True, keep=keep, allow_host_control=allow_host_control)
+        try:
+            NetnsBackend().run(plan, options, emit)
+        except HarnessError as error:
+            notes.send(pickle.dumps(error))
+        except KeyboardInterrupt:
+            pass  # a user shut the lab down
+        except BaseException:  # noqa: BLE001  no caller could report the error
+            notes.send(pickle.dumps(internal_error()))
+    finally:
+        os._exit(0)
+
+
+def _share_processor() -> None:
+    """Give up real-time scheduling, so that a busy lab cannot starve the sessions on the guest's only CPU."""
+    os.sched_setscheduler(0, os.SCHED_OTHER, os.sched_param(0))
+    os.setpriority(os.PRIO_PROCESS, 0, _LAB_NICE)
+
+
+def _run_session(sock: socket.socket, lab: str) -> NoReturn:
+    """Serve one connection. Inherited descriptors are closed so that other connections can see EOF."""
+    try:
+        signal.signal(signal.SIGCHLD, signal.SIG_DFL)
+        for descriptor in [int(name) for name in os.listdir("/proc/self/fd")]:  # noqa: PTH208
+            if descriptor > 2 and descriptor != sock.fileno():
+                with suppress(OSError):  # the descriptor used for listing is already closed
+                    os.close(descriptor)
+        sessions.serve(sock, lab)
+    except BaseException:  # noqa: BLE001  the process exits here regardless
+        traceback.print_exc()
+    finally:
+        sys.stderr.flush()
+        os._exit(0)
+
+
+if __name__ == "__main__":
+    try:
+        serve(Path(sys.argv[1]))
+    finally:
+        traceback.print_exc()
+        sys.stdout.flush()

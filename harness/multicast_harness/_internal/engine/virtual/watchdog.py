@@ -1,0 +1,97 @@
+"""Detect that virtual time has stopped advancing, and identify the program that is responsible.
+
+Virtual time advances only while all guest processes sleep, and the guest kernel cannot preempt a process that
+makes no system calls. The host must therefore detect a stall. Every guest process is also a host process,
+so the host finds the busiest one and reads the name of its program from the environment on its stack.
+"""
+
+from __future__ import annotations
+
+import os
+import re
+import time
+from contextlib import suppress
+from pathlib import Path
+
+from multicast_harness._internal.engine.common.programs import (
+    PROGRAM_VARIABLE,
+    STALL_VARIABLE,
+    TimeStalledError,
+)
+
+_SAMPLE_S = 0.5
+_GUEST_MAPPING = re.compile(rb"^(\w+)-(\w+) r..s ", re.MULTILINE)
+"""Matches the guest's memory in a host process, which is shared with the guest kernel."""
+_STACK_MAPPINGS = 64
+"""The number of mappings at the top of a guest process's memory that are searched for its environment."""
+_IDENTITY = re.compile(rb"%b=([^\0]{1,200})\0" % PROGRAM_VARIABLE.encode())
+
+
+class Watchdog:
+    """Monitors the heartbeat file, which a lab rewrites once per second of virtual time.
+
+    ``group`` is the process group of the guest kernel.
+    """
+
+    def __init__(self, heartbeat: Path, group: int, limit_s: float) -> None:
+        self._heartbeat = heartbeat
+        self._group = group
+        self._limit_s = limit_s
+        self._last_beat = b""
+        self._last_check_s = time.monotonic()
+        self._stalled_s = 0.0
+
+    def reset(self) -> None:
+        """Restart the stall timer after the kernel has been suspended."""
+        self._last_check_s, self._stalled_s = time.monotonic(), 0.0
+
+    def check(self) -> None:
+        """Raise TimeStalledError if the lab has had no heartbeat for too long. Call this frequently."""
+        try:
+            beat = self._heartbeat.read_bytes()
+        except FileNotFoundError:
+            beat = b""
+        now_s = time.monotonic()
+        # A long gap between two checks means that this process was suspended.
+        self._stalled_s += min(now_s - self._last_check_s, 1.0)
+        self._last_check_s = now_s
+        if beat != self._last_beat or not beat:  # there is no heartbeat while the lab is being built
+            self._last_beat, self._stalled_s = beat, 0.0
+        if self._stalled_s > self._limit_s:
+            raise TimeStalledError(
+                f"{_busiest_program(self._group) or 'a program'} stalled virtual time: it computed for "
+                f"{self._limit_s:g} s of real time without sleeping; make it sleep, use the "
+                f"netns backend, or raise the limit with {STALL_VARIABLE}=SECONDS"
+            )
+
+
+def _busiest_program(group: int) -> str:
+    """Return the identity of the user program that uses the most CPU time, or an empty string."""
+    before = _cpu_ticks(group)
+    time.sleep(_SAMPLE_S)
+    used = {process: ticks - before.get(process, 0) for process, ticks in _cpu_ticks(group).items()}
+    busy = sorted((process for process in used if used[process] > 0), key=used.__getitem__, reverse=True)
+    return next(filter(None, (_identity(process) for process in busy if process != group)), "")
+
+
+def _cpu_ticks(group: int) -> dict[int, int]:
+    """Return the CPU time of each process in a process group (proc_pid_stat(5))."""
+    found = {}
+    for process in filter(str.isdigit, os.listdir("/proc")):  # noqa: PTH208  only names needed
+        with suppress(OSError):  # the process has exited
+            values = Path(f"/proc/{process}/stat").read_bytes().rpartition(b")")[2].split()
+            if int(values[2]) == group:
+                found[int(process)] = int(values[11]) + int(values[12])
+    return found
+
+
+def _identity(process: int) -> str:
+    with suppress(OSError), Path(f"/proc/{process}/mem").open("rb", buffering=0) as memory:
+        mappings = _GUEST_MAPPING.findall(Path(f"/proc/{process}/maps").read_bytes())
+        stack = b""
+        for start, end in ((int(start, 16), int(end, 16)) for start, end in mappings[-_STACK_MAPPINGS:]):
+            with suppress(OSError):
+                stack += os.pread(memory.fileno(), end - start, start)
+        if found := _IDENTITY.findall(stack):
+            return str(found[-1].decode(errors="replace"))
+    return ""

@@ -1,0 +1,12 @@
+"""Reads the inputs of a command: files, folders, archives, support reports and configuration backups.
+
+``listing`` finds the files, and ``assembly`` assigns them to their hosts with the help of one module for each
+kind of bundle. Nothing is extracted to disk.
+"""
+
+from multicast_harness._internal.ingest.bundles.assembly import open_inputs
+from multicast_harness._internal.ingest.bundles.limits import InputFileError
+from multicast_harness._internal.ingest.bundles.listing import STDIN
+from multicast_harness._internal.ingest.bundles.model import Inputs, Member, MemberKind, Snapshot, Unread
+
+__all__ = ["STDIN", "InputFileError", "Inputs", "Member", "MemberKind", "Snapshot", "Unread", "open_inputs"]

@@ -1,0 +1,164 @@
+"""Groups the input files into host snapshots and standalone files."""
+
+from __future__ import annotations
+
+import os
+from collections import Counter
+from collections.abc import Iterable, Iterator, Sequence
+from dataclasses import replace
+from datetime import UTC
+from functools import cache
+from pathlib import Path
+
+from multicast_harness._internal.assumptions import Assumption, AssumptionKind
+from multicast_harness._internal.ingest.bundles import (
+    backups,
+    collected,
+    content,
+    pvereport,
+    sosreport,
+    trees,
+)
+from multicast_harness._internal.ingest.bundles.configuration_size import enforce_size_limit
+from multicast_harness._internal.ingest.bundles.limits import InputFileError
+from multicast_harness._internal.ingest.bundles.listing import Listing
+from multicast_harness._internal.ingest.bundles.model import Inputs, Member, Snapshot
+from multicast_harness._internal.ingest.bundles.names import join, splits
+from multicast_harness._internal.ingest.bundles.proxmox_firewall import check_firewall_files
+from multicast_harness._internal.scenario.source.decoding import decode
+
+_MAX_SELECTED = 20
+"""Above this number, the files named from one sosreport are treated as a listing instead of a selection."""
+
+
+def open_inputs(names: Iterable[str | os.PathLike[str]]) -> Inputs:
+    """List the files in the named files, folders and archives, and assign each file to its host.
+
+    Raises InputFileError if a named file is unreadable or damaged, or if a limit is exceeded.
+    """
+    arguments = list(dict.fromkeys(os.fspath(name) for name in names))
+    listing = Listing()
+    roots = _enclosing_roots(arguments)
+    counts = Counter(roots.values())
+    for argument in arguments:
+        root = roots.get(argument)
+        if root is not None and not Path(root, collected.MANIFEST).is_file():
+            listing.sosreports.setdefault(root, 0)
+        listing.add(argument, is_selected=root is None or counts[root] <= _MAX_SELECTED)
+    named = {Path(argument).as_posix() for argument in arguments}
+    for gap in listing.unread:
+        if gap.name in named:
+            raise InputFileError(f"{gap.name}: {gap.reason}")
+    newest = _newest(list(_parts(listing, set(roots.values()), named if len(named) == 1 else set())))
+    parts = [enforce_size_limit(check_firewall_files(part)) for part in newest]
+    others = f" (and {len(listing.secrets) - 1} similar)" if listing.secrets[1:] else ""
+    notes = (f"{name}: keys and password files are not read{others}" for name in listing.secrets[:1])
+    unread = (gap for gap in listing.unread if not _is_irrelevant(gap.name, listing))
+    return _merge([*parts, Inputs(unread=tuple(unread), notes=tuple(notes))])
+
+
+def _is_irrelevant(name: str, listing: Listing) -> bool:
+    """Return whether a listed file belongs to a sosreport that was detected later, and is not needed."""
+    return any(root in listing.sosreports and not sosreport.is_wanted(item) for root, item in splits(name))
+
+
+def _enclosing_roots(arguments: Sequence[str]) -> dict[str, str]:
+    """Return the root folder of the extracted sosreport or collected archive that contains each argument.
+
+    Arguments outside such a folder are omitted.
+    """
+
+    @cache
+    def is_root(folder: str, child: str) -> bool:
+        if child in sosreport.FOLDERS:
+            return sosreport.is_report_name(folder) or os.path.isdir(join(folder, sosreport.MARKER))  # noqa: PTH112
+        if child in {"files", "commands", "logs", "probes"}:
+            return _manifest(folder) is not None
+        return os.path.isdir(join(folder, sosreport.MARKER)) and sosreport.is_report_name(folder)  # noqa: PTH112
+
+    found = {}
+    for argument in arguments:
+        folders = splits(Path(argument).as_posix())
+        root = next((root for root, item in folders if is_root(root, item.partition("/")[0])), None)
+        if root is not None:
+            found[argument] = root
+    return found
+
+
+def _manifest(root: str) -> Member | None:
+    """Return the manifest in a folder on disk, if the folder is an extracted archive."""
+    name = join(root, collected.MANIFEST)
+    member = Member(name=name, opener=content.from_disk(Path(name)))
+    return member if os.path.isfile(name) and collected.is_manifest(member) else None  # noqa: PTH113
+
+
+def _parts(listing: Listing, enclosing: set[str], anonymous: set[str]) -> Iterator[Inputs]:
+    """Yield each snapshot and each standalone file, in input order."""
+    manifests = {root: found for root in enclosing if (found := _manifest(root))}
+    for name, member in listing.files.items():
+        if collected.is_manifest(member):
+            manifests[name.rpartition("/")[0]] = member
+    groups: dict[str, dict[str, Member]] = {}
+    for name, member in listing.files.items():
+        inside = (pair for pair in splits(name) if pair[0] in manifests or pair[0] in listing.sosreports)
+        root, item = next(inside, (name, ""))
+        groups.setdefault(root, {})[item] = member
+    groups.update({root: {} for root in listing.sosreports if root not in groups})
+    loose, about_backups = backups.read_backups(
+        {n: f[""] for n, f in groups.items() if "" in f}, listing.heads
+    )
+    loose, about_trees = trees.read_trees(loose, anonymous)
+    yield from (about_backups, about_trees)
+    for root, files in groups.items():
+        if root in manifests:
+            yield collected.read_collected(
+                root or ".", manifests[root], files, is_whole=collected.MANIFEST in files
+            )
+        elif root in listing.sosreports:
+            yield sosreport.read_sosreport(root or ".", files, listing.sosreports[root])
+        elif pvereport.is_pvereport(decode(listing.heads[root], "replace")):
+            yield from pvereport.read_pvereports(files[""])
+        elif root in loose and not sosreport.is_companion(root):
+            yield Inputs(members=(loose[root],))
+
+
+def _newest(parts: Sequence[Inputs]) -> Iterator[Inputs]:
+    """Keep the preferred snapshot of each host, and replace every other snapshot with an assumption."""
+    snapshots = [snapshot for part in parts for snapshot in part.snapshots]
+    newest = {snapshot.host.lower(): snapshot for snapshot in sorted(snapshots, key=_age)}
+    for part in parts:
+        snapshot = next(iter(part.snapshots), None)
+        if snapshot is None or (snapshot.host and newest[snapshot.host.lower()] is snapshot):
+            yield part
+        elif snapshot.host:
+            reason = (
+                f"{newest[snapshot.host.lower()].name} also describes {snapshot.host} and was used instead; "
+                "to use this snapshot, pass it on its own"
+            )
+            yield Inputs(guesses=(Assumption(kind=AssumptionKind.GUESS, file=snapshot.name, reason=reason),))
+        else:
+            reason = "the report does not name its host"
+            unknown = Assumption(kind=AssumptionKind.GUESS, file=snapshot.name, reason=reason)
+            yield replace(part, guesses=(*part.guesses, unknown))
+
+
+def _age(snapshot: Snapshot) -> tuple[bool, float]:
+    """Return a sort key that puts the preferred snapshot last.
+
+    Archives from ``mcast collect`` are preferred because they are the most complete. Among snapshots of equal
+    rank, the newest is preferred.
+    """
+    time = snapshot.collected_at
+    seconds = time.replace(tzinfo=time.tzinfo or UTC).timestamp() if time else 0.0
+    return snapshot.format == collected.FORMAT, seconds
+
+
+def _merge(parts: Sequence[Inputs]) -> Inputs:
+    return Inputs(
+        members=tuple(member for part in parts for member in part.members),
+        snapshots=tuple(snapshot for part in parts for snapshot in part.snapshots),
+        unread=tuple(gap for part in parts for gap in part.unread),
+        guesses=tuple(guess for part in parts for guess in part.guesses),
+        notes=tuple(note for part in parts for note in part.notes),
+        unparsed=tuple(member for part in parts for member in part.unparsed),
+    )

@@ -1,0 +1,106 @@
+"""Classifies files and commands by name, so that irrelevant files and secrets are never opened."""
+
+from __future__ import annotations
+
+import re
+
+from multicast_harness._internal.ingest.bundles.model import MemberKind
+
+_DEBRIS = re.compile(
+    r"\._.*|__MACOSX|\.DS_Store|Thumbs\.db|desktop\.ini|\.(?:git|hg|svn|harness|cvsignore)|CVS"
+)
+_SECRET = re.compile(
+    r"(?:^|/)(?:authkey[^/]*|id_(?:rsa|dsa|ecdsa|ed25519)[^/]*|ssh_host_\w+_key|g?shadow-?|\.cloginrc|\.netrc"
+    r"|[^/]*\.(?:key|pem|p12|pfx|jks|keytab|keyring)|key[34]\.db)$|(?:^|/)(?:\.ssh|\.gnupg|pve/priv|ssl/private)/"
+)
+_ROTATION = r"(?:[.-]\d{1,10})?(?:\.(?:gz|xz|bz2|zst))?"
+_LOG_NAME = re.compile(
+    rf"(?:syslog|messages|dmesg|(?:corosync|kern|kernel|daemon|cluster|pacemaker)\.log){_ROTATION}"
+)
+_FILES = (
+    (
+        MemberKind.CONFIGURATION,
+        re.compile(
+            r"/etc/(?:(?:corosync|pve)/corosync\.conf|cluster/cluster\.conf|network/interfaces(?:\.d/[^/]+)?"
+            r"|sysconfig/network(?:-scripts)?/ifcfg-[^/]+(?<!~)(?<!\.bak)(?<!\.orig)(?<!\.old)(?<!\.rpmsave)"
+            r"|hosts|keepalived/keepalived\.conf)"
+            r"|/(?:etc|run|lib)/netplan/[^/]+\.yaml"
+            r"|/(?:etc|run)/(?:systemd/network/[^/]+\.(?:network|netdev)(?:\.d/[^/]+\.conf)?"
+            r"|NetworkManager/system-connections/[^/]+)"
+        ),
+    ),
+    (
+        MemberKind.OUTPUT,
+        re.compile(r"/proc/(?:net/(?:igmp6?|snmp6?|udp6?|softnet_stat|bonding/[^/]+)|uptime|loadavg)"),
+    ),
+    (MemberKind.LOG, re.compile(rf"/var/log/(?:(?:cluster|corosync|pacemaker)/)?{_LOG_NAME.pattern}")),
+)
+_COMMANDS = (
+    (
+        MemberKind.LOG,
+        re.compile(
+            r"dmesg|journalctl (?:--all --this-boot )?--no-pager"
+            r"(?: --unit (?:corosync\S*|pacemaker|sbd|keepalived|pve-cluster|watchdog-mux))?"
+            r"(?: --catalog)?(?: --all)?(?: --boot(?: -1)?)?(?: --since .*)?"
+        ),
+    ),
+    (MemberKind.CONFIGURATION, re.compile(r"ovs-vsctl(?: -t \d+)? (?:show|list [Bb]ridge)")),
+    (
+        MemberKind.OUTPUT,
+        re.compile(
+            r"ip(?: -(?!o\b)\w+)* (?:a|addr|address|link|route|maddr|neigh|rule)"
+            r"(?: (?:show|list))?(?: table all)?"
+            r"|bridge(?: -\w+)* (?:link|vlan|mdb)(?: show)?"
+            r"|(?:ip6?|eb)tables(?:-nft|-legacy)?(?:-save(?: -c)?.*|(?: -t \w+)? -[nvx]*L[nvx]*)"
+            r"|nft(?: -a)? list ruleset|ipset save|firewall-cmd --list-all(?:-zones)?|ufw status.*"
+            r"|sysctl -a|netstat(?: -[WT])? -(?:s|agn)|ethtool(?: -[Si])? [^-\s]\S*|tc -s qdisc show"
+            r"|lldpctl|lldpcli show neighbors.*"
+            r"|corosync-(?:quorumtool -s|cfgtool -[sn]|cmapctl.*|qdevice-tool.*)"
+            r"|pvecm (?:status|nodes)|ha-manager status|pcs (?:quorum )?status(?: --full)?|cman.tool status"
+            r"|crm.mon(?: .*)?|crm status(?: full)?|pcs status xml"
+        ),
+    ),
+)
+_OTHER_SETTINGS = re.compile(
+    r"/etc/(?:pve/(?:.*\.fw|(?:sdn|ha)/.+|datacenter\.cfg)"
+    r"|(?:corosync|cluster|network|netplan|NetworkManager|firewalld|ufw|iptables|nftables|shorewall6?|frr"
+    r"|keepalived|openvswitch|iproute2|systemd/network|udev/rules\.d|modprobe\.d|modules-load\.d|sysctl\.d)/.+"
+    r"|sysconfig/(?:network|ip6?tables|ebtables|nftables|ipset|firewalld|corosync|cman|sbd|SuSEfirewall2).*"
+    r"|default/(?:ufw|corosync.*|networking|sbd)|(?:sysctl|nftables|ipset)\.conf|modules|rc(?:\.d/rc)?\.local)"
+)
+_OTHER_SETTINGS_COMMAND = re.compile(
+    r"ifquery .*|pve-firewall .*|firewall-cmd .*--(?:list|get|direct).*|ethtool -[agk] \S+"
+    r"|tc (?:-s )?(?:filter|class) show.*"
+)
+
+
+def is_debris(part: str) -> bool:
+    """Return whether a file or folder name is metadata of a version control system or a file manager."""
+    return _DEBRIS.fullmatch(part) is not None
+
+
+def is_secret(name: str) -> bool:
+    """Return whether a path refers to a private key or a password file."""
+    return _SECRET.search(name) is not None
+
+
+def is_log_name(name: str) -> bool:
+    """Return whether a file has the name of a system log or a cluster log."""
+    return _LOG_NAME.fullmatch(name.rpartition("/")[2]) is not None
+
+
+def file_kind(path: str) -> MemberKind | None:
+    """Return the kind of a host's file from its absolute path, or None if the file is irrelevant."""
+    return next((kind for kind, form in _FILES if form.fullmatch(path)), None)
+
+
+def has_network_settings(path: str, command: str) -> bool:
+    """Return whether a file, or else a command's output, can configure a host's network or cluster."""
+    if path:
+        return _OTHER_SETTINGS.fullmatch(path) is not None and not is_secret(path)
+    return _OTHER_SETTINGS_COMMAND.fullmatch(command) is not None
+
+
+def command_kind(command: str) -> MemberKind | None:
+    """Return the kind of a command's output, or None if the output is irrelevant."""
+    return next((kind for kind, form in _COMMANDS if form.fullmatch(command)), None)

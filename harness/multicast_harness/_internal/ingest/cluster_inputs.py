@@ -1,0 +1,134 @@
+"""Reconciles the cluster configurations of several nodes, and matches the nodes with the collected hosts."""
+
+from __future__ import annotations
+
+import re
+from collections import Counter
+from collections.abc import Iterable, Iterator, Mapping, Sequence
+from dataclasses import dataclass, replace
+
+from multicast_harness._internal.assumptions import Assumption, AssumptionKind
+from multicast_harness._internal.ingest.bundles import Member
+from multicast_harness._internal.ingest.configs.read import Configuration
+from multicast_harness._internal.ingest.draft.cluster_networks import _addresses, _uplink, parse_ipv4
+from multicast_harness._internal.ingest.draft.names import match_device_name
+from multicast_harness._internal.ingest.draft.uplinks import Uplink, is_in_subnet
+from multicast_harness._internal.scenario.cluster_config.model import ClusterConfig
+
+_LOCAL_SETTING = re.compile(
+    r"(?:logging|system|resources|uidgid|qb)\.|totem\.(?:keyfile|nodeid)|.*bindnetaddr"
+)
+"""Matches the settings that may differ between the nodes of a healthy cluster."""
+_FINGERPRINT = re.compile(r'"authkey_fingerprint": ?"(\w+)"')
+_MAX_KEYS = 4
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class ClusterFile:
+    """A parsed cluster configuration. ``is_collected`` is true for a node's own copy."""
+
+    source: str
+    config: ClusterConfig
+    text: str
+    is_collected: bool
+
+    @property
+    def shared_settings(self) -> frozenset[tuple[str, str]]:
+        """The settings that must be equal on all nodes."""
+        settings = self.config.settings or (("content", " ".join(self.text.split())),)
+        nodes = (("the node list", repr(node)) for node in self.config.nodes)
+        return frozenset((*nodes, *(item for item in settings if not _LOCAL_SETTING.match(item[0]))))
+
+
+def choose_cluster(files: Sequence[ClusterFile]) -> tuple[ClusterFile, list[Assumption]]:
+    """Return the configuration to use for all nodes, and an assumption for each differing configuration.
+
+    The last file that the user passed separately takes precedence. Otherwise, the most common of the nodes'
+    own copies is used, and the highest version breaks a tie.
+    """
+    counts = Counter(file.shared_settings for file in files)
+    separate = [file for file in files if not file.is_collected]
+    chosen = max(
+        separate[-1:] or files, key=lambda file: (counts[file.shared_settings], file.config.version or 0)
+    )
+    assumptions = []
+    for file in files:
+        if keys := sorted({key for key, _ in file.shared_settings ^ chosen.shared_settings}):
+            listed = ", ".join(keys[:_MAX_KEYS]) + (" and more" if keys[_MAX_KEYS:] else "")
+            reason = f"this file differs in {listed} from {chosen.source}, which the model uses for all nodes"
+            assumptions.append(Assumption(kind=AssumptionKind.NOT_MODELLED, file=file.source, reason=reason))
+    return chosen, assumptions
+
+
+def key_differences(members: Iterable[Member]) -> Iterator[Assumption]:
+    """Yield an assumption for each node whose authentication key differs from the most common key."""
+    found = {
+        member.name: match[1]
+        for member in members
+        if member.item == "commands/node.json" and (match := _FINGERPRINT.search(member.text()))
+    }
+    counts = Counter(found.values())
+    for name, fingerprint in found.items():
+        if fingerprint != counts.most_common(1)[0][0]:
+            reason = "this node has a different authentication key, but the model gives all nodes one key"
+            yield Assumption(kind=AssumptionKind.NOT_MODELLED, file=name, reason=reason)
+
+
+def tag_differences(cluster: ClusterConfig, hosts: Sequence[Configuration]) -> Iterator[Assumption]:
+    """Yield an assumption for each cluster interface whose VLAN tag differs from the usual one in its subnet.
+
+    Untagged interfaces are not compared, because an access port can be in any VLAN.
+    """
+    addresses = (text for node in cluster.nodes for text in (node.address, *dict(node.links).values()))
+    ways = [way for text in dict.fromkeys(addresses) if (way := _uplink(hosts, text)) and way.vlan]
+    for way in ways:
+        subnet = _subnet(way)
+        tags = Counter(other.vlan for other in ways if is_in_subnet(other.address, subnet))
+        if tags and way.vlan != (usual := tags.most_common(1)[0][0]):
+            reason = (
+                f"{way.interface} uses VLAN {way.vlan}, but another node uses VLAN {usual} for the same "
+                "subnet; add the switch configurations to simulate this"
+            )
+            yield Assumption(kind=AssumptionKind.OBSERVED_FAULT, file=way.host.ledger.source, reason=reason)
+
+
+def _subnet(way: Uplink) -> str:
+    """Return the address of an uplink with its prefix length."""
+    return next(text for _, text in _addresses(way.host) if text.partition("/")[0] == way.address)
+
+
+def host_addresses(members: Iterable[Member]) -> dict[str, str]:
+    """Map host names to IPv4 addresses, for the names on which all collected copies of /etc/hosts agree."""
+    found: dict[str, set[str]] = {}
+    for member in members:
+        if member.path == "/etc/hosts" or member.command.startswith("getent "):
+            for words in filter(None, (line.partition("#")[0].split() for line in member.lines())):
+                for name in words[1:] if parse_ipv4(words[0]) else ():
+                    found.setdefault(name.lower(), set()).add(words[0])
+    return {name: addresses.pop() for name, addresses in found.items() if len(addresses) == 1}
+
+
+def identify_nodes(
+    cluster: ClusterConfig, hosts: Sequence[Configuration], addresses: Mapping[str, str]
+) -> ClusterConfig:
+    """Resolve the nodes' link addresses, and name each unnamed node after its host."""
+    nodes = []
+    for node in cluster.nodes:
+        address = addresses.get(node.address.lower(), node.address)
+        owners = [host.device.host for host in hosts if _uplink((host,), address)]
+        owner = owners[0] if len(owners) == 1 else ""
+        name = node.name or (node.address if address != node.address else owner)
+        links = tuple((number, addresses.get(text.lower(), text)) for number, text in node.links)
+        nodes.append(replace(node, name=name, address=address, links=links))
+    return replace(cluster, nodes=tuple(nodes))
+
+
+def node_aliases(cluster: ClusterConfig, hosts: Sequence[Configuration]) -> Iterator[tuple[str, str]]:
+    """Yield the host name and the node name of each host that has a different name in the node list."""
+    names = [node.name for node in cluster.nodes if node.name]
+    matched = {match_device_name(host.device.host, names) for host in hosts}
+    for host in hosts:
+        if not match_device_name(host.device.host, names):
+            own = (node.name for node in cluster.nodes if _uplink((host,), node.address))
+            if name := next((name for name in own if name and name not in matched), ""):
+                yield host.device.host, name

@@ -1,0 +1,135 @@
+"""Assign a status to the switch configuration lines that no parser has handled.
+
+The status is determined by the rules in ``line_rules``. A line that matches no rule keeps the status "not
+understood".
+"""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Iterable, Mapping, Sequence
+from functools import lru_cache
+
+from multicast_harness._internal.assumptions import AssumptionTopic
+from multicast_harness._internal.ingest.configs.base.line_coverage import Clause, LineCoverage, LineStatus
+from multicast_harness._internal.ingest.configs.base.line_rules import (
+    AUTHENTICATION_SERVERS,
+    BUILT_IN,
+    DEFINITION,
+    PORT_AUTHENTICATION,
+    REFERENCE,
+    RULES,
+    Impact,
+    Rule,
+)
+from multicast_harness._internal.ingest.outputs.base.text import Line
+
+_NEGATION = re.compile(r"^(?:no|undo|default) ")
+_GLOBAL = re.compile(
+    r"(?:ip igmp|ipv6 mld|igmp|set igmp|switchport|monitor session|interface \S+$|vlan [\d,-]+$)",
+    re.IGNORECASE,
+)
+"""Matches a command that exits the current configuration block, regardless of its indentation."""
+_REMARK = re.compile(r"(?:access-list \S+ |(?:seq(?:uence)? |rule )?\d+ )?(?:remark|comment|description) ")
+_SEVERITY = list(Impact)
+
+
+def classify(ledger: LineCoverage) -> None:
+    """Apply the classification rules to every configuration line that has no coverage status yet."""
+    definitions: dict[str, list[Line]] = {}
+    authenticates_ports = False
+    for line in ledger.lines:
+        clauses = ledger.clauses(line)
+        if not clauses or ledger.is_decided(line):
+            continue
+        if _REMARK.match(clauses[0].text):
+            ledger.assess(line, Impact.NONE, "description")
+            continue
+        if names := _defined_names(clauses[0]):
+            for name in names:
+                definitions.setdefault(name, []).append(line)
+            ledger.assess(line, Impact.NONE, "not applied to cluster traffic")
+            continue
+        rules = [rule for clause in clauses if (rule := rule_for(clause)) is not None]
+        if len(rules) == len(clauses):
+            worst = max(rules, key=lambda rule: _SEVERITY.index(rule.impact))
+            ledger.assess(line, worst.impact, worst.reason)
+            ledger.set_topic(line, worst.topic)
+            authenticates_ports |= worst is PORT_AUTHENTICATION
+    for line in ledger.lines if authenticates_ports else ():
+        is_server = any(AUTHENTICATION_SERVERS.match(str(clause)) for clause in ledger.clauses(line))
+        if is_server and ledger.impact(line) is Impact.NONE:
+            ledger.assess(line, Impact.ON_CHANGE, PORT_AUTHENTICATION.reason)
+    if definitions:
+        _follow_references(ledger, definitions)
+
+
+def rule_for(clause: Clause) -> Rule | None:
+    """Return the classification rule for a configuration statement, or None if no rule matches."""
+    text = _NEGATION.sub("", clause.text)
+    inherited = _match(_NEGATION.sub("", clause.context[0])) if clause.context else None
+    if inherited is not None and not _GLOBAL.match(text):
+        return inherited
+    rule = _match(text)
+    if rule is not None and rule.impact is Impact.UNMODELLED and text != clause.text:
+        return Rule(Impact.ON_CHANGE, rule.reason, ())  # the feature is turned off
+    return rule
+
+
+@lru_cache(maxsize=4096)
+def _match(text: str) -> Rule | None:
+    return next((rule for rule in RULES if rule.pattern.match(text)), None)
+
+
+def _defined_names(clause: Clause) -> tuple[str, ...]:
+    """Return the names of the access list, policy or other named object that a statement helps to define."""
+    head = clause.context[0] if clause.context else clause.text
+    match = DEFINITION.match(head)
+    if match is None or (clause.context and _GLOBAL.match(clause.text)):
+        return ()
+    return tuple(name.lower() for name in (match["name"], match["alias"]) if name)
+
+
+def _follow_references(ledger: LineCoverage, definitions: Mapping[str, Sequence[Line]]) -> None:
+    """Make each named configuration object inherit the impact and affected interfaces of the statements that
+    refer to it.
+
+    Named objects include access lists and policies.
+    """
+    for name, lines in definitions.items():
+        for line in lines if BUILT_IN.search(name) else ():
+            ledger.assess(line, Impact.ON_CHANGE, "built-in policies are not modelled")
+    users: dict[str, set[tuple[Impact, tuple[str, ...]]]] = {name: set() for name in definitions}
+    pending = [
+        line for line in ledger.lines if ledger.clauses(line) and ledger.fate(line) is not LineStatus.USED
+    ]
+    device_wide: set[int] = set()
+    while pending:
+        line = pending.pop()
+        impact = ledger.impact(line)
+        for name in _references(ledger.clauses(line), definitions) if impact is not Impact.NONE else ():
+            subjects = () if line.number in device_wide else ledger.subjects(line)
+            if (impact, subjects) in users[name]:
+                continue
+            users[name].add((impact, subjects))
+            for member in definitions[name]:
+                if _SEVERITY.index(impact) > _SEVERITY.index(ledger.impact(member)):
+                    ledger.assess(member, impact, "the rules of access lists and policies are not modelled")
+                    ledger.set_topic(member, AssumptionTopic.MULTICAST_CONTROL)
+                if not subjects:
+                    device_wide.add(member.number)
+                    ledger.mark_device_wide(member)
+                elif member.number not in device_wide:
+                    ledger.about(member, *subjects)
+                pending.append(member)
+
+
+def _references(clauses: Iterable[Clause], definitions: Mapping[str, object]) -> set[str]:
+    names: set[str] = set()
+    for clause in clauses:
+        if REFERENCE.search(clause.text):
+            words = {word.strip('"') for word in clause.text.lower().split()}
+            if not words.isdisjoint(("permit", "deny")):  # its numbers are sequence numbers and ports
+                words = {word for word in words if not word.isdecimal()}
+            names |= (words & definitions.keys()) - set(_defined_names(clause))
+    return names

@@ -1,0 +1,204 @@
+"""Tracks whether each configuration line is used, has no influence, or is not understood.
+
+A line is "not understood" by default. It counts as "used" only if a parser stores its meaning. It counts as
+"without influence" only if a parser or a rule in ``line_rules`` marks it explicitly.
+"""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Iterable, Iterator, Sequence
+from dataclasses import dataclass, field
+from enum import StrEnum
+
+from multicast_harness._internal.assumptions import AssumptionTopic
+from multicast_harness._internal.ingest.configs.base.line_rules import Impact
+from multicast_harness._internal.ingest.outputs.base.text import Line
+
+MULTICAST_CONTROL_SYNTAX = re.compile(r"igmp|access.(?:list|group)|filtering|blocking", re.IGNORECASE)
+"""Matches the configuration keywords of IGMP settings and traffic filters."""
+SECOND_CONFIGURATION = "a second configuration starts here; put it in a separate file"
+"""The message shown where parsing stops because a second configuration starts in the same file.
+
+If parsing continued, the second configuration would be merged into the first.
+"""
+
+
+class LineStatus(StrEnum):
+    """The status of a configuration line."""
+
+    USED = "used"
+    WITHOUT_INFLUENCE = "without influence on multicast"
+    NOT_UNDERSTOOD = "not understood"
+
+
+def worst_status(fates: Iterable[LineStatus]) -> LineStatus:
+    """Return the most severe of several line statuses.
+
+    "Not understood" is the most severe, followed by "used" and then "without influence".
+    """
+    found = {LineStatus.WITHOUT_INFLUENCE, *fates}
+    return next(
+        fate
+        for fate in (LineStatus.NOT_UNDERSTOOD, LineStatus.USED, LineStatus.WITHOUT_INFLUENCE)
+        if fate in found
+    )
+
+
+def topic_of_keyword(keyword: str) -> AssumptionTopic | None:
+    """Return the assumption topic for a setting, based only on the setting's configuration keyword.
+
+    Return None unless the keyword concerns IGMP or traffic filters.
+    """
+    return AssumptionTopic.MULTICAST_CONTROL if MULTICAST_CONTROL_SYNTAX.search(keyword) else None
+
+
+def vlan_subject(number: int) -> str:
+    """Return the name under which ``LineCoverage.about`` records a VLAN or its IP interface."""
+    return f"vlan {number}"
+
+
+@dataclass(frozen=True, slots=True)
+class Clause:
+    """One setting from a configuration line, in normalised form.
+
+    ``context`` contains the opening lines of the enclosing blocks.
+    """
+
+    context: tuple[str, ...]
+    text: str
+
+    def __str__(self) -> str:
+        return " ".join((*self.context, self.text))
+
+
+@dataclass(slots=True, kw_only=True)
+class LineCoverage:
+    """The lines of one configuration, each with its status: used, without influence, or not understood."""
+
+    source: str
+    lines: Sequence[Line]
+    _fates: dict[int, LineStatus] = field(default_factory=dict)
+    _notes: dict[int, str] = field(default_factory=dict)
+    _follows: dict[int, int] = field(default_factory=dict)
+    _subjects: dict[int, dict[str, None]] = field(default_factory=dict)
+    _clauses: dict[int, dict[Clause, None]] = field(default_factory=dict)
+    _impacts: dict[int, Impact] = field(default_factory=dict)
+    _topics: dict[int, AssumptionTopic] = field(default_factory=dict)
+
+    def mark_used(self, line: Line, note: str = "") -> None:
+        """Mark a configuration line as used by the parser.
+
+        ``note`` explains any effect that is not obvious.
+        """
+        if self._fates.get(line.number, LineStatus.USED) is not LineStatus.USED:
+            self._notes.pop(line.number, None)
+        self._fates[line.number] = LineStatus.USED
+        if note:
+            self._notes[line.number] = note
+
+    def mark_irrelevant(self, line: Line) -> None:
+        """Mark a configuration line, such as a comment or banner, as having no influence on multicast.
+
+        A line that already has a status keeps that status.
+        """
+        self._fates.setdefault(line.number, LineStatus.WITHOUT_INFLUENCE)
+
+    def mark_not_understood(self, line: Line, note: str) -> None:
+        """Mark a configuration line that may affect multicast as not understood, and record the reason."""
+        self._fates[line.number] = LineStatus.NOT_UNDERSTOOD
+        self._notes[line.number] = note
+
+    def note(self, line: Line, fate: LineStatus, note: str = "") -> None:
+        """Set the status of a line to ``fate``."""
+        self._fates[line.number] = fate
+        if note:
+            self._notes[line.number] = note
+
+    def mark_continuation(self, line: Line, first: Line) -> None:
+        """Mark a configuration line as a continuation of the line ``first``, so that both lines share one
+        status.
+        """
+        self._follows[line.number] = first.number
+
+    def about(self, line: Line, *names: str) -> None:
+        """Record the names of the interfaces that a line configures."""
+        self._subjects.setdefault(line.number, {}).update(dict.fromkeys(names))
+
+    def subjects(self, line: Line) -> tuple[str, ...]:
+        """Return the names of the interfaces that a configuration line applies to.
+
+        An empty result means that the line may affect the whole device.
+        """
+        return tuple(self._subjects.get(self._follows.get(line.number, line.number), ()))
+
+    def mark_device_wide(self, line: Line) -> None:
+        """Record that a configuration line may affect the whole device.
+
+        Any interfaces previously recorded for the line are discarded.
+        """
+        self._subjects.pop(line.number, None)
+
+    def record(self, line: Line, text: str, context: Iterable[str] = ()) -> None:
+        """Record one setting from a configuration line in normalised form.
+
+        Classification rules and comparisons use this form, so that they do not depend on the layout of the
+        file.
+        """
+        self._clauses.setdefault(line.number, {})[Clause(tuple(context), text)] = None
+
+    def clauses(self, line: Line) -> tuple[Clause, ...]:
+        """Return the settings that were recorded for a line."""
+        return tuple(self._clauses.get(line.number, ()))
+
+    def assess(self, line: Line, impact: Impact, reason: str) -> None:
+        """Record the possible impact on traffic of a configuration line that the simulation does not use."""
+        fate = LineStatus.NOT_UNDERSTOOD if impact is Impact.UNMODELLED else LineStatus.WITHOUT_INFLUENCE
+        self.note(line, fate, reason)
+        self._impacts[line.number] = impact
+
+    def impact(self, line: Line) -> Impact:
+        """Return the possible impact of a configuration line on traffic, excluding effects that are
+        simulated.
+        """
+        fate = self.fate(line)
+        if fate is LineStatus.WITHOUT_INFLUENCE:
+            return self._impacts.get(self._follows.get(line.number, line.number), Impact.NONE)
+        return Impact.NONE if fate is LineStatus.USED else Impact.UNMODELLED
+
+    def set_topic(self, line: Line, topic: AssumptionTopic | None) -> None:
+        """Record the topic to use if a configuration line is later reported as an assumption.
+
+        If ``topic`` is None, the current topic is kept.
+        """
+        if topic is not None:
+            self._topics[line.number] = topic
+
+    def topic(self, line: Line) -> AssumptionTopic | None:
+        """Return the assumption topic recorded for a configuration line, or None if no topic was recorded."""
+        return self._topics.get(line.number)
+
+    def is_continuation(self, line: Line) -> bool:
+        """Whether a line continues an earlier line."""
+        return line.number in self._follows
+
+    def is_decided(self, line: Line) -> bool:
+        """Return whether a parser or a classification rule has assigned a status to a configuration line."""
+        return self._follows.get(line.number, line.number) in self._fates
+
+    def fate(self, line: Line) -> LineStatus:
+        """Return the coverage status of a non-empty configuration line."""
+        return self._fates.get(self._follows.get(line.number, line.number), LineStatus.NOT_UNDERSTOOD)
+
+    def __iter__(self) -> Iterator[tuple[Line, LineStatus, str]]:
+        """Yield each non-empty configuration line with its status and the note that explains the status."""
+        for line in self.lines:
+            if line.text.strip():
+                yield line, self.fate(line), self._notes.get(line.number, "")
+
+    def counts(self) -> dict[LineStatus, int]:
+        """Return the number of lines with each status."""
+        found = dict.fromkeys(LineStatus, 0)
+        for _, fate, _ in self:
+            found[fate] += 1
+        return found

@@ -1,0 +1,61 @@
+"""The definition of a supported platform: how to recognise and parse its configurations."""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Callable
+from dataclasses import dataclass
+from functools import cached_property
+
+from multicast_harness._internal.ingest.configs.base.line_coverage import LineCoverage
+from multicast_harness._internal.ingest.configs.base.model import STANDARD_MTU, Device
+
+FRAME_HEADER = 18
+"""The size of the Ethernet header and checksum, in bytes (IEEE 802.3 clause 3).
+
+An MTU that is configured as a frame size includes these bytes.
+"""
+_PROMPT = r"(?:[\w(][\w. ()/:@-]{0,60}#|\[[~*]?[\w./-]{1,60}\]|<[\w.-]{1,60}>)?"
+_MAX_MATCHES = 50
+"""The maximum number of matches counted per pattern during platform detection.
+
+Further matches add no evidence.
+"""
+
+
+@dataclass(frozen=True, kw_only=True)
+class Platform:
+    """A supported configuration format, with the patterns that detect the format and the function that parses
+    it.
+
+    ``profile`` is the name of the switch profile, and is empty for host formats. ``marks`` contains patterns
+    that match the start of platform-specific lines. A match of the first pattern identifies the platform
+    conclusively, so that pattern has by far the highest weight. The function ``read`` populates a ``Device``.
+    ``names_vlans`` is true if commands refer to VLANs by name. See ``Device`` for ``header`` and ``packet``.
+    """
+
+    name: str
+    title: str
+    read: Callable[[LineCoverage, Device], None]
+    marks: tuple[str, ...]
+    profile: str = ""
+    names_vlans: bool = False
+    header: int = 0
+    packet: int = STANDARD_MTU
+
+    @cached_property
+    def _patterns(self) -> tuple[re.Pattern[str], ...]:
+        return tuple(
+            re.compile(rf"^{_PROMPT}[^\S\n]*(?:{mark})", re.MULTILINE | re.IGNORECASE) for mark in self.marks
+        )
+
+    def match_score(self, text: str) -> int:
+        """Return a score for how closely the input matches this platform, or 0 if no pattern matches."""
+        found = 0
+        for weight, pattern in zip((_CONCLUSIVE_WEIGHT, 3, 1), self._patterns, strict=False):
+            matches = pattern.finditer(text)
+            found += weight * sum(1 for _ in zip(range(_MAX_MATCHES), matches, strict=False))
+        return found
+
+
+_CONCLUSIVE_WEIGHT = 100

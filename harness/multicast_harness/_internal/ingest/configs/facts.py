@@ -1,0 +1,352 @@
+"""Converts parsed configurations of switches, hosts and clusters into facts for the diagnosis."""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Iterable, Iterator, Sequence
+from dataclasses import replace
+from ipaddress import IPv4Interface
+from itertools import islice
+
+from multicast_harness._internal.diagnostics.diagnosis.facts import (
+    DescribedPorts,
+    Fact,
+    Family,
+    Place,
+    Snooping,
+    TrunkLacks,
+)
+from multicast_harness._internal.diagnostics.diagnosis.gaps import Gap, GapKind
+from multicast_harness._internal.ingest.configs.base.line_coverage import LineStatus
+from multicast_harness._internal.ingest.configs.base.model import Device, Feature, Port, State
+from multicast_harness._internal.ingest.configs.base.vlan_ranges import vlans as listed
+from multicast_harness._internal.ingest.configs.host_facts import cluster_facts, host_facts
+from multicast_harness._internal.ingest.configs.linux.decisions import UNKNOWN_ZONE
+from multicast_harness._internal.ingest.configs.linux.ifupdown import _INCLUDES_FILES
+from multicast_harness._internal.ingest.configs.port_facts import UNUSED, port_facts
+from multicast_harness._internal.ingest.configs.read import Configuration
+from multicast_harness._internal.ingest.outputs.base.log_lines import is_log_line
+from multicast_harness._internal.ingest.outputs.base.symptoms import NOT_UNDERSTOOD, is_prose
+from multicast_harness._internal.ingest.outputs.base.text import Line, parse_prompt
+from multicast_harness._internal.ingest.outputs.read import ParsedOutput, Section
+from multicast_harness._internal.secrets import redact, redact_lines
+
+_MIN_USED = 3
+"""The minimum number of lines that a parser must use for the input to count as a configuration.
+
+Input with fewer used lines is a fragment, or command output that resembles a configuration.
+"""
+_MAX_VLANS = 64
+_CONDITIONAL_GAPS = {_INCLUDES_FILES: GapKind.IF_STATE_UNKNOWN, UNKNOWN_ZONE: GapKind.IF_ZONES_UNKNOWN}
+_NO_HOSTS = frozenset({"trunk", "routed", "member"})
+_JUNOS_FRAGMENT = "show protocols igmp-snooping (Junos)"
+"""The name of a command output format that also matches part of a complete Junos configuration."""
+_SECTION_NAMES = {
+    "linux-ifupdown": "/etc/network/interfaces",
+    "linux-ifupdown2": "/etc/network/interfaces",
+    "corosync": "corosync.conf",
+    "cman": "cluster.conf",
+}
+_TOPOLOGY = "cabling, MTUs and MLD settings in the configurations (use mcast import and mcast predict)"
+_CLUSTER_SETTINGS = "corosync timers, votes and encryption"
+_DISPLAY_COMMAND = re.compile(r"(?:sh(?:ow?)?|dis(?:play)?|term\w*|cat) |$")
+
+
+def with_configuration(reading: ParsedOutput, found: Configuration | None) -> ParsedOutput:
+    """Add the facts from a configuration to the command output that was parsed from the same input.
+
+    The parsed command output is kept. ``ingest.outputs.read.read`` already adds the configurations that it
+    recognises, so this function is needed only if the configuration's platform was named explicitly.
+    """
+    if found is None or len(_used(found)) < _MIN_USED:
+        return reading
+    return _merge(reading, [(found, found.ledger.lines, False)])
+
+
+def _used(found: Configuration) -> list[Line]:
+    return [line for line, fate, _ in found.ledger if fate is LineStatus.USED]
+
+
+def _merge(
+    reading: ParsedOutput, found: Iterable[tuple[Configuration, Sequence[Line], bool]]
+) -> ParsedOutput:
+    """Add parsed configurations to parsed command output.
+
+    Each item of ``found`` is a configuration, the input lines that it was parsed from, and a flag that is
+    true if the configuration is only a fragment.
+    """
+    added = [
+        (_section(configuration, lines, is_fragment=is_fragment), configuration, lines)
+        for configuration, lines, is_fragment in found
+    ]
+    sections = [old for old in reading.sections if not any(_is_replaced(old, new) for new, _, _ in added)]
+    unknown = {line.number: line for line in reading.unknown}
+    output = _spanned(sections) - unknown.keys()
+    settled: set[int] = set()
+    gaps: list[Gap] = []
+    for section, configuration, lines in added:
+        sections.append(section)
+        for parsed, fate, note in configuration.ledger:
+            line = lines[parsed.number - 1]
+            if line.number in output or is_log_line(line.text):
+                continue
+            if fate is not LineStatus.NOT_UNDERSTOOD or _is_display_command(line):
+                unknown.pop(line.number, None)
+                settled.add(line.number)
+            elif note or (section.first <= line.number <= section.last and not is_prose(line.text)):
+                unknown[line.number] = line
+                settled.add(line.number)
+                at = Place(source=reading.source, line=line.number)
+                # A note may quote a value from its line.
+                reason = note if note and redact_lines([line.text]) == [line.text] else NOT_UNDERSTOOD
+                kind = _CONDITIONAL_GAPS.get(note, GapKind.NOT_UNDERSTOOD)
+                gaps.append(Gap(kind=kind, reason=reason, at=at))
+        gaps += _shut_interfaces(configuration, lines)
+        gaps += _unchecked(configuration, Place(source=reading.source, line=section.first))
+    kept = [gap for gap in reading.gaps if gap.at is None or gap.at.line not in settled]
+    return replace(
+        reading,
+        sections=tuple(sorted(sections, key=lambda section: section.first)),
+        unknown=tuple(line for _, line in sorted(unknown.items())),
+        gaps=(*kept, *gaps),
+    )
+
+
+def _spanned(sections: Iterable[Section]) -> set[int]:
+    return {number for section in sections for number in range(section.first, section.last + 1)}
+
+
+def _is_display_command(line: Line) -> bool:
+    typed = parse_prompt(line.text)
+    return typed is not None and _DISPLAY_COMMAND.match(typed.command) is not None
+
+
+def _is_replaced(old: Section, new: Section) -> bool:
+    """Return whether the configuration section ``new`` supersedes ``old``, which was parsed from overlapping
+    lines.
+    """
+    return old.name in {_JUNOS_FRAGMENT, new.name} and old.first <= new.last and new.first <= old.last
+
+
+def _section(found: Configuration, lines: Sequence[Line], *, is_fragment: bool) -> Section:
+    """Build the ``Section`` for a parsed configuration, using line numbers relative to the whole input."""
+    used = [lines[line.number - 1].number for line in _used(found)]
+    return Section(
+        name=_SECTION_NAMES.get(found.platform.name, f"configuration ({found.platform.title})"),
+        host=found.device.host,
+        first=min(used),
+        last=max(used),
+        verified=True,
+        facts=tuple(
+            _renumber(fact, lines) for fact in (_fragment_facts(found) if is_fragment else facts(found))
+        ),
+    )
+
+
+def _renumber(fact: Fact, lines: Sequence[Line]) -> Fact:
+    """Convert the line numbers in a diagnosis fact so that they refer to the whole input instead of a single
+    configuration.
+    """
+
+    def convert(number: int) -> int:
+        return number and lines[number - 1].number
+
+    if isinstance(fact, DescribedPorts):
+        ports = (
+            replace(
+                port,
+                vlans_line=convert(port.vlans_line),
+                untagged_line=convert(port.untagged_line),
+                lacp_line=convert(port.lacp_line),
+            )
+            for port in fact.ports
+        )
+        fact = replace(fact, ports=tuple(ports))
+    return replace(fact, at=fact.at and replace(fact.at, line=convert(fact.at.line)))
+
+
+def _shut_interfaces(found: Configuration, lines: Sequence[Line]) -> Iterator[Gap]:
+    """Yield a diagnosis gap for each interface that is shut down but appears to be in use.
+
+    Interfaces that are already covered by a fact about a switch port are skipped.
+    """
+    device = found.device
+    ports = () if found.platform.profile else (*device.ports.values(), *device.lags.values())
+    names = [
+        port.name
+        for port in ports
+        if port.is_down and port.description and not UNUSED.search(port.description)
+    ]
+    names += [
+        name
+        for name, routed in device.routed.items()
+        if routed.is_down
+        and routed.address[:1].isdigit()
+        and not ("mode" in routed.lines and routed.description)
+    ]
+    used = _used(found)
+    heads = {line.text.lower().removeprefix("interface "): line for line in reversed(used)}
+    for name in dict.fromkeys(names):
+        line = lines[heads.get(name.lower(), used[0]).number - 1]
+        at = Place(source=found.ledger.source, line=line.number)
+        yield Gap(kind=GapKind.UNEXPLAINED, reason=f"{name} is shut down, but appears to be in use", at=at)
+
+
+def _unchecked(found: Configuration, at: Place) -> Iterator[Gap]:
+    """Yield a diagnosis gap for each aspect of a configuration that the diagnosis does not check."""
+    subject = _TOPOLOGY if found.device.cluster is None else _CLUSTER_SETTINGS
+    yield Gap(kind=GapKind.NOT_CHECKED, reason=subject, at=at)
+    if found.platform.profile and (count := len(_vlans(found.device))) > _MAX_VLANS:
+        reason = f"only the first {_MAX_VLANS} of {count} VLANs were checked"
+        yield Gap(kind=GapKind.UNEXPLAINED, reason=reason, at=at)
+
+
+def facts(found: Configuration) -> Iterator[Fact]:
+    """Yield the facts that the diagnosis needs from a parsed configuration.
+
+    For a switch, the facts are the snooping and querier settings of each VLAN, and the VLANs missing from
+    trunks. For a host, they are the addresses, bridges, MTUs and tunnels. For a cluster, they are the
+    transport settings.
+    """
+    if not found.platform.profile:
+        yield from host_facts(found)
+        yield from cluster_facts(found)
+        return
+    for vlan in islice(_vlans(found.device), _MAX_VLANS) if _vlans(found.device) else (None,):
+        if (snooping := _snooping(found, vlan)).on is not None:
+            yield snooping
+    yield from _trunks(found)
+    yield from port_facts(found)
+
+
+def _fragment_facts(found: Configuration) -> Iterator[Fact]:
+    """Yield the diagnosis facts from a pasted configuration fragment.
+
+    If the fragment does not mention a querier, a querier may still be configured elsewhere.
+    """
+    device = found.device
+    explicit = {State.ENABLED, State.DISABLED, State.WITHOUT_EFFECT}
+    vlans: list[int | None] = [*_vlans(device)[:_MAX_VLANS]]
+    if not vlans or {device.snooping.state, device.querier.state} & explicit:
+        vlans.insert(0, None)
+    for vlan in vlans:
+        snooping = _snooping(found, vlan)
+        if not snooping.querier and not {device.querier.state, _in_vlan(device.querier, vlan)} & explicit:
+            snooping = replace(snooping, querier=None)
+        if snooping.on is not None or snooping.querier is not None:
+            yield snooping
+
+
+def _vlans(device: Device) -> list[int]:
+    return sorted({*device.vlans, *device.snooping.vlans, *device.querier.vlans})
+
+
+def _snooping(found: Configuration, vlan: int | None) -> Snooping:
+    device = found.device
+    return Snooping(
+        where=device.host,
+        at=_place(found, vlan),
+        family=Family.IGMP,
+        on=_in_vlan(device.snooping, vlan).is_on,
+        vlan="" if vlan is None else str(vlan),
+        querier=_has_querier(device, vlan),
+        query_interval_s=_interval_s(device, vlan),
+        membership_s=_seconds(device.snooping, vlan, "membership_interval"),
+        address=next(map(str, _addresses(device, vlan)), ""),
+    )
+
+
+def _trunks(found: Configuration) -> Iterator[TrunkLacks]:
+    """Yield the trunk ports that have a description but do not carry every VLAN used by access ports.
+
+    Trunks whose descriptions start with the same word may lead to the same switch, so a VLAN counts as
+    missing only if none of those trunks carries it.
+    """
+    ports = [*found.device.lags.values(), *found.device.ports.values()]
+    hosts = {port.vlan for port in ports if port.vlan and port.mode not in _NO_HOSTS and not port.is_down}
+    carried: dict[str, set[int]] = {}
+    trunks = [port for port in ports if port.mode == "trunk" and port.description and not port.is_down]
+    for port in trunks:
+        allowed = () if port.allowed == "none" else listed(port.allowed) if port.allowed else None
+        has = hosts if allowed is None else hosts & {*allowed}
+        carried.setdefault(port.description.split()[0], set()).update(has)
+    for port in trunks:
+        if lacks := hosts - carried[port.description.split()[0]]:
+            yield TrunkLacks(
+                where=found.device.host,
+                at=_of_port(found, port),
+                port=port.name,
+                to=redact(port.description),
+                vlans=tuple(map(str, sorted(lacks))),
+            )
+
+
+def _of_port(found: Configuration, port: Port) -> Place:
+    """Return the location of a port's ``interface`` line, or of its description if there is no such line."""
+    lines = _used(found)
+    heads = (line for line in lines if line.text.lower() == f"interface {port.name}".lower())
+    line = next(heads, None) or next((line for line in lines if port.description in line.text), lines[0])
+    return Place(source=found.ledger.source, line=line.number)
+
+
+def _in_vlan(feature: Feature, vlan: int | None) -> State:
+    own = feature.vlans.get(vlan) if vlan is not None else None
+    is_set = own is not None and own.state is not State.UNKNOWN and feature.state is not State.DISABLED
+    return own.state if own is not None and is_set else feature.state
+
+
+def _has_querier(device: Device, vlan: int | None) -> bool | None:
+    """Return whether the snooping querier or a router interface sends queries in the VLAN."""
+    if any(
+        interface.is_igmp_querier
+        for interface in device.routed.values()
+        if vlan is not None and interface.vlan == vlan
+    ):
+        return True
+    return _in_vlan(device.querier, vlan).is_on
+
+
+def _interval_s(device: Device, vlan: int | None) -> float | None:
+    """Return the configured query interval in the VLAN, or None if none is configured."""
+    for interface in device.routed.values():
+        interval = interface.settings.get("igmp_interval")
+        if (
+            vlan is not None
+            and interface.vlan == vlan
+            and interface.is_igmp_querier
+            and isinstance(interval, int | float)
+        ):
+            return float(interval)
+    return _seconds(device.querier, vlan, "interval")
+
+
+def _seconds(feature: Feature, vlan: int | None, name: str) -> float | None:
+    own = feature.vlans.get(vlan) if vlan is not None else None
+    value = (feature.settings | (own.settings if own is not None else {})).get(name)
+    return float(value) if isinstance(value, int | float) else None
+
+
+def _addresses(device: Device, vlan: int | None) -> Iterator[IPv4Interface]:
+    """Yield the switch's own addresses in the VLAN."""
+    for interface in device.routed.values():
+        if (
+            vlan is not None
+            and interface.vlan == vlan
+            and not interface.is_down
+            and interface.address[:1].isdigit()
+        ):
+            yield IPv4Interface(interface.address)
+
+
+def _place(found: Configuration, vlan: int | None) -> Place:
+    """Return the location of the configuration line that is most relevant to IGMP in a VLAN.
+
+    Prefer a line that mentions both IGMP and the VLAN, then IGMP only, then the VLAN only, and finally any
+    line that the parser used.
+    """
+    used = _used(found)
+    of_vlan = [line for line in used if vlan is not None and str(vlan) in line.text.split()]
+    of_igmp = [line for line in used if "igmp" in line.text]
+    both = [line for line in of_vlan if line in of_igmp]
+    line = next(iter((*both, *of_igmp, *of_vlan, *used)))
+    return Place(source=found.ledger.source, line=line.number)

@@ -1,0 +1,104 @@
+"""Kernel settings of Linux bridges and bridge ports, as named by sysfs, iproute2 and other tools.
+
+The names differ only in their prefix: sysfs uses ``multicast_querier``, iproute2 ``mcast_querier`` and
+NetworkManager ``multicast-querier`` (ip-link(8), bridge(8), nm-settings(5)). The kernel measures intervals in
+hundredths of a second.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Callable
+
+from multicast_harness._internal.ingest.configs.base.model import Settings, Value
+
+_YES = frozenset({"1", "yes", "on", "true", "enabled", "enable"})
+_NO = frozenset({"0", "no", "off", "false", "disabled", "disable"})
+_ROUTER = {
+    **dict.fromkeys(("0", "no", "off", "false", "disabled", "disable", "never"), "disabled"),
+    **dict.fromkeys(("1", "auto", "automatic", "query", "learn"), "auto"),
+    **dict.fromkeys(("2", "yes", "on", "true", "enabled", "enable", "permanent"), "permanent"),
+    **dict.fromkeys(("3", "temporary"), "temporary"),
+}
+
+
+def parse_boolean(text: str) -> bool | None:
+    """Parse a boolean such as ``yes`` or ``off``. Return None if the text is not a boolean."""
+    word = text.lower()
+    return True if word in _YES else False if word in _NO else None
+
+
+def parse_unsigned(text: str) -> int | None:
+    """Parse an unsigned integer. Return None if the text is invalid."""
+    return int(text) if text.isascii() and text.isdigit() and len(text) < 12 else None
+
+
+def parse_centiseconds(text: str) -> Value | None:
+    """Convert hundredths of a second to seconds. Return None if the text is invalid."""
+    number = parse_unsigned(text)
+    if number is None:
+        return None
+    return number // 100 if number % 100 == 0 else number / 100
+
+
+def _router(text: str) -> Value | None:
+    return _ROUTER.get(text.lower())
+
+
+_BRIDGE: dict[str, tuple[str, Callable[[str], Value | None]]] = {
+    "snooping": ("snooping", parse_boolean),
+    "querier": ("querier", parse_boolean),
+    "query_use_ifaddr": ("query_use_ifaddr", parse_boolean),
+    "vlan_snooping": ("vlan_snooping", parse_boolean),
+    "router": ("router", _router),
+    "igmp_version": ("igmp_version", parse_unsigned),
+    "mld_version": ("mld_version", parse_unsigned),
+    "hash_max": ("hash_max", parse_unsigned),
+    "last_member_count": ("last_member_count", parse_unsigned),
+    "startup_query_count": ("startup_count", parse_unsigned),
+    "query_interval": ("query_interval", parse_centiseconds),
+    "query_response_interval": ("max_response", parse_centiseconds),
+    "last_member_interval": ("last_member_interval", parse_centiseconds),
+    "membership_interval": ("membership_interval", parse_centiseconds),
+    "querier_interval": ("other_querier_interval", parse_centiseconds),
+    "startup_query_interval": ("startup_interval", parse_centiseconds),
+}
+_PORT: dict[str, tuple[str, Callable[[str], Value | None]]] = {
+    "router": ("router", _router),
+    "fast_leave": ("fast_leave", parse_boolean),
+    "fastleave": ("fast_leave", parse_boolean),
+    "flood": ("flood_unknown", parse_boolean),
+    "to_unicast": ("multicast_to_unicast", parse_boolean),
+    "max_groups": ("max_groups", parse_unsigned),
+}
+_IDLE = frozenset({"hash_elasticity", "stats_enabled", "stats"})
+
+
+def parse_bridge_setting(settings: Settings, name: str, value: str, *, in_seconds: bool = False) -> bool:
+    """Store a bridge setting. Return False if the name or the value is not recognised."""
+    return _take(_BRIDGE, settings, name, value, in_seconds=in_seconds)
+
+
+def parse_port_setting(settings: Settings, name: str, value: str) -> bool:
+    """Store a bridge port setting. Return False if the name or the value is not recognised."""
+    return _take(_PORT, settings, name, value)
+
+
+def _take(
+    known: dict[str, tuple[str, Callable[[str], Value | None]]],
+    settings: Settings,
+    name: str,
+    value: str,
+    *,
+    in_seconds: bool = False,
+) -> bool:
+    name = name.lower().replace("-", "_").removeprefix("multicast_").removeprefix("mcast_")
+    if name in _IDLE:
+        return True
+    if name not in known:
+        return False
+    called, read = known[name]
+    found = parse_unsigned(value) if in_seconds and read is parse_centiseconds else read(value)
+    if found is None:
+        return False
+    settings[called] = found
+    return True

@@ -1,0 +1,355 @@
+"""Parser for the shell commands that host network configurations run at startup.
+
+Commands are parsed for their effect on bridges and are never executed. The parser recognises writes to sysfs
+(``echo 1 > /sys/class/net/$IFACE/bridge/multicast_querier``) and settings made with ``ip``, ``bridge``,
+``ifconfig`` and ``ovs-vsctl``. Any other command is marked as not understood, unless a rule shows that it is
+harmless.
+"""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Callable, Sequence
+from itertools import pairwise
+
+from multicast_harness._internal.ingest.configs.base.line_coverage import LineStatus, worst_status
+from multicast_harness._internal.ingest.configs.base.model import Settings, StaticGroup, Tunnel, state
+from multicast_harness._internal.ingest.configs.linux.bridge_settings import (
+    parse_boolean,
+    parse_bridge_setting,
+    parse_port_setting,
+    parse_unsigned,
+)
+from multicast_harness._internal.ingest.configs.linux.decisions import harmless_if, used_if
+from multicast_harness._internal.ingest.configs.linux.links import PEER_PORT, Host, Kind, Link, address
+from multicast_harness._internal.ingest.configs.linux.ovs_settings import parse_vsctl_command
+from multicast_harness._internal.ingest.configs.linux.shared_rules import bridge_option, mac_address, route
+from multicast_harness._internal.secrets import HIDDEN
+
+_HARMLESS = re.compile(
+    r"(?:true|:|exit 0|sleep [\d.]+s?|(?:logger|echo|printf)(?: [^>`$]*)?|modprobe (?:8021q|bonding|bridge)"
+    r"|(?:resolvconf|resolvectl)(?: [^>`$]*)?"
+    r"|(?:echo 1 > /proc/sys/net/ipv4/ip_forward|sysctl(?: -[qw]+)* net\.ipv4\.ip_forward=1)"
+    r"|ethtool (?:-[GCL] [\w.-]+(?: [\w-]+ \w+)+|-s [\w.-]+ wol \w+"
+    r"|(?:-K|--offload) [\w.-]+(?: (?:tso|gso|gro|lro|ufo|sg|tx|rx) (?:on|off))+))"
+)
+"""Matches the shell commands that do not affect cluster traffic.
+
+These commands pause, print messages, configure DNS or unicast forwarding, or tune a network card's queues and
+offloads.
+"""
+_CONDITIONAL = re.compile(
+    r"(?:^|[;&|(] ?)(?:\[|test|if|while|false)\s|\|\|(?! ?(?:\S*/)?(?:true|:|exit 0)(?!\w))"
+)
+_BARE_WORDS = frozenset({"up", "down", "nomaster"})
+"""The keywords of ``ip link set`` and ``ifconfig`` that take no value."""
+_QUIET = re.compile(r"[0-9&]*>{1,2} ?/dev/null|2>&1")
+_HIDDEN_MESSAGE = re.compile(rf'(echo|printf|logger) "{HIDDEN}"$')
+"""Matches a command whose message ``mcast collect`` has removed."""
+_TEE = re.compile(r"\| ?(?:sudo )?(?:/usr)?(?:/bin/)?tee (?:-a )?")
+_SEPARATOR = re.compile(r"[;&|]+")
+_KINDS = {"bridge": Kind.BRIDGE, "vlan": Kind.VLAN, "vxlan": Kind.VXLAN}
+_QUERIER_SETTINGS = {"igmp_version": "version", "query_interval": "interval"}
+_BEFORE = frozenset({"then", "sudo", "(", "{", "exec"})
+_SHELL = frozenset({"sh", "bash", "dash"})
+_EXPANSION = re.compile(r"[$*?`\[{]")
+"""Matches the characters that trigger shell expansion."""
+_MAX_LENGTH = 4000
+
+
+def parse_command_line(host: Host, command: str, interface: str) -> LineStatus:
+    """Parse a shell command line from an interface's configuration.
+
+    Return the most severe coverage status among the commands on the line.
+    """
+    if len(command) > _MAX_LENGTH:
+        return _unknown(host)
+    command = _HIDDEN_MESSAGE.sub(r"\1", command)
+    text = _TEE.sub("> ", _QUIET.sub("", command))
+    text = text.replace("${IFACE}", interface).replace("$IFACE", interface)
+    text = text.replace('"', " ").replace("'", " ")
+    fate = worst_status([_command(host, words) for part in _SEPARATOR.split(text) if (words := _words(part))])
+    return _unknown(host) if fate is LineStatus.USED and _CONDITIONAL.search(text) else fate
+
+
+def _words(part: str) -> list[str]:
+    words = part.replace(">", " > ").split()
+    words = [word.strip("()") if len(word) > 1 else word for word in words if word not in {")", "}"}]
+    while words and (words[0] in _BEFORE or not words[0]):
+        words.pop(0)
+    if words and words[0].rpartition("/")[2] in _SHELL and words[1:2] == ["-c"]:
+        words = words[2:]
+    return words
+
+
+def _command(host: Host, words: Sequence[str]) -> LineStatus:
+    program, rest = words[0].rpartition("/")[2], words[1:]
+    if _HARMLESS.fullmatch(" ".join((program, *rest))):
+        return LineStatus.WITHOUT_INFLUENCE
+    if ">" in rest:
+        return (
+            LineStatus.USED if program in {"echo", "printf"} and _sysfs_write(host, rest) else _unknown(host)
+        )
+    if _EXPANSION.search(" ".join(rest)) and program != "ovs-vsctl":
+        return _unknown(host)
+    return _PROGRAMS[program](host, rest) if program in _PROGRAMS else _unknown(host)
+
+
+def _unknown(host: Host) -> LineStatus:
+    """Return "not understood" for an unknown shell command, and record that it may affect any interface."""
+    host.decision.is_host_wide = True
+    return LineStatus.NOT_UNDERSTOOD
+
+
+def _on_interface(host: Host, name: str) -> LineStatus:
+    """Return "not understood" for an unknown shell command, and record that it affects only the named
+    interface.
+    """
+    host.decision.interfaces[name] = None
+    return LineStatus.NOT_UNDERSTOOD
+
+
+def _brctl(host: Host, words: Sequence[str]) -> LineStatus:
+    match words:
+        case ["addif", bridge, port]:
+            host.join(bridge, port, Kind.BRIDGE)
+            return LineStatus.USED
+        case [("stp" | "setfd" | "sethello" | "setmaxage" | "setageing") as what, bridge, value]:
+            return bridge_option(host, host.link(bridge), what.removeprefix("set"), value)
+        case _:
+            return _unknown(host)
+
+
+def _ifconfig(host: Host, words: Sequence[str]) -> LineStatus:
+    return _link_set(host, words) if words else LineStatus.WITHOUT_INFLUENCE
+
+
+def _ethtool(host: Host, words: Sequence[str]) -> LineStatus:
+    return _on_interface(host, words[1]) if len(words) > 1 and words[0].startswith("-") else _unknown(host)
+
+
+def _tc(host: Host, words: Sequence[str]) -> LineStatus:
+    if words.count("dev") == 1 and words[-1] != "dev":
+        return _on_interface(host, words[words.index("dev") + 1])
+    return _unknown(host)
+
+
+def _route(host: Host, words: Sequence[str]) -> LineStatus:
+    """Parse the arguments of route(8): ``add [-net|-host] DESTINATION [netmask MASK] ...``."""
+    match [word for word in words if not word.startswith("-")]:
+        case ["add", destination, "netmask", mask, *_]:
+            return route(host, f"{destination}/{mask}")
+        case ["add", destination, *more] if "netmask" not in more:
+            return route(host, destination)
+        case _:
+            return _unknown(host)
+
+
+# --- sysfs --------------------------------------------------------------------------------------------------
+
+
+def _sysfs_write(host: Host, rest: Sequence[str]) -> bool:
+    """Parse ``echo VALUE > /sys/.../net/NAME/bridge/KEY``, or the ``brport`` equivalent for a port."""
+    values = [word for word in rest[: rest.index(">")] if not word.startswith("-")]
+    path = [part for part in rest[-1].split("/") if part]
+    if path[:1] != ["sys"] or "net" not in path or len(values) != 1 or _EXPANSION.search(rest[-1]):
+        return False
+    match path[path.index("net") + 1 :]:
+        case [name, "bridge", "vlan_filtering"] if (on := parse_boolean(values[0])) is not None:
+            host.link(name, Kind.BRIDGE).vlan_aware = on
+        case [name, "bridge", key] if key.startswith("multicast_") or key == "hash_max":
+            return parse_bridge_setting(host.link(name, Kind.BRIDGE).bridge, key, values[0])
+        case [name, "brport", key] if key.startswith("multicast_"):
+            return parse_port_setting(host.link(name).port, key, values[0])
+        case [name, "mtu"] if (size := parse_unsigned(values[0])) is not None:
+            host.link(name).mtu = size
+        case _:
+            return False
+    return True
+
+
+# --- iproute2 -----------------------------------------------------------------------------------------------
+
+
+def _ip(host: Host, words: Sequence[str]) -> LineStatus:
+    match _without_options(words):
+        case ["link" | "l", "set", *change] if change and "group" not in change[:1]:
+            return _link_set(host, change)
+        case ["addr" | "address" | "a", "add", what, "dev", name, *more]:
+            host.link(name).addresses.append(address(what))
+            return used_if(set(more[::2]) <= {"label", "brd", "broadcast"})
+        case ["link" | "l", "add", *new]:
+            return _link_add(host, new)
+        case ["route" | "ro" | "r", "add" | "replace", destination, *_]:
+            return route(host, destination)
+        case _:
+            return _unknown(host)
+
+
+def _link_add(host: Host, words: Sequence[str]) -> LineStatus:
+    """Parse the arguments of ``ip link add`` for a bridge, VLAN, VXLAN or veth interface.
+
+    The syntax is ``[link OVER] [name|dev] NAME type KIND ...``.
+    """
+    if "type" not in words[:-1]:
+        return _unknown(host)
+    at = words.index("type")
+    before, kind = list(words[:at]), _KINDS.get(words[at + 1])
+    over = ""
+    if before[:1] == ["link"] and len(before) > 2:
+        over, before = before[1], before[2:]
+    names = [word for word in before if word not in {"name", "dev"}]
+    peer = [word for word in words[at + 2 :] if word != "name"]
+    if words[at + 1] == "veth" and len(names) == 1 and len(peer) == 2 and peer[0] == "peer":
+        return _veth_pair(host, host.link(names[0]), host.link(peer[1]))
+    if kind is None or not names:
+        return _unknown(host)
+    name, options = names[0], words[at + 2 :]
+    pairs = dict(pairwise(options))
+    link = host.link(name, kind)
+    link.over = over or pairs.get("dev", "")
+    number = parse_unsigned(pairs.get("id", ""))
+    if kind is Kind.BRIDGE:
+        link.is_declared = True
+        return worst_status((used_if(len(names) == 1), _link_set(host, [name, *words[at:]])))
+    if kind is Kind.VLAN:
+        link.vlan = number
+    else:
+        ends = {key: pairs.get(key, "") for key in ("local", "remote", "group")}
+        link.tunnel = Tunnel(name=name, vni=number, **ends)
+    unknown = set(options[::2]) - {"id", "dev", "local", "remote", "group"}
+    is_default_port = unknown == {"dstport"} and pairs.get("dstport") == "0"
+    return used_if(len(names) == 1 and number is not None and (not unknown or is_default_port))
+
+
+def _veth_pair(host: Host, one: Link, other: Link) -> LineStatus:
+    one.peer, other.peer = other.name, one.name
+    host.decision.interfaces.update(dict.fromkeys((one.name, other.name)))
+    host.decision.doubt_if(
+        lambda: PEER_PORT not in one.port and PEER_PORT not in other.port,
+        "a veth pair is modelled only if it connects an address of the host to a bridge",
+    )
+    return LineStatus.USED
+
+
+def _without_options(words: Sequence[str]) -> list[str]:
+    rest = list(words)
+    while rest and rest[0].startswith("-"):
+        rest.pop(0)
+    return rest
+
+
+def _link_set(host: Host, words: Sequence[str]) -> LineStatus:
+    """Parse the arguments of ``ip link set``: ``[dev] NAME`` followed by key-value pairs.
+
+    Bridge settings come after ``type bridge``.
+    """
+    rest = list(words[1:] if words[0] == "dev" else words)
+    if not rest:
+        return _unknown(host)
+    link, of = host.link(rest[0]), ""
+    fates: list[LineStatus] = []
+    remaining = iter(rest[1:])
+    for key in remaining:
+        if key in _BARE_WORDS:
+            fates.append(harmless_if(key == "up"))
+        elif key == "type":
+            of = next(remaining, "")
+        else:
+            fates.append(_pair(host, link, of, key, next(remaining, "")))
+    return worst_status(fates)
+
+
+def _pair(host: Host, link: Link, of: str, key: str, value: str) -> LineStatus:
+    if of == "bridge":
+        return _bridge_pair(host, link, key, value)
+    if of == "bridge_slave":
+        return used_if(parse_port_setting(link.port, key, value))
+    if key in {"multicast", "allmulticast"} and (on := parse_boolean(value)) is not None:
+        link.multicast[key] = on
+    elif key == "mtu" and (size := parse_unsigned(value)) is not None:
+        link.mtu = size
+    elif key == "master" and value:
+        host.join(value, link.name, Kind.BRIDGE)
+    elif key == "address" and value:
+        return mac_address(host)
+    else:
+        host.decision.is_host_wide |= key == "name"
+        return harmless_if(key in {"alias", "txqueuelen", "txqlen"})
+    return LineStatus.USED
+
+
+def _bridge_pair(host: Host, link: Link, key: str, value: str) -> LineStatus:
+    if key.startswith("mcast_"):
+        link.kind = Kind.BRIDGE
+        return used_if(parse_bridge_setting(link.bridge, key, value))
+    if key == "vlan_filtering" and (on := parse_boolean(value)) is not None:
+        link.kind, link.vlan_aware = Kind.BRIDGE, on
+        return LineStatus.USED
+    return bridge_option(host, link, key, value)
+
+
+def _bridge(host: Host, words: Sequence[str]) -> LineStatus:
+    match _without_options(words):
+        case ["link", "set", "dev", name, *pairs]:
+            port = host.link(name).port
+            taken = [parse_port_setting(port, *pair) for pair in zip(pairs[::2], pairs[1::2], strict=False)]
+            return used_if(bool(taken) and all(taken) and len(pairs) % 2 == 0)
+        case ["mdb", "add", "dev", bridge, "port", port_name, "grp", group, *more]:
+            vlan = parse_unsigned(more[more.index("vid") + 1]) if "vid" in more[:-1] else None
+            host.device.static_groups.append(StaticGroup(group=group, vlan=vlan, ports=(port_name,)))
+            host.decision.interfaces.update(dict.fromkeys((bridge, port_name)))
+            return used_if("src" not in more)
+        case ["vlan", "global", "set", "dev", bridge, "vid", vid, *pairs] if (
+            number := parse_unsigned(vid)
+        ) is not None:
+            host.decision.interfaces[bridge] = None
+            return used_if(_vlan_global(host, number, pairs) and len(pairs) % 2 == 0)
+        case ["vlan", ("add" | "del" | "delete") as action, *more] if "dev" in more[:-1]:
+            if action == "add" and _vlan_add(host, more):
+                return LineStatus.USED
+            return _on_interface(host, more[more.index("dev") + 1])
+        case _:
+            return _unknown(host)
+
+
+def _vlan_global(host: Host, vlan: int, pairs: Sequence[str]) -> bool:
+    """Parse the per-VLAN snooping and querier settings of ``bridge vlan global``."""
+    host.device.named.add(vlan)
+    taken: list[bool] = []
+    for key, value in zip(pairs[::2], pairs[1::2], strict=False):
+        found: Settings = {}
+        taken.append(parse_bridge_setting(found, key, value))
+        for name, setting in found.items():
+            if name in {"snooping", "querier"}:
+                feature = host.device.snooping if name == "snooping" else host.device.querier
+                feature.of(vlan).state = state(bool(setting))
+            else:
+                host.device.querier.of(vlan).settings[_QUERIER_SETTINGS.get(name, name)] = setting
+    return bool(taken) and all(taken)
+
+
+def _vlan_add(host: Host, words: Sequence[str]) -> bool:
+    """Parse the arguments of ``bridge vlan add``: ``vid V dev P [pvid] [untagged]``."""
+    pairs = dict(pairwise(words))
+    vid, name = pairs.get("vid", ""), pairs.get("dev", "")
+    if not vid or not name or "self" in words:
+        return False
+    link = host.link(name)
+    if "pvid" in words and (number := parse_unsigned(vid)) is not None:
+        link.pvid = number
+    else:
+        link.vlan_lists.append(vid)
+    return ("pvid" in words) == ("untagged" in words)
+
+
+_PROGRAMS: dict[str, Callable[[Host, Sequence[str]], LineStatus]] = {
+    "ip": _ip,
+    "bridge": _bridge,
+    "brctl": _brctl,
+    "ifconfig": _ifconfig,
+    "ethtool": _ethtool,
+    "tc": _tc,
+    "route": _route,
+    "ovs-vsctl": parse_vsctl_command,
+}

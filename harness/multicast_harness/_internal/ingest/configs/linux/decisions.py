@@ -1,0 +1,125 @@
+"""Tracks the provisional coverage status of each configuration line until all files of a host are parsed.
+
+A line can contain several settings, can be repeated by a template, and can depend on later lines for its
+relevance. The most severe status of each line is finally recorded in ``LineCoverage``.
+"""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Callable
+from dataclasses import dataclass, field
+
+from multicast_harness._internal.ingest.configs.base.line_coverage import (
+    LineCoverage,
+    LineStatus,
+    worst_status,
+)
+from multicast_harness._internal.ingest.configs.base.line_rules import Impact
+from multicast_harness._internal.ingest.outputs.base.text import Line
+
+UNKNOWN_TEXT = "this text is not part of a known host configuration"
+OTHER_HOST = "this line belongs to another host"
+"""The prefix of the note that marks pasted lines as belonging to a different host."""
+UNKNOWN_COMMAND = "the effect of this command is not evaluated"
+UNKNOWN_ZONE = "the rules of this firewalld zone are not known"
+_REASONS = tuple(
+    (re.compile(pattern, re.IGNORECASE), reason)
+    for pattern, reason in (
+        (
+            r"\b(?:(?:ip6?|eb|arp)tables|nft|ufw|firewall-cmd)\b",
+            "firewall commands in a hook are not evaluated",
+        ),
+        (r"\bzone\b", UNKNOWN_ZONE),
+        (r"\btc\b|qdisc", "traffic control is not modelled"),
+        (r"\bsysctl\b|/proc/sys/|rp_?filter|ReversePath", "this kernel parameter is not modelled"),
+        (r"isolated|protected", "port isolation is not modelled"),
+        (
+            r"link[-_]down|activation-?(?:mode|policy)|unmanaged|\b(?:link|ifconfig)\b.*\bdown\b|\bifdown\b",
+            "this line can leave the interface down, which is not modelled",
+        ),
+        (r"\broutes?\d*\b|\brule\b|routing-(?:policy|rules)", "the host's routing tables are not modelled"),
+        (r"^\s*(?:pre-|post-)?up\s", UNKNOWN_COMMAND),
+    )
+)
+_GATEWAY = re.compile(
+    r"\s*(?:ip(?:v[46])?[46._]+)?(?:gateway|defroute|defaultgw|never-default|(?:route.)?metric)",
+    re.IGNORECASE,
+)
+_ROUTING_REASON = "routes affect only traffic between subnets"
+_DEFAULT_REASON = "this setting is not modelled and could affect cluster traffic"
+
+
+@dataclass(slots=True, kw_only=True)
+class Decision:
+    """The provisional status of one configuration line, and the interfaces that the line configures."""
+
+    line: Line
+    fate: LineStatus = LineStatus.WITHOUT_INFLUENCE
+    note: str = ""
+    interfaces: dict[str, None] = field(default_factory=dict)
+    is_host_wide: bool = False
+    """Whether the configuration line can also affect interfaces that the line does not name."""
+    impact: Impact = Impact.NONE
+    """The possible impact on traffic of changing a configuration line that has no influence on a working
+    network.
+    """
+    conditions: list[tuple[Callable[[], bool], str]] = field(default_factory=list)
+
+    def add(self, fate: LineStatus, note: str = "") -> None:
+        """Record the status of one setting in the configuration line. The most severe status is kept."""
+        if fate is not self.fate and worst_status((fate, self.fate)) is fate:
+            self.fate, self.note = fate, note
+        elif fate is self.fate:
+            self.note = self.note or note
+
+    def matters_on_change(self, reason: str) -> LineStatus:
+        """Record that the configuration line is harmless on a working network, but that a change to it may
+        disrupt traffic.
+        """
+        self.impact = Impact.ON_CHANGE
+        self.add(LineStatus.WITHOUT_INFLUENCE, reason)
+        return LineStatus.WITHOUT_INFLUENCE
+
+    def matters_for_routing(self) -> None:
+        """Record that the line affects only traffic between subnets."""
+        if self.impact is Impact.NONE:
+            self.impact = Impact.ROUTING
+            self.add(LineStatus.WITHOUT_INFLUENCE, _ROUTING_REASON)
+
+    def doubt_if(self, condition: Callable[[], bool], reason: str) -> None:
+        """Register a condition under which the configuration line is marked as not understood.
+
+        The condition is evaluated after all files have been parsed.
+        """
+        self.conditions.append((condition, reason))
+
+    def write(self, ledger: LineCoverage) -> None:
+        """Record the final status of the configuration line in the given ``LineCoverage``."""
+        for condition, reason in self.conditions:
+            if condition():
+                self.add(LineStatus.NOT_UNDERSTOOD, reason)
+        if self.fate is LineStatus.NOT_UNDERSTOOD and not self.note:
+            reasons = (reason for pattern, reason in _REASONS if pattern.search(self.line.text[:400]))
+            self.note = next(reasons, _DEFAULT_REASON)
+        if _GATEWAY.match(self.line.text):
+            self.matters_for_routing()
+        if self.fate is LineStatus.WITHOUT_INFLUENCE and self.impact is not Impact.NONE:
+            ledger.assess(self.line, self.impact, self.note)
+        else:
+            ledger.note(self.line, self.fate, self.note)
+        if self.interfaces and not self.is_host_wide:
+            ledger.about(self.line, *self.interfaces)
+
+
+def used_if(is_stored: bool) -> LineStatus:
+    """Return the line status for a relevant setting: "used" if it was stored, otherwise "not understood"."""
+    return LineStatus.USED if is_stored else LineStatus.NOT_UNDERSTOOD
+
+
+def harmless_if(is_harmless: object) -> LineStatus:
+    """Return the line status for a setting that the parser does not store.
+
+    The status is "without influence" if ``is_harmless`` is true, and "not understood" otherwise.
+    """
+    return LineStatus.WITHOUT_INFLUENCE if is_harmless else LineStatus.NOT_UNDERSTOOD

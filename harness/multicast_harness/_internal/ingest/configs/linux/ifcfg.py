@@ -1,0 +1,317 @@
+"""Parser for the ``ifcfg-NAME`` files of Red Hat's initscripts and NetworkManager, and of SUSE's wicked.
+
+Each file configures one interface. Red Hat stores the interface name in ``DEVICE``. On SUSE, the interface
+name appears only in the file name, so input that combines several files needs each file name above that
+file's contents. On Red Hat, ``BRIDGE`` names the bridge that a port belongs to. On SUSE, ``BRIDGE`` marks the
+interface as a bridge. The keys are documented in initscripts' sysconfig.txt, nm-settings-ifcfg-rh(5) and
+ifcfg(5). The files are parsed as text and never executed.
+"""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Container, Iterator, Mapping, Sequence
+from dataclasses import dataclass, field
+
+from multicast_harness._internal.ingest.configs.base.line_coverage import LineStatus, worst_status
+from multicast_harness._internal.ingest.configs.linux.bridge_settings import (
+    parse_boolean,
+    parse_bridge_setting,
+    parse_unsigned,
+)
+from multicast_harness._internal.ingest.configs.linux.decisions import used_if
+from multicast_harness._internal.ingest.configs.linux.links import Host, Kind, Link, address
+from multicast_harness._internal.ingest.configs.linux.ovs_settings import (
+    parse_assignments,
+    parse_vsctl_command,
+)
+from multicast_harness._internal.ingest.configs.linux.shared_rules import (
+    bond_option,
+    bridge_option,
+    mac_address,
+    parse_vlan_list,
+)
+from multicast_harness._internal.ingest.outputs.base.text import Line
+
+_NAME = re.compile(r"ifcfg-(?P<name>[\w.:@-]*[\w@])")
+_SETTING = re.compile(
+    r"^\s*(?:export )?(?P<key>[A-Za-z_]\w*)="
+    r"(?:\"(?P<double>(?:\\.|[^\"\\])*)\"|'(?P<single>[^']*)'|(?P<bare>[^\s#;]*))"
+)
+_ADDRESS = re.compile(r"IPADDR(?P<which>_?\w*)")
+_MEMBER = re.compile(r"BONDING_SLAVE_?\d+")
+_LISTS_MEMBERS = re.compile(r"BRIDGE_PORTS|BONDING_SLAVE|BOND_IFACES")
+_REFERENCE = re.compile(r"(?:TEAM_)?MASTER(?:_UUID)?|BRIDGE(?:_UUID)?|PHYSDEV")
+_TEAM = re.compile(r"runner\W+name\W+(?P<runner>\w+)")
+_RUNNERS = {"activebackup": "active-backup", "loadbalance": "balance-xor", "roundrobin": "balance-rr"}
+"""Maps the runner names of teamd to the equivalent kernel bonding modes."""
+_VLAN_INTERFACE = re.compile(r"^(?P<over>.+)\.(?P<vlan>\d{1,4})$|^vlan(?P<named>\d{1,4})$", re.IGNORECASE)
+_KINDS = {
+    "bridge": Kind.BRIDGE,
+    "bond": Kind.BOND,
+    "vlan": Kind.VLAN,
+    "ovsbridge": Kind.BRIDGE,
+    "ovsbond": Kind.BOND,
+    "team": Kind.BOND,
+}
+_FOR_ADDRESS = re.compile(r"(?:NETMASK|PREFIX|PREFIXLEN)(?:_?\w*)")
+_HARMLESS = re.compile(
+    r"(?:DNS\d*|DOMAIN|SEARCH|RES_OPTIONS|PEER(?:DNS|NTP|ROUTES)|GATEWAY\d*|DEFROUTE|METRIC|NETWORK\d*"
+    r"|BROADCAST\w*|LABEL\w*|USERCTL|USERCONTROL|PROXY_METHOD|BROWSER_ONLY|NOZEROCONF|HOTPLUG|LINKDELAY|LLDP"
+    r"|DHCP_(?:HOSTNAME|CLIENT_ID|FQDN)|DHCLIENT_SET_\w+|PERSISTENT_DHCLIENT|IPV4_(?:FAILURE_FATAL|ROUTE_METRIC)"
+    r"|IPV6_(?:AUTOCONF|DEFROUTE|DEFAULTGW|FAILURE_FATAL|ADDR_GEN_MODE|PEERDNS|PEERROUTES|PRIVACY)"
+    r"|AUTOCONNECT_(?:PRIORITY|SLAVES)|VLAN_(?:INGRESS|EGRESS)_PRIORITY_MAP)=.*"
+    r"|REORDER_HDR=yes|[GM]VRP=no|VLAN_PROTOCOL=(?:ieee)?802[.-]1q|ETHTOOL_OPTS=autoneg on",
+    re.IGNORECASE,
+)
+"""Matches the ifcfg settings that do not affect cluster traffic.
+
+These are DNS, the default route, DHCP identifiers, labels, user permissions, and default values.
+"""
+_PLAIN_TYPES = frozenset({"ethernet", "ovs", "ovsport", "ovsintport", "teamport"})
+_STARTED = frozenset({"auto", "boot", "on", "onboot", "hotplug", "ifplugd", "nfsroot"})
+_RED_HAT_KEYS = frozenset({"DEVICE", "ONBOOT", "TYPE", "UUID"})
+_SIMPLE_TEAM = frozenset({"runner", "name", "link_watch", "ethtool"})
+_REST = re.compile(r";?\s*(?:#.*)?")
+_SUBSTITUTION = re.compile(r"`|\$(?!DEVICE\b)")
+
+
+@dataclass(slots=True, kw_only=True)
+class _File:
+    """The contents of one ifcfg file: the interface name from the heading, the settings, and the line of each
+    setting.
+    """
+
+    name: str = ""
+    settings: dict[str, str] = field(default_factory=dict)
+    lines: dict[str, Line] = field(default_factory=dict)
+
+    @property
+    def interface(self) -> str:
+        """The interface name. An alias such as ``eth0:1`` adds an address to its base interface."""
+        return (self.settings.get("DEVICE") or self.name or self.settings.get("NAME", "")).partition(":")[0]
+
+
+def read(host: Host, lines: Sequence[Line]) -> None:
+    """Parse all ifcfg files in the input. The files may refer to each other by UUID."""
+    files = tuple(_files(host, lines))
+    names = {file.settings["UUID"]: file.interface for file in files if "UUID" in file.settings}
+    references = {
+        value for file in files for key, value in file.settings.items() if _REFERENCE.fullmatch(key)
+    }
+    for file in files:
+        _Reader(host, file, names, references).read(is_alone=len(files) == 1)
+
+
+def _files(host: Host, lines: Sequence[Line]) -> Iterator[_File]:
+    """Split the lines of concatenated ifcfg files into the individual files.
+
+    A new file starts after a file name, or where a key is repeated after a blank line.
+    """
+    file = _File(name=_name_above(host, lines[0]) if lines else "")
+    before, is_apart = lines[0].number if lines else 0, False
+    for line in lines:
+        setting = _SETTING.match(line.text)
+        is_named = line.number > before + 1 and bool(_name_above(host, line))
+        is_second = setting is not None and setting["key"] in file.settings
+        if file.settings and (is_named or (is_second and (is_apart or line.text.startswith("DEVICE=")))):
+            yield file
+            file = _File(name=_name_above(host, line) if is_named else "")
+        is_apart = not line.text.strip()
+        before = line.number
+        if setting is not None:
+            file.settings[setting["key"]] = setting["double"] or setting["single"] or setting["bare"] or ""
+            file.lines[setting["key"]] = line
+            is_expanded = setting["single"] is None and _SUBSTITUTION.search(setting[0])
+            is_plain = _REST.fullmatch(line.text, setting.end()) and not is_expanded
+        else:
+            is_plain = not line.text.strip() or line.text.lstrip().startswith("#")
+        with host.parsing(line) as decision:
+            if not is_plain:
+                decision.add(LineStatus.NOT_UNDERSTOOD, "shell code in an ifcfg file is not evaluated")
+                decision.is_host_wide = True
+    if file.settings:
+        yield file
+
+
+def _name_above(host: Host, line: Line) -> str:
+    """Return the interface name from the heading line that precedes the contents of an ifcfg file.
+
+    If there is no such heading, the interface name is taken from the name of the input file.
+    """
+    above = host.ledger.lines[line.number - 2].text if line.number > 1 else ""
+    found = _NAME.search(above) or (_NAME.search(host.ledger.source) if line.number == 1 else None)
+    return found["name"] if found else ""
+
+
+class _Reader:
+    """Parser for one ifcfg file."""
+
+    def __init__(self, host: Host, file: _File, names: Mapping[str, str], references: Container[str]) -> None:
+        self._references = references
+        self._host = host
+        self._file = file
+        self._names = names
+        self._says = file.settings
+
+    def read(self, *, is_alone: bool) -> None:
+        name, says = self._file.interface, self._says
+        if not name:
+            for line in self._file.lines.values():
+                note = "the interface name is unknown; add the file name on a line above the file's contents"
+                self._host.decide(line, LineStatus.NOT_UNDERSTOOD, note=note)
+            return
+        link = self._host.link(name, self._kind())
+        link.is_declared = link.tells_addresses = True
+        link.tells_members = not is_alone or any(map(_LISTS_MEMBERS.match, says))
+        if says.get("TYPE", "").lower().startswith("ovs") or parse_boolean(says.get("OVS_BRIDGE", "")):
+            link.as_ovs()
+        if link.kind is Kind.VLAN:
+            self._vlan(link)
+        if "STARTMODE" not in says and _RED_HAT_KEYS.isdisjoint(says):
+            link.options["autostart"] = False  # SUSE's default start mode is manual
+        for key, value in says.items():
+            with self._host.parsing(self._file.lines[key], name) as decision:
+                if key == "STARTMODE" or (value and not _HARMLESS.fullmatch(f"{key}={value}")):
+                    decision.add(self._setting(link, key, value))
+
+    def _kind(self) -> Kind | None:
+        says, name = self._says, self._file.interface
+        if (
+            parse_boolean(says.get("BRIDGE", ""))
+            or parse_boolean(says.get("OVS_BRIDGE", ""))
+            or "BRIDGE_PORTS" in says
+        ):
+            return Kind.BRIDGE
+        if parse_boolean(says.get("BONDING_MASTER", "")) or "BONDING_OPTS" in says:
+            return Kind.BOND
+        if (
+            parse_boolean(says.get("VLAN", ""))
+            or {"ETHERDEVICE", "VLAN_ID"} & says.keys()
+            or _VLAN_INTERFACE.match(name)
+        ):
+            return Kind.VLAN
+        return _KINDS.get((says.get("TYPE") or says.get("DEVICETYPE", "")).lower())
+
+    def _vlan(self, link: Link) -> None:
+        """Derive the VLAN ID and the parent interface from an interface name.
+
+        Explicit settings take precedence.
+        """
+        named = _VLAN_INTERFACE.match(link.name)
+        if named is not None:
+            link.vlan, link.over = int(named["vlan"] or named["named"]), named["over"] or ""
+
+    def _setting(self, link: Link, key: str, value: str) -> LineStatus:
+        match key:
+            case "MTU" if (size := parse_unsigned(value)) is not None:
+                link.mtu = size
+            case "BOOTPROTO":
+                link.addresses.extend(("dhcp",) if value.startswith(("dhcp", "bootp")) else ())
+                return used_if(value.lower().startswith(("dhcp", "bootp", "static", "none")))
+            case "VLAN_ID" if (number := parse_unsigned(value)) is not None:
+                link.vlan = number
+            case "PHYSDEV" | "ETHERDEVICE":
+                link.over = value
+            case "BRIDGE_VLANS" | "BRIDGE_PORT_VLANS":
+                return used_if(parse_vlan_list(link, value))
+            case "TEAM_CONFIG" if (team := _TEAM.search(value)) is not None:
+                link.bond["mode"] = _RUNNERS.get(team["runner"], team["runner"])
+                return used_if(set(re.findall(r"\w+", value)) <= {*_SIMPLE_TEAM, team["runner"]})
+            case _ if self._address(link, key, value) or self._member(link, key, value):
+                pass
+            case _:
+                return self._identity(link, key, value) or self._options(link, key, value)
+        return LineStatus.USED
+
+    def _identity(self, link: Link, key: str, value: str) -> LineStatus | None:
+        """Return the coverage status of an ifcfg key that identifies the interface or controls its
+        activation.
+
+        Return None for all other keys.
+        """
+        match key:
+            case "DEVICE" | "NAME" | "UUID":
+                is_needed = key == "DEVICE" or value in self._references or value == link.name
+                fate = LineStatus.USED if is_needed else LineStatus.WITHOUT_INFLUENCE
+            case "TYPE" | "DEVICETYPE":
+                fate = used_if(value.lower() in _KINDS or value.lower() in _PLAIN_TYPES)
+            case "VLAN" | "BONDING_MASTER" | "SLAVE":
+                is_one = {"VLAN": link.kind is Kind.VLAN, "BONDING_MASTER": link.kind is Kind.BOND}
+                fate = used_if(parse_boolean(value) is is_one.get(key, "MASTER" in self._says))
+            case "HWADDR" | "MACADDR" | "LLADDR" | "BRIDGE_MACADDR":
+                fate = mac_address(self._host)
+            case "NM_CONTROLLED" | "IPV6INIT":
+                fate = self._host.decision.matters_on_change("this setting can disable the configuration")
+            case "ONBOOT" | "STARTMODE":
+                if not (value.lower() in _STARTED if key == "STARTMODE" else parse_boolean(value)):
+                    link.options["autostart"] = False
+                fate = LineStatus.USED
+            case _:
+                return None
+        return fate
+
+    def _options(self, link: Link, key: str, value: str) -> LineStatus:
+        """Store the options of a bond or bridge, such as ``mode=4 miimon=100``."""
+        pairs = [word.partition("=")[::2] for word in value.split()]
+        match key:
+            case "BONDING_OPTS" | "BONDING_MODULE_OPTS":
+                return worst_status([bond_option(link, *pair) for pair in pairs])
+            case "BRIDGING_OPTS":
+                return worst_status([_bridging_option(self._host, link, *pair) for pair in pairs])
+            case "OVS_OPTIONS":
+                return parse_assignments(link, value.split(), is_bridge=False)
+            case "OVS_EXTRA":
+                return parse_vsctl_command(self._host, value.replace("$DEVICE", link.name).split())
+            case _ if key in {"STP", "DELAY"} or key.startswith("BRIDGE_"):
+                return bridge_option(self._host, link, key.removeprefix("BRIDGE_"), value)
+            case _:
+                return LineStatus.NOT_UNDERSTOOD
+
+    def _address(self, link: Link, key: str, value: str) -> bool:
+        """Parse an IP address setting.
+
+        The prefix length of ``IPADDR1`` is either part of the value or taken from ``NETMASK1`` or
+        ``PREFIX1``.
+        """
+        if (found := _ADDRESS.fullmatch(key)) is None:
+            if key.startswith("IPV6ADDR"):
+                link.addresses.extend(address(text) for text in value.split())
+            return key.startswith("IPV6ADDR") or bool(_FOR_ADDRESS.fullmatch(key))
+        masks = (self._says.get(f"{name}{found['which']}", "") for name in ("PREFIX", "PREFIXLEN", "NETMASK"))
+        link.addresses.append(address(value, next(filter(None, masks), "")))
+        return True
+
+    def _member(self, link: Link, key: str, value: str) -> bool:
+        """Parse a setting that makes an interface a member of a bridge or bond.
+
+        The setting may appear in the ifcfg file of the bridge or bond, or in the file of the member
+        interface.
+        """
+        if key in {"BRIDGE", "OVS_BRIDGE"} and parse_boolean(value) is None:
+            self._host.join(value, link.name, Kind.BRIDGE)
+            if key == "OVS_BRIDGE":
+                self._host.link(value).as_ovs()
+        elif key in {"MASTER", "MASTER_UUID", "BRIDGE_UUID", "TEAM_MASTER"}:
+            kind = Kind.BRIDGE if key == "BRIDGE_UUID" else Kind.BOND
+            if name := self._names.get(value, "" if key.endswith("_UUID") else value):
+                self._host.join(name, link.name, kind)
+            return bool(name) or key.removesuffix("_UUID") in self._says
+        elif key in {"BRIDGE_PORTS", "BOND_IFACES"} or _MEMBER.fullmatch(key):
+            link.members.update(dict.fromkeys(value.split()))
+            self._host.decision.interfaces.update(dict.fromkeys(value.split()))
+        else:
+            return key in {"BRIDGE", "OVS_BRIDGE"} and bool(parse_boolean(value))
+        return True
+
+
+def _bridging_option(host: Host, link: Link, name: str, value: str) -> LineStatus:
+    if name == "vlan_filtering":
+        link.vlan_aware = bool(parse_boolean(value))
+        return used_if(parse_boolean(value) is not None)
+    if name == "default_pvid":
+        link.default_pvid = parse_unsigned(value) or None
+        return used_if(parse_unsigned(value) is not None)
+    if name.startswith("multicast_"):
+        return used_if(parse_bridge_setting(link.bridge, name, value))
+    return bridge_option(host, link, name, value)

@@ -1,0 +1,163 @@
+"""Parser for /etc/network/interfaces as used by Debian, Proxmox VE and Cumulus Linux.
+
+The syntax follows interfaces(5) of ifupdown and ifupdown2. A stanza extends to the next stanza keyword, and
+``parse_option`` parses its lines. Hook commands are parsed after all options because they run later.
+"""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Mapping, Sequence
+
+from multicast_harness._internal.ingest.configs.base.line_coverage import LineStatus
+from multicast_harness._internal.ingest.configs.linux.commands import parse_command_line as take_command
+from multicast_harness._internal.ingest.configs.linux.decisions import UNKNOWN_TEXT, used_if
+from multicast_harness._internal.ingest.configs.linux.ifupdown_options import (
+    Stanza,
+    is_multicast_option,
+    parse_option,
+)
+from multicast_harness._internal.ingest.configs.linux.links import Host, Kind, Link
+from multicast_harness._internal.ingest.configs.linux.templates import expand_templates
+from multicast_harness._internal.ingest.configs.syntax.continuation_lines import join_continuations
+from multicast_harness._internal.ingest.outputs.base.text import Line
+
+_BEGINS = re.compile(
+    r"^(?:iface|auto|allow-[\w-]+|mapping|rename|template|vlan|source|source-directory|no-auto-down|no-scripts)$"
+)
+_UP = frozenset({"up", "post-up", "pre-up"})
+_DOWN = frozenset({"down", "post-down", "pre-down"})
+_METHODS = frozenset({"static", "manual", "loopback", "dhcp", "auto"})
+_VLAN_INTERFACE = re.compile(r"^(?P<over>.+)\.(?P<vlan>\d{1,4})$")
+_VLAN_NAME = re.compile(r"^vlan(?P<vlan>\d{1,4})$", re.IGNORECASE)
+_INCLUDES_FILES = "this line includes other files that are not part of the input"
+_IFUPDOWN2_ONLY = "this option is supported by ifupdown2 but not by ifupdown"
+_INLINE_COMMENT = "ifupdown does not support inline comments and treats the text after # as part of the value"
+
+
+def read(host: Host, lines: Sequence[Line]) -> None:
+    """Parse an interfaces file."""
+    stanza: Stanza | None = None
+    later: list[tuple[Line, str, str]] = []
+    classes: dict[str, set[str]] = {}
+    declared: dict[str, Link] = {}
+    for line in expand_templates(host.ledger, tuple(join_continuations(host.ledger, lines))):
+        key, value = (*line.text.split(maxsplit=1), "", "")[:2]
+        if key.startswith("#") or key in _DOWN:
+            host.decide(line, LineStatus.WITHOUT_INFLUENCE)
+        elif key == "auto" or key.startswith("allow-"):
+            stanza = None
+            names = [word.partition(":")[0] for word in value.partition("#")[0].split()]
+            for name in names:
+                classes.setdefault(name, set()).add(key.removeprefix("allow-"))
+            host.decide(line, LineStatus.USED, *names)
+        elif _BEGINS.match(key):
+            stanza = _begin(host, line, key, value)
+            if stanza is not None and key == "iface":
+                declared[stanza.link.name] = stanza.link
+        elif stanza is None:
+            host.decide(line, LineStatus.NOT_UNDERSTOOD, note=UNKNOWN_TEXT)
+        elif key in _UP:
+            later.append((line, value, stanza.link.name))
+        else:
+            _option(host, stanza, line, key, value)
+    for line, command, name in later:
+        with host.parsing(line) as decision:
+            decision.add(take_command(host, command, name))
+    _name_vlans(host)
+    _mark_not_started(host, declared, classes)
+
+
+def _option(host: Host, stanza: Stanza, line: Line, key: str, value: str) -> None:
+    value, remark, _ = value.partition(" #")
+    with host.parsing(line, stanza.link.name) as decision:
+        fate = parse_option(host, stanza, key, value.strip())
+        note = _INLINE_COMMENT if remark else _IFUPDOWN2_ONLY if is_multicast_option(key) else ""
+        decision.add(fate, "" if fate is LineStatus.NOT_UNDERSTOOD else note)
+
+
+def _begin(host: Host, line: Line, key: str, value: str) -> Stanza | None:
+    """Parse a top-level line of an interfaces file. Return the stanza that the line starts, or None."""
+    words = value.partition("#")[0].split()
+    if key in {"source", "source-directory"}:
+        host.decide(line, LineStatus.NOT_UNDERSTOOD, note=_INCLUDES_FILES)
+    elif key in {"mapping", "rename", "template"}:
+        host.decide(
+            line,
+            LineStatus.NOT_UNDERSTOOD,
+            note="interface mappings, renames and templates are not evaluated",
+        )
+    elif key == "no-auto-down":
+        host.decide(line, LineStatus.WITHOUT_INFLUENCE, *words)
+    elif key == "no-scripts":
+        host.decide(
+            line,
+            LineStatus.NOT_UNDERSTOOD,
+            *words,
+            note="no-scripts prevents bridges and bonds from being set up",
+        )
+    elif not words or "$" in words[0]:
+        host.decide(
+            line, LineStatus.NOT_UNDERSTOOD, note="the interface name is missing or contains a variable"
+        )
+    elif key == "vlan":
+        match = _VLAN_INTERFACE.match(words[0])
+        host.decide(line, used_if(match is not None), match["over"] if match else words[0])
+        return Stanza(
+            link=Link(name=match["over"] if match else words[0]), vlan=int(match["vlan"]) if match else 0
+        )
+    else:
+        with host.parsing(line) as decision:
+            is_known = len(words) == 3 and words[1] in {"inet", "inet6"} and words[2] in _METHODS
+            decision.add(used_if(is_known or words[1:] in ([], ["inet"])))
+            return _interface(host, words)
+    return None
+
+
+def _interface(host: Host, words: Sequence[str]) -> Stanza:
+    """Parse ``iface NAME [FAMILY METHOD]``. An alias (``eth0:1``) adds an address to its base interface."""
+    link = host.link(words[0].partition(":")[0] or words[0])
+    link.is_declared = link.tells_members = link.tells_addresses = link.hands_vlans_down = True
+    if list(words[1:3]) == ["inet", "dhcp"]:
+        link.addresses.append("dhcp")
+    return Stanza(link=link, method="".join(words[2:3]))
+
+
+def _mark_not_started(host: Host, declared: Mapping[str, Link], classes: Mapping[str, set[str]]) -> None:
+    """Store ``autostart: False`` for the configured interfaces that are not brought up at boot.
+
+    An interface counts as started if an interface on top of it is started. Hotplug activation applies only to
+    physical interfaces.
+    """
+    waiting = [
+        link
+        for name, link in declared.items()
+        if classes.get(name, set()) & {"auto", "ovs", *(("hotplug",) if link.kind is Kind.PLAIN else ())}
+    ]
+    started = {link.name for link in waiting}
+    for link in waiting:
+        below = {link.over, *link.members} - started
+        started |= below
+        waiting.extend(host.links[name] for name in below if name in host.links)
+    for name, link in declared.items():
+        if name not in started and (link.addresses or link.kind is not Kind.PLAIN):
+            link.options["autostart"] = False
+
+
+def _name_vlans(host: Host) -> None:
+    """Recognise VLAN interfaces by their names, as ifupdown and ifupdown2 do.
+
+    Bridge ports are checked too.
+    """
+    members = [name for link in host.links.values() for name in link.members]
+    for name in dict.fromkeys((*host.links, *members)):
+        found = host.links.get(name)
+        if found is not None and found.kind is not Kind.PLAIN:
+            continue
+        of_vlan, named = _VLAN_INTERFACE.match(name), _VLAN_NAME.match(name)
+        if of_vlan is not None or (named is not None and found is not None and found.over):
+            link = host.link(name, Kind.VLAN)
+            link.over = link.over or (of_vlan["over"] if of_vlan else "")
+            match = of_vlan or named
+            if link.vlan is None and match is not None:
+                link.vlan = int(match["vlan"])

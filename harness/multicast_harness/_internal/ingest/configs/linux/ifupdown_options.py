@@ -1,0 +1,394 @@
+"""Parser for the options of a stanza in /etc/network/interfaces.
+
+The options are documented in bridge-utils-interfaces(5), in ifupdown2's ifupdown-addons-interfaces(5), and by
+ifenslave, vlan and openvswitch-switch. Option names may use hyphens or underscores.
+"""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Callable
+from dataclasses import dataclass
+
+from multicast_harness._internal.ingest.configs.base.line_coverage import LineStatus
+from multicast_harness._internal.ingest.configs.base.model import Tunnel
+from multicast_harness._internal.ingest.configs.linux.bridge_settings import (
+    parse_boolean,
+    parse_bridge_setting,
+    parse_port_setting,
+    parse_unsigned,
+)
+from multicast_harness._internal.ingest.configs.linux.decisions import harmless_if, used_if
+from multicast_harness._internal.ingest.configs.linux.links import Host, Kind, Link, address
+from multicast_harness._internal.ingest.configs.linux.names import port_names
+from multicast_harness._internal.ingest.configs.linux.ovs_settings import parse_assignments
+from multicast_harness._internal.ingest.configs.linux.ovs_settings import (
+    parse_vsctl_command as take_ovs_command,
+)
+from multicast_harness._internal.ingest.configs.linux.shared_rules import (
+    bond_option,
+    bridge_option,
+    mac_address,
+)
+
+_HARMLESS = re.compile(
+    r"dns-[\w-]+|gateway|metric|network|broadcast|hostname|client|vendor|leasetime|leasehours|accept-ra|autoconf"
+    r"|privext|dad-(?:attempts|interval)|address-purge|arp-accept|ip6?-forward|mpls-enable"
+    r"|(?:gro|lro|gso|tso|ufo|tx|rx)-offload|offload-(?:gro|lro|gso|tso|ufo|tx|rx|sg)|ethernet-wol"
+    r"|bridge-(?:waitport|maxwait|vlan-stats|always-up)|(?:bridge|ovs)-ports-condone-regex"
+)
+"""Matches the ifupdown options that do not affect cluster traffic.
+
+These are DNS, the default route, DHCP identifiers, offloads, counters, and boot delays.
+"""
+_DEFAULT_VALUE = re.compile(
+    r"(?:bridge-)?vlan-protocol=802\.1q|link-down=no|scope=global"
+    r"|bridge-(?:learning|unicast-flood|broadcast-flood|allow-untagged)=(?:on|yes)"
+    r"|bridge-(?:arp-nd-suppress|disable-mac-learning)=(?:off|no|0)"
+)
+_OVS_TYPES = frozenset({"OVSBridge", "OVSBond", "OVSPort", "OVSIntPort"})
+_BRIDGE = {
+    "mcsnoop": "snooping",
+    "mcquerier": "querier",
+    "mcqifaddr": "query_use_ifaddr",
+    "mcrouter": "router",
+    "mclmc": "last_member_count",
+    "mcsqc": "startup_query_count",
+    "mclmi": "last_member_interval",
+    "mcmi": "membership_interval",
+    "mcqpi": "querier_interval",
+    "mcqi": "query_interval",
+    "mcqri": "query_response_interval",
+    "mcsqi": "startup_query_interval",
+    "igmp-version": "igmp_version",
+    "mld-version": "mld_version",
+    "hashmax": "hash_max",
+    "hashel": "hash_elasticity",
+    "mcstats": "stats",
+}
+"""Maps ifupdown2's bridge options to the names of the corresponding bridge settings.
+
+The option names are listed without the ``bridge-`` prefix. Options that specify times use seconds.
+"""
+_PORT = {"portmcrouter": "router", "portmcfl": "fast_leave", "multicast-flood": "flood"}
+_VXLAN = {
+    "vxlan-local-tunnelip": "local",
+    "vxlan-remoteip": "remote",
+    "vxlan-svcnodeip": "remote",
+    "vxlan-mcastgrp": "group",
+    "vxlan-physdev": "over",
+}
+
+
+_MAX_LENGTH = 4000
+"""The maximum length, in characters, of a tunnel's list of remote endpoints.
+
+The limit allows a few hundred endpoints.
+"""
+
+
+@dataclass(slots=True, kw_only=True)
+class Stanza:
+    """An ``iface`` or ``vlan`` stanza in /etc/network/interfaces.
+
+    ``bare`` holds an address without a prefix length, whose netmask may follow on a later line.
+    """
+
+    link: Link
+    vlan: int | None = None
+    bare: str = ""
+    mask: str = ""
+    method: str = ""
+
+
+def can_affect_traffic(key: str) -> bool:
+    """Return whether an ifupdown option can affect cluster traffic.
+
+    Unknown options are assumed to affect it.
+    """
+    return not _HARMLESS.fullmatch(_plain(key))
+
+
+def is_multicast_option(key: str) -> bool:
+    """Return whether an option is a bridge multicast setting. bridge-utils-interfaces(5) defines no such
+    options.
+    """
+    name = _plain(key).removeprefix("bridge-")
+    return _plain(key).startswith("bridge-") and (name in _BRIDGE or name in _PORT)
+
+
+def parse_option(host: Host, stanza: Stanza, key: str, value: str) -> LineStatus:
+    """Parse one option line of an interface stanza, and return the line's coverage status."""
+    name, link = _plain(key), stanza.link
+    if stanza.vlan is not None:
+        return used_if(name == "bridge-igmp-querier-src" and _querier_source(host, f"{stanza.vlan}={value}"))
+    if not can_affect_traffic(name) or _DEFAULT_VALUE.fullmatch(f"{name}={value.lower()}"):
+        return LineStatus.WITHOUT_INFLUENCE
+    if name in _READERS:
+        return used_if(_READERS[name](host, stanza, value))
+    if name in _VXLAN:
+        return used_if(_of_tunnel(link, _VXLAN[name], value))
+    return _other_option(host, link, name, value)
+
+
+def _other_option(host: Host, link: Link, name: str, value: str) -> LineStatus:
+    if name in {"hwaddress", "bridge-hw"}:
+        return mac_address(host)
+    if name in {"link-speed", "link-duplex", "link-autoneg", "link-fec"}:
+        return host.decision.matters_on_change("link negotiation is not modelled")
+    if name.startswith("bridge-"):
+        return _bridge_option(host, link, name.removeprefix("bridge-"), value)
+    if name.startswith("bond-"):
+        fate = bond_option(link, name.removeprefix("bond-"), value)
+        link.kind = Kind.BOND if fate is LineStatus.USED else link.kind
+        return fate
+    if name in {"ovs-options", "ovs-extra"}:
+        words = value.replace("${IFACE}", link.name).replace("$IFACE", link.name).replace('"', "").split()
+        is_command = name == "ovs-extra"
+        return (
+            take_ovs_command(host, words) if is_command else parse_assignments(link, words, is_bridge=False)
+        )
+    if name == "alias":
+        link.description = value.strip('"')
+    return harmless_if(name == "alias")
+
+
+def _bridge_option(host: Host, link: Link, name: str, value: str) -> LineStatus:
+    if name in _BRIDGE:
+        link.kind = Kind.BRIDGE
+        return used_if(parse_bridge_setting(link.bridge, _BRIDGE[name], value, in_seconds=True))
+    if name in _PORT:
+        return used_if(_port(host, link, _PORT[name], value))
+    return bridge_option(host, link, name, value)
+
+
+def _plain(key: str) -> str:
+    return key.lower().replace("_", "-")
+
+
+# --- addresses ----------------------------------------------------------------------------------------------
+
+
+def _address(host: Host, stanza: Stanza, value: str) -> bool:
+    text = value.split(maxsplit=1)[0] if value else ""
+    stanza.link.addresses.append(address(text, stanza.mask))
+    stanza.bare = "" if "/" in text else text
+    if stanza.method in {"manual", "dhcp"}:
+        host.decision.add(
+            LineStatus.NOT_UNDERSTOOD, f"ifupdown ignores addresses with the {stanza.method} method"
+        )
+    return text == value
+
+
+def _netmask(host: Host, stanza: Stanza, value: str) -> bool:
+    """Apply a ``netmask`` option to the address that precedes it in the stanza.
+
+    If no address precedes the option, the netmask applies to the next address.
+    """
+    del host
+    if stanza.bare:
+        stanza.link.addresses[-1] = address(stanza.bare, value)
+    stanza.bare, stanza.mask = "", value
+    return True
+
+
+def _mtu(host: Host, stanza: Stanza, value: str) -> bool:
+    del host
+    stanza.link.mtu = parse_unsigned(value)
+    return stanza.link.mtu is not None
+
+
+def _vrf(host: Host, stanza: Stanza, value: str) -> bool:
+    del host
+    stanza.link.vrf = value
+    return True
+
+
+def _vrf_table(host: Host, stanza: Stanza, value: str) -> bool:
+    del host, value
+    stanza.link.kind = Kind.VRF
+    return True
+
+
+# --- bridges ------------------------------------------------------------------------------------------------
+
+
+def _ports(host: Host, stanza: Stanza, value: str) -> bool:
+    return _members(host, stanza, value, Kind.BRIDGE)
+
+
+def _members(host: Host, stanza: Stanza, value: str, kind: Kind) -> bool:
+    names = port_names(host, value)
+    stanza.link.kind = kind
+    stanza.link.members.update(dict.fromkeys(names or ()))
+    stanza.link.tells_members &= names is not None
+    host.decision.interfaces.update(dict.fromkeys(names or ()))
+    host.decision.is_host_wide |= names is None
+    return names is not None
+
+
+def _vlan_aware(host: Host, stanza: Stanza, value: str) -> bool:
+    del host
+    on = parse_boolean(value)
+    stanza.link.kind = Kind.BRIDGE
+    stanza.link.vlan_aware = bool(on)
+    return on is not None
+
+
+def _vids(host: Host, stanza: Stanza, value: str) -> bool:
+    del host
+    stanza.link.vlan_lists.extend(value.replace(",", " ").split())
+    return True
+
+
+def _pvid(host: Host, stanza: Stanza, value: str) -> bool:
+    del host
+    stanza.link.pvid = parse_unsigned(value)
+    return stanza.link.pvid is not None
+
+
+def _access(host: Host, stanza: Stanza, value: str) -> bool:
+    del host
+    stanza.link.access = parse_unsigned(value)
+    return stanza.link.access is not None
+
+
+def _port(host: Host, link: Link, name: str, value: str) -> bool:
+    """Parse a port option, given as ``PORT=VALUE ...`` on a bridge or as a plain value on a port."""
+    if "=" not in value:
+        return parse_port_setting(link.port, name, value)
+    taken = [parse_port_setting(host.link(port).port, name, setting) for port, setting in _pairs(value)]
+    return all(taken)
+
+
+def _port_vids(host: Host, stanza: Stanza, value: str) -> bool:
+    del stanza
+    for port, vids in _pairs(value):
+        host.link(port).vlan_lists = [vids]
+    return True
+
+
+def _port_pvids(host: Host, stanza: Stanza, value: str) -> bool:
+    del stanza
+    for port, vid in _pairs(value):
+        host.link(port).pvid = parse_unsigned(vid)
+    return True
+
+
+def _querier_sources(host: Host, stanza: Stanza, value: str) -> bool:
+    del stanza
+    return _querier_source(host, value)
+
+
+def _querier_source(host: Host, value: str) -> bool:
+    """Parse a list of ``VLAN=ADDRESS`` pairs, which set the source address for queries in each VLAN."""
+    found = [(parse_unsigned(vlan), source) for vlan, source in _pairs(value)]
+    for vlan, source in found:
+        if vlan is not None:
+            host.device.named.add(vlan)
+            host.device.querier.of(vlan).settings["address"] = source
+    return all(vlan is not None for vlan, _ in found)
+
+
+def _pairs(value: str) -> list[tuple[str, str]]:
+    return [(name, setting) for name, _, setting in (word.partition("=") for word in value.split())]
+
+
+# --- bonds, VLANs, VXLANs -----------------------------------------------------------------------------------
+
+
+def _slaves(host: Host, stanza: Stanza, value: str) -> bool:
+    return _members(host, stanza, value, Kind.BOND)
+
+
+def _master(host: Host, stanza: Stanza, value: str) -> bool:
+    if value and value != "none":
+        host.join(value, stanza.link.name, Kind.BOND)
+    return bool(value)
+
+
+def _raw_device(host: Host, stanza: Stanza, value: str) -> bool:
+    stanza.link.over = value
+    host.decision.doubt_if(lambda: stanza.link.kind is Kind.PLAIN, "the VLAN ID of this interface is unknown")
+    return True
+
+
+def _vlan_id(host: Host, stanza: Stanza, value: str) -> bool:
+    del host
+    stanza.link.kind, stanza.link.vlan = Kind.VLAN, parse_unsigned(value)
+    return stanza.link.vlan is not None
+
+
+def _tunnel(link: Link) -> Tunnel:
+    link.kind = Kind.VXLAN
+    link.tunnel = link.tunnel or Tunnel(name=link.name)
+    return link.tunnel
+
+
+def _of_tunnel(link: Link, name: str, value: str) -> bool:
+    """Store a VXLAN tunnel option.
+
+    Remote endpoints accumulate, so they may be listed on one line or on several lines.
+    """
+    tunnel = _tunnel(link)
+    before = [tunnel.remote] if name == "remote" and tunnel.remote else []
+    if len(tunnel.remote) > _MAX_LENGTH:
+        return False
+    setattr(tunnel, name, ", ".join((*before, *value.split())))
+    return True
+
+
+def _vxlan_id(host: Host, stanza: Stanza, value: str) -> bool:
+    del host
+    _tunnel(stanza.link).vni = parse_unsigned(value)
+    return parse_unsigned(value) is not None
+
+
+# --- Open vSwitch -------------------------------------------------------------------------------------------
+
+
+def _ovs_type(host: Host, stanza: Stanza, value: str) -> bool:
+    del host
+    if value == "OVSBridge":
+        stanza.link.kind = Kind.BRIDGE
+        stanza.link.as_ovs()
+    elif value == "OVSBond":
+        stanza.link.kind = Kind.BOND
+    return value in _OVS_TYPES
+
+
+def _ovs_bridge(host: Host, stanza: Stanza, value: str) -> bool:
+    if value:
+        host.join(value, stanza.link.name, Kind.BRIDGE)
+        host.link(value).as_ovs()
+    return bool(value)
+
+
+_READERS: dict[str, Callable[[Host, Stanza, str], bool]] = {
+    "address": _address,
+    "netmask": _netmask,
+    "mtu": _mtu,
+    "vrf": _vrf,
+    "vrf-table": _vrf_table,
+    "bridge-ports": _ports,
+    "bridge-vlan-aware": _vlan_aware,
+    "bridge-vids": _vids,
+    "bridge-trunk": _vids,
+    "bridge-pvid": _pvid,
+    "bridge-access": _access,
+    "bridge-port-vids": _port_vids,
+    "bridge-port-pvids": _port_pvids,
+    "bridge-mcqv4src": _querier_sources,
+    "bond-slaves": _slaves,
+    "bond-ports": _slaves,
+    "slaves": _slaves,
+    "bond-master": _master,
+    "vlan-raw-device": _raw_device,
+    "vlan-id": _vlan_id,
+    "vxlan-id": _vxlan_id,
+    "ovs-type": _ovs_type,
+    "ovs-bridge": _ovs_bridge,
+    "ovs-ports": _ports,
+    "ovs-bonds": _slaves,
+    "ovs-mtu": _mtu,
+}

@@ -1,0 +1,256 @@
+"""Parser for input that contains one or more NetworkManager keyfiles (nm-settings-keyfile(5)).
+
+Each file starts with ``[connection]``. A port refers to its bridge or bond with ``master`` or ``controller``,
+either by interface name or by connection UUID.
+"""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Container, Iterable, Iterator, Sequence
+
+from multicast_harness._internal.ingest.configs.base.line_coverage import LineStatus, worst_status
+from multicast_harness._internal.ingest.configs.base.model import Tunnel
+from multicast_harness._internal.ingest.configs.linux.bridge_settings import (
+    parse_boolean,
+    parse_bridge_setting,
+    parse_unsigned,
+)
+from multicast_harness._internal.ingest.configs.linux.decisions import used_if
+from multicast_harness._internal.ingest.configs.linux.links import Host, Kind, Link, address
+from multicast_harness._internal.ingest.configs.linux.shared_rules import (
+    bond_option,
+    bridge_option,
+    mac_address,
+    parse_vlan_list,
+    route,
+)
+from multicast_harness._internal.ingest.configs.syntax.ini import Entry, Section, sections
+from multicast_harness._internal.ingest.outputs.base.text import Line
+
+KINDS = {
+    "bridge": Kind.BRIDGE,
+    "bond": Kind.BOND,
+    "vlan": Kind.VLAN,
+    "vxlan": Kind.VXLAN,
+    "vrf": Kind.VRF,
+    "ovs-bridge": Kind.BRIDGE,
+}
+_PLAIN_TYPES = frozenset({"ethernet", "802-3-ethernet", "loopback"})
+_REFERENCES = frozenset({"master", "controller", "parent"})
+_ADDRESS = re.compile(r"^address(?:es)?\d*$")
+_ROUTE = re.compile(r"routes?\d*")
+_NO_NAME = "cannot determine which interface this setting applies to"
+_VXLAN = {"local": "local", "remote": "remote", "parent": "over"}
+_HARMLESS = re.compile(
+    r"(?:connection\.(?:timestamp|stable-id|read-only|metered|lldp|mdns|llmnr|dns-over-tls|mud-url|mptcp-flags"
+    r"|auth-retries|autoconnect-(?:priority|retries|slaves|ports)|down-on-poweroff|wait-[\w-]+)"
+    r"|ipv[46]\.(?:dns[\w-]*|dhcp-[\w-]+|gateway|route-metric|never-default|ignore-auto-(?:dns|routes)|may-fail"
+    r"|(?:dad|ra|required)-timeout|addr-gen-mode|ip6-privacy|temp-[\w-]+|auto-route-ext-gw|replace-local-rule"
+    r"|link-local|route\d+_options)"
+    r"|(?:802-3-)?ethernet\.(?:wake-on-lan[\w-]*|auto-negotiate)|(?:proxy|user)\.[\w.-]+"
+    r"|ethtool\.(?:(?:ring|coalesce|channels)-[\w-]+|feature-(?:gro|gso|lro|tso|sg|rx|tx))"
+    r"|bridge\.vlan-stats-enabled|vlan\.(?:in|e)gress-priority-map)=.*"
+    r"|(?:connection\.(?:multi-connect|gateway-ping-timeout)|ipv[46]\.route-table|bond-port\.(?:queue-id|prio)"
+    r"|(?:802-3-)?ethernet\.speed|bridge\.group-forward-mask)=0"
+    r"|(?:802-3-)?ethernet\.(?:accept-all-mac-addresses=-1|duplex=full)|bridge-port\.hairpin-mode=(?:no|false)"
+    r"|vlan\.flags=1|(?:vlan\.|bridge\.vlan-)protocol=802\.1Q|[\w.-]+="
+)
+"""Matches the NetworkManager settings that do not affect cluster traffic.
+
+These are DNS, DHCP identifiers, the default route, proxies, offloads, default values and empty values.
+"""
+
+
+def read(host: Host, lines: Sequence[Line]) -> None:
+    """Parse all NetworkManager keyfiles in the input."""
+    read_files(host, _files(sections(host.ledger, lines)))
+
+
+def read_files(host: Host, found: Iterable[Sequence[Section]]) -> None:
+    """Parse keyfiles that are already split into sections."""
+    files = tuple(found)
+    names = dict(_names(files))
+    entries = (entry for file in files for section in file for entry in section.entries)
+    references = {entry.value for entry in entries if entry.key in _REFERENCES}
+    configured: set[str] = set()
+    for file in files:
+        link = _declared(host, file, names)
+        subjects = () if link is None else (link.name,)
+        for section in file:
+            fates: list[LineStatus] = []
+            for entry in section.entries:
+                with host.parsing(entry.line, *subjects) as decision:
+                    fates.append(_take(host, link, section, entry, names, references))
+                    decision.add(
+                        fates[-1], _NO_NAME if link is None and fates[-1] is LineStatus.NOT_UNDERSTOOD else ""
+                    )
+            if not section.entries or section.entries[0].line != section.line:  # nmcli prints no headers
+                host.decide(
+                    section.line, worst_status(fate for fate in fates if fate is LineStatus.USED), *subjects
+                )
+        if link is not None and not _last(file, "type").startswith("ovs-"):
+            if link.name in configured:
+                note = "this interface has several connection profiles, and their settings were merged"
+                host.decide(file[0].line, LineStatus.NOT_UNDERSTOOD, link.name, note=note)
+            configured.add(link.name)
+
+
+def _files(found: Iterable[Section]) -> Iterator[list[Section]]:
+    file: list[Section] = []
+    for section in found:
+        if section.name == "connection" and file:
+            yield file
+            file = []
+        file.append(section)
+    if file:
+        yield file
+
+
+def _name(file: Sequence[Section]) -> str:
+    """Return the interface name, falling back to the name or UUID of the connection.
+
+    Old keyfiles store the interface name in the type-specific section.
+    """
+    names = [section.last("interface-name") for section in file]
+    return next((name for name in names if name), "") or _last(file, "id") or _last(file, "uuid")
+
+
+def _last(file: Sequence[Section], key: str) -> str:
+    return next((section.last(key) for section in file if section.name == "connection"), "")
+
+
+def _names(files: Iterable[Sequence[Section]]) -> Iterator[tuple[str, str]]:
+    """Yield a (connection name, interface name) pair and a (UUID, interface name) pair for each keyfile."""
+    for file in files:
+        yield _last(file, "id"), _name(file)
+        yield _last(file, "uuid"), _name(file)
+
+
+def _declared(host: Host, file: Sequence[Section], names: dict[str, str]) -> Link | None:
+    name = _name(file)
+    connection = next((section for section in file if section.name == "connection"), None)
+    if not name or connection is None:
+        return None
+    kind = connection.last("type")
+    link = host.link(name, KINDS.get(kind))
+    link.is_declared = link.tells_addresses = True
+    if kind == "ovs-bridge":
+        link.as_ovs()
+    elif kind == "bridge":
+        link.bridge.setdefault("stp", True)  # NetworkManager's default
+    master = connection.last("controller") or connection.last("master")
+    of = connection.last("port-type") or connection.last("slave-type")
+    if master:
+        host.join(names.get(master, master), name, KINDS.get(of, Kind.BRIDGE))
+    return link
+
+
+def _take(
+    host: Host,
+    link: Link | None,
+    section: Section,
+    entry: Entry,
+    names: dict[str, str],
+    references: Container[str],
+) -> LineStatus:
+    key, value = entry.key, entry.value
+    if _HARMLESS.fullmatch(f"{section.name}.{key}={value}"):
+        return LineStatus.WITHOUT_INFLUENCE
+    if link is None:
+        return LineStatus.NOT_UNDERSTOOD
+    if section.name == "connection" or key == "interface-name":
+        return _connection(link, key, value, references)
+    if key in {"mac-address", "cloned-mac-address"}:
+        return mac_address(host)
+    if section.name in {"ipv4", "ipv6"}:
+        return _ip(host, link, section, key, value)
+    return _of_type(host, link, section.name, key, names.get(value, value) if key == "parent" else value)
+
+
+def _connection(link: Link, key: str, value: str, references: Container[str]) -> LineStatus:
+    match key:
+        case "id" | "uuid":
+            return (
+                LineStatus.USED if value in references or value == link.name else LineStatus.WITHOUT_INFLUENCE
+            )
+        case "type":
+            return used_if(value in KINDS or value in _PLAIN_TYPES)
+        case "slave-type" | "port-type":
+            return used_if(value in KINDS)
+        case "autoconnect":
+            if not parse_boolean(value):
+                link.options["autostart"] = False
+            return LineStatus.USED
+        case _:
+            return used_if(key in {"interface-name", "master", "controller"})
+
+
+def _of_type(host: Host, link: Link, section: str, key: str, value: str) -> LineStatus:
+    match section, key:
+        case "bridge", _:
+            return _bridge(host, link, key, value)
+        case "bond", _:
+            return bond_option(link, key, value)
+        case "bridge-port", _:
+            return (
+                used_if(parse_vlan_list(link, value))
+                if key == "vlans"
+                else bridge_option(host, link, key, value)
+            )
+        case "vxlan", _:
+            return used_if(_vxlan(link, key, value))
+        case "ovs-bridge", "mcast-snooping-enable" if (on := parse_boolean(value)) is not None:
+            link.bridge["snooping"] = on
+        case "vlan", "id" if (vlan := parse_unsigned(value)) is not None:
+            link.vlan = vlan
+        case "vlan", "parent":
+            link.over = value
+        case (("ethernet" | "802-3-ethernet" | "infiniband"), "mtu") if (
+            size := parse_unsigned(value)
+        ) is not None:
+            link.mtu = size or None
+        case _:
+            return LineStatus.NOT_UNDERSTOOD
+    return LineStatus.USED
+
+
+def _bridge(host: Host, link: Link, key: str, value: str) -> LineStatus:
+    """Parse a bridge setting. NetworkManager uses the kernel's names and passes values on unchanged."""
+    on = parse_boolean(value)
+    if key == "vlan-filtering" and on is not None:
+        link.vlan_aware = on
+        return LineStatus.USED
+    if key == "vlan-default-pvid":
+        link.default_pvid = parse_unsigned(value) or None
+        return used_if(parse_unsigned(value) is not None)
+    if key == "vlans":
+        return used_if(parse_vlan_list(link, value))
+    if key.startswith("multicast-"):
+        return used_if(parse_bridge_setting(link.bridge, key, value))
+    return bridge_option(host, link, key, value)
+
+
+def _vxlan(link: Link, key: str, value: str) -> bool:
+    link.tunnel = link.tunnel or Tunnel(name=link.name)
+    if key == "id":
+        link.tunnel.vni = parse_unsigned(value)
+    elif key in _VXLAN:
+        setattr(link.tunnel, _VXLAN[key], value)
+    return key == "id" or key in _VXLAN
+
+
+def _ip(host: Host, link: Link, section: Section, key: str, value: str) -> LineStatus:
+    if key == "method":
+        if section.name == "ipv4" and value == "auto":
+            link.addresses.append("dhcp")
+        has_addresses = any(_ADDRESS.match(entry.key) and entry.value for entry in section.entries)
+        return used_if(value in {"auto", "manual", "dhcp"} or (value != "shared" and not has_addresses))
+    if _ADDRESS.match(key):  # the address may be followed by a gateway
+        items = (item.strip() for item in re.split(r";|, ", value))
+        link.addresses.extend(address(item.split(",")[0]) for item in items if item)
+        return LineStatus.USED
+    if _ROUTE.fullmatch(key):  # a keyfile has one route per key; nmcli prints { ip = DESTINATION, ... }
+        destinations = re.findall(r"\bip = ([^\s,]+)", value) or [value.partition(",")[0]]
+        return worst_status([route(host, destination) for destination in destinations])
+    return LineStatus.NOT_UNDERSTOOD

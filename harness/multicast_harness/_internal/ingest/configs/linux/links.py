@@ -1,0 +1,438 @@
+"""Collects the interfaces declared in the files of a Linux host and builds a ``Device`` from them.
+
+Files may refer to an interface before defining it, and its settings may be spread over several places. For
+example, a port option may be set on the port or on its bridge, in the same file or in another. The device is
+therefore built only after all files have been parsed.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Iterator, Sequence
+from contextlib import contextmanager
+from dataclasses import dataclass, field
+from enum import Enum
+from functools import cached_property, lru_cache
+from ipaddress import IPv4Network, IPv6Network, ip_address, ip_interface
+
+from multicast_harness._internal.ingest.configs.base.line_coverage import LineCoverage, LineStatus
+from multicast_harness._internal.ingest.configs.base.model import (
+    Bridge,
+    Device,
+    Feature,
+    Port,
+    RoutedInterface,
+    Settings,
+    State,
+    Tunnel,
+    VlanInterface,
+    state,
+)
+from multicast_harness._internal.ingest.configs.base.vlan_ranges import MAX_VLAN_ID, format_ranges, vlans
+from multicast_harness._internal.ingest.configs.linux.decisions import Decision
+from multicast_harness._internal.ingest.outputs.base.text import Line
+
+OVS = "openvswitch"
+PEER_PORT = "peer_port"
+"""The bridge port setting that marks an interface whose veth peer is the actual port of the bridge."""
+
+
+class Kind(Enum):
+    """The type of an interface."""
+
+    PLAIN = "plain"
+    BRIDGE = "bridge"
+    BOND = "bond"
+    VLAN = "vlan"
+    VXLAN = "vxlan"
+    VRF = "vrf"
+
+
+@dataclass(slots=True, kw_only=True)
+class Link:
+    """A network interface of a Linux host. ``members`` are the ports of a bridge or the members of a bond.
+
+    ``is_declared`` is true if the input includes the interface's own definition, in which case missing
+    settings have their default values. ``bridge``, ``port`` and ``bond`` hold the interface's bridge, bridge
+    port and bond settings.
+    """
+
+    name: str
+    kind: Kind = Kind.PLAIN
+    software: str = ""
+    is_declared: bool = False
+    tells_members: bool = False
+    """Whether the list of member interfaces (``members``) is known to be complete, even if it is empty."""
+    addresses: list[str] = field(default_factory=list)
+    tells_addresses: bool = False
+    """Whether the interface's address list (``addresses``) is known to be complete, even if it is empty."""
+    mtu: int | None = None
+    vrf: str = ""
+    peer: str = ""
+    """The other end of a veth pair."""
+    members: dict[str, None] = field(default_factory=dict)
+    bridge: Settings = field(default_factory=dict)
+    port: Settings = field(default_factory=dict)
+    bond: Settings = field(default_factory=dict)
+    is_primary: bool = False
+    """Whether the interface's own configuration file declares it the primary member of a bond."""
+    multicast: Settings = field(default_factory=dict)
+    """The ``multicast`` and ``allmulticast`` flags of the interface."""
+    options: Settings = field(default_factory=dict)
+    """Other settings of the interface itself, such as ``autostart``."""
+    vlan_aware: bool = False
+    hands_vlans_down: bool = False
+    """Whether VLANs that are configured on this bridge apply to the bridge's ports, as in ifupdown2.
+
+    If False, the VLANs apply to the host's own interface on the bridge.
+    """
+    default_pvid: int | None = 1
+    access: int | None = None
+    pvid: int | None = None
+    vlan_lists: list[str] = field(default_factory=list)
+    """The lists of tagged VLANs, as written in the file."""
+    vlan: int | None = None
+    over: str = ""
+    tunnel: Tunnel | None = None
+    description: str = ""
+
+    @property
+    def vids(self) -> str:
+        """All of the interface's tagged VLAN lists, joined with commas."""
+        return ",".join(self.vlan_lists)
+
+    def as_ovs(self) -> None:
+        """Mark the interface as an Open vSwitch bridge: VLAN-aware, with no default native VLAN."""
+        self.software, self.vlan_aware, self.default_pvid = OVS, True, None
+
+
+@dataclass(kw_only=True)
+class Host:
+    """The parser state for the files of one host."""
+
+    device: Device
+    ledger: LineCoverage
+    links: dict[str, Link] = field(default_factory=dict)
+    spare_names: int = 100_000
+    """The number of interface names that pattern expansion may still generate.
+
+    The limit is needed because one short line can expand to thousands of names.
+    """
+    decisions: dict[int, Decision] = field(default_factory=dict)
+    _current: Decision | None = None
+
+    @contextmanager
+    def parsing(self, line: Line, *names: str) -> Iterator[Decision]:
+        """Enter the context for parsing one configuration line, and yield the line's ``Decision``.
+
+        The line is associated with the interfaces in ``names`` and with every interface that is looked up
+        inside the ``with`` block.
+        """
+        self._current = self.decisions.setdefault(line.number, Decision(line=line))
+        self._current.interfaces.update(dict.fromkeys(names))
+        try:
+            yield self._current
+        finally:
+            self._current = None
+
+    def decide(self, line: Line, fate: LineStatus, *names: str, note: str = "") -> None:
+        """Record the coverage status of a configuration line or one of its settings.
+
+        ``names`` are the interfaces that the line configures.
+        """
+        with self.parsing(line, *names) as decision:
+            decision.add(fate, note)
+
+    @property
+    def decision(self) -> Decision:
+        """The provisional status of the configuration line that is being parsed.
+
+        Outside a ``parsing`` block, this is a temporary object whose changes are discarded.
+        """
+        return self._current or Decision(line=Line(number=0, text=""))
+
+    @cached_property
+    def networks(self) -> frozenset[IPv4Network | IPv6Network]:
+        """The IP networks that are directly attached to the host.
+
+        The value is valid only after all files are parsed.
+        """
+        addresses = (text for link in self.links.values() for text in link.addresses)
+        return frozenset(ip_interface(text).network for text in addresses if "/" in text)
+
+    @cached_property
+    def prefix_lengths(self) -> dict[int, set[int]]:
+        """The prefix lengths that occur in the host's ``networks``, grouped by IP version."""
+        return {
+            version: {network.prefixlen for network in self.networks if network.version == version}
+            for version in (4, 6)
+        }
+
+    def link(self, name: str, kind: Kind | None = None) -> Link:
+        """Return the named interface, creating it if necessary. Set its type if ``kind`` is given."""
+        found = self.links.setdefault(name, Link(name=name))
+        if self._current is not None:
+            self._current.interfaces[name] = None
+        if kind is not None:
+            found.kind = kind
+        return found
+
+    def join(self, master: str, member: str, kind: Kind) -> None:
+        """Add an interface to a bridge or bond."""
+        self.link(master, kind).members[member] = None
+        self.decision.interfaces[member] = None
+
+
+def address(text: str, mask: str = "") -> str:
+    """Convert an address with a prefix length or netmask to the form ``10.0.0.1/24``.
+
+    Return ``masked`` if the address is invalid.
+    """
+    try:
+        return str(ip_interface(f"{text}/{mask}" if mask and "/" not in text else text))
+    except ValueError:
+        return "masked"
+
+
+@lru_cache(maxsize=256)
+def vlan_list(text: str) -> tuple[int, ...] | None:
+    """Parse a VLAN list like ``vlans``, but cache the result, because many ports have the same list."""
+    return vlans(text)
+
+
+def finish(host: Host) -> None:
+    """Build the ``Device`` of a Linux host after all of the host's files have been parsed."""
+    device = host.device
+    _join_veth_pairs(host)
+    for decision in host.decisions.values():
+        decision.write(host.ledger)
+    for link in tuple(host.links.values()):
+        _BUILDERS[link.kind](host, link)
+        if link.vlan is not None:
+            device.named.add(link.vlan)
+    _without_bridge(host)
+    _common(device.snooping, [bridge.snooping for bridge in device.bridges.values()])
+    _common(device.querier, [bridge.querier for bridge in device.bridges.values()])
+
+
+def _join_veth_pairs(host: Host) -> None:
+    """Replace each bridge port that is a veth with its peer, if the peer has an address of the host."""
+    enslaved = {name for link in host.links.values() for name in link.members}
+    for bridge in (link for link in host.links.values() if link.kind is Kind.BRIDGE):
+        peers: dict[str, str] = {}
+        for port in filter(None, map(host.links.get, bridge.members)):
+            peer = host.links.get(port.peer)
+            if peer is not None and peer.addresses and peer.name not in enslaved:
+                peer.port, peers[port.name] = port.port, peer.name
+                peer.port[PEER_PORT] = port.name
+                if port.vlan_lists or port.access or port.pvid is not None:
+                    peer.vlan_lists, peer.access, peer.pvid = port.vlan_lists, port.access, port.pvid
+        bridge.members = {peers.get(name, name): None for name in bridge.members}
+
+
+def _without_bridge(host: Host) -> None:
+    """Apply the settings of bridge ports that belong to a bridge which is not defined in the input."""
+    bridges = [link for link in host.links.values() if link.kind is Kind.BRIDGE]
+    known = {name for bridge in bridges for name in (bridge.name, *bridge.members)}
+    for link in host.links.values():
+        if link.name in known or not (link.port or link.vlan_lists or link.access or link.pvid):
+            continue
+        port = host.device.lag(link.name) if link.kind is Kind.BOND else host.device.port(link.name)
+        port.settings.update(link.port)
+        _vlans_of(host.device, port, link, Link(name=""))
+
+
+def _common(feature: Feature, states: Iterable[State]) -> None:
+    found = set(states)
+    if found:
+        feature.state = found.pop() if len(found) == 1 else State.BY_BRIDGE
+    for vlan_feature in feature.vlans.values():
+        if vlan_feature.state is State.UNKNOWN:
+            vlan_feature.state = feature.state.as_default
+
+
+# --- kinds of interfaces ------------------------------------------------------------------------------------
+
+
+def _bridge(host: Host, link: Link) -> None:
+    settings = dict(link.bridge)
+    snooping, querier = _snooping(link, settings.pop("snooping", None)), settings.pop("querier", None)
+    if querier is None:
+        asks = State.DEFAULT_DISABLED if link.is_declared or link.software == OVS else State.UNKNOWN
+    else:
+        asks = State.WITHOUT_EFFECT if querier and snooping is State.DISABLED else state(bool(querier))
+    if not settings.get("stp"):
+        settings.pop("stp", None)
+    if link.vrf:
+        settings["vrf"] = link.vrf
+    if link.vlan_aware and link.software != OVS and link.default_pvid != 1:
+        settings["default_pvid"] = link.default_pvid or 0
+    if link.pvid is not None and not link.hands_vlans_down:
+        settings["pvid"] = link.pvid
+    if link.vids:
+        settings["vlans"] = link.vids
+        _name(host.device, vlan_list(link.vids) or ())
+    options = {name: host.links[name].port for name in link.members if name in host.links}
+    host.device.bridges[link.name] = Bridge(
+        name=link.name,
+        kind=link.software,
+        ports=list(link.members),
+        lacks_ports=not link.tells_members,
+        vlan_aware=link.vlan_aware,
+        address=_first(link) if link.addresses or link.tells_addresses else "",
+        snooping=snooping,
+        querier=asks,
+        settings={**settings, **_of_interface(link)},
+        port_options={name: settings for name, settings in options.items() if settings},
+    )
+    _vlans_of_ports(host, link)
+
+
+def _snooping(link: Link, configured: object) -> State:
+    if configured is not None:
+        return state(bool(configured))
+    if not link.is_declared:
+        return State.UNKNOWN
+    return State.DEFAULT_DISABLED if link.software == OVS else State.DEFAULT_ENABLED
+
+
+def _vlans_of_ports(host: Host, bridge: Link) -> None:
+    """Set the VLANs of each port of a VLAN-aware bridge."""
+    if bridge.is_declared and not bridge.vlan_aware:
+        return
+    for name in bridge.members:
+        link = host.links.get(name) or Link(name=name)
+        if not (bridge.is_declared or link.vids or link.access or link.pvid):
+            continue
+        port = host.device.lag(name) if link.kind is Kind.BOND else host.device.port(name)
+        _vlans_of(host.device, port, link, bridge)
+
+
+def _vlans_of(device: Device, port: Port, link: Link, bridge: Link) -> None:
+    vids, native = link.vids, link.pvid
+    if bridge.hands_vlans_down:
+        vids, native = vids or bridge.vids, native if native is not None else bridge.pvid
+    if str(link.port.get("vlan_mode", "")).startswith("native"):
+        native = link.access
+    elif link.access is not None:
+        port.mode, port.vlan = "access", link.access
+        device.named.add(link.access)
+        return
+    if vids or native is not None:
+        port.mode = "trunk"
+        port.native = native if native is not None else bridge.default_pvid
+        port.allowed, numbers = _allowed(vids, port.native)
+        _name(device, numbers)
+
+
+@lru_cache(maxsize=256)
+def _allowed(vids: str, native: int | None) -> tuple[str, tuple[int, ...]]:
+    """Return the allowed VLANs of a port, both as text and as IDs."""
+    numbers = vlan_list(vids) if vids else ()
+    if numbers is None:
+        return vids, ()
+    found = numbers if native is None else (*numbers, native)
+    return format_ranges(found), found
+
+
+def _name(device: Device, numbers: Sequence[int]) -> None:
+    """Record VLAN IDs as referenced by the configuration, unless they cover the whole VLAN range."""
+    if len(numbers) < MAX_VLAN_ID - 2:
+        device.named.update(numbers)
+
+
+def _bond(host: Host, link: Link) -> None:
+    lag = host.device.lag(link.name)
+    lag.members, lag.lacks_members = list(link.members), not link.tells_members
+    primary = [name for name in link.members if name in host.links and host.links[name].is_primary]
+    settings = {**link.bond, **({"primary": primary[0]} if primary else {})}
+    lag.bundling = str(settings.pop("mode", ""))
+    lag.mtu = link.mtu
+    lag.mode = lag.mode if lag.mode != "default" else ""
+    lag.settings = {**settings, **_own(link)}
+    lag.description = link.description
+    _routed(host, link)
+
+
+def _vlan(host: Host, link: Link) -> None:
+    host.device.vlan_ifs[link.name] = VlanInterface(name=link.name, vlan=link.vlan, over=link.over)
+    _routed(host, link, is_told=link.mtu is not None or bool(_own(link)))
+
+
+def _vxlan(host: Host, link: Link) -> None:
+    tunnel = link.tunnel or Tunnel(name=link.name)
+    if is_group(tunnel.remote):
+        tunnel.remote, tunnel.group = "", tunnel.remote
+    tunnel.over = tunnel.over or link.over
+    host.device.tunnels[link.name] = tunnel
+    _plain(host, link)
+
+
+def is_group(text: str) -> bool:
+    """Return whether the text is a multicast address."""
+    try:
+        return ip_address(text).is_multicast
+    except ValueError:
+        return False
+
+
+def _plain(host: Host, link: Link) -> None:
+    if not link.addresses and (link.mtu is not None or _own(link)):
+        port = host.device.port(link.name)
+        port.mtu = link.mtu
+        port.settings.update(_own(link))
+        port.description = link.description
+    _routed(host, link)
+
+
+def _vrf(host: Host, link: Link) -> None:
+    """Ignore a VRF device, which carries no multicast itself."""
+    del host, link
+
+
+_BUILDERS = {
+    Kind.PLAIN: _plain,
+    Kind.BRIDGE: _bridge,
+    Kind.BOND: _bond,
+    Kind.VLAN: _vlan,
+    Kind.VXLAN: _vxlan,
+    Kind.VRF: _vrf,
+}
+
+
+def _routed(host: Host, link: Link, *, is_told: bool = False) -> None:
+    if link.addresses or is_told:
+        host.device.routed[link.name] = RoutedInterface(
+            name=link.name,
+            vlan=link.vlan if link.vlan is not None else link.access,
+            address=_first(link),
+            vrf=link.vrf,
+            mtu=link.mtu if link.kind is not Kind.BOND else None,
+            settings={**_others(link), **(_own(link) if link.kind is not Kind.BOND else {})},
+            description=link.description,
+        )
+
+
+def _own(link: Link) -> Settings:
+    return {**link.multicast, **link.options}
+
+
+def _of_interface(link: Link) -> Settings:
+    mtu: Settings = {} if link.mtu is None else {"mtu": link.mtu}
+    return {**mtu, **_own(link), **_others(link)}
+
+
+def _first(link: Link) -> str:
+    """Return the address from which an interface sends queries.
+
+    This is the interface's first IPv4 address or, failing that, its first address of any family.
+    """
+    return next(_ordered(link), "none")
+
+
+def _others(link: Link) -> Settings:
+    others = list(_ordered(link))[1:]
+    return {"other_addresses": ", ".join(others)} if others else {}
+
+
+def _ordered(link: Link) -> Iterator[str]:
+    yield from sorted(dict.fromkeys(link.addresses), key=lambda text: ":" in text)

@@ -1,0 +1,291 @@
+"""Parser for input that contains one or more netplan files (netplan-yaml(5)).
+
+Each file starts with ``network:``, and later files extend earlier files. The only multicast setting in
+netplan is ``openvswitch: {mcast-snooping: ...}``, so kernel bridges keep their defaults.
+"""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Iterator, Sequence
+from contextlib import contextmanager
+from pathlib import Path
+
+from multicast_harness._internal.errors import ScenarioError
+from multicast_harness._internal.ingest.configs.base.line_coverage import LineStatus
+from multicast_harness._internal.ingest.configs.base.line_rules import Impact
+from multicast_harness._internal.ingest.configs.base.model import Tunnel
+from multicast_harness._internal.ingest.configs.linux.bridge_settings import parse_boolean, parse_unsigned
+from multicast_harness._internal.ingest.configs.linux.decisions import Decision, harmless_if, used_if
+from multicast_harness._internal.ingest.configs.linux.links import Host, Kind, Link, address
+from multicast_harness._internal.ingest.configs.linux.shared_rules import (
+    bond_option,
+    bridge_option,
+    mac_address,
+    route,
+)
+from multicast_harness._internal.ingest.outputs.base.text import Line
+from multicast_harness._internal.scenario.source import node as tree
+from multicast_harness._internal.scenario.source.reader import parse
+
+_KINDS = {
+    "bridges": Kind.BRIDGE,
+    "bonds": Kind.BOND,
+    "vlans": Kind.VLAN,
+    "tunnels": Kind.VXLAN,
+    "vrfs": Kind.VRF,
+    "ethernets": None,
+    "dummy-devices": None,
+    "virtual-ethernets": None,
+    "wifis": None,
+    "modems": None,
+}
+_BEGINS = re.compile(r"^(?:---|network:)(?:\s|$)")
+_PUNCTUATION = re.compile(r"(?:---|\.\.\.|[][{},\s-]*)\s*(?:#.*)?")
+_HARMLESS = frozenset(
+    """
+    nameservers gateway4 gateway6 optional optional-addresses critical ignore-carrier wakeonlan emit-lldp
+    dhcp6 dhcp-identifier accept-ra link-local ipv6-privacy receive-checksum-offload
+    transmit-checksum-offload tcp-segmentation-offload tcp6-segmentation-offload
+    generic-segmentation-offload generic-receive-offload large-receive-offload
+    """.split()  # noqa: SIM905
+)
+"""The netplan keys that do not affect cluster traffic.
+
+They configure DNS, the default route, boot delays, automatic IPv6 addresses and offloads.
+"""
+_VXLAN = {"local": "local", "remote": "remote", "link": "over"}
+
+
+def read(host: Host, lines: Sequence[Line]) -> None:
+    """Parse all netplan files in the input."""
+    for file in _files(lines):
+        _Reader(host, file).read()
+
+
+def _files(lines: Sequence[Line]) -> Iterator[list[Line]]:
+    """Split the input into netplan files and yield the lines of each file."""
+    file: list[Line] = []
+    has_begun = False
+    for line in lines:
+        if _BEGINS.match(line.text):
+            if has_begun:
+                yield file
+                file = []
+            has_begun = line.text.startswith("network:")
+        file.append(line)
+    if file:
+        yield file
+
+
+class _Reader:
+    """Parser for one netplan file."""
+
+    def __init__(self, host: Host, lines: Sequence[Line]) -> None:
+        self._host = host
+        self._ledger = host.ledger
+        self._lines = lines
+
+    def read(self) -> None:
+        text = "\n".join("" if line.text.startswith(("---", "...")) else line.text for line in self._lines)
+        for line in self._lines:
+            if line.text.lstrip().startswith("#") or _PUNCTUATION.fullmatch(line.text):
+                self._ledger.mark_irrelevant(line)
+            else:
+                self._ledger.mark_not_understood(line, "this line is not part of a known netplan setting")
+        if not any(line.text.strip() and not line.text.lstrip().startswith("#") for line in self._lines):
+            return
+        try:
+            root = parse(text, Path(self._ledger.source or "netplan"))
+        except ScenarioError as error:
+            self._reject_all({problem.line: problem.message for problem in error.problems})
+            return
+        network = root.get("network") if isinstance(root, tree.Mapping) else None
+        network = root if network is None else network
+        if not isinstance(network, tree.Mapping):
+            self._reject_all({})
+            return
+        if isinstance(root, tree.Mapping) and (top := root.key("network")) is not None:
+            self._at(top, LineStatus.USED)
+        for key, node in network.entries:
+            if key.text in _KINDS and isinstance(node, tree.Mapping):
+                self._at(key, LineStatus.USED)
+                for name, settings in node.entries:
+                    self._interface(name, settings, _KINDS[key.text])
+            else:
+                with self._parsing(key, node) as decision:
+                    decision.add(_global_setting(self._host, key.text, node))
+
+    def _reject_all(self, messages: dict[int, str]) -> None:
+        """Mark all settings of an invalid netplan file as not understood.
+
+        The meaning of each setting depends on a valid file structure.
+        """
+        for number, line in enumerate(self._lines, 1):
+            if line.text.strip() and not line.text.lstrip().startswith("#"):
+                self._ledger.mark_not_understood(
+                    line, messages.get(number, "the file is not valid netplan YAML")
+                )
+
+    # --- line status ----------------------------------------------------------------------------------------
+
+    def _at(self, key: tree.Scalar, fate: LineStatus, *names: str) -> None:
+        """Record a coverage status for the line that contains a YAML key. Several keys may share a line."""
+        self._host.decide(self._lines[key.where.line - 1], fate, *names)
+
+    @contextmanager
+    def _parsing(self, key: tree.Scalar | None, node: tree.Node, *names: str) -> Iterator[Decision]:
+        """Enter the context for parsing one netplan setting, and yield the setting's ``Decision``.
+
+        The resulting coverage status is applied to every line of the setting's value.
+        """
+        first = key or node
+        with self._host.parsing(self._lines[first.where.line - 1], *names) as decision:
+            yield decision
+        for number in {scalar.where.line for scalar, _ in _scalars(node)} - {first.where.line}:
+            with self._host.parsing(self._lines[number - 1], *names) as below:
+                below.add(decision.fate, decision.note)
+                below.impact = below.impact if decision.impact is Impact.NONE else decision.impact
+                below.is_host_wide |= decision.is_host_wide
+                below.conditions.extend(decision.conditions[-1:])
+
+    # --- interfaces -----------------------------------------------------------------------------------------
+
+    def _interface(self, name: tree.Scalar, node: tree.Node, kind: Kind | None) -> None:
+        link = self._host.link(name.text, kind)
+        link.is_declared = link.tells_members = link.tells_addresses = True
+        self._at(name, LineStatus.USED, link.name)
+        for key, value in node.entries if isinstance(node, tree.Mapping) else ():
+            if key.text in {"parameters", "openvswitch", "match"} and isinstance(value, tree.Mapping):
+                self._at(key, LineStatus.USED, link.name)
+                if key.text == "openvswitch" and link.kind is Kind.BRIDGE:
+                    link.as_ovs()
+                elif key.text == "parameters" and link.kind is Kind.BRIDGE:
+                    link.bridge.setdefault("stp", True)  # netplan's default
+                for below, child in value.entries:
+                    with self._parsing(below, child, link.name) as decision:
+                        decision.add(self._parameter(link, key.text, below.text, child))
+            elif key.text == "routes" and isinstance(value, tree.Sequence):
+                self._at(key, LineStatus.WITHOUT_INFLUENCE, link.name)
+                for item in value.items:
+                    with self._parsing(None, item, link.name) as decision:
+                        destination = item.get("to") if isinstance(item, tree.Mapping) else None
+                        decision.add(route(self._host, _text(destination)))
+            else:
+                with self._parsing(key, value, link.name) as decision:
+                    decision.add(self._setting(link, key.text, value))
+
+    def _setting(self, link: Link, key: str, node: tree.Node) -> LineStatus:
+        texts = [scalar.text for scalar, _ in _scalars(node)]
+        text = texts[0] if texts else ""
+        match key:
+            case "interfaces":
+                kind = link.kind if link.kind is not Kind.PLAIN else Kind.BRIDGE
+                for member in texts:
+                    self._host.join(link.name, member, kind)
+                return used_if(kind is not Kind.VRF)
+            case "addresses":
+                link.addresses.extend(address(text) for text in _addresses(node))
+                return used_if("lifetime" not in texts)
+            case "dhcp4":
+                link.addresses.extend(("dhcp",) if parse_boolean(text) else ())
+            case "mtu" if (size := parse_unsigned(text)) is not None:
+                link.mtu = size
+            case "id" if link.kind is Kind.VLAN and (number := parse_unsigned(text)) is not None:
+                link.vlan = number
+            case "link" if link.kind is Kind.VLAN:
+                link.over = text
+            case _:
+                return _other_setting(self._host, link, key, texts)
+        return LineStatus.USED
+
+    def _parameter(self, link: Link, of: str, key: str, node: tree.Node) -> LineStatus:
+        text = _text(node)
+        if of == "match":
+            return mac_address(self._host)
+        if of == "openvswitch":
+            return _ovs_parameter(link, key, text)
+        if link.kind is Kind.BOND:
+            return bond_option(link, key, text)
+        return bridge_option(self._host, link, key, text)
+
+
+def _renderer(host: Host) -> LineStatus:
+    return host.decision.matters_on_change("netplan renderers have different default settings")
+
+
+def _global_setting(host: Host, key: str, node: tree.Node) -> LineStatus:
+    if key == "renderer":
+        return _renderer(host)
+    if (key, _text(node)) == ("version", "2"):
+        return LineStatus.WITHOUT_INFLUENCE
+    return harmless_if(key in _KINDS and isinstance(node, tree.Scalar) and node.value is None)
+
+
+def _other_setting(host: Host, link: Link, key: str, texts: Sequence[str]) -> LineStatus:
+    text = texts[0] if texts else ""
+    if key in {"macaddress", "set-name"}:
+        return mac_address(host)
+    if key == "renderer":
+        return _renderer(host)
+    if key in {"dhcp4-overrides", "dhcp6-overrides"}:
+        return harmless_if("use-mtu" not in texts)
+    if key in _HARMLESS:
+        return LineStatus.WITHOUT_INFLUENCE
+    return used_if(link.kind is Kind.VXLAN and _of_tunnel(link, key, text))
+
+
+def _ovs_parameter(link: Link, key: str, text: str) -> LineStatus:
+    if key == "mcast-snooping" and (on := parse_boolean(text)) is not None:
+        link.bridge["snooping"] = on
+    elif key == "lacp":
+        link.bond["mode"] = "static" if text == "off" else "lacp"
+    elif key == "fail-mode":
+        link.bridge["fail_mode"] = text
+    else:
+        return harmless_if(key in {"external-ids", "protocols"})
+    return LineStatus.USED
+
+
+def _text(node: tree.Node | None) -> str:
+    return node.text if isinstance(node, tree.Scalar) else ""
+
+
+def _addresses(node: tree.Node) -> Iterator[str]:
+    """Yield the IP addresses in a netplan address list.
+
+    An address that has options is written as a mapping key.
+    """
+    for item in node.items if isinstance(node, tree.Sequence) else (node,):
+        if isinstance(item, tree.Mapping):
+            yield from (key.text for key, _ in item.entries)
+        elif isinstance(item, tree.Scalar) and item.text:
+            yield item.text
+
+
+def _scalars(node: tree.Node) -> Iterator[tuple[tree.Scalar, bool]]:
+    """Yield all scalars under a YAML node, each with a flag that is true if the scalar is a mapping key."""
+    waiting: list[tuple[tree.Node, bool]] = [(node, False)]
+    while waiting:
+        current, is_key = waiting.pop()
+        if isinstance(current, tree.Scalar):
+            yield current, is_key
+        elif isinstance(current, tree.Sequence):
+            waiting.extend((item, False) for item in reversed(current.items))
+        else:
+            for key, value in reversed(current.entries):
+                waiting.extend(((value, False), (key, True)))
+
+
+def _of_tunnel(link: Link, key: str, text: str) -> bool:
+    link.tunnel = link.tunnel or Tunnel(name=link.name)
+    if key == "mode":
+        link.kind = Kind.VXLAN if text == "vxlan" else Kind.PLAIN
+        return text == "vxlan"
+    if key == "id":
+        link.tunnel.vni = parse_unsigned(text)
+    elif key in _VXLAN:
+        setattr(link.tunnel, _VXLAN[key], text)
+    else:
+        return False
+    return True

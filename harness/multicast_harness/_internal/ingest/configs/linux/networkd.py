@@ -1,0 +1,317 @@
+"""Parser for input that contains one or more systemd-networkd .netdev and .network files.
+
+The syntax follows systemd.netdev(5) and systemd.network(5). ``[Bridge]`` configures the bridge in a .netdev
+file and a port in a .network file. Each file starts with ``[NetDev]`` or ``[Match]``.
+"""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Iterable, Iterator, Sequence
+
+from multicast_harness._internal.ingest.configs.base.line_coverage import LineStatus, worst_status
+from multicast_harness._internal.ingest.configs.base.model import StaticGroup, Tunnel
+from multicast_harness._internal.ingest.configs.linux.bridge_settings import (
+    parse_boolean,
+    parse_bridge_setting,
+    parse_port_setting,
+    parse_unsigned,
+)
+from multicast_harness._internal.ingest.configs.linux.decisions import Decision, used_if
+from multicast_harness._internal.ingest.configs.linux.links import Host, Kind, Link, address
+from multicast_harness._internal.ingest.configs.linux.shared_rules import (
+    bond_option,
+    bridge_option,
+    mac_address,
+    route,
+)
+from multicast_harness._internal.ingest.configs.syntax.ini import Entry, Section, sections
+from multicast_harness._internal.ingest.outputs.base.text import Line
+
+_KINDS = {
+    "bridge": Kind.BRIDGE,
+    "bond": Kind.BOND,
+    "vlan": Kind.VLAN,
+    "vxlan": Kind.VXLAN,
+    "vrf": Kind.VRF,
+}
+_BRIDGE = {
+    "MulticastSnooping": "snooping",
+    "MulticastQuerier": "querier",
+    "MulticastIGMPVersion": "igmp_version",
+    "IGMPVersion": "igmp_version",
+}
+_PORT = {
+    "MulticastRouter": "router",
+    "FastLeave": "fast_leave",
+    "MulticastFlood": "flood",
+    "MulticastToUnicast": "to_unicast",
+}
+_BOND = {
+    "Mode": "mode",
+    "LACPTransmitRate": "lacp_rate",
+    "MinLinks": "min_links",
+    "MIIMonitorSec": "miimonitorsec",
+    "TransmitHashPolicy": "xmit_hash_policy",
+    "ResendIGMP": "resend_igmp",
+}
+_MDB_KEYS = frozenset({"MulticastGroupAddress", "VLANId"})
+_VXLAN = {"Local": "local", "Remote": "remote", "Group": "group"}
+_HARMLESS = re.compile(
+    r"(?:(?:NetDev|Network)\.Description|Link\.Required\w*ForOnline|Address\.(?:Label|Broadcast|RouteMetric)"
+    r"|Network\.(?:DNS\w*|Domains|NTP|LLMNR|MulticastDNS|LLDP|EmitLLDP|Gateway|IPv?[46]?Forward(?:ing)?"
+    r"|IPv6(?:AcceptRA|PrivacyExtensions)|LinkLocalAddressing|ConfigureWithoutCarrier|IgnoreCarrierLoss"
+    r"|KeepConfiguration)|VLAN\.(?:In|E)gressQOSMaps|VRF\.Table|LLDP\.\w+"
+    r"|(?:DHCP(?:v[46])?|IPv6AcceptRA)\.(?!UseMTU)\w+)=.*"
+    r"|(?:Bridge\.VLAN|VLAN\.)Protocol=802\.1q|Link\.(?:ActivationPolicy=(?:always-)?up|Unmanaged=(?:no|false))"
+    r"|Bridge\.(?:(?:UnicastFlood|Learning)=(?:yes|true)|(?:Isolated|HairPin)=(?:no|false))",
+    re.IGNORECASE,
+)
+"""Matches the systemd-networkd settings that do not affect cluster traffic.
+
+These are descriptions, DNS, NTP, LLDP, DHCP client options, the default route, and default values.
+"""
+_NO_NAME = "cannot determine which interface this setting applies to"
+_MAX_SUBJECTS = 64
+_MATCH_KEYS = frozenset(
+    {"Name", "MACAddress", "PermanentMACAddress", "Path", "Driver", "Type", "Kind", "Property"}
+)
+
+
+def read(host: Host, lines: Sequence[Line]) -> None:
+    """Parse all systemd-networkd files in the input."""
+    for file in _files(sections(host.ledger, lines)):
+        netdev = next((section for section in file if section.name == "NetDev"), None)
+        link = None if netdev is None else _declared(host, netdev)
+        names = _matched(host, file) if netdev is None else ()
+        subjects = names if link is None else (link.name,)
+        for section in file:
+            _static_group(host, names, section)
+            is_used = False
+            for entry in section.entries:
+                with host.parsing(entry.line) as decision:
+                    if _HARMLESS.fullmatch(f"{section.name}.{entry.key}={entry.value}"):
+                        fate = LineStatus.WITHOUT_INFLUENCE
+                    elif netdev is None:
+                        fate = _of_network(host, names, section, entry)
+                    else:
+                        fate = _of_netdev(host, link, section, entry)
+                    decision.add(fate, _NO_NAME if fate is LineStatus.NOT_UNDERSTOOD and not subjects else "")
+                    _set_subjects(decision, subjects)
+                    is_used |= fate is LineStatus.USED
+            with host.parsing(section.line) as decision:
+                decision.add(LineStatus.USED if is_used else LineStatus.WITHOUT_INFLUENCE)
+                _set_subjects(decision, subjects)
+
+
+def _set_subjects(decision: Decision, names: Sequence[str]) -> None:
+    """Record the interfaces that a line of a systemd-networkd file applies to.
+
+    If ``names`` is empty or too long, the line is treated as applying to any interface.
+    """
+    if 0 < len(names) <= _MAX_SUBJECTS:
+        decision.interfaces.update(dict.fromkeys(names))
+    else:
+        decision.is_host_wide = True
+
+
+def _files(found: Iterable[Section]) -> Iterator[list[Section]]:
+    """Group the sections by systemd-networkd file and yield the sections of each file.
+
+    A .netdev file may start with a [Match] section that selects hosts.
+    """
+    file: list[Section] = []
+    for section in found:
+        begins = section.name == "Match" or (section.name == "NetDev" and not _selects_only_hosts(file))
+        if begins and file:
+            yield file
+            file = []
+        file.append(section)
+    if file:
+        yield file
+
+
+def _selects_only_hosts(file: Sequence[Section]) -> bool:
+    """Return whether the sections read so far consist of a single [Match] that selects no interface."""
+    is_match = len(file) == 1 and file[0].name == "Match"
+    return is_match and not any(entry.key in _MATCH_KEYS for entry in file[0].entries)
+
+
+# --- .netdev ------------------------------------------------------------------------------------------------
+
+
+def _declared(host: Host, netdev: Section) -> Link | None:
+    name = netdev.last("Name")
+    if not name:
+        return None
+    link = host.link(name, _KINDS.get(netdev.last("Kind").lower(), Kind.PLAIN))
+    link.is_declared = True
+    return link
+
+
+def _of_netdev(host: Host, link: Link | None, section: Section, entry: Entry) -> LineStatus:
+    if link is None:
+        return LineStatus.NOT_UNDERSTOOD
+    key, value = entry.key, entry.value
+    match section.name, key:
+        case "NetDev", "MTUBytes":
+            fate = _mtu(link, value)
+        case "NetDev", "MACAddress":
+            fate = mac_address(host)
+        case "NetDev", _:
+            fate = used_if(key == "Name" or (key == "Kind" and value.lower() in _KINDS))
+        case "Bridge", _:
+            fate = _bridge(host, link, key, value)
+        case "Bond", _:
+            fate = bond_option(link, _BOND.get(key, key), value)
+        case "VLAN", _:
+            fate = used_if(_vlan(link, key, value))
+        case _:
+            fate = used_if(section.name == "VXLAN" and _vxlan(link, key, value))
+    return fate
+
+
+def _bridge(host: Host, link: Link, key: str, value: str) -> LineStatus:
+    if key == "VLANFiltering" and (on := parse_boolean(value)) is not None:
+        link.vlan_aware = on
+        return LineStatus.USED
+    if key == "DefaultPVID":
+        link.default_pvid = parse_unsigned(value) or None
+        return used_if(value == "none" or parse_unsigned(value) is not None)
+    if key in _BRIDGE:
+        return used_if(parse_bridge_setting(link.bridge, _BRIDGE[key], value))
+    return bridge_option(host, link, key, value)
+
+
+def _vlan(link: Link, key: str, value: str) -> bool:
+    if key == "Id":
+        link.vlan = parse_unsigned(value)
+    return key == "Id" and link.vlan is not None
+
+
+def _vxlan(link: Link, key: str, value: str) -> bool:
+    link.tunnel = link.tunnel or Tunnel(name=link.name)
+    if key in {"VNI", "Id"}:
+        link.tunnel.vni = parse_unsigned(value)
+        return link.tunnel.vni is not None
+    if key in _VXLAN:
+        setattr(link.tunnel, _VXLAN[key], value)
+    return key in _VXLAN
+
+
+# --- .network -----------------------------------------------------------------------------------------------
+
+
+def _matched(host: Host, file: Sequence[Section]) -> tuple[str, ...]:
+    """Return the interface names that a file matches. Patterns are not expanded."""
+    found = [
+        entry
+        for section in file
+        if section.name == "Match"
+        for entry in section.entries
+        if entry.key == "Name"
+    ]
+    names = tuple(name for entry in found for name in entry.value.split())
+    if any(name.startswith("!") for name in names):
+        return ()
+    for name in names:
+        host.link(name).tells_addresses = True
+        if any(section.name == "BridgeVLAN" for section in file) and not _is_port(file):
+            host.link(name, Kind.BRIDGE)
+    return names
+
+
+def _is_port(file: Sequence[Section]) -> bool:
+    return any(
+        entry.key == "Bridge" for section in file if section.name == "Network" for entry in section.entries
+    )
+
+
+def _of_network(host: Host, names: Sequence[str], section: Section, entry: Entry) -> LineStatus:
+    if section.name == "Route":
+        return route(host, section.last("Destination") or "default")
+    if section.name == "Match" and entry.key == "Name":
+        return used_if(bool(names))
+    host.spare_names -= len(names)
+    if not names or host.spare_names < 0:
+        return LineStatus.NOT_UNDERSTOOD
+    return worst_status([_take(host, host.link(name), section, entry) for name in names])
+
+
+def _take(host: Host, link: Link, section: Section, entry: Entry) -> LineStatus:
+    value, fate = entry.value, LineStatus.USED
+    match section.name, entry.key:
+        case "Network", _:
+            fate = used_if(_network(host, link, entry.key, value))
+        case "Address", "Address" if value:
+            link.addresses.append(address(value))
+        case ("Link", "MACAddress") | ("Match", _):
+            fate = mac_address(host)
+        case "Link", "MTUBytes":
+            fate = _mtu(link, value)
+        case "Link", ("Multicast" | "AllMulticast") if (on := parse_boolean(value)) is not None:
+            link.multicast[entry.key.lower()] = on
+        case "Bridge", key if key in _PORT:
+            fate = used_if(parse_port_setting(link.port, _PORT[key], value))
+        case "Bridge", ("Cost" | "Priority"):
+            fate = bridge_option(host, link, entry.key, value)
+        case "BridgeVLAN", key:
+            fate = used_if(_bridge_vlan(link, section, key, value))
+        case _:
+            fate = used_if(section.name == "BridgeMDB" and entry.key in _MDB_KEYS)
+    return fate
+
+
+def _network(host: Host, link: Link, key: str, value: str) -> bool:
+    match key:
+        case _ if not value:  # an empty value resets settings from earlier files
+            return False
+        case "Bridge" | "Bond":
+            host.join(value, link.name, _KINDS[key.lower()])
+        case "PrimarySlave" if (on := parse_boolean(value)) is not None:
+            link.is_primary = on
+        case "VLAN" | "VXLAN":
+            for name in value.split():
+                host.link(name, _KINDS[key.lower()]).over = link.name
+        case "VRF":
+            link.vrf = value
+        case "Address":
+            link.addresses.append(address(value))
+        case "DHCP":
+            if value.lower() in {"yes", "true", "both", "ipv4", "v4", "1", "on"}:
+                link.addresses.append("dhcp")
+        case _:
+            return False
+    return True
+
+
+def _static_group(host: Host, names: Sequence[str], section: Section) -> None:
+    """Store the static group defined by a ``[BridgeMDB]`` section."""
+    group = section.last("MulticastGroupAddress")
+    if section.name == "BridgeMDB" and group and names:
+        vlan = parse_unsigned(section.last("VLANId"))
+        host.device.static_groups.append(StaticGroup(group=group, vlan=vlan, ports=tuple(names)))
+
+
+def _bridge_vlan(link: Link, section: Section, key: str, value: str) -> bool:
+    """Store a VLAN setting of a bridge port.
+
+    A VLAN that is untagged in only one direction cannot be stored.
+    """
+    if key == "VLAN":
+        link.vlan_lists.append(value)
+        return bool(value)
+    if key == "PVID":
+        link.pvid = parse_unsigned(value)
+    return key in {"PVID", "EgressUntagged"} and value == section.last("PVID") == section.last(
+        "EgressUntagged"
+    )
+
+
+def _mtu(link: Link, value: str) -> LineStatus:
+    """Parse an MTU in bytes. The suffix K multiplies by 1024."""
+    number = parse_unsigned(value.rstrip("Kk"))
+    if number is None:
+        return LineStatus.NOT_UNDERSTOOD
+    link.mtu = number * 1024 if value[-1:] in {"K", "k"} else number
+    return LineStatus.USED

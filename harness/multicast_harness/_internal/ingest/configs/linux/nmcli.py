@@ -1,0 +1,135 @@
+"""Parser for pasted ``nmcli`` output about NetworkManager connections and devices (nmcli(1)).
+
+``connection show NAME`` lists keyfile settings as ``section.key: value``. ``device show`` and plain ``nmcli``
+report the current state: addresses, MTUs, and the bridge or bond of each port.
+"""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Iterator, Sequence
+
+from multicast_harness._internal.ingest.configs.base.line_coverage import LineStatus
+from multicast_harness._internal.ingest.configs.linux.bridge_settings import parse_unsigned
+from multicast_harness._internal.ingest.configs.linux.decisions import harmless_if
+from multicast_harness._internal.ingest.configs.linux.keyfiles import KINDS, read_files
+from multicast_harness._internal.ingest.configs.linux.links import Host, Kind, Link, address
+from multicast_harness._internal.ingest.configs.syntax.ini import Entry, Section
+from multicast_harness._internal.ingest.outputs.base.text import Line
+
+_SETTING = re.compile(r"^(?P<section>[a-z0-9][\w-]*)\.(?P<key>[\w-]+): *(?P<value>.*)$")
+_STATE = re.compile(r"^(?P<key>(?:GENERAL|IP[46])\.[A-Z0-9-]+)(?:\[\d+\])?: *(?P<value>.*)$")
+_DEVICE = re.compile(
+    r"^(?P<name>[\w.@-]+): (?P<state>connected|connecting|disconnected|unavailable|unmanaged)\b"
+)
+_DETAIL = re.compile(
+    r"(?P<kind>[a-z-]+)(?: \([^)]*\))?, .*|inet[46] (?P<address>\S+)|(?:master|controller) (?P<master>\S+)"
+)
+_MTU = re.compile(r"\bmtu (\d+)")
+_REMARK = re.compile(r" \([^)]*\)$")
+_HARMLESS = re.compile(
+    r"GENERAL\.STATE: +(?:activated|100 .*|10 .*)"
+    r"|GENERAL\.(?!STATE|MTU)[\w-]+:.*|WIRED-PROPERTIES\.CARRIER: +on"
+    r"|(?:IP[46]\.(?:GATEWAY|DNS|DOMAIN|SEARCHES|WINS)|DHCP[46]\.OPTION)(?:\[\d+\])?:.*"
+    r"|(?:IP[46]\.ROUTE(?:\[\d+\])?:|route[46] )(?!.*(?<![\d.])2(?:2[4-9]|3\d)\.).*"
+    r'|".*"|ip[46] default(?:, ip6 default)?|DNS configuration:|(?:servers|domains|interface): .*'
+    r'|Use "nmcli device show".*|"nmcli connection show".*|Consult nmcli\(1\).*|#.*|[-=]*'
+)
+"""Matches the lines of nmcli output that are irrelevant to cluster traffic.
+
+These are the status of a working device, DNS, unicast routes, product names, and the hints at the end of the
+output.
+"""
+_NOTHING = frozenset({"--", "", '""'})
+
+
+def read(host: Host, lines: Sequence[Line]) -> None:
+    """Parse all nmcli output in the input."""
+    read_files(host, _files(lines))
+    link: Link | None = None
+    for line in lines:
+        text = line.text.strip()
+        if _SETTING.match(text) is not None:
+            link = None
+            continue
+        with host.parsing(line) as decision:
+            if (state := _STATE.match(text)) is not None:
+                if state["key"] == "GENERAL.DEVICE":
+                    link = host.link(state["value"])
+                is_used = link is not None and _device_line(link, state["key"], state["value"])
+            elif (device := _DEVICE.match(line.text)) is not None:
+                link, is_used = host.link(device["name"]), True
+                if device["state"] not in {"connected", "unmanaged"}:
+                    decision.add(
+                        LineStatus.NOT_UNDERSTOOD, "the interface is not connected, which is not modelled"
+                    )
+            else:
+                is_used = link is not None and line.text[:1].isspace() and _detail_line(host, link, text)
+            if link is not None:
+                decision.interfaces[link.name] = None
+            is_repeated = link is None and state is not None and state["key"].endswith(".ADDRESS")
+            decision.add(
+                LineStatus.USED if is_used else harmless_if(is_repeated or _HARMLESS.fullmatch(text))
+            )
+
+
+def _files(lines: Sequence[Line]) -> Iterator[list[Section]]:
+    """Yield the settings of each connection as the sections of a keyfile."""
+    file: dict[str, Section] = {}
+    for line in lines:
+        if (found := _SETTING.match(line.text.strip())) is None:
+            continue
+        section, key, value = found["section"], found["key"], _REMARK.sub("", found["value"].strip())
+        if (section, key) == ("connection", "id") and file:
+            yield list(file.values())
+            file = {}
+        entries = file.setdefault(section, Section(line=line, name=section)).entries
+        if (section, key) == ("bond", "options"):
+            pairs = (option.partition("=") for option in value.split(","))
+            entries.extend(Entry(line=line, key=name, value=setting) for name, _, setting in pairs)
+        else:
+            entries.append(Entry(line=line, key=key, value="" if _is_unset(key, value) else value))
+    if file:
+        yield list(file.values())
+
+
+def _is_unset(key: str, value: str) -> bool:
+    return value in _NOTHING or (value == "auto" and key != "method")
+
+
+def _device_line(link: Link, key: str, value: str) -> bool:
+    """Parse one line of the output of ``nmcli device show``."""
+    match key:
+        case "GENERAL.DEVICE":
+            pass
+        case "GENERAL.TYPE" if value in KINDS:
+            link.kind = KINDS[value]
+        case "GENERAL.MTU":
+            link.mtu = parse_unsigned(value)
+        case "IP4.ADDRESS" | "IP6.ADDRESS":
+            _add(link, value)
+        case _:
+            return False
+    return True
+
+
+def _detail_line(host: Host, link: Link, text: str) -> bool:
+    """Parse an indented line under a device in the output of plain ``nmcli``."""
+    detail = _DETAIL.match(text)
+    if detail is None or _HARMLESS.fullmatch(text):
+        return False
+    if detail["address"]:
+        _add(link, detail["address"])
+    elif detail["master"]:
+        master = detail["master"].rstrip(",")
+        host.join(master, link.name, host.link(master).kind if master in host.links else Kind.BRIDGE)
+    elif size := _MTU.search(text):
+        link.mtu = int(size[1])
+        link.kind = KINDS.get(detail["kind"], link.kind)
+    return True
+
+
+def _add(link: Link, text: str) -> None:
+    """Add an IP address to an interface, unless the connection settings already list the address."""
+    if (found := address(text)) not in link.addresses:
+        link.addresses = [existing for existing in link.addresses if existing != "dhcp"] + [found]

@@ -1,0 +1,159 @@
+"""Parser for the Open vSwitch columns that ``ovs-vsctl set`` changes (ovs-vswitchd.conf.db(5))."""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Sequence
+
+from multicast_harness._internal.ingest.configs.base.line_coverage import LineStatus, worst_status
+from multicast_harness._internal.ingest.configs.linux.bridge_settings import parse_boolean, parse_unsigned
+from multicast_harness._internal.ingest.configs.linux.decisions import harmless_if, used_if
+from multicast_harness._internal.ingest.configs.linux.links import Host, Kind, Link
+
+_OTHER = {
+    "mcast-snooping-aging-time": "membership_interval",
+    "mcast-snooping-table-size": "hash_max",
+}
+_PORT_OTHER = {
+    "mcast-snooping-flood": "flood_all",
+    "mcast-snooping-flood-reports": "flood_reports",
+}
+_NO_FLOOD = "mcast-snooping-disable-flood-unregistered"
+_PAIR = re.compile(r'"?([\w-]+)"? ?= ?"?([\w.-]+)"?')
+_HARMLESS_COLUMN = re.compile(
+    r"_uuid|external[_-]ids(?::.*)?|datapath_(?:id|version)|statistics|status|rstp_stat(?:us|istics)|protocols"
+    r"|bond_active_slave|bond_fake_iface|netflow|sflow|ipfix|ifindex|ofport|mac_in_use|link_(?:resets|speed)"
+    r"|duplex|lacp_current|ovs_version|other_config:(?:mac-aging-time|mac-table-size|bond-rebalance-interval)"
+)
+"""Matches the Open vSwitch database columns that do not affect cluster traffic.
+
+They hold identifiers, counters, flow monitoring settings and unicast address table settings.
+"""
+_DEFAULT_VALUE = re.compile(
+    r"(?:r?stp_enable|protected|fake_bridge)=false|(?:bond_(?:up|down)delay|ingress_policing_\w+)=0"
+    r"|(?:admin|link)_state=up|(?:datapath_)?type=(?:system|internal)|.*=(?:\[\]|\{\}|)"
+)
+_SEPARATOR = "--"
+
+
+def parse_vsctl_command(host: Host, words: Sequence[str]) -> LineStatus:
+    """Parse the arguments of ``ovs-vsctl``, which may contain several commands separated by ``--``."""
+    fates: list[LineStatus] = []
+    part: list[str] = []
+    for word in (*words, _SEPARATOR):
+        if word != _SEPARATOR:
+            part.append(word)
+        elif part:
+            fates.append(_command(host, part))
+            part = []
+    return worst_status(fates)
+
+
+def _command(host: Host, words: Sequence[str]) -> LineStatus:
+    match words:
+        case ["remove", "Bridge" | "bridge", name, "other_config", key] if key == _NO_FLOOD:
+            host.link(name, Kind.BRIDGE).bridge.pop("flood_unknown", None)
+            return LineStatus.USED
+    if words[0] != "set" or len(words) < 4 or words[1].lower() not in {"bridge", "port", "interface"}:
+        host.decision.is_host_wide = True
+        return LineStatus.NOT_UNDERSTOOD
+    is_bridge = words[1].lower() == "bridge"
+    host.decision.is_host_wide |= "$" in words[2]
+    link = host.link(words[2], Kind.BRIDGE if is_bridge else None)
+    fate = parse_assignments(link, words[3:], is_bridge=is_bridge)
+    return LineStatus.NOT_UNDERSTOOD if "$" in words[2] else fate
+
+
+def parse_assignments(link: Link, words: Sequence[str], *, is_bridge: bool) -> LineStatus:
+    """Store the ``column=value`` arguments of ``ovs-vsctl``, and return their most severe coverage status."""
+    pairs = (word.partition("=") for word in words)
+    return worst_status(
+        [
+            parse_column(link, column, value, is_bridge=is_bridge) if equals else LineStatus.NOT_UNDERSTOOD
+            for column, equals, value in pairs
+        ]
+    )
+
+
+def parse_column(link: Link, column: str, value: str, *, is_bridge: bool) -> LineStatus:
+    """Store one database column of an Open vSwitch bridge, port or interface, and return its
+    coverage status.
+    """
+    column, value = column.replace("other-config", "other_config"), value.strip('"')
+    if column == "other_config" and value.strip("{}"):
+        pairs = _PAIR.findall(value)
+        fates = [parse_column(link, f"{column}:{key}", text, is_bridge=is_bridge) for key, text in pairs]
+        return worst_status(fates) if len(pairs) == value.count("=") > 0 else LineStatus.NOT_UNDERSTOOD
+    if value not in {"[]", "{}"} and (parse_bridge_column if is_bridge else parse_port_column)(
+        link, column, value
+    ):
+        return used_if(column != "bond_mode" or link.bond["mode"] in {value, "lacp"})
+    return harmless_if(not can_affect_traffic(column) or _DEFAULT_VALUE.fullmatch(f"{column}={value}"))
+
+
+def parse_bridge_column(link: Link, column: str, value: str) -> bool:
+    """Store a database column of an Open vSwitch bridge.
+
+    Return False if the column contains no known setting.
+    """
+    link.as_ovs()
+    column, _, key = column.partition(":")
+    if column == "mcast_snooping_enable" and (on := parse_boolean(value)) is not None:
+        link.bridge["snooping"] = on
+        return True
+    if column == "fail_mode" and value.strip("[]"):
+        link.bridge["fail_mode"] = value
+        return True
+    if column == "other_config":
+        pairs = {key: value} if key else dict(_PAIR.findall(value))
+        taken = [_other(link, *pair) for pair in pairs.items()]
+        return any(taken)
+    return False
+
+
+def _other(link: Link, key: str, value: str) -> bool:
+    if key == _NO_FLOOD and (on := parse_boolean(value)) is not None:
+        link.bridge["flood_unknown"] = not on
+        return True
+    number = parse_unsigned(value)
+    if key in _OTHER and number is not None:
+        link.bridge[_OTHER[key]] = number
+        return True
+    return False
+
+
+def can_affect_traffic(column: str) -> bool:
+    """Return whether an Open vSwitch database column can affect cluster traffic.
+
+    Unknown columns are assumed to affect it.
+    """
+    return not _HARMLESS_COLUMN.fullmatch(column)
+
+
+def parse_port_column(link: Link, column: str, value: str) -> bool:
+    """Store a database column of an Open vSwitch port or interface.
+
+    Return False if the column contains no known setting.
+    """
+    column, _, key = column.partition(":")
+    value = value.strip('"')
+    number = parse_unsigned(value)
+    if column == "tag" and number is not None:
+        link.access = number
+    elif column == "trunks":
+        link.vlan_lists = [value.strip("[] ").replace(", ", ",")]
+    elif column == "vlan_mode" and value.strip("[]"):
+        link.port["vlan_mode"] = value
+    elif column == "mtu_request" and number is not None:
+        link.mtu = number
+    elif column == "lacp" and value.strip("[]"):
+        link.bond["mode"] = "static" if value == "off" else "lacp"
+    elif column == "bond_mode" and value.strip("[]"):
+        link.bond.setdefault("mode", value)
+    elif (column, key) == ("other_config", "lacp-time"):
+        link.bond["lacp_rate"] = value
+    elif column == "other_config" and key in _PORT_OTHER and (on := parse_boolean(value)) is not None:
+        link.port[_PORT_OTHER[key]] = on
+    else:
+        return False
+    return True

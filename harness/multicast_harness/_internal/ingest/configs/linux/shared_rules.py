@@ -1,0 +1,111 @@
+"""Rules for the settings that all host configuration formats share.
+
+These settings concern bonds, spanning tree, routes and MAC addresses. A setting is classified as having no
+influence only if both adding and removing the setting leave cluster traffic unchanged.
+"""
+
+from __future__ import annotations
+
+import re
+from ipaddress import IPv4Network, IPv6Network, ip_network
+
+from multicast_harness._internal.ingest.configs.base.line_coverage import LineStatus
+from multicast_harness._internal.ingest.configs.linux.bonds import parse_bond_setting
+from multicast_harness._internal.ingest.configs.linux.bridge_settings import parse_boolean, parse_unsigned
+from multicast_harness._internal.ingest.configs.linux.decisions import harmless_if, used_if
+from multicast_harness._internal.ingest.configs.linux.links import Host, Link
+
+_HARMLESS_BOND = re.compile(
+    r"(?:numgratarp|numunsolna|gratuiti?ousarp|peernotifdelay|primaryreselect(?:policy)?|lpinterval"
+    r"|learnpacketinterval(?:sec)?|ad(?:actor)?sys(?:tem)?prio(?:rity)?)=.*"
+    r"|(?:up|down)delay(?:sec)?=(?:0s?|(?:[1-4]?\d?\d|500)ms)|(?:up|down)delay=(?:[1-4]?\d?\d|500)"
+    r"|usecarrier=(?:1|yes|on)|adselect=(?:0|stable)"
+    r"|(?:arpinterval(?:sec)?|arpvalidate|failovermac(?:policy)?|all(?:slaves|members)active"
+    r"|lacpbypassallow)=(?:0|no|off|none|false)"
+)
+"""Matches the bond options that do not affect cluster traffic.
+
+These are unicast announcements, priorities, default values, and failover delays of at most half a second.
+"""
+_STP_PARAMETER = re.compile(
+    r"fd|(?:forward)?delay(?:sec)?|hello(?:time)?(?:sec)?|maxage(?:sec)?|priority|bridgeprio|(?:path)?costs?"
+    r"|portprio(?:s|rity|rities)?"
+)
+_AGEING = frozenset({"ageing", "ageingtime", "agingtime", "ageingtimesec", "gcint"})
+"""The names of the bridge options for MAC address ageing, which do not affect delivery.
+
+A bridge floods frames for addresses that have aged out, so the frames still arrive.
+"""
+_MULTICAST = {4: ip_network("224.0.0.0/4"), 6: ip_network("ff00::/8")}
+
+
+def bond_option(link: Link, name: str, value: str) -> LineStatus:
+    """Store a bond option, accepting any spelling of its name, and return the coverage status of the line."""
+    if parse_bond_setting(link.bond, name, value):
+        return LineStatus.USED
+    return harmless_if(_HARMLESS_BOND.fullmatch(f"{_letters(name)}={value.lower()}"))
+
+
+def bridge_option(host: Host, link: Link, name: str, value: str) -> LineStatus:
+    """Return the coverage status of a bridge or port option that is unrelated to multicast and VLANs."""
+    name = _letters(name)
+    if name in {"stp", "stpstate"}:
+        link.bridge["stp"] = parse_boolean(value) is not False
+        return used_if(parse_boolean(value) is not None)
+    if _STP_PARAMETER.fullmatch(name):
+        return host.decision.matters_on_change("spanning tree on hosts is not modelled")
+    return harmless_if(name in _AGEING)
+
+
+def route(host: Host, destination: str) -> LineStatus:
+    """Return the coverage status of a line that adds a static route.
+
+    A route is relevant if its destination includes multicast addresses or a directly attached host.
+    """
+    try:
+        network = ip_network("0.0.0.0/0" if destination == "default" else destination, strict=False)
+    except ValueError:
+        host.decision.is_host_wide = True
+        return LineStatus.NOT_UNDERSTOOD
+    host.decision.matters_for_routing()
+    if network.prefixlen:
+        host.decision.is_host_wide = True
+        host.decision.doubt_if(
+            lambda: _diverts(host, network),
+            "this route can divert cluster traffic, and routes are not modelled",
+        )
+    return LineStatus.WITHOUT_INFLUENCE
+
+
+def mac_address(host: Host) -> LineStatus:
+    """Return the coverage status of a line that specifies a MAC address.
+
+    A MAC address can select the hardware that a configuration applies to.
+    """
+    return host.decision.matters_on_change("MAC addresses and hardware matching are not modelled")
+
+
+def parse_vlan_list(link: Link, value: str) -> bool:
+    """Parse a NetworkManager VLAN list, such as ``10-20, 1 pvid untagged``, and store it for an interface.
+
+    Return False if a VLAN is untagged in only one direction, because the device model cannot represent that
+    case.
+    """
+    entries = [part.split() for part in re.split("[,;]", value) if part.strip()]
+    for vlan, *flags in entries:
+        if "pvid" in flags:
+            link.pvid = parse_unsigned(vlan)
+        else:
+            link.vlan_lists.append(vlan)
+    return all(sorted(flags) in ([], ["pvid", "untagged"]) for _, *flags in entries)
+
+
+def _diverts(host: Host, network: IPv4Network | IPv6Network) -> bool:
+    if network.overlaps(_MULTICAST[network.version]):
+        return True
+    lengths = (length for length in host.prefix_lengths[network.version] if length <= network.prefixlen)
+    return any(network.supernet(new_prefix=length) in host.networks for length in lengths)
+
+
+def _letters(name: str) -> str:
+    return name.lower().replace("-", "").replace("_", "")

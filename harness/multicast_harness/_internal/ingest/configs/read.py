@@ -1,0 +1,179 @@
+"""Entry point for parsing a configuration: detect the platform, build the device and classify the lines.
+
+The module of each platform family defines ``PLATFORMS``. Input that matches no platform may be command
+output, which the ``ingest.outputs`` package handles.
+"""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Iterable, Sequence
+from dataclasses import dataclass
+
+from multicast_harness._internal.ingest.configs.base.classify import classify
+from multicast_harness._internal.ingest.configs.base.line_coverage import LineCoverage, LineStatus
+from multicast_harness._internal.ingest.configs.base.model import Device
+from multicast_harness._internal.ingest.configs.base.platform import Platform
+from multicast_harness._internal.ingest.configs.linux import hosts
+from multicast_harness._internal.ingest.configs.linux.running_state import RUNNING_STATE
+from multicast_harness._internal.ingest.configs.split import UNNAMED, split
+from multicast_harness._internal.ingest.configs.switches import (
+    aos_cx,
+    cisco,
+    cisco_sg,
+    comware,
+    dell,
+    dell_n,
+    fastiron,
+    fastpath,
+    junos,
+    procurve,
+    routeros,
+)
+from multicast_harness._internal.ingest.configs.switches.port_model import complete_port_model
+from multicast_harness._internal.ingest.configs.unmodelled import report_unmodelled
+from multicast_harness._internal.ingest.outputs.base.text import Line, numbered_lines, parse_prompt
+
+PLATFORMS: tuple[Platform, ...] = (
+    *cisco.PLATFORMS,
+    *cisco_sg.PLATFORMS,
+    *dell.PLATFORMS,
+    *dell_n.PLATFORMS,
+    *fastiron.PLATFORMS,
+    *fastpath.PLATFORMS,
+    *aos_cx.PLATFORMS,
+    *procurve.PLATFORMS,
+    *hosts.PLATFORMS,
+    *junos.PLATFORMS,
+    *routeros.PLATFORMS,
+    *comware.PLATFORMS,
+)
+_LIKE_CISCO = re.compile(
+    r"^(?:[^\n]{0,60}?(?:switchport (?:access|trunk|mode) |ip igmp snooping)|\s{0,9}sw (?:mo|tr|acc?) )",
+    re.MULTILINE,
+)
+"""Matches Cisco-style lines that many vendors use.
+
+Input that contains such lines but matches no specific platform is parsed as Cisco IOS.
+"""
+_MAX_EXCERPT_LINES = 200
+_CERTAIN = 100
+"""The minimum platform detection score of a configuration that contains a line which identifies the platform
+conclusively.
+"""
+_TYPED = re.compile(
+    r"(?:sh(?:ow?)?|dis(?:play)?|sys(?:tem-view)?|conf(?:igure)?|interface|int|vlan|ip|set|edit|exit|end)"
+    r"(?: |$)"
+)
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class Configuration:
+    """A parsed configuration: its platform, its device, and the status of each line."""
+
+    platform: Platform
+    device: Device
+    ledger: LineCoverage
+
+
+def detect_platform(text: str) -> Platform | None:
+    """Return the platform that best matches the configuration text, or None if no platform matches."""
+    best = max(PLATFORMS, key=lambda platform: platform.match_score(text))
+    if best.match_score(text):
+        return best
+    return next(iter(PLATFORMS)) if _LIKE_CISCO.search(text) else None
+
+
+def read(text: str, source: str = "", platform: str = "") -> Configuration | None:
+    """Parse a configuration, detecting the platform unless it is given. Return None if detection fails."""
+    return _read_lines(numbered_lines(text), source, platform)
+
+
+def read_all(text: str, source: str = "", platform: str = "") -> tuple[Configuration, ...]:
+    """Parse every configuration in the input.
+
+    A terminal log can contain the configurations of several switches.
+    """
+    lines = numbered_lines(text)
+    if platform == RUNNING_STATE.name:
+        return (_read_as(RUNNING_STATE, lines, source),)
+    parts = list(split(lines))
+    if len(parts) > 1 and (switches := _read_parts(parts, source, platform)):
+        return switches
+    whole = _read_lines(lines, source, platform)
+    return () if whole is None else (whole,)
+
+
+def _read_parts(parts: Iterable[Sequence[Line]], source: str, platform: str) -> tuple[Configuration, ...]:
+    """Parse the sections of a terminal log, merging the sections that come from the same switch.
+
+    Return an empty tuple if any section comes from a host instead of a switch.
+    """
+    groups: list[tuple[str, list[Line]]] = []
+    for part in parts:
+        found = _read_lines(part, source, platform)
+        if found is not None and not found.platform.profile:
+            return ()
+        host = "" if found is None else found.device.host
+        same = next((lines for name, lines in groups if host and name == host), None)
+        if groups and (found is None or same is not None or not (host or found.device.ports)):
+            (groups[-1][1] if same is None else same).extend(part)
+        else:
+            groups.append((host, list(part)))
+    read_groups = (_read_lines(lines, source, platform) for _, lines in groups)
+    return tuple(configuration for configuration in read_groups if configuration is not None)
+
+
+def _read_lines(lines: Sequence[Line], source: str, platform: str) -> Configuration | None:
+    plain = "\n".join(line.text for line in lines)
+    found = next(
+        (candidate for candidate in PLATFORMS if candidate.name == platform), None
+    ) or detect_platform(plain)
+    if found is None:
+        return None
+    best = _read_as(found, lines, source)
+    if not platform and found.profile and len(lines) <= _MAX_EXCERPT_LINES and _unparsed_igmp(best):
+        # Vendors share so much syntax that the marks of an excerpt can favour the wrong one.
+        others = (other for other in PLATFORMS if other.profile and other.match_score(plain))
+        candidates = [
+            _read_as(other, lines, source) for other in others if found.match_score(plain) < _CERTAIN
+        ]
+        exact = [other for other in candidates if not other.ledger.counts()[LineStatus.NOT_UNDERSTOOD]]
+        return max(exact, key=lambda other: other.platform.match_score(plain), default=best)
+    return best
+
+
+def _unparsed_igmp(found: Configuration) -> bool:
+    return any(
+        status is LineStatus.NOT_UNDERSTOOD and not note and "igmp" in line.text
+        for line, status, note in found.ledger
+    )
+
+
+def _read_as(found: Platform, lines: Sequence[Line], source: str) -> Configuration:
+    device = Device(platform=found.name, header=found.header, packet=found.packet)
+    ledger = LineCoverage(source=source, lines=lines)
+    found.read(ledger, device)
+    if found.profile:
+        index = complete_port_model(device, ledger)
+        report_unmodelled(device, ledger)
+        index.mark_claimed()
+        classify(ledger)
+        index.mark_definitions()
+    device.host = device.host or _prompted(lines)
+    for lag in device.lags.values():
+        members = (device.ports[name].description for name in lag.members if name in device.ports)
+        lag.description = lag.description or next(filter(None, members), "")
+    return Configuration(platform=found, device=device, ledger=ledger)
+
+
+def _prompted(lines: Iterable[Line]) -> str:
+    """Return the switch name from the first CLI prompt that is followed by a known command.
+
+    Return an empty string if there is no such prompt.
+    """
+    typed = (parsed for line in lines if (parsed := parse_prompt(line.text)) is not None)
+    return next(
+        (entry.host for entry in typed if _TYPED.match(entry.command) and not UNNAMED.fullmatch(entry.host)),
+        "",
+    )

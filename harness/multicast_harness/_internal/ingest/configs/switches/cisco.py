@@ -1,0 +1,490 @@
+"""Parser for Cisco IOS, IOS-XE and NX-OS, and for Arista EOS, which has a similar syntax.
+
+The syntax follows the command references of IOS 15 and 17 ("ip igmp snooping ..."), NX-OS 9 and 10 ("vlan
+configuration") and EOS 4.2x. Settings missing from a running configuration have their defaults: on all three,
+snooping is on and the snooping querier is off. ``show running-config all`` also prints default values, so an
+IGMP timer on an interface does not imply that the interface sends queries. A router sends queries on the
+interfaces that run PIM.
+"""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Iterable, Iterator, Sequence
+
+from multicast_harness._internal.assumptions import AssumptionTopic
+from multicast_harness._internal.ingest.configs.base import ports
+from multicast_harness._internal.ingest.configs.base.line_coverage import LineCoverage, vlan_subject
+from multicast_harness._internal.ingest.configs.base.line_rules import Impact
+from multicast_harness._internal.ingest.configs.base.model import (
+    Device,
+    Groups,
+    Port,
+    RoutedInterface,
+    State,
+    state,
+)
+from multicast_harness._internal.ingest.configs.base.platform import Platform
+from multicast_harness._internal.ingest.configs.base.vlan_ranges import vlans
+from multicast_harness._internal.ingest.configs.switches import interfaces
+from multicast_harness._internal.ingest.configs.switches.access_lists import access_lists, dropped_protocol
+from multicast_harness._internal.ingest.configs.switches.addresses import interface_vlan
+from multicast_harness._internal.ingest.configs.syntax.blocks import Statement, statements, walk_statements
+from multicast_harness._internal.ingest.configs.syntax.clauses import about
+from multicast_harness._internal.ingest.configs.syntax.sections import read_each
+
+_LAG = re.compile(r"^port-?channel ?(\d+)$", re.IGNORECASE)
+_LAGS = {"cisco-ios": "Port-channel", "cisco-nxos": "port-channel"}
+"""Maps each platform to the prefix of its LAG interface names.
+
+Platforms that are not listed use Port-Channel.
+"""
+_SPAN = re.compile(
+    r"(?P<first>[A-Za-z][A-Za-z-]*? ?\d[\d/]*)(?: ?- ?(?P<last>(?:[A-Za-z][A-Za-z-]*? ?)?\d[\d/]*))?"
+)
+"""Matches a port name or a range of ports, such as ``Gi1/0/1 - 4``."""
+_SHORT = re.compile(r"(?P<kind>[A-Za-z]{1,12}) ?(?P<number>\d[\d/.:]*)")
+_KINDS = (
+    *("Ethernet", "FastEthernet", "GigabitEthernet", "TenGigabitEthernet", "TwentyFiveGigE"),
+    *("FortyGigabitEthernet", "HundredGigE", "Vlan", "Port-channel", "Loopback", "Management"),
+)
+_TUNNEL = re.compile(r"^(?:nve|vxlan)", re.IGNORECASE)
+_LAYER3_INTERFACE = re.compile(r"^(?:loopback|management|mgmt|tunnel|vasi|null)", re.IGNORECASE)
+_IGMP, _MLD = ("ip", "igmp", "snooping"), ("ipv6", "mld", "snooping")
+_MAX_KEYWORDS = 8
+_SUBINTERFACE = re.compile(r"\.\d+$")
+_QUERIER: dict[tuple[str, ...], str] = {
+    ("query-interval",): "interval",
+    ("max-response-time",): "max_response",
+    ("query-max-response-time",): "max_response",
+    ("last-member-query-interval",): "last_member_interval",
+    ("last-member-query-count",): "last_member_count",
+    ("startup-query-interval",): "startup_interval",
+    ("startup-query-count",): "startup_count",
+    ("timer", "expiry"): "other_querier_interval",
+    ("version",): "version",
+}
+"""Maps the keywords of Cisco-style querier commands to the names of querier settings in the device model."""
+_SNOOPING: dict[tuple[str, ...], str] = {
+    ("robustness-variable",): "robustness",
+    ("restart", "query-interval"): "restart_query_interval",
+    ("interface-restart-query",): "interface_restart_query_ms",
+    ("max-groups",): "max_groups",
+    ("last-member-query-interval",): "last_member_interval_ms",
+    ("last-member-query-count",): "last_member_count",
+    ("last-listener-query-interval",): "last_member_interval_ms",
+    ("last-listener-query-count",): "last_member_count",
+    ("group-timeout",): "membership_interval",
+}
+_SWITCHES = {
+    "fast-leave": "fast_leave",
+    "immediate-leave": "fast_leave",
+    "proxy": "proxy",
+    "report-suppression": "report_suppression",
+    "report-flooding": "report_flooding",
+    "listener-message-suppression": "report_suppression",
+    "explicit-tracking": "tracking",
+}
+
+
+def _read(ledger: LineCoverage, device: Device) -> None:
+    device.snooping.state = State.DEFAULT_ENABLED
+    read_statements(device, statements(ledger), ledger)
+
+
+def read_statements(device: Device, found: Sequence[Statement], ledger: LineCoverage) -> None:
+    """Parse IOS-style statements. The caller must already have set the default snooping state."""
+    device.querier.state = State.DEFAULT_DISABLED
+    _note_defaults(found, ledger)
+    read_each((statement for statement in found if not statement.is_default), _READERS, device, ledger)
+    for statement in found:
+        if statement.begins("ip", "multicast-routing") or statement.begins("ipv6", "multicast-routing"):
+            ledger.assess(statement.line, Impact.ON_CHANGE, "PIM interfaces are assumed to run IGMP and MLD")
+        if statement.begins("ipv6", "multicast-routing") and not statement.is_no:
+            for routed in device.routed.values():
+                routed.runs_mld = True  # applies only to interfaces with IPv6
+    _take_policies(device, found, ledger)
+    _check_access_lists(device, found, ledger)
+    _restrict_to_trunk_groups(device)
+
+
+def _note_defaults(block: Sequence[Statement], ledger: LineCoverage) -> None:
+    """Set the coverage status of ``default`` commands, which reset a setting.
+
+    Such a command has no influence unless it resets an earlier line of the same block.
+    """
+    earlier: set[tuple[str, ...]] = set()
+    for statement in block:
+        if not statement.is_default:
+            earlier.update(statement.words[:length] for length in range(1, _MAX_KEYWORDS))
+        elif statement.begins("interface") or statement.words[: _MAX_KEYWORDS - 1] in earlier:
+            ledger.mark_not_understood(
+                statement.line, "resetting earlier lines to their defaults is not modelled"
+            )
+        else:
+            ledger.assess(
+                statement.line, Impact.ON_CHANGE, "this line is assumed to restate a default setting"
+            )
+
+
+def _take_policies(device: Device, found: Sequence[Statement], ledger: LineCoverage) -> None:
+    """Read the MTU of all ports from the system's ``network-qos`` policy (Nexus 3000 and 5000)."""
+    applied = {
+        child.words[-1]
+        for statement in found
+        for child in statement.children
+        if statement.begins("system", "qos") and child.begins("service-policy", "type", "network-qos")
+    }
+    for statement in found:
+        if statement.begins("policy-map", "type", "network-qos"):
+            for child in walk_statements(statement.children):
+                if child.begins("mtu") and statement.words[-1] in applied:
+                    device.mtu = max(device.mtu or 0, interfaces.parse_integer(child.words[1:]) or 0) or None
+                    ledger.mark_used(child.line)
+
+
+def _check_access_lists(device: Device, found: Sequence[Statement], ledger: LineCoverage) -> None:
+    """Flag the access lists on switch ports that may drop multicast.
+
+    Scenarios cannot model these access lists.
+    """
+    lists = access_lists(found)
+    for statement in found:
+        if statement.begins("interface") and statement.rest in device.ports:
+            for child in statement.children:
+                if child.begins("ip", "access-group") and not child.is_no and len(child.words) > 2:
+                    name = child.words[2]
+                    ledger.set_topic(child.line, AssumptionTopic.MULTICAST_CONTROL)
+                    if name not in lists:
+                        note = f"access list {name} is not defined in the input and may drop multicast"
+                        ledger.mark_not_understood(child.line, note)
+                    elif protocol := dropped_protocol(lists[name]):
+                        ledger.mark_not_understood(child.line, f"the access list {name} may drop {protocol}")
+                    else:
+                        ledger.assess(child.line, Impact.ON_CHANGE, "access lists are not modelled")
+
+
+def _restrict_to_trunk_groups(device: Device) -> None:
+    """Restrict each VLAN that is assigned to Arista trunk groups to the trunk ports in those groups."""
+    kept = [vlan for vlan in device.vlans.values() if vlan.trunk_groups]
+    for port in (*device.ports.values(), *device.lags.values()) if kept else ():
+        own = set(str(port.settings.get("trunk_groups", "")).split())
+        lacking = [str(vlan.number) for vlan in kept if own.isdisjoint(vlan.trunk_groups)]
+        if port.mode == "trunk" and lacking:
+            interfaces.parse_allowed_vlans(device, port, ("remove", ",".join(lacking)))
+
+
+# --- the switch ---------------------------------------------------------------------------------------------
+
+
+def _version(device: Device, statement: Statement, ledger: LineCoverage) -> None:
+    device.release = statement.rest
+    ledger.mark_used(statement.line)
+
+
+def _vlan(device: Device, statement: Statement, ledger: LineCoverage) -> None:
+    if statement.begins("vlan", "configuration"):
+        _vlan_configuration(device, statement, ledger)
+        return
+    for number in interfaces.declare_vlans(device, statement, " ".join(statement.words[1:]), ledger):
+        vlan = device.vlan(number)
+        for child in statement.children:
+            if child.begins("name"):
+                vlan.name = child.rest
+                ledger.mark_used(child.line)
+            elif child.begins("shutdown") or child.begins("state", "suspend"):
+                vlan.is_down = not child.is_no
+                ledger.mark_used(child.line)
+            elif child.begins("trunk", "group"):
+                vlan.trunk_groups.update(child.words[2:])
+                ledger.mark_used(child.line)
+
+
+def _vlan_configuration(device: Device, statement: Statement, ledger: LineCoverage) -> None:
+    """Parse a ``vlan configuration`` block, where NX-OS keeps per-VLAN snooping settings."""
+    numbers = vlans(" ".join(statement.words[2:]))
+    if numbers is None:
+        ledger.mark_not_understood(statement.line, "expected a valid VLAN list")
+        return
+    ledger.mark_used(statement.line)
+    device.named.update(numbers)
+    about(ledger, statement, *map(vlan_subject, numbers))
+    for child in statement.children:
+        for words, groups in ((_IGMP, device), (_MLD, device.mld)):
+            rest = child.after(*words)
+            taken = [_set(groups, rest, number, is_no=child.is_no) for number in numbers if rest is not None]
+            if taken and all(taken):
+                ledger.mark_used(child.line)
+
+
+def _snooping(device: Device, statement: Statement, ledger: LineCoverage) -> None:
+    """Parse an ``ip igmp snooping`` or ``ipv6 mld snooping`` command.
+
+    The command applies to the whole switch unless it selects VLANs with ``vlan V``.
+    """
+    groups, rest = device if statement.begins(*_IGMP) else device.mld, statement.words[3:]
+    if rest[:1] != ("vlan",):
+        taken = [_set(groups, rest, None, is_no=statement.is_no)]
+    elif (numbers := vlans("".join(rest[1:2]))) is None:
+        ledger.mark_not_understood(statement.line, "expected a valid VLAN list")
+        return
+    else:
+        device.named.update(numbers)
+        ledger.about(statement.line, *map(vlan_subject, numbers))
+        taken = [_set(groups, rest[2:], number, is_no=statement.is_no) for number in numbers]
+    if all(taken):
+        ledger.mark_used(statement.line)
+
+
+def _set(groups: Groups, rest: tuple[str, ...], vlan: int | None, *, is_no: bool) -> bool:
+    """Parse the arguments of ``snooping`` for the switch or a VLAN. Return False if the arguments are
+    unknown.
+    """
+    snooping = groups.snooping if vlan is None else groups.snooping.of(vlan)
+    match rest:
+        case ():
+            snooping.state = state(not is_no)
+        case ("querier", *querier):
+            return _querier(groups, tuple(querier), vlan, is_no=is_no)
+        case ("mrouter" | "multicast-router", "interface", *port) if port and not is_no:
+            interfaces.add_ports(snooping.settings, "router_ports", ["".join(port)])
+        case ("static" | "static-group" | "member", group, "interface", *port) if (
+            interfaces.is_group(group) and vlan
+        ):
+            interfaces.set_static_group(groups, group, vlan, ["".join(port)], is_no=is_no)
+        case ("tcn", "query", "solicit"):
+            snooping.settings["on_topology_change"] = "flood" if is_no else "solicit"
+        case ("tcn", "flood", "query", "count", count) if count.isdecimal() and not is_no:
+            snooping.settings["topology_change_queries"] = int(count[:2])
+        case ("optimise-multicast-flood",):
+            snooping.settings["flood_unregistered"] = is_no  # if optimised, router ports only
+        case (name,) if name in _SWITCHES:
+            snooping.settings[_SWITCHES[name]] = not is_no
+        case _:
+            of_querier = (groups.querier if vlan is None else groups.querier.of(vlan)).settings
+            # NX-OS puts the querier settings directly after "snooping".
+            is_snooping = interfaces.parse_numeric_setting(snooping.settings, _SNOOPING, rest, is_no=is_no)
+            return is_snooping or interfaces.parse_numeric_setting(of_querier, _QUERIER, rest, is_no=is_no)
+    return True
+
+
+def _querier(groups: Groups, rest: tuple[str, ...], vlan: int | None, *, is_no: bool) -> bool:
+    """Parse the arguments of the snooping ``querier`` command.
+
+    An address without further keywords enables the querier, as it does on NX-OS.
+    """
+    querier = groups.querier if vlan is None else groups.querier.of(vlan)
+    match rest:
+        case ():
+            querier.state = state(not is_no)
+        case ("address",) if is_no:
+            querier.settings.pop("address", None)
+        case ("address" | "source", address) if interfaces.is_address(address):
+            if not is_no:
+                querier.settings["address"] = address
+        case (address,) if interfaces.is_address(address):
+            querier.state = state(not is_no)
+            if not is_no:
+                querier.settings["address"] = address
+        case _:
+            return interfaces.parse_numeric_setting(querier.settings, _QUERIER, rest, is_no=is_no)
+    return True
+
+
+# --- interfaces ---------------------------------------------------------------------------------------------
+
+
+def _interfaces(device: Device, statement: Statement, ledger: LineCoverage) -> None:
+    """Parse a block such as ``interface Gi1/0/1`` or ``interface range Gi1/0/1 - 4, Gi1/0/9``."""
+    if _TUNNEL.match(statement.rest):
+        return
+    if statement.is_no:
+        ledger.mark_not_understood(statement.line, "removing an interface is not modelled")
+        return
+    ledger.mark_used(statement.line)
+    _note_defaults(statement.children, ledger)
+    children = [child for child in statement.children if not child.is_default]
+    for name in _listed(statement.rest):
+        about(ledger, statement, _interface(device, name, children, ledger))
+
+
+def _listed(text: str) -> Iterator[str]:
+    """Yield the interface names in a list or range.
+
+    Text that is not a valid list is treated as a single name.
+    """
+    text = text.removeprefix("range ")
+    parts = [_SPAN.fullmatch(part.strip()) for part in text.split(",")]
+    for part in parts if all(parts) else ():
+        if part is not None:
+            first, last = part["first"], part["last"]
+            yield from ports.expand_port_range(first, last) or (first,) if last else (first,)
+    if not all(parts):
+        yield text
+
+
+def _expand_abbreviations(name: str) -> str:
+    """Expand an abbreviated interface name, for example ``gi1/0/1`` to ``GigabitEthernet1/0/1``."""
+    short = _SHORT.fullmatch(name)
+    kind = short["kind"].lower() if short is not None else ""
+    full = next((candidate for candidate in _KINDS if kind and candidate.lower().startswith(kind)), kind)
+    return f"{full}{short['number']}" if short is not None and len(full) > len(kind) else name
+
+
+def _interface(device: Device, name: str, children: Sequence[Statement], ledger: LineCoverage) -> str:
+    """Parse the configuration lines of one interface.
+
+    Return the name of the interface or its VLAN, which ``LineCoverage`` uses to identify the object that the
+    lines configure.
+    """
+    name = _expand_abbreviations(name)
+    if (lag := _LAG.match(name)) is not None:
+        name = device.lag(_lag(device, lag[1])).name
+    if _is_routed(name, children, was_routed=name in device.routed):
+        if (old := device.ports.get(name)) is not None and not old.lag:
+            del device.ports[name]
+            device.routed[name] = RoutedInterface(name=name, is_down=old.is_down, description=old.description)
+        _routed(device, name, children, ledger)
+        return device.routed[name].subject
+    port = device.lag(name) if lag is not None else device.port(name)
+    if (routed := device.routed.pop(name, None)) is not None:
+        port.is_down, port.description = routed.is_down, routed.description
+    for child in children:
+        if _of_port(device, port, child):
+            ledger.mark_used(child.line)
+    return name
+
+
+def _is_routed(name: str, children: Sequence[Statement], *, was_routed: bool) -> bool:
+    """Return whether an interface is a layer 3 interface, based on its name or its settings."""
+    if interface_vlan(name) or _LAYER3_INTERFACE.match(name) or _SUBINTERFACE.search(name):
+        return True
+    for child in reversed(children):
+        if child.words == ("switchport",):
+            return child.is_no
+    has_address = any(child.begins("ip", "address") for child in children)
+    return (has_address or was_routed) and not any(child.begins("switchport") for child in children)
+
+
+def _routed(device: Device, name: str, children: Iterable[Statement], ledger: LineCoverage) -> None:
+    found = device.routed.setdefault(name, RoutedInterface(name=name, vlan=interface_vlan(name)))
+    accumulates = device.platform == "cisco-sg"
+    for child in children:
+        match child.words:
+            case ("encapsulation", _, vlan, *_) if (numbers := vlans(vlan)) is not None:
+                found.vlan = numbers[0]
+            case ("channel-group", *_):
+                pass
+            case _ if not interfaces.parse_routed_command(found, child, accumulates=accumulates):
+                continue
+        ledger.mark_used(child.line)
+    if found.vlan is not None:
+        device.named.add(found.vlan)
+    found.runs_igmp = device.platform == "arista-eos" and found.settings.get("igmp") is True
+
+
+def _of_port(device: Device, port: Port, child: Statement) -> bool:
+    match child.words:
+        case ("channel-group", number, *mode) if not child.is_no:
+            interfaces.add_to_lag(device, port, _lag(device, number), "lacp" if _is_lacp(mode) else "static")
+        case ("channel-group", *_):
+            interfaces.remove_from_lag(device, port)
+        case ("vpc" | "mlag", number) if number.isdecimal():
+            port.settings["multi_chassis"] = not child.is_no
+        case ("storm-control", "action", action, *_) if not child.is_no:
+            port.settings["multicast_limit_action"] = action
+        case ("storm-control", "all", *limit) if not child.is_no:
+            port.settings["multicast_limit"] = " ".join(limit).removeprefix("level ")
+        case ("switchport", "trunk", "group", group):
+            port.settings["trunk_groups"] = f"{port.settings.get('trunk_groups', '')} {group}".strip()
+        case ("l2", "mtu", *size):
+            port.mtu = interfaces.parse_integer(size)
+        case _:
+            return interfaces.parse_port_command(device, port, child)
+    return True
+
+
+def _lag(device: Device, number: str) -> str:
+    return _LAGS.get(device.platform, "Port-Channel") + number
+
+
+def _is_lacp(mode: Sequence[str]) -> bool:
+    return "mode" in mode and "on" not in mode
+
+
+def _mld(device: Device, statement: Statement, ledger: LineCoverage) -> None:
+    """Parse Arista's ``mld snooping`` block, which lists the VLANs with MLD snooping."""
+    ledger.mark_used(statement.line)
+    for child in statement.children:
+        for number in vlans(child.rest) or () if child.begins("vlan") else ():
+            device.named.add(number)
+            device.mld.snooping.of(number).state = state(not child.is_no)
+            ledger.mark_used(child.line)
+
+
+def _system_mtu(device: Device, statement: Statement, ledger: LineCoverage) -> None:
+    """Parse a line such as ``system mtu 9198``.
+
+    Older switches add ``jumbo`` for gigabit ports and ``routing`` for routed ports.
+    """
+    if statement.words[2:3] == ("routing",):
+        ledger.assess(statement.line, Impact.ROUTING, "the MTU for routed packets is not modelled")
+        return
+    size = interfaces.parse_integer(statement.words[3 if statement.words[2:3] == ("jumbo",) else 2 :])
+    device.mtu = max(device.mtu or 0, size or 0) or None
+    ledger.mark_used(statement.line)
+
+
+_READERS = (
+    (("hostname",), interfaces.read_hostname),
+    (("switchname",), interfaces.read_hostname),
+    (("version",), _version),
+    (("vlan",), _vlan),
+    (_IGMP, _snooping),
+    (_MLD, _snooping),
+    (("system", "mtu"), _system_mtu),
+    (("interface",), _interfaces),
+    (("mld", "snooping"), _mld),
+)
+
+_INTERFACE = r"int(?:erface)? (?:range )?(?:Fast|(?:Ten)?Gigabit|\w+GigE|Port-channel|Vlan)[\w/., -]*$"
+_EOS_MARKS = (
+    r"interface (?:Ethernet|Management)\d+$|\S{1,60}\(config-if-(?:Et|Vl|Po)"
+    r"|daemon |service routing protocols model|mlag conf"
+)
+PLATFORMS = (
+    Platform(
+        name="cisco-ios",
+        title="Cisco IOS or IOS-XE",
+        profile="cisco-catalyst",
+        read=_read,
+        marks=(
+            r"!RANCID-CONTENT-TYPE: cisco\s*$|! Cisco IOS",
+            rf"{_INTERFACE}|ip igmp snooping vlan \d+ (?:querier|mrouter|static|immediate-leave)",
+            r"service timestamps |vrf definition |ip address \d\S* 255\.|switchport trunk encapsulation",
+        ),
+    ),
+    Platform(
+        name="cisco-nxos",
+        title="Cisco NX-OS",
+        profile="cisco-nxos",
+        read=_read,
+        marks=(
+            r"!RANCID-CONTENT-TYPE: cisco-nx|!Command: show running-config|feature [a-z-]+$",
+            r"vlan configuration |vdc |switchname |vrf context |vpc domain |system vlan \d+ reserve",
+            r"interface (?:Ethernet\d+/\d+|port-channel\d+|mgmt0)$",
+        ),
+    ),
+    Platform(
+        name="arista-eos",
+        title="Arista EOS",
+        profile="arista",
+        packet=9214,
+        read=_read,
+        marks=(
+            r"!RANCID-CONTENT-TYPE: arista|! device: .*EOS-|! (?:Command|boot system).*(?:EOS|flash:)",
+            r"transceiver qsfp default-mode|switchport default mode routed|management (?:ssh|api|console)\b",
+            _EOS_MARKS,
+        ),
+    ),
+)

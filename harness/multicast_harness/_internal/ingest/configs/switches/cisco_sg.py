@@ -1,0 +1,118 @@
+"""Parser for Cisco small business switches (SG200 to SG550 and CBS).
+
+The commands resemble those of IOS, but snooping is off by default. Snooping in a VLAN requires three lines:
+the global ``bridge multicast filtering`` and ``ip igmp snooping``, and a per-VLAN line such as ``ip igmp
+snooping vlan 44`` (300 Series Administration Guide, "Multicast"). Eltex MES switches have the same command
+line.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+
+from multicast_harness._internal.ingest.configs.base.line_coverage import LineCoverage
+from multicast_harness._internal.ingest.configs.base.line_rules import Impact
+from multicast_harness._internal.ingest.configs.base.model import Device, Groups, State
+from multicast_harness._internal.ingest.configs.base.platform import FRAME_HEADER, Platform
+from multicast_harness._internal.ingest.configs.base.vlan_ranges import vlans
+from multicast_harness._internal.ingest.configs.switches.cisco import read_statements
+from multicast_harness._internal.ingest.configs.switches.interfaces import parse_name
+from multicast_harness._internal.ingest.configs.syntax.blocks import Statement, statements
+
+_FILTERING = ("bridge", "multicast", "filtering")
+_HEADER = "config-file-header"
+_MAX_HEADER_LINES = 20
+_JUMBO = 9216
+"""The maximum frame size, in bytes, when ``port jumbo-frame`` is configured."""
+_UNREGISTERED = ("bridge", "multicast", "unregistered", "filtering")
+
+
+def _read(ledger: LineCoverage, device: Device) -> None:
+    found = statements(ledger)
+    device.snooping.state = State.DEFAULT_DISABLED
+    read_statements(device, found, ledger)
+    _skip_header(ledger)
+    filters = False
+    for statement in found:
+        if statement.begins(*_FILTERING):
+            filters = not statement.is_no
+            ledger.mark_used(statement.line)
+        elif statement.begins("port", "jumbo-frame"):
+            device.mtu = None if statement.is_no else _JUMBO
+            ledger.mark_used(statement.line)
+        elif statement.begins("vlan", "database"):
+            ledger.mark_used(statement.line)
+        elif statement.begins("interface"):
+            _interface(device, statement, ledger)
+    for groups in (device, device.mld):
+        _apply_global_state(groups, filters=filters)
+    for vlan, querier in device.querier.vlans.items():
+        interval = next(
+            (
+                interface.settings.get("igmp_interval")
+                for interface in device.routed.values()
+                if interface.vlan == vlan
+            ),
+            None,
+        )
+        if interval is not None:
+            querier.settings.setdefault("interval", interval)
+
+
+def _skip_header(ledger: LineCoverage) -> None:
+    """Skip the file header, which repeats the host name and the firmware version and ends with ``@``."""
+    texts = [line.text.strip() for line in ledger.lines]
+    start = texts.index(_HEADER) if _HEADER in texts else len(texts)
+    header = texts[start : start + _MAX_HEADER_LINES]
+    length = next((index + 1 for index, text in enumerate(header) if text == "@"), min(len(header), 2))
+    for index, line in enumerate(ledger.lines[start : start + length]):
+        if index < 2:
+            ledger.mark_irrelevant(line)
+        elif not ledger.is_decided(line):
+            ledger.assess(line, Impact.ON_CHANGE, "the firmware version and system mode are not modelled")
+
+
+def _apply_global_state(groups: Groups, *, filters: bool) -> None:
+    """Apply the global snooping and querier settings to the VLANs.
+
+    A feature stays enabled in a VLAN only if the global settings also allow it.
+    """
+    for feature, needs in ((groups.snooping, filters), (groups.querier, True)):
+        if feature.vlans:
+            is_on = needs and feature.state is not State.DISABLED
+            feature.state = State.DEFAULT_DISABLED if is_on else State.DISABLED
+
+
+def _interface(device: Device, statement: Statement, ledger: LineCoverage) -> None:
+    numbers: Sequence[int] = (
+        vlans(statement.words[2]) or ()
+        if statement.begins("interface", "vlan") and statement.words[2:]
+        else ()
+    )
+    for child in statement.children:
+        if child.begins("name"):
+            for number in numbers:
+                device.vlan(number).name = parse_name(child)
+        elif child.begins("bridge", "multicast", "mode") and child.words[3:]:
+            for number in numbers:
+                lookup = "mac" if child.words[3] == "mac-group" else "ip"
+                device.snooping.of(number).settings["lookup"] = lookup
+            ledger.mark_used(child.line)
+        elif child.begins(*_UNREGISTERED) and not child.is_no:
+            ledger.mark_not_understood(child.line, "this port does not forward unregistered multicast groups")
+
+
+PLATFORMS = (
+    Platform(
+        name="cisco-sg",
+        title="Cisco small business (SG, CBS)",
+        profile="cisco-sg300",
+        header=FRAME_HEADER,
+        read=_read,
+        marks=(
+            r"config-file-header$|ssd-control-start$|bridge multicast (?:filtering|mode|unregistered)",
+            r"CLI v1\.0$|unit-type-control-|interface (?:gigabitethernet|gi|te|fa)\d+$|voice vlan oui-table",
+            r"file SSD indicator|switchport trunk allowed vlan add ",
+        ),
+    ),
+)

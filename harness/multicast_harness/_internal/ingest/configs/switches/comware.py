@@ -1,0 +1,316 @@
+"""Parser for H3C and HPE Comware 5 and 7, and for the related Huawei VRP.
+
+The syntax follows the vendors' command references. Snooping must be enabled in the system view and then in
+each VLAN, or in all VLANs with ``global-enable``. The snooping querier works only in VLANs with snooping. PIM
+does not imply IGMP: an interface sends queries only if it has ``igmp enable``.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+
+from multicast_harness._internal.ingest.configs.base.line_coverage import (
+    SECOND_CONFIGURATION,
+    LineCoverage,
+    topic_of_keyword,
+)
+from multicast_harness._internal.ingest.configs.base.line_rules import Impact
+from multicast_harness._internal.ingest.configs.base.model import (
+    Device,
+    Feature,
+    Groups,
+    Settings,
+    State,
+    state,
+)
+from multicast_harness._internal.ingest.configs.base.platform import FRAME_HEADER, Platform
+from multicast_harness._internal.ingest.configs.base.vlan_ranges import vlans
+from multicast_harness._internal.ingest.configs.switches import interfaces
+from multicast_harness._internal.ingest.configs.switches.comware_ports import (
+    parse_interface_list,
+    read_interface,
+)
+from multicast_harness._internal.ingest.configs.syntax.blocks import Statement
+from multicast_harness._internal.ingest.configs.syntax.comware_views import views
+
+_QUERIER = {
+    "query-interval": "interval",
+    "max-response-time": "max_response",
+    "last-member-query-interval": "last_member_interval",
+    "last-listener-query-interval": "last_member_interval",
+    "lastmember-queryinterval": "last_member_interval",
+}
+_QUERY = {
+    "interval": "interval",
+    "max-response-time": "max_response",
+    "last-member-interval": "last_member_interval",
+}
+"""Maps the keywords that follow ``igmp snooping query`` in newer Huawei VRP releases to querier settings."""
+_SNOOPING = {
+    "version": "version",
+    "robust-count": "robustness",
+    "host-aging-time": "membership_interval",
+    "router-aging-time": "router_port_interval",
+    "group-limit": "max_groups",
+}
+_SWITCHES = {
+    "fast-leave": "fast_leave",
+    "prompt-leave": "fast_leave",
+    "drop-unknown": "drop_unknown",
+    "proxy": "proxy",
+    "report-aggregation": "report_suppression",
+    "report-suppress": "report_suppression",
+    "send-query": "asks_after_topology_change",
+}
+_SHARED_WITH_QUERIER = ("version", "robustness")
+"""Snooping settings that also apply to the querier."""
+_OPTIONS = {
+    "special-query": "group_query_source",
+    "querier-election": "election",
+    "dot1p-priority": "priority",
+    "host-tracking": "tracking",
+}
+
+
+def _read(ledger: LineCoverage, device: Device) -> None:
+    device.snooping.state = State.DEFAULT_DISABLED
+    device.querier.state = State.DEFAULT_DISABLED
+    device.snooping.settings["feature"] = State.DEFAULT_DISABLED.value
+    _about(device, ledger)
+    for statement in views(ledger):
+        match statement.words:
+            case ("sysname", *_) if device.host and statement.rest != device.host:
+                ledger.mark_not_understood(statement.line, SECOND_CONFIGURATION)
+                break
+            case ("sysname", *_):
+                device.host = "" if statement.is_no else statement.rest
+                ledger.mark_used(statement.line)
+            case ("version", *_):
+                device.release = device.release or statement.rest
+                ledger.mark_used(statement.line)
+            case ("vlan", *which):
+                _vlan(device, statement, " ".join(which), ledger)
+            case ("igmp-snooping" | "mld-snooping" as word, *rest):
+                _system(_groups(device, word), statement, rest, ledger)
+            case ("interface", *_):
+                read_interface(device, statement, ledger)
+            case ("multicast", "routing" | "routing-enable", *_):
+                ledger.assess(
+                    statement.line,
+                    Impact.ON_CHANGE,
+                    "interfaces with IGMP enabled are assumed to send queries",
+                )
+    _apply_global_state(device)
+    _apply_global_state(device.mld)
+
+
+def _groups(device: Device, word: str) -> Groups:
+    return device if word == "igmp-snooping" else device.mld
+
+
+def _about(device: Device, ledger: LineCoverage) -> None:
+    """Read the software release from a comment such as ``!Software Version V200R019C10``."""
+    for line in ledger.lines:
+        text = line.text.strip()
+        if text.startswith("!Software Version "):
+            device.release = text.removeprefix("!Software Version ")
+        elif text.startswith("#") and "Comware Software, Version " in text and not device.release:
+            device.release = text.partition("Comware Software, Version ")[2]
+
+
+def _apply_global_state(groups: Groups) -> None:
+    """Mark the per-VLAN snooping and querier settings that have no effect.
+
+    Per-VLAN snooping has no effect if snooping is disabled in the system view, and a querier has no effect in
+    a VLAN without snooping. The switch accepts the per-VLAN command only if snooping is enabled in the system
+    view, so input that lacks the global command is assumed to be truncated.
+    """
+    allowed = groups.snooping.settings.get("feature") != State.DISABLED.value
+    for vlan_feature in groups.snooping.vlans.values():
+        if vlan_feature.state is State.ENABLED and not allowed:
+            vlan_feature.state = State.WITHOUT_EFFECT
+    for number, querier in groups.querier.vlans.items():
+        snooping = groups.snooping.vlans.get(number, groups.snooping)
+        follows = groups.snooping if snooping.state is State.UNKNOWN else snooping
+        if querier.state is State.ENABLED and not follows.state.is_on:
+            querier.state = State.WITHOUT_EFFECT
+        for name in _SHARED_WITH_QUERIER if querier.state is State.ENABLED else ():
+            if name in snooping.settings:
+                querier.settings.setdefault(name, snooping.settings[name])
+
+
+# --- VLANs and snooping -------------------------------------------------------------------------------------
+
+
+def _vlan(device: Device, statement: Statement, which: str, ledger: LineCoverage) -> None:
+    numbers = interfaces.declare_vlans(device, statement, which.removeprefix("batch").strip(), ledger)
+    for child in statement.children if numbers else ():
+        if _in_vlan(device, child, numbers):
+            ledger.mark_used(child.line)
+
+
+def _in_vlan(device: Device, child: Statement, numbers: Sequence[int]) -> bool:
+    """Parse a command in the configuration view of one or more VLANs.
+
+    Return False if the command is unknown.
+    """
+    match child.words:
+        case ("name", *_) | ("description", *_) if not child.is_no:
+            for number in numbers:
+                vlan = device.vlan(number)
+                if child.words[0] == "name" or not vlan.name:
+                    vlan.name = child.rest
+        case ("igmp-snooping" | "mld-snooping" as word, *rest) if rest:
+            return _in_vlans(_groups(device, word), child, rest, numbers)
+        case ("multicast", "drop-unknown") | ("unknown-multicast", "discard"):
+            for number in numbers:
+                device.snooping.of(number).settings["drop_unknown"] = not child.is_no
+        case ("l2-multicast", "forwarding-mode", mode):
+            for number in numbers:
+                device.snooping.of(number).settings["lookup"] = mode
+        case ("port", *ports) if (names := parse_interface_list(ports)) and not child.is_no:
+            for name in names:
+                device.port(name).vlan = numbers[0]
+                device.port(name).mode = "access"
+        case _:
+            return False
+    return True
+
+
+def _system(groups: Groups, statement: Statement, rest: list[str], ledger: LineCoverage) -> None:
+    """Parse ``igmp-snooping`` or ``mld-snooping`` in the system view.
+
+    On Comware, the command opens a separate view. On Huawei VRP, it is a single line.
+    """
+    if rest in ([], ["enable"]):
+        groups.snooping.settings["feature"] = state(not statement.is_no).value
+        groups.snooping.state = State.DISABLED if statement.is_no else groups.snooping.state
+        ledger.mark_used(statement.line)
+    elif _snooping(groups, statement, rest, None):
+        ledger.mark_used(statement.line)
+    for child in statement.children:
+        if _in_snooping(groups, child):
+            ledger.mark_used(child.line)
+        else:
+            ledger.mark_not_understood(child.line, f"unrecognised command in the {statement.words[0]} view")
+            ledger.set_topic(child.line, topic_of_keyword(statement.words[0]))
+
+
+def _in_snooping(groups: Groups, child: Statement) -> bool:
+    """Parse a line in the snooping view. A suffix such as ``vlan 5 to 9`` selects the VLANs."""
+    words = list(child.words)
+    if words == ["global-enable"]:
+        groups.snooping.state = State.DEFAULT_DISABLED if child.is_no else State.ENABLED
+        return True
+    if "vlan" not in words:
+        return _snooping(groups, child, words, None)
+    at = words.index("vlan")
+    numbers = vlans(" ".join(words[at + 1 :]))
+    return numbers is not None and _in_vlans(groups, child, words[:at], numbers)
+
+
+def _in_vlans(groups: Groups, statement: Statement, rest: list[str], numbers: Sequence[int]) -> bool:
+    found = [_snooping(groups, statement, rest, number) for number in numbers]
+    return all(found)
+
+
+def _snooping(groups: Groups, statement: Statement, rest: list[str], vlan: int | None) -> bool:
+    """Parse the arguments of ``igmp-snooping`` or ``mld-snooping`` for one VLAN or for the switch.
+
+    Return False if the arguments are unknown.
+    """
+    snooping = groups.snooping if vlan is None else groups.snooping.of(vlan)
+    querier = groups.querier if vlan is None else groups.querier.of(vlan)
+    if vlan is not None:
+        groups.named.add(vlan)
+    match rest:
+        case ["enable"]:
+            snooping.state = state(not statement.is_no)
+        case ["disable"]:
+            snooping.state = State.DISABLED
+        case ["querier"] | ["querier", "enable"]:
+            querier.state = state(not statement.is_no)
+        case ["general-query", "source-ip", address, *_] | ["send-query", "source-address", address]:
+            _address(querier, address, is_no=statement.is_no)
+        case ["query", word, value] if word in _QUERY:
+            return _number(querier.settings, _QUERY[word], value)
+        case [word, *_] if word in _OPTIONS:
+            snooping.settings[_OPTIONS[word]] = not statement.is_no
+        case [word] | [word, "enable"] if word in _SWITCHES:
+            snooping.settings[_SWITCHES[word]] = not statement.is_no
+        case [word, value, *_] if word in _QUERIER:
+            return _number(querier.settings, _QUERIER[word], value)
+        case [word, value, *_] if word in _SNOOPING:
+            return _number(snooping.settings, _SNOOPING[word], value)
+        case _:
+            return statement.is_no and rest[0] in {**_QUERIER, **_SNOOPING}
+    return True
+
+
+def _address(querier: Feature, address: str, *, is_no: bool) -> None:
+    if is_no:
+        querier.settings.pop("address", None)
+    else:
+        querier.settings["address"] = address
+
+
+def _number(settings: Settings, name: str, value: str) -> bool:
+    if not (value.isascii() and value.isdigit() and len(value) < 10):
+        return False
+    settings[name] = int(value)
+    return True
+
+
+_SHARED = (
+    r"sysname |return$|# ?(?:HPE|H3C|HP)? ?Comware Software|interface (?:Bridge-Aggregation|Vlan-interface)"
+)
+_LINES = (
+    r"port (?:link-type|link-mode|link-aggregation group|trunk permit vlan) |igmp-snooping(?! ?[{;])"
+    r"|\[[~*]?[\w.-]{1,60}-(?:vlan\d|\w*Ethernet\d)"
+)
+_OTHERS = r"snmp-agent$|user-interface |local-user \w+(?: |$)|header (?:motd|login|shell) |undo "
+_VRP_MARKS = (
+    r"sysname |return$|!Software Version V\d|vlan batch \d|interface (?:Vlanif|Eth-Trunk|XGig|MEth|\d+GE)"
+    r"|port trunk allow-pass vlan |port default vlan |eth-trunk \d"
+)
+_JUMBO = 9216 - FRAME_HEADER
+"""The size, in bytes, of the largest IP packet that Comware and VRP switches forward by default.
+
+Jumbo frames are enabled by default. Some models accept even longer frames.
+"""
+PLATFORMS = (
+    Platform(
+        name="comware",
+        title="H3C or HPE Comware",
+        profile="comware",
+        header=FRAME_HEADER,
+        packet=_JUMBO,
+        read=_read,
+        marks=(rf"version 7\.\d[\d.]*, |{_SHARED}", _LINES, _OTHERS),
+    ),
+    Platform(
+        name="comware-5",
+        title="H3C or HPE Comware 5",
+        profile="comware-5",
+        header=FRAME_HEADER,
+        packet=_JUMBO,
+        read=_read,
+        marks=(rf"version 5\.\d[\d.]*, |{_SHARED}", _LINES, _OTHERS),
+    ),
+    Platform(
+        name="huawei",
+        title="Huawei VRP",
+        profile="huawei",
+        header=FRAME_HEADER,
+        packet=_JUMBO,
+        read=_read,
+        marks=(
+            _VRP_MARKS,
+            (
+                r"port link-type |undo portswitch|igmp-snooping(?! ?[{;])"
+                r"|\[[~*]?[\w.-]{1,60}-(?:vlan\d|\w*Ethernet\d)"
+            ),
+            _OTHERS,
+        ),
+    ),
+)

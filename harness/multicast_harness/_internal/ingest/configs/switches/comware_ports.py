@@ -1,0 +1,310 @@
+"""Parser for Comware and VRP interfaces: ports, link aggregations and layer 3 interfaces.
+
+By default, every port is in VLAN 1 and every trunk carries VLAN 1.
+"""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Sequence
+from ipaddress import ip_address
+
+from multicast_harness._internal.ingest.configs.base.line_coverage import LineCoverage
+from multicast_harness._internal.ingest.configs.base.model import (
+    Device,
+    Groups,
+    Port,
+    RoutedInterface,
+    Settings,
+    StaticGroup,
+)
+from multicast_harness._internal.ingest.configs.base.ports import expand_port_range
+from multicast_harness._internal.ingest.configs.base.vlan_ranges import MAX_VLAN_ID, format_ranges, vlans
+from multicast_harness._internal.ingest.configs.switches.addresses import (
+    interface_vlan,
+    parse_address_command,
+)
+from multicast_harness._internal.ingest.configs.syntax.blocks import Statement
+from multicast_harness._internal.ingest.configs.syntax.clauses import about
+
+_LAG = re.compile(r"^(?:bridge-aggregation|route-aggregation|eth-trunk)\d+$", re.IGNORECASE)
+_LAYER3_INTERFACE = re.compile(
+    r"^(?:loopback|inloop|null|tunnel|m-|meth|nve|vsi-interface|route-aggregation|virtual|aux|cellular"
+    r"|dialer)|\.\d+$",
+    re.IGNORECASE,
+)
+_ALL = "all"
+_MAX_STANDARD_FRAME = 1536
+"""The maximum frame size in bytes when jumbo frames are disabled."""
+_MAX_GROUPS = 100
+"""The maximum number of static groups, and the maximum number of VLANs, accepted in one command."""
+_MAX_LIST_LENGTH = 2000
+"""The maximum length of a port list in characters."""
+
+
+def parse_interface_name(words: Sequence[str]) -> str:
+    """Return the interface name at the start of ``words``.
+
+    The name may contain a space, as in ``gigabitethernet 1/0/1``.
+    """
+    return "".join(words[:2]) if len(words) > 1 and words[1][:1].isdigit() else "".join(words[:1])
+
+
+def parse_interface_list(words: Sequence[str]) -> list[str] | None:
+    """Expand a port list such as ``GigabitEthernet1/0/1 to GigabitEthernet1/0/4``.
+
+    Return None if the list is invalid.
+    """
+    names: list[str] = []
+    at = 0
+    while at < len(words):
+        if words[at] == "to" and names and at + 1 < len(words):
+            last = parse_interface_name(words[at + 1 : at + 3])
+            row = expand_port_range(names.pop(), last)
+            if row is None:
+                return None
+            names.extend(row)
+            at += 1 + _taken(words[at + 1 : at + 3])
+        else:
+            names.append(parse_interface_name(words[at : at + 2]))
+            at += _taken(words[at : at + 2])
+    return names if all(name[-1:].isdigit() for name in names) else None
+
+
+def _taken(words: Sequence[str]) -> int:
+    return 2 if len(words) > 1 and words[1][:1].isdigit() else 1
+
+
+def read_interface(device: Device, one: Statement, ledger: LineCoverage) -> None:
+    """Parse the configuration block (view) of an interface or an interface range."""
+    if one.is_no:
+        return
+    names = (
+        parse_interface_list(one.words[2:])
+        if one.words[1:2] == ("range",)
+        else [parse_interface_name(one.words[1:])]
+    )
+    if not names or not names[0]:
+        ledger.mark_not_understood(one.line, "expected an interface name")
+        return
+    ledger.mark_used(one.line)
+    for name in names:
+        if _is_routed(name, one.children):
+            _routed(device, name, one.children, ledger)
+            about(ledger, one, device.routed[name].subject)
+        else:
+            about(ledger, one, name)
+            port = device.lag(name) if _LAG.match(name) else device.port(name)
+            for child in one.children:
+                if _in_port(device, port, child):
+                    ledger.mark_used(child.line)
+            if name in device.lags and not port.bundling:
+                port.bundling = "static"
+
+
+def _is_routed(name: str, children: Sequence[Statement]) -> bool:
+    if interface_vlan(name) or _LAYER3_INTERFACE.search(name):
+        return True
+    if any(child.begins("eth-trunk") or child.begins("port", "link-aggregation") for child in children):
+        return False
+    return any(
+        child.words == ("port", "link-mode", "route")
+        or (child.words == ("portswitch",) and child.is_no)
+        or (child.begins("ip", "address") and not child.is_no)
+        for child in children
+    )
+
+
+# --- ports --------------------------------------------------------------------------------------------------
+
+
+def _in_port(device: Device, port: Port, child: Statement) -> bool:
+    """Parse a command in the configuration view of a port. Return False if the command is unknown."""
+    match child.words:
+        case ("description", *_):
+            port.description = "" if child.is_no else child.rest
+        case ("shutdown",):
+            port.is_down = not child.is_no
+        case ("jumboframe", "enable", *size):
+            is_told = size and size[0].isdecimal() and not child.is_no
+            port.mtu = int(size[0][:9]) if is_told else _MAX_STANDARD_FRAME if child.is_no else None
+        case ("port", "link-aggregation", "group", number, *_) | ("eth-trunk", number, *_) if not child.is_no:
+            kind = "Eth-Trunk" if child.words[0] == "eth-trunk" else "Bridge-Aggregation"
+            port.lag, port.mode = f"{kind}{number}", "member"
+            device.lag(port.lag).members.append(port.name)
+        case ("link-aggregation", "mode", mode) | ("mode", mode, *_):
+            port.bundling = "lacp" if mode.startswith(("dynamic", "lacp")) else "static"
+        case ("multicast-suppression", *limit):
+            port.settings.pop("multicast_limit", None)
+            if limit and not child.is_no:
+                port.settings["multicast_limit"] = " ".join(limit) + (" %" if len(limit) == 1 else "")
+        case ("storm", "suppression" | "control", "multicast", *limit) | (
+            "storm-control",
+            "multicast",
+            *limit,
+        ):
+            port.settings["multicast_limit"] = " ".join(limit) + (" %" if len(limit) == 1 else "")
+        case ("dfs-group", _, "m-lag", *_):
+            port.settings["multi_chassis"] = not child.is_no
+        case ("igmp-snooping" | "mld-snooping" | "l2-multicast" as word, *rest):
+            groups = device.mld if word == "mld-snooping" else device
+            return _in_table(groups, port, rest, is_no=child.is_no)
+        case ("port", *rest):
+            return _vlans(device, port, rest, is_no=child.is_no)
+        case _:
+            return False
+    return True
+
+
+def _in_table(groups: Groups, port: Port, rest: Sequence[str], *, is_no: bool) -> bool:
+    """Parse a snooping setting of a port: a static router port, a static group or fast leave."""
+    words = [word for word in rest if word != "group-address"]
+    at = words.index("vlan") if "vlan" in words else len(words)
+    numbers = vlans(" ".join(words[at + 1 :]))
+    match words[:at]:
+        case ["static-router-port"] if numbers and not is_no:
+            fits = [_add_router_port(groups.snooping.of(number).settings, port.name) for number in numbers]
+            return all(fits)
+        case ["static-group" | "host-join", *which] if numbers and not is_no:
+            found = _listed_groups(which) if len(numbers) < _MAX_GROUPS else []
+            groups.static_groups.extend(
+                StaticGroup(group=group, vlan=number, ports=(port.name,))
+                for group in found
+                for number in numbers
+            )
+            return bool(found)
+        case ["fast-leave"] | ["prompt-leave"]:
+            port.settings["fast_leave"] = not is_no
+        case _:
+            return False
+    groups.named.update(numbers or ())
+    return True
+
+
+def _add_router_port(settings: Settings, name: str) -> bool:
+    """Append a port to the list of router ports. Return False if the list has reached its length limit."""
+    before = str(settings.get("router_ports", ""))
+    if len(before) > _MAX_LIST_LENGTH:
+        return False
+    settings["router_ports"] = f"{before}, {name}" if before else name
+    return True
+
+
+def _listed_groups(words: Sequence[str]) -> list[str]:
+    """Return the multicast groups given as one address or as a range such as ``239.1.1.1 to 239.1.1.3``.
+
+    Return an empty list if the range is invalid or too large.
+    """
+    try:
+        first = int(ip_address(words[0]))
+        last = int(ip_address(words[2])) if words[1:2] == ["to"] else first
+    except (ValueError, IndexError):
+        return []
+    if last - first >= _MAX_GROUPS:
+        return []
+    return [str(ip_address(number)) for number in range(first, last + 1)]
+
+
+def _vlans(device: Device, port: Port, rest: Sequence[str], *, is_no: bool) -> bool:
+    """Parse the arguments of the ``port`` command, which sets a port's link type or VLANs."""
+    match rest:
+        case ["link-type", mode]:
+            port.mode = port.mode if port.mode == "member" else "default" if is_no else mode
+            if mode in {"trunk", "hybrid"} and not port.allowed and not is_no:
+                port.allowed = "1"
+        case ["link-mode", _]:
+            pass
+        case ["access" | "default", "vlan", *vlan]:
+            port.vlan = None if is_no else _single_vlan(device, vlan)
+            port.mode = "access" if port.mode == "default" else port.mode
+            return is_no or port.vlan is not None
+        case ["trunk" | "hybrid", "pvid", *_]:
+            port.native = None if is_no else _single_vlan(device, rest[-1:])
+        case ["trunk", "permit" | "allow-pass", "vlan", *which]:
+            return _allow(device, port, which, is_no=is_no)
+        case ["hybrid", "tagged" | "untagged", "vlan", *which]:
+            return _allow(device, port, which, is_no=is_no)
+        case ["hybrid", "vlan", *which]:
+            return _allow(device, port, [word for word in which if "tagged" not in word], is_no=is_no)
+        case _:
+            return False
+    return True
+
+
+def _single_vlan(device: Device, words: Sequence[str]) -> int | None:
+    numbers = vlans(" ".join(words))
+    device.named.update(numbers or ())
+    return numbers[0] if numbers else None
+
+
+def _allow(device: Device, port: Port, which: Sequence[str], *, is_no: bool) -> bool:
+    """Add VLANs to a port's list of allowed VLANs, or remove them if the command is negated."""
+    numbers = range(1, MAX_VLAN_ID + 1) if list(which) == [_ALL] else vlans(" ".join(which))
+    if numbers is None:
+        return False
+    every = range(1, MAX_VLAN_ID + 1)
+    before = set(every if port.allowed == _ALL else vlans(port.allowed) or ())
+    after = before.difference(numbers) if is_no else before.union(numbers)
+    port.allowed = _ALL if len(after) == MAX_VLAN_ID else format_ranges(after) or "none"
+    if len(numbers) < MAX_VLAN_ID and not is_no:
+        device.named.update(numbers)
+    return True
+
+
+# --- layer 3 interfaces -------------------------------------------------------------------------------------
+
+
+def _routed(device: Device, name: str, children: Sequence[Statement], ledger: LineCoverage) -> None:
+    found = device.routed.setdefault(name, RoutedInterface(name=name, vlan=interface_vlan(name)))
+    if found.vlan is not None:
+        device.named.add(found.vlan)
+    for child in children:
+        if _take_routed(device, found, child) or (
+            _LAG.match(name) and _in_port(device, device.lag(name), child)
+        ):
+            ledger.mark_used(child.line)
+    if found.pim and not found.runs_igmp:
+        found.settings["igmp"] = False
+
+
+def _take_routed(device: Device, found: RoutedInterface, child: Statement) -> bool:
+    is_no = child.is_no
+    match child.words:
+        case ("description", *_):
+            found.description = "" if is_no else child.rest
+        case ("shutdown",):
+            found.is_down = not is_no
+        case ("mtu", size) if size.isdecimal():
+            found.mtu = int(size)
+        case ("ipv6", "address", *_):
+            found.has_ipv6 = not is_no
+        case ("mld", "enable"):
+            found.runs_mld = not is_no
+        case ("ip" | "pim" | "igmp", *_):
+            return _take_ip(found, child.words, is_no=is_no)
+        case ("port", "link-mode", "route") | ("portswitch",) | ("jumboframe", *_):
+            pass
+        case ("vlan-type", "dot1q", *_) | ("dot1q", "termination", "vid", *_):
+            found.vlan = _single_vlan(device, child.words[-1:])
+        case _:
+            return False
+    return True
+
+
+def _take_ip(found: RoutedInterface, words: Sequence[str], *, is_no: bool) -> bool:
+    match words:
+        case ("ip", "address", *address):
+            return parse_address_command(found, address, is_no=is_no)
+        case ("ip", "binding", "vpn-instance", vrf):
+            found.vrf = "" if is_no else vrf
+        case ("pim", "sm" | "dm" as mode):
+            found.pim = "" if is_no else {"sm": "sparse", "dm": "dense"}[mode]
+        case ("igmp", "enable"):
+            found.runs_igmp = not is_no
+        case ("igmp", "version", version) if version.isdecimal():
+            found.settings["igmp_version"] = int(version)
+        case ("igmp", "query-interval" | "timer", *_) if words[-1].isdecimal():
+            found.settings["igmp_interval"] = int(words[-1])
+        case _:
+            return False
+    return True

@@ -1,0 +1,171 @@
+"""Parser for Dell N-series switches (DNOS 6) and their PowerConnect predecessors.
+
+The syntax follows the N-series user guides and running configurations of PowerConnect 62xx, 80xx and M6348
+and of N2000 to N4000. Blocks are not indented and end with ``exit``. DNOS 6 snoops in all VLANs by default.
+The default of the older switches is unknown. The querier must be enabled separately for each VLAN.
+"""
+
+from __future__ import annotations
+
+import re
+
+from multicast_harness._internal.ingest.configs.base import ports
+from multicast_harness._internal.ingest.configs.base.line_coverage import LineCoverage, vlan_subject
+from multicast_harness._internal.ingest.configs.base.model import Device, Groups, Port, RoutedInterface, State
+from multicast_harness._internal.ingest.configs.base.platform import FRAME_HEADER, Platform
+from multicast_harness._internal.ingest.configs.base.vlan_ranges import vlans
+from multicast_harness._internal.ingest.configs.switches import interfaces
+from multicast_harness._internal.ingest.configs.switches.addresses import (
+    interface_vlan,
+    read_management,
+    store_if_routed,
+)
+from multicast_harness._internal.ingest.configs.switches.fastpath_snooping import parse_snooping
+from multicast_harness._internal.ingest.configs.syntax.blocks import Statement
+from multicast_harness._internal.ingest.configs.syntax.clauses import about
+from multicast_harness._internal.ingest.configs.syntax.sections import (
+    Grammar,
+    read_each,
+    read_heading,
+    sections,
+)
+
+_GRAMMAR = Grammar(
+    heads=re.compile(r"(?:no )?(?:vlan (?:database$|\d)|interface \S|hostname )"),
+    comments="!",
+    by_exit=True,
+)
+_HEADING = re.compile(
+    r'!\s*System (?:Description "(?P<product>[^",]{1,60})|Software Version "?(?P<release>[^"\s]{1,40}))'
+)
+_INTERFACE = re.compile(r"(?:range )?(?:ethernet )?(?P<kind>[A-Za-z-]*) ?(?P<which>\d[\w/, -]*)")
+_SNOOPS_BY_DEFAULT_SINCE = 6
+
+
+def _read(ledger: LineCoverage, device: Device) -> None:
+    read_heading(ledger, device, _HEADING)
+    release = re.match(r"\d{1,3}", device.release)
+    is_new = release is not None and int(release[0]) >= _SNOOPS_BY_DEFAULT_SINCE
+    device.snooping.state = State.DEFAULT_ENABLED if is_new else State.UNKNOWN
+    device.querier.state = State.DEFAULT_DISABLED
+    found = sections(ledger, _GRAMMAR)
+    read_each(found, _READERS, device, ledger)
+    read_each(found, ((("system", "jumbo", "mtu"), _jumbo),), device, ledger)
+    for querier in (device.querier, device.mld.querier):
+        for vlan in {*device.vlans, *device.named} if querier.state is State.ENABLED else ():
+            vlan_querier = querier.of(vlan)
+            vlan_querier.state = (
+                State.DEFAULT_DISABLED if vlan_querier.state is State.UNKNOWN else vlan_querier.state
+            )
+
+
+def _vlan(device: Device, statement: Statement, ledger: LineCoverage) -> None:
+    """Parse a line such as ``vlan 10,30``, at the top level or in ``vlan database``.
+
+    A single VLAN may be followed by its name.
+    """
+    if statement.begins("vlan", "database"):
+        ledger.mark_used(statement.line)
+        return
+    numbers = vlans("".join(statement.words[1:]))
+    if numbers is None or statement.is_no:
+        ledger.mark_not_understood(statement.line, "the VLAN ID is invalid, or the VLAN is being removed")
+        return
+    ledger.mark_used(statement.line)
+    ledger.about(statement.line, *map(vlan_subject, numbers))
+    for vlan in map(device.vlan, numbers):
+        for child in statement.children:
+            if child.begins("name"):
+                vlan.name = interfaces.parse_name(child)
+                ledger.mark_used(child.line)
+
+
+def _snooping(device: Device, statement: Statement, ledger: LineCoverage) -> None:
+    groups: Groups = device if statement.begins("ip") else device.mld
+    if parse_snooping(groups, statement.words[3:], is_no=statement.is_no):
+        ledger.mark_used(statement.line)
+
+
+# --- interfaces ---------------------------------------------------------------------------------------------
+
+
+def _interface(device: Device, statement: Statement, ledger: LineCoverage) -> None:
+    text = " ".join(statement.words[1:])
+    found = _INTERFACE.fullmatch(text)
+    kind = found["kind"].lower() if found else ""
+    ledger.mark_used(statement.line)
+    if found is None or kind in {"vlan", "loopback", "tunnel"} or interface_vlan(text):
+        _routed(device, statement, ledger)
+        return
+    gap = " " if len(kind) > 2 else ""
+    for name in ports.parse_port_list(found["which"]) or (found["which"],):
+        full = f"{found['kind']}{gap}{name}"
+        port = device.lag(f"port-channel {name}") if kind.startswith("po") else device.port(full)
+        about(ledger, statement, port.name)
+        for child in statement.children:
+            if _of_port(device, port, child):
+                ledger.mark_used(child.line)
+
+
+def _routed(device: Device, statement: Statement, ledger: LineCoverage) -> None:
+    """Parse the block of a layer 3 interface. Older switches also set the VLAN name in this block."""
+    name = " ".join(statement.words[1:3])
+    vlan = interface_vlan(name)
+    name = f"vlan {vlan}" if vlan else name
+    found = device.routed.get(name) or RoutedInterface(name=name, vlan=vlan)
+    about(ledger, statement, found.subject)
+    parsed = []
+    for child in statement.children:
+        if child.begins("name") and vlan:
+            device.vlan(vlan).name = interfaces.parse_name(child)
+            ledger.mark_used(child.line)
+        elif interfaces.parse_routed_command(found, child):
+            ledger.mark_used(child.line)
+            parsed.append(child)
+    device.named.update(filter(None, (vlan,)))
+    store_if_routed(device, found, parsed, ledger)
+
+
+def _of_port(device: Device, port: Port, child: Statement) -> bool:
+    match child.words:
+        case ("channel-group", number, *mode) if not child.is_no:
+            how = "lacp" if mode[-1:] in (["active"], ["auto"]) else "static"
+            interfaces.add_to_lag(device, port, f"port-channel {number}", how)
+        case _:
+            return interfaces.parse_port_command(device, port, child)
+    return True
+
+
+def _jumbo(device: Device, statement: Statement, ledger: LineCoverage) -> None:
+    """Parse a line such as ``system jumbo mtu 9216``, which applies to all ports that set no MTU
+    themselves.
+    """
+    device.mtu = size = interfaces.parse_integer(statement.words[3:])
+    for port in (*device.ports.values(), *device.lags.values()):
+        port.mtu = port.mtu or size
+    ledger.mark_used(statement.line)
+
+
+_READERS = (
+    (("hostname",), interfaces.read_hostname),
+    (("vlan",), _vlan),
+    (("ip", "igmp", "snooping"), _snooping),
+    (("ipv6", "mld", "snooping"), _snooping),
+    (("interface",), _interface),
+    (("ip", "address"), read_management),
+)
+
+PLATFORMS = (
+    Platform(
+        name="dell-n",
+        title="Dell N-series or PowerConnect (DNOS)",
+        profile="dell-n",
+        header=FRAME_HEADER,
+        read=_read,
+        marks=(
+            r'!\s*System Description "(?:Dell|PowerConnect)',
+            r"interface (?:ethernet \d/x?g\d|(?:Gi|Te|Tw|Fo)\d+/\d+/\d+$)|switchport general |slot \d/\d \d",
+            r"vlan database$|ip igmp snooping querier vlan ",
+        ),
+    ),
+)

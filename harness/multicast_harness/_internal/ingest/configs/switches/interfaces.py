@@ -1,0 +1,344 @@
+"""Parsers for the commands that Aruba, Arista, Brocade, Cisco, Dell, HP and Netgear have in common.
+
+These commands cover ports, addresses, PIM, IGMP and names, and mean the same on all of these platforms.
+Vendor-specific commands are handled by the platform parsers.
+"""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Iterable, Sequence
+from ipaddress import ip_address
+
+from multicast_harness._internal.ingest.configs.base.line_coverage import LineCoverage, vlan_subject
+from multicast_harness._internal.ingest.configs.base.model import (
+    Device,
+    Groups,
+    Port,
+    RoutedInterface,
+    Settings,
+    State,
+    StaticGroup,
+)
+from multicast_harness._internal.ingest.configs.base.ports import format_port_list
+from multicast_harness._internal.ingest.configs.base.vlan_ranges import MAX_VLAN_ID, format_ranges, vlans
+from multicast_harness._internal.ingest.configs.switches.addresses import parse_address, parse_address_command
+from multicast_harness._internal.ingest.configs.syntax.blocks import Statement
+from multicast_harness._internal.ingest.configs.syntax.clauses import about
+
+_ADDRESS = re.compile(r"[\da-f:]{0,40}:[\da-f:.]{0,40}|\d{1,3}(?:\.\d{1,3}){3}", re.IGNORECASE)
+_ALLOW_ALL = frozenset({"cisco-ios", "cisco-nxos", "arista-eos"})
+"""The platforms on which a trunk port carries all VLANs by default.
+
+On these platforms, adding a VLAN to a trunk that has no list of allowed VLANs changes nothing.
+"""
+_ROUTER_SETTINGS = {
+    "query-interval": "igmp_interval",
+    "query-max-response-time": "igmp_max_response",
+    "max-response-time": "igmp_max_response",
+}
+"""Maps each keyword that can follow ``ip igmp`` to the corresponding querier setting of a router
+interface.
+"""
+
+
+def is_group(text: str) -> bool:
+    """Return whether the text is an IPv4 or IPv6 multicast address."""
+    try:
+        return is_address(text) and ip_address(text).is_multicast
+    except ValueError:
+        return False
+
+
+def is_address(text: str) -> bool:
+    """Return whether the text looks like an IPv4 or IPv6 address."""
+    return _ADDRESS.fullmatch(text) is not None
+
+
+def address(words: Iterable[str]) -> str:
+    """Convert an address with a prefix length or netmask to the form ``10.0.0.1/24``."""
+    return parse_address(tuple(words))
+
+
+def parse_integer(rest: Sequence[str]) -> int | None:
+    """Return the first token as an integer, or None if it is not a number."""
+    return int(rest[0]) if rest and rest[0].isdecimal() and len(rest[0]) < 10 else None
+
+
+def parse_name(one: Statement) -> str:
+    """Return the name that follows the first keyword of a statement.
+
+    If the name is quoted, remove the quotes and any trailing comment.
+    """
+    text = one.line.text.strip().removeprefix("no ").strip()
+    text = text[len(text.split(maxsplit=1)[0]) :].strip()
+    quote = text[:1]
+    if quote in {'"', "'"} and quote in text[1:]:
+        return text[1 : text.index(quote, 1)].strip()
+    return text
+
+
+def read_hostname(device: Device, one: Statement, ledger: LineCoverage) -> None:
+    """Parse the host name of the switch."""
+    device.host = parse_name(one)
+    ledger.mark_used(one.line)
+
+
+def parse_numeric_setting(
+    settings: Settings, names: dict[tuple[str, ...], str], rest: tuple[str, ...], *, is_no: bool
+) -> bool:
+    """Parse a command that sets a number, and store the value in ``settings``.
+
+    ``names`` maps command keywords to setting names. Return False if no keywords match or the number is
+    missing.
+    """
+    for words, name in names.items():
+        if rest[: len(words)] == words:
+            value = parse_integer(rest[len(words) :])
+            if is_no:
+                settings.pop(name, None)
+            elif value is not None:
+                settings[name] = value
+            return is_no or value is not None
+    return False
+
+
+def parse_routed_command(found: RoutedInterface, child: Statement, *, accumulates: bool = False) -> bool:
+    """Parse a vendor-independent command of a layer 3 interface. Return False if the command is unknown.
+
+    ``accumulates`` is true on platforms where each ``ip address`` command adds an address.
+    """
+    rest, is_no = child.words[1:], child.is_no
+    match child.words[0]:
+        case "mtu":
+            found.mtu = parse_integer(rest)
+        case "shutdown" | "disable":
+            found.is_down = not is_no
+        case "enable":
+            found.is_down = is_no
+        case "description" | "name" | "port-name":
+            found.description = parse_name(child)
+        case "vrf":
+            found.vrf = "" if is_no or not rest else rest[-1]
+        case "ip" | "ipv4" if rest[:1] == ("address",):
+            return parse_address_command(found, rest[1:], is_no=is_no, accumulates=accumulates)
+        case "ip" if rest:
+            return _take_ip(found, rest, is_no=is_no)
+        case "ipv6" if rest:
+            return _take_ipv6(found, rest, is_no=is_no)
+        case "pim" if rest[:1] == ("ipv6",):  # Arista syntax
+            found.runs_mld = not is_no
+        case "pim" if rest[:1] == ("ipv4",):
+            return _take_ip(found, ("pim", *rest[1:]), is_no=is_no)
+        case "mld" if not rest:
+            found.runs_mld = not is_no
+        case _:
+            return child.words == ("switchport",)
+    return True
+
+
+def _take_ipv6(found: RoutedInterface, rest: tuple[str, ...], *, is_no: bool) -> bool:
+    """Parse the settings that an interface needs to send MLD queries: an address, and MLD or PIM."""
+    match rest:
+        case ("address" | "enable", *_):
+            found.has_ipv6 = not is_no
+        case ("mld",) | ("mld", "enable" | "router") | ("pim", *_) | ("pim-sparse", *_):
+            found.runs_mld = not is_no
+        case ("mld", "disable"):
+            found.runs_mld = is_no
+        case _:
+            return False
+    return True
+
+
+def _take_ip(found: RoutedInterface, rest: tuple[str, ...], *, is_no: bool) -> bool:
+    match rest:
+        case ("dhcp",):
+            found.address = "none" if is_no else "dhcp"
+        case ("mtu", size) if size.isdecimal():
+            found.ip_mtu = parse_integer((size,))
+        case ("vrf", "forwarding", name):
+            found.vrf = "" if is_no else name
+        case ("pim-sparse" | "pim-dense" as mode, *_):
+            found.pim = "" if is_no or "disable" in rest else mode.removeprefix("pim-")
+        case ("pim",):
+            found.pim = "" if is_no else "enabled"
+        case ("pim", mode) if mode.endswith("-mode") or mode == "passive":
+            found.pim = "" if is_no else mode.removesuffix("-mode")
+        case ("igmp", *words):
+            return _take_igmp(found, words, is_no=is_no)
+        case _:
+            return False
+    return True
+
+
+def _take_igmp(found: RoutedInterface, words: Sequence[str], *, is_no: bool) -> bool:
+    match words:
+        case () | ("enable" | "disable",):
+            found.settings["igmp"] = not is_no and "disable" not in words
+        case (word, *_) if is_no and word in {"version", *_ROUTER_SETTINGS}:
+            found.settings.pop(_ROUTER_SETTINGS.get(word, "igmp_version"), None)
+        case ("version", version, *_) if version.isdecimal():
+            found.settings["igmp_version"] = int(version[:1])
+        case (word, value, *_) if word in _ROUTER_SETTINGS and value.isdecimal():
+            found.settings[_ROUTER_SETTINGS[word]] = int(value[:9])
+        case _:
+            return False
+    return True
+
+
+def declare_vlans(device: Device, one: Statement, text: str, ledger: LineCoverage) -> tuple[int, ...]:
+    """Create the VLANs that a command lists, or delete them if the command is negated.
+
+    Return the IDs of the created VLANs.
+    """
+    numbers = vlans(text)
+    if numbers is None:
+        return ()
+    ledger.mark_used(one.line)
+    about(ledger, one, *map(vlan_subject, numbers))
+    for number in numbers:
+        if one.is_no:
+            device.vlans.pop(number, None)
+        else:
+            device.vlan(number)
+    return () if one.is_no else tuple(numbers)
+
+
+def parse_port_command(device: Device, port: Port, child: Statement) -> bool:
+    """Parse a vendor-independent command of a switch port. Return False if the command is unknown."""
+    match child.words:
+        case ("description" | "port-name" | "name", *_):
+            port.description = "" if child.is_no else parse_name(child)
+        case ("shutdown",):
+            port.is_down = not child.is_no
+        case ("disable" | "enable" as how,):
+            port.is_down = (how == "disable") != child.is_no
+        case ("mtu", *size):
+            port.mtu = None if child.is_no else parse_integer(size)
+        case ("switchport", *_):
+            return parse_switchport(device, port, child)
+        case ("storm-control", "multicast", *limit):
+            if child.is_no:
+                port.settings.pop("multicast_limit", None)
+            elif limit:
+                port.settings["multicast_limit"] = " ".join(limit).removeprefix("level ")
+            else:
+                port.settings.setdefault("multicast_limit", "enabled")
+        case _:
+            return False
+    return True
+
+
+def parse_switchport(device: Device, port: Port, child: Statement) -> bool:
+    """Parse the arguments of ``switchport``. Return False if the arguments are unknown."""
+    rest, is_no = child.words[1:], child.is_no
+    match rest:
+        case ():
+            port.mode = "routed" if is_no and not port.lag else port.mode
+        case ("mode", *mode) if mode or is_no:
+            port.mode = "member" if port.lag else "default" if is_no else mode[0]
+        case ("access", "vlan") if is_no:
+            port.vlan = None
+        case ("access", "vlan", vlan) if vlan.isdecimal():
+            port.vlan = None if is_no else _named(device, vlan)
+        case ("trunk", "native", "vlan", vlan) | ("general", "pvid", vlan) if vlan.isdecimal():
+            port.native = None if is_no else _named(device, vlan)
+        case ("trunk" | "general", "allowed", "vlan", *which) if which and not is_no:
+            return parse_allowed_vlans(device, port, which)
+        case ("trunk", "allowed", "vlan") if is_no:
+            port.allowed = ""
+        case ("trunk", "native", "vlan") if is_no:
+            port.native = None
+        case ("general", "acceptable-frame-type", "tagged-only"):
+            port.native, port.is_tagged_only = None, not is_no
+        case ("voice", "vlan", vlan) if vlan.isdecimal():
+            port.settings.pop("voice_vlan", None)
+            if not is_no and (number := _named(device, vlan)) is not None:
+                port.settings["voice_vlan"] = number
+        case _:
+            return False
+    return True
+
+
+def _named(device: Device, vlan: str) -> int | None:
+    """Parse a VLAN ID and record that the switch configuration refers to that VLAN."""
+    found = vlans(vlan)
+    device.named.update(found or ())
+    return found[0] if found else None
+
+
+def parse_allowed_vlans(device: Device, port: Port, which: Sequence[str]) -> bool:
+    """Parse a trunk's allowed VLANs: ``2,3``, ``add 4 tagged``, ``remove 5``, ``all`` or ``none``."""
+    how = which[0] if which[0] in {"add", "remove", "except"} else ""
+    text = "".join(word for word in which if word not in {how, "tagged", "untagged"})
+    numbers = vlans(text)
+    if numbers is None:
+        if how == "remove" and text == "all":
+            text = "none"
+        port.allowed = text
+        return text in {"all", "none"}
+    if how == "add" and port.allowed in ({"all", ""} if device.platform in _ALLOW_ALL else {"all"}):
+        return True
+    before = set(vlans(port.allowed) or ())
+    if how == "except" or (how == "remove" and port.allowed in {"", "all"}):
+        before, how = set(range(1, MAX_VLAN_ID + 1)), "remove"
+    if how == "remove":
+        port.allowed = format_ranges(before - set(numbers)) or "none"
+        return True
+    device.named.update(numbers)
+    port.allowed = format_ranges((*(before if how else ()), *numbers))
+    return True
+
+
+def remove_from_lag(device: Device, port: Port) -> None:
+    """Remove a switch port from its LAG. The port keeps the mode that applied while it was a member."""
+    if (group := device.lags.get(port.lag)) is not None:
+        group.members[:] = [name for name in group.members if name != port.name]
+        port.lag, port.mode = "", group.mode
+
+
+def add_to_lag(device: Device, port: Port, lag: str, mode: str) -> None:
+    """Make a port a member of a LAG."""
+    group = device.lag(lag)
+    if port.lag not in {"", lag}:
+        remove_from_lag(device, port)
+    if port.name not in group.members:
+        group.members.append(port.name)
+    group.bundling = mode or group.bundling
+    port.lag, port.mode = group.name, "member"
+
+
+def set_static_group(
+    groups: Groups, group: str, vlan: int, members: Iterable[str] = (), *, is_no: bool = False
+) -> None:
+    """Add a static group to a VLAN, or remove it if ``is_no`` is true."""
+    if is_no:
+        groups.static_groups = [
+            entry for entry in groups.static_groups if (entry.group, entry.vlan) != (group, vlan)
+        ]
+    else:
+        groups.static_groups.append(StaticGroup(group=group, vlan=vlan, ports=tuple(members)))
+
+
+def add_ports(settings: Settings, name: str, listed: Iterable[str]) -> None:
+    """Append ports to a setting that holds a port list."""
+    settings[name] = ", ".join(filter(None, (str(settings.get(name, "")), format_port_list(listed))))
+
+
+def assign_querier_addresses(device: Device, *, is_needed: bool = False) -> None:
+    """Give each querier that has no source address the address of its VLAN interface.
+
+    If ``is_needed`` is true, disable the queriers whose VLAN has no address.
+    """
+    known = {interface.vlan: interface.address.partition("/")[0] for interface in device.routed.values()}
+    for vlan, querier in device.querier.vlans.items():
+        found = known.get(vlan, "none")
+        follows = device.querier if querier.state is State.UNKNOWN else querier
+        if not follows.state.is_on:
+            continue
+        if found[:1].isdecimal():
+            querier.settings.setdefault("address", found)
+        elif found == "none" and is_needed:
+            querier.state = State.DISABLED
+            querier.settings["lacks"] = "address"

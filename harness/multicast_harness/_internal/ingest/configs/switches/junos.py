@@ -1,0 +1,128 @@
+"""Parser for Junos on EX and QFX switches and on routers, in both legacy and ELS switching syntax.
+
+The syntax follows the Junos statement references: ``ethernet-switching-options``, ``port-mode`` and
+``vlan.N`` on legacy EX, ``interface-mode`` and ``irb.N`` on ELS, and ``bridge-domains`` on MX. ELS snoops
+only in the VLANs that are listed. The factory configuration of a legacy EX has a statement that enables
+snooping in all VLANs. If a complete configuration lacks that statement, snooping is off. If a partial
+configuration lacks it, the state is unknown.
+"""
+
+from __future__ import annotations
+
+import re
+
+from multicast_harness._internal.ingest.configs.base.line_coverage import (
+    LineCoverage,
+    LineStatus,
+    vlan_subject,
+)
+from multicast_harness._internal.ingest.configs.base.model import Device, State
+from multicast_harness._internal.ingest.configs.base.platform import Platform
+from multicast_harness._internal.ingest.configs.switches.junos_groups import resolve
+from multicast_harness._internal.ingest.configs.switches.junos_ports import read_interfaces
+from multicast_harness._internal.ingest.configs.switches.junos_protocols import read_protocols
+from multicast_harness._internal.ingest.configs.switches.junos_vlans import VlanIndex, read_vlans
+from multicast_harness._internal.ingest.configs.syntax.junos_paths import tree
+from multicast_harness._internal.ingest.configs.syntax.junos_tree import Node, classify_lines
+
+_PORT = re.compile(r"(?:ge|xe|et|fe|mge)-\d+/\d+/\d+(?::\d+)?|(?:ae|reth)\d+")
+
+
+def _read(ledger: LineCoverage, device: Device) -> None:
+    root = tree(ledger)
+    names = VlanIndex(doubts=resolve(root, ledger.lines))
+    instances = root.at("routing-instances") or Node(word="")
+    places = (root, *instances.below)
+    for place in places:
+        read_vlans(device, place, names)
+    is_whole = bool(release := root.value("version"))
+    device.release = release
+    device.host = root.value("system", "host-name")
+    is_els = device.platform == "junos-els"
+    if is_els:
+        names.numbers.setdefault("default", (1,))
+    device.snooping.state = State.DEFAULT_DISABLED if is_whole or is_els else State.UNKNOWN
+    device.querier.state = device.snooping.state
+    read_interfaces(device, root, names, is_whole=is_whole)
+    for instance in instances.below:
+        for name in instance.values("interface"):
+            if name in device.routed:
+                device.routed[name].vrf = instance.word
+    for place in places:
+        read_protocols(device, place, names)
+    classify_lines(root, ledger, _classify_path)
+    _record_subjects(device, ledger, names)
+    for line, note in names.doubts:
+        ledger.mark_not_understood(line, note)
+    for line, topic in names.topics:
+        ledger.set_topic(line, topic)
+
+
+def _classify_path(path: tuple[str, ...]) -> LineStatus | None:
+    """Return the coverage status of a Junos statement path that no parser has used.
+
+    Return None if the general classification rules should decide. Configuration groups and interface ranges
+    are templates, so their lines are classified at the place that inherits them.
+    """
+    is_template = path[0] == "groups" or path[:2] == ("interfaces", "interface-range")
+    return LineStatus.WITHOUT_INFLUENCE if is_template else None
+
+
+def _record_subjects(device: Device, ledger: LineCoverage, names: VlanIndex) -> None:
+    """Record which port or VLAN each line configures."""
+    for line in ledger.lines:
+        for clause in ledger.clauses(line):
+            match clause.text.split():
+                case ["interfaces", name, "unit", unit, *_] if f"{name}.{unit}" in device.routed:
+                    ledger.about(line, device.routed[f"{name}.{unit}"].subject)
+                case ["interfaces", name, *_]:
+                    ledger.about(line, name)
+                case ["vlans", name, *_] | ["protocols", "igmp-snooping" | "mld-snooping", "vlan", name, *_]:
+                    ledger.about(line, *map(vlan_subject, names.of(name) or ()))
+                case ["protocols", "stp" | "rstp" | "mstp" | "dot1x", *rest]:
+                    ports = (word.partition(".")[0] for word in rest)
+                    ledger.about(line, *filter(_PORT.fullmatch, ports))
+
+
+_ETHERNET = 14
+"""The size of the Ethernet header, in bytes.
+
+A Junos interface MTU includes the header but not the checksum.
+"""
+_TOPS = r"(?:interfaces|protocols|vlans|system|routing-instances|routing-options|ethernet-switching-options)"
+_CONCLUSIVE_MARKS = r"## Last (?:commit|changed): |(?:set )?version \d\d\.\d+[RSXFBID]"
+_OTHERS = (
+    rf"(?:set|delete|deactivate) {_TOPS} (?![^\n]{{0,300}}')|\[edit\b.{{0,200}}\]",  # VyOS has quotes
+    (
+        r"(?:protocols|vlans) \{$|"
+        r"family (?:ethernet-switching|inet)(?: \{|;)|unit \d+ \{|igmp-snooping \{|vlan all;|host-name \S+;"
+    ),
+)
+_OLDER = (
+    r"port-mode (?:trunk|access);|l3-interface vlan\.|ethernet-switching-options \{"
+    r"|set ethernet-switching-options |set (?:\S+ ){1,9}(?:port-mode |l3-interface vlan\.)"
+)
+_ELS = (
+    r"interface-mode (?:trunk|access);|l3-interface irb\.|irb \{|l2-querier"
+    r"|set interfaces irb |set (?:\S+ ){1,9}(?:interface-mode |l3-interface irb\.|l2-querier )"
+)
+PLATFORMS = (
+    Platform(
+        name="junos",
+        title="Juniper Junos",
+        profile="juniper-ex",
+        names_vlans=True,
+        header=_ETHERNET,
+        read=_read,
+        marks=(f"{_CONCLUSIVE_MARKS}|{_OLDER}", *_OTHERS),
+    ),
+    Platform(
+        name="junos-els",
+        title="Juniper Junos with ELS",
+        profile="juniper-els",
+        names_vlans=True,
+        header=_ETHERNET,
+        read=_read,
+        marks=(f"{_CONCLUSIVE_MARKS}|{_ELS}", *_OTHERS),
+    ),
+)

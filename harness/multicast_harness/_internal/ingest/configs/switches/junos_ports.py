@@ -1,0 +1,243 @@
+"""Parser for Junos interfaces: switch ports, LAGs and layer 3 interfaces."""
+
+from __future__ import annotations
+
+import re
+
+from multicast_harness._internal.assumptions import AssumptionTopic
+from multicast_harness._internal.ingest.configs.base.model import Device, Port, RoutedInterface
+from multicast_harness._internal.ingest.configs.base.vlan_ranges import format_ranges
+from multicast_harness._internal.ingest.configs.switches.addresses import add_address, parse_address
+from multicast_harness._internal.ingest.configs.switches.junos_vlans import VlanIndex
+from multicast_harness._internal.ingest.configs.syntax.junos_tree import Node
+
+_LAYER3_INTERFACE = re.compile(
+    r"^(?:irb|vlan|lo\d|fxp\d|em\d|me\d|vme|st\d|gr-|ip-|lt-|sp-|vt-|pp\d|dl\d|jsrv|vtep)"
+)
+_LAG = re.compile(r"^(?:ae|reth)\d+$")
+_NUMBER = re.compile(r"(\d+)")
+_SORT_WIDTH = 6
+"""The width to which numbers in port names are padded for sorting."""
+_SWITCHING = ("ethernet-switching", "bridge")
+_OPTIONS = ("ether-options", "gigether-options", "fastether-options")
+_PARENTS = ("802.3ad", "redundant-parent")
+
+
+def read_interfaces(device: Device, root: Node, names: VlanIndex, *, is_whole: bool) -> None:
+    """Parse all interfaces of a Junos configuration. The VLANs must be parsed first."""
+    interfaces = root.at("interfaces")
+    for node in sorted(interfaces.below, key=_in_order) if interfaces is not None else ():
+        if node.word not in {"interface-range", "traceoptions"}:
+            _interface(device, node, names, is_whole=is_whole)
+    for name, numbers in names.ports.items():
+        _of_vlans(device.lag(name) if _LAG.match(name) else device.port(name), numbers)
+    for port in (*device.ports.values(), *device.lags.values()):
+        if port.mode == "trunk" and not port.allowed and is_whole:
+            port.allowed = "none"  # a Junos trunk carries only the VLANs that it is a member of
+    _storm_control(device, root)
+    _filters(root, names)
+
+
+def _in_order(node: Node) -> list[str]:
+    """Return a natural sort key, so that ``ge-0/0/2`` comes before ``ge-0/0/10``."""
+    return [part.zfill(_SORT_WIDTH) if part.isdigit() else part for part in _NUMBER.split(node.word)]
+
+
+def _interface(device: Device, node: Node, names: VlanIndex, *, is_whole: bool) -> None:
+    units = node.at("unit")
+    below = units.below if units is not None else ()
+    switching = [
+        family_node for unit in below for family in _SWITCHING if (family_node := unit.at("family", family))
+    ]
+    is_lag = bool(_LAG.match(node.word))
+    if is_lag or not _LAYER3_INTERFACE.match(node.word):
+        port = Port(name=node.word)
+        has_lines = _port(device, port, node, names)
+        if is_lag:
+            port.members = device.lag(node.word).members
+            is_lacp = node.at("aggregated-ether-options", "lacp")
+            if is_lacp is not None:
+                is_lacp.use_all()
+            if node.take("aggregated-ether-options", "mc-ae"):
+                port.settings["multi_chassis"] = True
+            if is_lacp is not None:
+                port.lacp = "active" if is_lacp.at("active") else "passive"
+            port.bundling = "lacp" if is_lacp is not None else "static" if is_whole else ""
+            device.lags[node.word] = port
+        elif switching or has_lines or not below:
+            device.ports[node.word] = port
+        node.is_used = True
+    for unit in below:
+        if not any(unit.at("family", family) for family in _SWITCHING) and "bridge" not in unit.value(
+            "encapsulation"
+        ):
+            _routed(device, node, unit, names)
+
+
+def _port(device: Device, port: Port, node: Node, names: VlanIndex) -> bool:
+    """Populate a ``Port`` from its Junos interface settings.
+
+    Return True for a switch port or LAG member, and False if the interface only has layer 3 units.
+    """
+    port.description = node.value("description")
+    port.mtu = node.number("mtu")
+    port.is_down = node.take("disable")
+    port.native = node.number("native-vlan-id")
+    for options in _OPTIONS:
+        for parent in _PARENTS:
+            if lag := node.value(options, parent):
+                port.lag, port.mode = lag, "member"
+                device.lag(lag).members.append(port.name)
+    units = node.at("unit")
+    is_switched = False
+    for unit in units.below if units is not None else ():
+        for family in _SWITCHING:
+            found = unit.at("family", family)
+            if found is not None:
+                is_switched = found.is_used = True
+                port.description = port.description or unit.value("description")
+                port.is_down |= unit.take("disable")
+                _switched(device, port, found, names)
+    return is_switched or bool(port.lag)
+
+
+def _switched(device: Device, port: Port, found: Node, names: VlanIndex) -> None:
+    mode = found.value("port-mode") or found.value("interface-mode")
+    port.mode = port.mode if port.mode == "member" else mode or port.mode
+    port.native = found.number("native-vlan-id") or port.native
+    members = found.at("vlan", "members") or found.at("vlan-id-list") or found.at("vlan-id")
+    numbers: list[int] = []
+    others: list[str] = []
+    for member in members.below if members is not None else ():
+        member.is_used = True
+        known = names.of(member.word)
+        if known is None:
+            others.append(member.word)
+            if member.word != "all":
+                names.doubt(member, f"the ID of VLAN {member.word} is not defined in the input")
+        else:
+            numbers.extend(known)
+    if limit := found.value("storm-control"):
+        port.settings["multicast_limit"] = limit
+    if "all" in others:
+        port.allowed = "all"
+    elif mode in {"trunk", "tagged-access"} or others:
+        device.named.update(numbers)
+        port.allowed = ",".join(part for part in (format_ranges(numbers), *others) if part)
+    else:
+        device.named.update(numbers)
+        _of_vlans(port, numbers)
+
+
+def _of_vlans(port: Port, numbers: list[int]) -> None:
+    """Add VLANs to a port, as its access VLAN or as allowed VLANs of a trunk."""
+    if not numbers:
+        return
+    if port.mode == "trunk" or len(set(numbers)) > 1 or port.allowed:
+        port.allowed = ",".join(part for part in (port.allowed, format_ranges(numbers)) if part)
+    else:
+        port.vlan = numbers[0]
+
+
+def _routed(device: Device, node: Node, unit: Node, names: VlanIndex) -> None:
+    name = f"{node.word}.{unit.word}"
+    found = device.routed.setdefault(name, RoutedInterface(name=name, vlan=names.routed.get(name)))
+    unit.is_used = True
+    tag = unit.number("vlan-id")
+    if tag is not None:
+        found.vlan = tag
+        device.named.add(tag)
+    found.description = unit.value("description") or node.value("description")
+    found.is_down = unit.take("disable") or node.take("disable")
+    found.mtu = unit.number("mtu") or node.number("mtu")
+    found.has_ipv6 = unit.take("family", "inet6")
+    inet = unit.at("family", "inet")
+    if inet is None:
+        return
+    inet.is_used = True
+    found.ip_mtu = inet.number("mtu")
+    if inet.take("dhcp") or inet.take("dhcp-client"):
+        found.address = "dhcp"
+    addresses = inet.at("address")
+    for address in addresses.below if addresses is not None else ():
+        text = parse_address((address.word, "32"))
+        if add_address(found, text, is_primary=address.at("primary") is not None):
+            address.use_all()
+
+
+def _filters(root: Node, names: VlanIndex) -> None:
+    """Flag the firewall filters on ports and VLANs that may drop multicast.
+
+    Scenarios cannot model these filters.
+    """
+    interfaces, vlans = root.at("interfaces"), root.at("vlans")
+    units = (unit for interface in _below(interfaces) for unit in _below(interface.at("unit")))
+    places = [
+        (node, family) for unit in units for family in _SWITCHING if (node := unit.at("family", family))
+    ]
+    places += [(vlan, _SWITCHING[0]) for vlan in _below(vlans)]
+    for place, family in places:
+        filters = place.at("filter") or place.at("forwarding-options", "filter")
+        for name in (node.word for direction in _below(filters) for node in _below(direction)):
+            found = root.at("firewall", "family", family, "filter", name)
+            if filters is not None and (found is None or _discards(found)):
+                names.doubt(
+                    filters, f"the filter {name} may drop multicast", AssumptionTopic.MULTICAST_CONTROL
+                )
+
+
+def _below(node: Node | None) -> tuple[Node, ...]:
+    return node.below if node is not None else ()
+
+
+def _discards(node: Node) -> bool:
+    return node.word in {"discard", "reject"} or any(map(_discards, node.below))
+
+
+def _storm_control(device: Device, root: Node) -> None:
+    """Apply storm control profiles and legacy EX storm control settings to the ports."""
+    profiles = root.at("forwarding-options", "storm-control-profiles") or Node(word="")
+    limits = {profile.word: _limit(profile.at("all") or profile) for profile in profiles.below}
+    for port in (*device.ports.values(), *device.lags.values()):
+        name = port.settings.get("multicast_limit")
+        if isinstance(name, str):
+            _set_limit(port, limits.get(name, f"profile {name}"))
+    older = root.at("ethernet-switching-options", "storm-control", "interface") or Node(word="")
+    for entry in older.below:
+        limit = _limit(entry)
+        names = (*device.ports, *device.lags) if entry.word == "all" else (entry.word.partition(".")[0],)
+        for name in names:
+            if (
+                entry.word != "all"
+                or "multicast_limit" not in (device.lags.get(name) or device.port(name)).settings
+            ):
+                _set_limit(device.lags.get(name) or device.port(name), limit)
+
+
+def _set_limit(port: Port, limit: str) -> None:
+    """Set the multicast rate limit of a port.
+
+    An empty ``limit`` removes any limit inherited from the ``all`` entry.
+    """
+    port.settings.pop("multicast_limit", None)
+    if limit:
+        port.settings["multicast_limit"] = limit
+
+
+def _limit(node: Node) -> str:
+    """Return the multicast rate limit that a storm control configuration sets.
+
+    Return an empty string if multicast is exempt from storm control.
+    """
+    node.use_all()
+    if node.at("no-multicast") is not None:
+        return ""
+    for words, unit in (
+        (("bandwidth-percentage",), " %"),
+        (("level",), " %"),
+        (("bandwidth-level",), " kbps"),
+        (("bandwidth",), " kbps"),
+    ):
+        if value := node.value(*words):
+            return value + unit
+    return "as shipped"

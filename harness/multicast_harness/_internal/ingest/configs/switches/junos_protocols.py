@@ -1,0 +1,202 @@
+"""Parser for Junos snooping, querier and multicast routing settings."""
+
+from __future__ import annotations
+
+import re
+
+from multicast_harness._internal.ingest.configs.base.model import (
+    Device,
+    Feature,
+    Groups,
+    RoutedInterface,
+    Settings,
+    State,
+    StaticGroup,
+)
+from multicast_harness._internal.ingest.configs.switches.junos_vlans import VlanIndex
+from multicast_harness._internal.ingest.configs.syntax.junos_tree import Node
+
+_INTERFACE = re.compile(r"^[a-z][\w-]*[\d/]*\.\d+$")
+_TIMERS = {
+    "query-interval": "interval",
+    "query-response-interval": "max_response",
+    "query-last-member-interval": "last_member_interval",
+}
+_IGMP_SETTINGS = {
+    "version": "igmp_version",
+    "query-interval": "igmp_interval",
+    "query-response-interval": "igmp_max_response",
+}
+
+
+def read_protocols(device: Device, place: Node, names: VlanIndex) -> None:
+    """Parse the IGMP, MLD and PIM settings of a switch or routing instance.
+
+    The VLANs and interfaces must be parsed first.
+    """
+    protocols = place.at("protocols")
+    if protocols is not None:
+        for word, groups in (("igmp-snooping", device), ("mld-snooping", device.mld)):
+            _snooping(groups, protocols.children.get(word), names, place)
+        _routers(device, protocols, names, place.word)
+    domains = place.at("bridge-domains")
+    for domain in domains.below if domains is not None else ():
+        for word, groups in (("igmp-snooping", device), ("mld-snooping", device.mld)):
+            found = domain.at("protocols", word)
+            if found is not None:
+                for number in names.of(domain.word) or ():
+                    _of_vlan(groups, found, groups.snooping.of(number), number)
+
+
+# --- snooping -----------------------------------------------------------------------------------------------
+
+
+def _snooping(groups: Groups, found: Node | None, names: VlanIndex, place: Node) -> None:
+    if found is None:
+        return
+    if found.is_off or found.take("disable"):
+        found.is_used = True
+        groups.snooping.state = State.DISABLED
+    vlans = found.at("vlan")
+    for vlan in vlans.children.values() if vlans is not None and not found.is_off else ():
+        is_all = vlan.word == "all" and "all" not in names.numbers
+        if is_all and not place.word:
+            _of_vlan(groups, vlan, groups.snooping, None)
+            continue
+        numbers = _vlans_in(place, names) if is_all else names.of(vlan.word)
+        if numbers is None:
+            names.doubt(vlan, f"the ID of VLAN {vlan.word} is not defined in the input")
+            continue
+        groups.named.update(numbers)
+        for number in numbers:
+            _of_vlan(groups, vlan, groups.snooping.of(number), number)
+    of_all = vlans.at("all") if vlans is not None else None
+    if of_all is not None and any(
+        feature.state is State.ENABLED for feature in groups.snooping.vlans.values()
+    ):
+        is_off = groups.snooping.state is State.DISABLED
+        groups.snooping.state = State.DEFAULT_DISABLED if is_off else groups.snooping.state
+
+
+def _vlans_in(place: Node, names: VlanIndex) -> tuple[int, ...]:
+    """Return the VLANs of a routing instance. ``vlan all`` in that instance refers to these VLANs."""
+    declared = [node for kind in ("vlans", "bridge-domains") if (node := place.at(kind)) is not None]
+    return tuple(number for node in declared for vlan in node.below for number in names.of(vlan.word) or ())
+
+
+def _of_vlan(groups: Groups, node: Node, snooping: Feature, number: int | None) -> None:
+    """Parse the snooping settings of a VLAN, or of all VLANs if ``number`` is None."""
+    node.is_used = True
+    snooping.state = State.DISABLED if node.is_off or node.take("disable") else State.ENABLED
+    if node.is_off:
+        return
+    querier = groups.querier if number is None else groups.querier.of(number)
+    for word in ("l2-querier", "igmp-querier"):
+        querier_node = node.at(word)
+        if querier_node is not None:
+            querier_node.is_used = True
+            querier.state = State.ENABLED
+            if address := querier_node.value("source-address"):
+                querier.settings["address"] = address
+    _numbers(querier.settings, node, _TIMERS | {"version": "version"})
+    _numbers(snooping.settings, node, {"robust-count": "robustness", "version": "version"})
+    if node.take("immediate-leave"):
+        snooping.settings["fast_leave"] = True
+    proxy = node.at("proxy")
+    if proxy is not None:
+        proxy.use_all()
+        snooping.settings["proxy"] = True
+    ports = node.at("interface")
+    for port in ports.below if ports is not None else ():
+        _at_port(groups, port, snooping, number)
+
+
+def _at_port(groups: Groups, port: Node, snooping: Feature, number: int | None) -> None:
+    if port.take("multicast-router-interface"):
+        before = snooping.settings.get("router_ports")
+        snooping.settings["router_ports"] = f"{before}, {port.word}" if before else port.word
+    static = port.at("static", "group")
+    for group in static.below if static is not None else ():
+        group.is_used = True
+        groups.static_groups.append(StaticGroup(group=group.word, vlan=number, ports=(port.word,)))
+
+
+def _numbers(settings: Settings, node: Node, names: dict[str, str]) -> None:
+    for word, name in names.items():
+        value = node.decimal(word)
+        if value is not None:
+            settings[name] = value
+
+
+# --- routers ------------------------------------------------------------------------------------------------
+
+
+def _routers(device: Device, protocols: Node, names: VlanIndex, vrf: str) -> None:
+    """Parse the IGMP and PIM settings of routed interfaces.
+
+    An interface sends queries if either protocol is configured on it.
+    """
+    igmp = protocols.at("igmp")
+    if igmp is not None:
+        of_all: Settings = {}
+        _numbers(of_all, igmp, _IGMP_SETTINGS)
+        for entry in _interfaces(igmp, names):
+            for found in _named(device, entry, names, vrf):
+                found.runs_igmp = not entry.take("disable")
+                found.settings.update(of_all)
+                _numbers(found.settings, entry, _IGMP_SETTINGS)
+                found.settings.pop("igmp", None)
+                if not found.runs_igmp:
+                    found.settings["igmp"] = False
+            entry.is_used = True
+    pim = protocols.at("pim", "interface")
+    for entry in _all_first(pim):
+        entry.is_used = True
+        mode = entry.value("mode") or "sparse"
+        for found in _named(device, entry, names, vrf):
+            found.pim = "" if entry.take("disable") else mode
+            found.runs_mld = bool(found.pim)
+    for entry in _all_first(protocols.at("mld", "interface")):
+        entry.is_used = True
+        for found in _named(device, entry, names, vrf):
+            found.runs_mld = not entry.take("disable")
+
+
+def _interfaces(igmp: Node, names: VlanIndex) -> list[Node]:
+    """Return the interface entries of the IGMP configuration.
+
+    Entries that are listed without the ``interface`` keyword are included.
+    """
+    listed = igmp.at("interface")
+    found = _all_first(listed)
+    for child in igmp.below:
+        if _INTERFACE.match(child.word):
+            found.append(child)
+        elif child.word.startswith(("$", "<")):
+            names.doubt(child, "expected an interface name")
+    return found
+
+
+def _all_first(interfaces: Node | None) -> list[Node]:
+    """Return the interface entries of a Junos protocol, with the ``interface all`` entry first.
+
+    This order lets the settings of individual interfaces override the settings for all interfaces.
+    """
+    below = interfaces.below if interfaces is not None else ()
+    return sorted(below, key=lambda node: node.word != "all")
+
+
+def _named(device: Device, node: Node, names: VlanIndex, vrf: str) -> list[RoutedInterface]:
+    """Return the routed interfaces that a protocol's interface entry refers to.
+
+    The name ``all`` selects every interface of the routing instance except loopbacks.
+    """
+    if node.word == "all":
+        found = device.routed.values()
+        return [
+            interface for interface in found if interface.vrf == vrf and not interface.name.startswith("lo")
+        ]
+    unseen = RoutedInterface(
+        name=node.word, vlan=names.routed.get(node.word), address="none" if device.release else "unknown"
+    )
+    return [device.routed.setdefault(node.word, unseen)]

@@ -1,0 +1,113 @@
+"""Adds the port features, such as LACP, isolation and filters, to a switch model after the platform's parser
+has run.
+"""
+
+from __future__ import annotations
+
+from multicast_harness._internal.ingest.configs.base.line_coverage import LineCoverage
+from multicast_harness._internal.ingest.configs.base.model import Device, Port, RoutedInterface
+from multicast_harness._internal.ingest.configs.base.transcribed import PortFeature
+from multicast_harness._internal.ingest.configs.base.vlan_ranges import vlans
+from multicast_harness._internal.ingest.configs.switches.acl_entries import read_access_lists
+from multicast_harness._internal.ingest.configs.switches.aggregation import read_aggregation
+from multicast_harness._internal.ingest.configs.switches.isolation import read_isolation
+from multicast_harness._internal.ingest.configs.switches.partial_features import read_partial_features
+from multicast_harness._internal.ingest.configs.switches.port_filters import read_filters
+from multicast_harness._internal.ingest.configs.switches.setting_index import (
+    CISCO_LIKE,
+    Setting,
+    SettingIndex,
+)
+from multicast_harness._internal.ingest.configs.switches.source_lines import record_source_lines
+
+_LEARNS_VLANS = r"[gm]vrp(?: (?:global )?enable)?|protocols [gm]vrp .*|feature vtp|set gvrp adminmode"
+
+
+def complete_port_model(device: Device, ledger: LineCoverage) -> SettingIndex:
+    """Parse a switch's port features into the device model, and return the index of the switch's settings.
+
+    The caller uses the index to set the coverage status of the features' configuration lines.
+    """
+    index = SettingIndex(device, ledger)
+    record_source_lines(index)
+    _vlan_states(index)
+    _vlan_database(index)
+    _default_shutdown(index)
+    read_aggregation(index)
+    read_isolation(index)
+    lists = read_access_lists(index)
+    read_filters(index, lists)
+    read_partial_features(index, lists)
+    for port in (*device.ports.values(), *device.lags.values()) if device.platform == "cisco-ios" else ():
+        if port.mode == "default" and port.allowed:
+            port.settings["negotiated_mode"] = True
+    return index
+
+
+def _vlan_states(index: SettingIndex) -> None:
+    """Determine which VLANs of a switch are inactive.
+
+    A VLAN can be deactivated by ``state suspend`` or by ``shutdown``, which are independent settings.
+    """
+    device = index.device
+    found = [
+        (vlan, setting)
+        for vlan, setting, _ in index.of_vlans("shutdown|state(?: active| suspend)?")
+        if setting.block.startswith("vlan ") and device.platform in {*CISCO_LIKE, "aos-cx"}
+    ]
+    for setting, match in index.find(r"shutdown vlan (\d{1,4})"):
+        found += [(device.vlan(number), setting) for number in vlans(match[1]) or ()]
+    causes: dict[int, dict[str, Setting]] = {}
+    for vlan, setting in sorted(found, key=lambda entry: entry[1].line.number):
+        active = causes.setdefault(vlan.number, {})
+        active[setting.text.split()[0]] = setting
+        if setting.is_no or setting.text == "state active":
+            del active[setting.text.split()[0]]
+        vlan.is_down = bool(active)
+        vlan.lines["state"] = next(iter(active.values()), setting).line.number
+        index.claim(PortFeature.SUSPENDED_VLAN, setting)
+
+
+def _vlan_database(index: SettingIndex) -> None:
+    """Determine whether a switch configuration lists all of the switch's VLANs.
+
+    IOS writes VLANs 1 to 1005 to the configuration only in VTP transparent and off modes. On any platform, a
+    configuration without a host name or without VLANs is treated as an excerpt, which may omit VLANs.
+    """
+    device = index.device
+    learns = any(not setting.is_no for setting, _ in index.find(_LEARNS_VLANS))
+    if device.platform == "routeros":
+        device.lists_vlans = False
+    elif device.platform != "cisco-ios" and device.host and device.vlans and not learns:
+        device.lists_vlans = True
+    for setting, match in index.find(r"vtp mode (\w+)(?: vlan)?"):
+        is_local = match[1] in {"transparent", "off"} and not setting.is_no
+        device.lists_vlans = True if is_local and (device.host or device.vlans) else None
+        device.lines["lists_vlans"] = setting.line.number
+        if is_local:
+            index.claim(PortFeature.VLAN_DATABASE, setting)
+
+
+def _default_shutdown(index: SettingIndex) -> None:
+    """Mark interfaces as down if they lack ``no shutdown`` or ``enable`` on a platform that disables
+    interfaces by default.
+
+    Such platforms print the command for every enabled interface. If no comparable interface has the command,
+    the configuration was abridged or written by hand, and the interfaces are assumed to be up.
+    """
+    device = index.device
+    groups: list[list[Port] | list[RoutedInterface]] = []
+    if device.platform == "aos-cx":
+        groups = [list(device.ports.values()), list(device.lags.values())]
+    elif device.platform == "netiron":
+        groups = [[port for port in device.ports.values() if not port.lag]]
+    elif device.platform == "cisco-nxos":
+        groups = [[svi for svi in device.routed.values() if svi.name.lower().startswith("vlan")]]
+    for group in groups:
+        if any("state" in interface.lines and not interface.is_down for interface in group):
+            for interface in group:
+                if "state" not in interface.lines and interface.lines.get("port") not in {
+                    None,
+                    interface.lines.get("members"),
+                }:
+                    interface.is_down, interface.lines["state"] = True, interface.lines["port"]

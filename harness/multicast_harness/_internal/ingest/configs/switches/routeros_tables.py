@@ -1,0 +1,254 @@
+"""Syntax parser for RouterOS exports that builds a table for each menu and a row for each item.
+
+A menu path appears on its own line, followed by ``add`` and ``set`` commands, or on the same line as a
+command. Version 7 may also separate all path components with slashes. ``set`` modifies an existing item, so
+it can be the first command that mentions a row. The syntax follows the output of ``/export`` and the
+documentation on the command line and scripting.
+"""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Iterator, Sequence
+from dataclasses import dataclass, field
+
+from multicast_harness._internal.ingest.configs.base.line_coverage import SECOND_CONFIGURATION, LineCoverage
+from multicast_harness._internal.ingest.outputs.base.text import Line
+
+_PROMPT = re.compile(r"^\[[^\]@\s]+@[^\]]{1,80}\] ?(?P<menu>/?[\w /-]{0,80})> ?(?P<command>.*)$")
+_VERBS = frozenset({"add", "set", "remove", "disable", "enable", "unset", "print", "export", "move", "edit"})
+_ROOTS = frozenset({"interface", "ip", "ipv6", "routing", "system", "tool", "queue", "user", "snmp"})
+_QUOTED = r'"(?:[^"\\]|\\.){0,4000}"'
+_WORD = re.compile(
+    rf"(?P<key>[\w.-]{{1,60}})=(?P<value>{_QUOTED}|\[[^\]]{{0,400}}\]|[^\s\"]*)"
+    rf"|(?P<find>\[[^\]]{{0,400}}\])|(?P<word>{_QUOTED}|\S{{1,4000}})"
+)
+_MAX_ROWS_SEARCHED = 2_000_000
+"""The maximum total number of menu items that are searched to find the targets of ``set`` commands."""
+
+
+@dataclass(slots=True, kw_only=True)
+class Row:
+    """One item of a RouterOS menu, such as a bridge port, with its settings and the lines that set them."""
+
+    values: dict[str, str] = field(default_factory=dict)
+    lines: list[Line] = field(default_factory=list)
+
+    def get(self, *keys: str) -> str:
+        """Return the value of the first of ``keys`` that is set, or an empty string if no key is set."""
+        return next((self.values[key] for key in keys if key in self.values), "")
+
+    @property
+    def is_off(self) -> bool:
+        """Whether this RouterOS configuration item has the property ``disabled=yes``."""
+        return self.get("disabled") == "yes"
+
+
+@dataclass(slots=True, kw_only=True)
+class Tables:
+    """The items of all menus in a RouterOS export.
+
+    ``menus`` maps the line number of each command to the line that selected the command's menu.
+    """
+
+    rows: dict[str, list[Row]] = field(default_factory=dict)
+    menus: dict[int, Line] = field(default_factory=dict)
+    comments: list[Line] = field(default_factory=list)
+    unclear: list[tuple[str, Line]] = field(default_factory=list)
+    """The commands whose target items can be determined only on the device, as (menu, line) pairs."""
+    left: int = _MAX_ROWS_SEARCHED
+
+    def of(self, menu: str) -> Sequence[Row]:
+        """Return the enabled items of a RouterOS menu."""
+        return [row for row in self.rows.get(menu, ()) if not row.is_off]
+
+    def matching(self, menu: str, wanted: dict[str, str]) -> list[Row]:
+        """Return the items of a RouterOS menu that have all the property values in ``wanted``."""
+        rows = self.rows.get(menu, [])
+        self.left -= len(rows)
+        return [row for row in rows if all(row.values.get(key) == value for key, value in wanted.items())]
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class _Command:
+    verb: str
+    values: dict[str, str]
+    wanted: dict[str, str] | None
+    """The property values that select the menu items which a RouterOS command modifies.
+
+    The value is None if the command's search conditions cannot be evaluated.
+    """
+    names: tuple[str, ...]
+    finds: bool
+    """Whether the RouterOS command uses a search to select the menu items that it modifies.
+
+    If False, the command modifies the only item of its menu.
+    """
+
+
+def tables(ledger: LineCoverage) -> Tables:
+    """Parse a RouterOS export into one table of items per menu.
+
+    Lines that cannot be interpreted are marked as not understood. Lines that configure an item get their
+    coverage status later.
+    """
+    found = Tables()
+    menu, named = "", None
+    for line, whole in _joined(ledger):
+        text = whole
+        if text.startswith("#"):
+            if " by RouterOS " in text and any(" by RouterOS " in comment.text for comment in found.comments):
+                ledger.mark_not_understood(line, SECOND_CONFIGURATION)
+                break
+            ledger.mark_irrelevant(line)
+            found.comments.append(line)
+            continue
+        typed = _PROMPT.match(text)
+        if typed is not None:
+            menu = _menu(typed["menu"].replace("/", " ").split())
+            text = typed["command"].strip()
+        path, rest = _split(text)
+        if path is not None:
+            menu, named = path, line
+        below, rest = _below(rest)
+        verb = rest.split(maxsplit=1)[0] if rest else "print"
+        if verb in {"print", "export"} or (typed is not None and verb not in _VERBS):
+            ledger.mark_irrelevant(line)
+            continue
+        if named is not None:
+            found.menus[line.number] = named
+        _execute(found, f"{menu} {below}".strip(), line, _command(rest))
+    return found
+
+
+def _joined(ledger: LineCoverage) -> Iterator[tuple[Line, str]]:
+    """Yield each line of a RouterOS export together with its complete text.
+
+    Lines that are continued with a backslash are joined.
+    """
+    first: Line | None = None
+    parts: list[str] = []
+    for line in ledger.lines:
+        text = line.text.lstrip() if first is not None else line.text.strip()
+        if first is None:
+            first = line
+        elif not text:
+            continue
+        else:
+            ledger.mark_continuation(line, first)
+        if text.endswith("\\") and not text.startswith("#"):
+            parts.append(text[:-1])
+            continue
+        parts.append(text)
+        if whole := "".join(parts):
+            yield first, whole
+        first, parts = None, []
+    if first is not None:
+        yield first, "".join(parts)
+
+
+def _split(text: str) -> tuple[str | None, str]:
+    """Split a line into its menu path and its command."""
+    words = text.split(maxsplit=8)
+    if not words or not (text.startswith("/") or words[0] in _ROOTS):
+        return None, text
+    path: list[str] = []
+    for at, word in enumerate(words):
+        parts = [part for part in word.split("/") if part]
+        verb = next((number for number, part in enumerate(parts) if part in _VERBS), None)
+        if verb is not None:
+            return _menu([*path, *parts[:verb]]), " ".join([parts[verb], *words[at + 1 :]])
+        if "=" in word:
+            return _menu(path), " ".join(words[at:])
+        path.extend(parts)
+    return _menu(path), ""
+
+
+def _below(text: str) -> tuple[str, str]:
+    """Split a line such as ``port add bridge=br0`` into a relative submenu path and a command."""
+    words = text.split(maxsplit=3)
+    at = next((number for number, word in enumerate(words[:3]) if word in _VERBS), 0)
+    return (
+        (" ".join(words[:at]), " ".join(words[at:])) if at and "=" not in "".join(words[:at]) else ("", text)
+    )
+
+
+def _menu(words: Sequence[str]) -> str:
+    return " ".join(word.strip() for word in words if word.strip())
+
+
+def _command(text: str) -> _Command:
+    verb, _, rest = text.partition(" ")
+    values: dict[str, str] = {}
+    wanted: dict[str, str] | None = {}
+    names: list[str] = []
+    for match in _WORD.finditer(rest):
+        if match["find"]:
+            wanted = _conditions(match["find"])
+        elif match["key"]:
+            values[match["key"]] = _plain(match["value"])
+        else:
+            names.extend(_plain(match["word"]).split(","))
+    names.extend(values.pop("numbers", "").split(",") if "numbers" in values else ())
+    return _Command(verb=verb, values=values, wanted=wanted, names=tuple(names), finds="[" in rest)
+
+
+def _conditions(text: str) -> dict[str, str] | None:
+    """Parse ``[ find where name=br0 ]``. Return None for conditions that only the device can evaluate."""
+    words = text.strip("[] ")
+    if words.split(maxsplit=1)[:1] != ["find"]:
+        return None
+    found: dict[str, str] = {}
+    for match in _WORD.finditer(words[len("find") :]):
+        if match["key"] and not match["value"].startswith("["):
+            found[match["key"]] = _plain(match["value"])
+        elif match["word"] not in {"where", "and", "&&"}:
+            return None
+    return found
+
+
+def _plain(text: str) -> str:
+    return (
+        text[1:-1].replace('\\"', '"').replace("\\\\", "\\")
+        if text.startswith('"') and len(text) > 1
+        else text
+    )
+
+
+def _execute(found: Tables, menu: str, line: Line, command: _Command) -> None:
+    rows = found.rows.setdefault(menu, [])
+    if command.verb == "add":
+        rows.append(Row(values=command.values, lines=[line]))
+    elif command.verb in {"set", "remove", "disable", "enable"}:
+        chosen = _chosen(found, menu, command)
+        if chosen is None:
+            found.unclear.append((menu, line))
+            return
+        values = {"disabled": {"disable": "yes", "enable": "no"}.get(command.verb, "")}
+        for row in chosen:
+            row.values.update(command.values if command.verb == "set" else values)
+            row.lines.append(line)
+        if command.verb == "remove":
+            gone = {id(row) for row in chosen}
+            rows[:] = [row for row in rows if id(row) not in gone]
+            rows.append(Row(values={"disabled": "yes"}, lines=[line for row in chosen for line in row.lines]))
+
+
+def _chosen(found: Tables, menu: str, command: _Command) -> list[Row] | None:
+    """Return the menu items that a RouterOS command modifies.
+
+    A target item that no earlier line has added is assumed to exist on the device already.
+    """
+    if command.wanted is None or found.left < 0 or any(name.isdigit() for name in command.names):
+        return None
+    wanted = [{**command.wanted, "name": name} for name in command.names] or [command.wanted]
+    chosen: list[Row] = []
+    for conditions in wanted:
+        rows = found.matching(menu, conditions)
+        if not rows and command.finds and not conditions:
+            return None
+        if not rows and command.verb != "remove":
+            rows = [Row(values=dict(conditions))]
+            found.rows[menu].extend(rows)
+        chosen.extend(rows)
+    return chosen

@@ -1,0 +1,191 @@
+"""Syntax parser for Cisco-style configurations, in which indentation defines the blocks.
+
+A line that starts with ``!`` or ``#`` is a comment and does not end a block. A banner extends to its
+delimiter and a certificate to ``quit``. If pasted text has lost all its indentation, the lines after an
+``interface`` line belong to that interface, up to the next top-level command.
+"""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Iterable, Iterator, Sequence
+from dataclasses import dataclass, field
+
+from multicast_harness._internal.ingest.configs.base.line_coverage import LineCoverage
+from multicast_harness._internal.ingest.configs.syntax.clauses import record
+from multicast_harness._internal.ingest.outputs.base.text import Line, parse_prompt
+
+_BANNER = re.compile(
+    r"^\s*(?:set )?banner\s+(?:(?:motd|login|exec|incoming|prompt-timeout|lcd)(?:\s+|$))?(?P<mark>\S.*)?$"
+)
+_CERTIFICATE = re.compile(r"^\s*certificate (?:self-signed |ca )?\S+")
+_NO_SETTING = re.compile(
+    r"^(?:Building configuration|Current configuration|Running configuration|end$|exit$|[-*=]{5,}$)"
+)
+_BEGINS = re.compile(
+    r"^(?:int(?:erface)?|vlan|router|line|vrf|ip access-list|hostname|class-map|policy-map|route-map"
+    r"|spanning-tree|ntp|snmp-server|logging|username|aaa|radius|tacacs"
+    r"|(?:ip igmp|ipv6 mld) snooping vlan|ip routing"
+    r"|monitor session|ip (?:arp inspection|dhcp snooping) vlan|mac address-table|vtp|system)\b"
+)
+_EXEC_COMMANDS = ("show", "sh ", "conf", "end", "exit", "wr", "term", "copy run", "do sh", "logout")
+_SUBMODE_PROMPT = re.compile(r"^\S*\((?:config|conf)-[\w/-]+\) ?#")
+"""Matches a sub-mode prompt. A command typed at this prompt belongs to the preceding block."""
+_COMMANDS = {
+    "": (
+        *("channel-group", "default", "description", "interface", "ip", "ipv6", "no", "shutdown"),
+        *("spanning-tree", "switchport", "vlan"),
+    ),
+    "switchport": ("access", "mode", "nonegotiate", "port-security", "trunk", "voice"),
+    "mode": ("access", "trunk"),
+    "access": ("vlan",),
+    "trunk": ("allowed", "encapsulation", "native"),
+    "allowed": ("vlan",),
+    "native": ("vlan",),
+    "ip": ("address", "igmp", "pim", "route", "routing"),
+    "igmp": ("snooping", "version"),
+    "snooping": ("querier", "vlan"),
+}
+"""Maps a command keyword to the keywords that can follow it, for expanding abbreviations."""
+_SHORT = frozenset(("int", "sw", "swi", "switch", "desc", "des", "shut", "chan", "channel"))
+"""The recognised abbreviations for the first keyword of a Cisco-style command.
+
+Abbreviations occur only in commands that were typed by hand.
+"""
+
+
+@dataclass(slots=True, kw_only=True)
+class Statement:
+    """A configuration line and the statements nested under it.
+
+    ``words`` omits the ``no`` of a negated line. ``is_default`` is true if the line resets a setting to its
+    default, as in ``default ip igmp snooping vlan 1``.
+    """
+
+    line: Line
+    words: tuple[str, ...]
+    is_no: bool = False
+    is_default: bool = False
+    children: list[Statement] = field(default_factory=list)
+
+    def begins(self, *words: str) -> bool:
+        """Return whether the statement starts with ``words``."""
+        return self.words[: len(words)] == words
+
+    def after(self, *words: str) -> tuple[str, ...] | None:
+        """Return the tokens that follow ``words``, or None if the statement does not start with ``words``."""
+        return self.words[len(words) :] if self.begins(*words) else None
+
+    @property
+    def rest(self) -> str:
+        """The original text of the configuration line after its first keyword."""
+        before = 2 if self.is_no or self.is_default else 1
+        return "".join(self.line.text.split(maxsplit=before)[before:])
+
+
+def statements(ledger: LineCoverage, *, negation: str = "no") -> tuple[Statement, ...]:
+    """Parse a Cisco-style configuration and return its top-level statements with their nested statements."""
+    kept = tuple(_settings(ledger))
+    flat = not any(line.text[:1].isspace() for line in kept)
+    found: list[Statement] = []
+    above: list[tuple[int, Statement]] = []
+    for line in kept:
+        statement = _statement(line, negation)
+        indent = _flat_indent(line.text, above) if flat else len(line.text) - len(line.text.lstrip())
+        nest(found, above, statement, indent)
+    record(ledger, found, negation)
+    return tuple(found)
+
+
+def nest(found: list[Statement], above: list[tuple[int, Statement]], one: Statement, indent: int) -> None:
+    """Add a statement as a child of the most recent statement with less indentation.
+
+    ``above`` is the stack of open blocks.
+    """
+    while above and above[-1][0] >= indent:
+        above.pop()
+    (above[-1][1].children if above else found).append(one)
+    above.append((indent, one))
+
+
+def walk_statements(found: Iterable[Statement]) -> Iterator[Statement]:
+    """Yield the statements and all their descendants, depth first."""
+    for statement in found:
+        yield statement
+        yield from walk_statements(statement.children)
+
+
+def _flat_indent(text: str, above: Sequence[tuple[int, Statement]]) -> int:
+    if _BEGINS.match(text) or not above:
+        return 0
+    return 1 if above[0][1].words[:1] in {("interface",), ("vlan",)} else 0
+
+
+def _statement(line: Line, negation: str) -> Statement:
+    words = tuple(line.text.split())
+    is_stack_member = words[0] == "switch" and "".join(words[1:2]).isdecimal()
+    if (words[words[0] == negation and len(words) > 1] in _SHORT and not is_stack_member) or words[:2] == (
+        "ip",
+        "add",
+    ):
+        words = _expand_abbreviations(words)
+    is_no = words[0] == negation and len(words) > 1
+    is_default = words[0] == "default" and len(words) > 1
+    return Statement(line=line, words=words[is_no or is_default :], is_no=is_no, is_default=is_default)
+
+
+def _settings(ledger: LineCoverage) -> Iterator[Line]:
+    """Yield the configuration lines that may contain a setting, and mark all other lines as irrelevant."""
+    skip_until = 0
+    unterminated: set[str] = set()
+    for index, line in enumerate(ledger.lines):
+        text = line.text
+        if index < skip_until:
+            ledger.mark_irrelevant(line)
+        elif not text.strip():
+            continue
+        elif text.lstrip()[0] in "!#" or _NO_SETTING.match(text.strip()):
+            ledger.mark_irrelevant(line)
+        elif (banner := _BANNER.match(text)) is not None or _CERTIFICATE.match(text):
+            ledger.mark_irrelevant(line)
+            mark = "quit" if banner is None else _end_mark(banner["mark"]) if banner["mark"] else "EOF"
+            if mark and mark not in unterminated:
+                following = range(index + 1, len(ledger.lines))
+                skip_until = next((end + 1 for end in following if mark in ledger.lines[end].text), 0)
+            if mark and skip_until <= index:
+                unterminated.add(mark)
+                if banner is not None:
+                    ledger.mark_not_understood(
+                        line,
+                        "the banner is not terminated, so the lines after it may be treated as banner text",
+                    )
+        else:
+            typed = parse_prompt(text)
+            if typed is None:
+                yield line
+            elif typed.command and not typed.command.startswith(_EXEC_COMMANDS):
+                command = " ".join(_expand_abbreviations(tuple(typed.command.split())))
+                is_within = _SUBMODE_PROMPT.match(text) and not _BEGINS.match(command)
+                yield Line(number=line.number, text=f" {command}" if is_within else command)
+            else:
+                ledger.mark_irrelevant(line)
+
+
+def _expand_abbreviations(words: tuple[str, ...]) -> tuple[str, ...]:
+    """Expand abbreviated keywords, for example ``sw mo tr`` to ``switchport mode trunk``."""
+    found: list[str] = []
+    known = _COMMANDS.get("", ())
+    for word in words:
+        meant = [keyword for keyword in known if keyword.startswith(word.lower())]
+        found.append(meant[0] if len(meant) == 1 and word not in known else word)
+        known = _COMMANDS.get("" if found == ["no"] else found[-1], ()) if known else ()
+    return tuple(found)
+
+
+def _end_mark(text: str) -> str:
+    """Return the delimiter that closes a banner: ``^C``, or otherwise the first character of the banner text.
+
+    Return an empty string if the banner ends on the same line.
+    """
+    mark = text[:2] if text.startswith("^C") else text[:1]
+    return "" if not mark or mark in text[len(mark) :] else mark

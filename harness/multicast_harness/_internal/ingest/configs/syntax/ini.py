@@ -1,0 +1,70 @@
+"""Syntax parser for INI-style files: systemd units (systemd.syntax(7)) and NetworkManager keyfiles.
+
+Sections and keys may be repeated, and every occurrence is significant.
+"""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Iterator, Sequence
+from dataclasses import dataclass, field
+
+from multicast_harness._internal.ingest.configs.base.line_coverage import LineCoverage
+from multicast_harness._internal.ingest.configs.syntax.continuation_lines import join_continuations
+from multicast_harness._internal.ingest.outputs.base.text import Line
+
+_REMARK = re.compile(r"\s[#;]\s*[A-Za-z]")
+_FREE = frozenset({"id", "description"})
+"""The INI keys whose values are free text."""
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class Entry:
+    """A ``key = value`` line."""
+
+    line: Line
+    key: str
+    value: str
+
+
+@dataclass(slots=True, kw_only=True)
+class Section:
+    """A section of an INI file and its ``key = value`` entries."""
+
+    line: Line
+    name: str
+    entries: list[Entry] = field(default_factory=list)
+
+    def last(self, key: str) -> str:
+        """Return the last value of a single-valued key, or an empty string if the key is missing."""
+        return next((entry.value for entry in reversed(self.entries) if entry.key == key), "")
+
+
+def sections(ledger: LineCoverage, lines: Sequence[Line]) -> Iterator[Section]:
+    """Yield the sections of an INI file.
+
+    Lines that are neither section headers nor ``key = value`` entries are marked as not understood.
+    """
+    section: Section | None = None
+    for line in join_continuations(ledger, lines):
+        text = line.text.strip()
+        if text[0] in "#;":
+            ledger.mark_irrelevant(line)
+        elif text[0] == "[" and text[-1] == "]":
+            if section is not None:
+                yield section
+            section = Section(line=line, name=text[1:-1].strip())
+        elif "=" not in text:
+            ledger.mark_not_understood(line, "expected a [section] header or a key=value pair")
+        elif section is None:
+            ledger.mark_not_understood(line, "this setting is not inside any section")
+        else:
+            key, _, value = text.partition("=")
+            if _REMARK.search(value) and key.strip().lower() not in _FREE:
+                ledger.mark_not_understood(
+                    line, "inline comments are not supported, so this comment becomes part of the value"
+                )
+            else:
+                section.entries.append(Entry(line=line, key=key.strip(), value=value.strip()))
+    if section is not None:
+        yield section

@@ -1,0 +1,138 @@
+"""Links between switches, and from switches to cluster nodes, according to neighbour tables."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Mapping, Sequence
+from dataclasses import dataclass, field
+
+from multicast_harness._internal.ingest.configs.base.model import Device, Port
+from multicast_harness._internal.ingest.draft.evidence import Neighbour
+from multicast_harness._internal.ingest.draft.names import (
+    find_port,
+    is_management_port,
+    match_device_name,
+    source_device,
+    to_scenario_name,
+)
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class DiscoveredEnd:
+    """One end of a link that was found in a neighbour table.
+
+    ``interface`` is the port name as the table prints it. ``port`` is None if no configuration defines the
+    port.
+    """
+
+    name: str
+    port: Port | None = None
+    interface: str = ""
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class DiscoveredLink:
+    """A link from a neighbour table. ``here`` is always a switch, and ``why`` cites the source line."""
+
+    here: DiscoveredEnd
+    there: DiscoveredEnd
+    why: str
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class DiscoveredLinks:
+    """All links found in neighbour tables, and the names of the switches and nodes that the links may
+    connect.
+    """
+
+    cables: tuple[DiscoveredLink, ...] = ()
+    known: frozenset[str] = frozenset()
+    _by_port: dict[tuple[str, str], list[tuple[int, str]]] = field(
+        default_factory=dict, init=False, repr=False, compare=False
+    )
+    _by_device: dict[str, list[DiscoveredLink]] = field(
+        default_factory=dict, init=False, repr=False, compare=False
+    )
+
+    def __post_init__(self) -> None:
+        """Index the links by port and by the device at their far end."""
+        for position, link in enumerate(self.cables):
+            self._by_device.setdefault(link.there.name, []).append(link)
+            for end, other in ((link.here, link.there), (link.there, link.here)):
+                for name in {end.port.name, end.port.lag} - {""} if end.port is not None else ():
+                    self._by_port.setdefault((end.name, name), []).append((position, other.name))
+
+    def at(self, switch: str, port: Port) -> tuple[str, ...]:
+        """Return the devices that are connected to a switch port or to another member of the port's LAG."""
+        names = (port.name, port.lag, *port.members)
+        found = {entry for name in names for entry in self._by_port.get((switch, name), ())}
+        return tuple(name for _, name in sorted(found))
+
+    def leading_to(self, name: str) -> Sequence[DiscoveredLink]:
+        """Return the links that neighbour tables show from any switch to the named device."""
+        return self._by_device.get(name, ())
+
+    def contradicts(self, switch: str, port: Port, name: str) -> bool:
+        """Return whether a port is connected to a known device, but not to the device ``name``."""
+        found = self.known.intersection(self.at(switch, port))
+        return bool(found) and name not in found
+
+
+def discover_links(
+    devices: Mapping[str, Device], neighbours: Sequence[Neighbour], nodes: Mapping[str, str]
+) -> DiscoveredLinks:
+    """Return the links in neighbour tables that involve a switch in ``devices``.
+
+    ``nodes`` maps node names to addresses.
+    """
+    known = (*devices, *nodes)
+    found = (_cable(devices, neighbour, nodes) for neighbour in neighbours)
+    return DiscoveredLinks(cables=tuple(link for link in found if link is not None), known=frozenset(known))
+
+
+def unattributed_table_remarks(
+    devices: Mapping[str, Device], neighbours: Sequence[Neighbour]
+) -> Iterator[str]:
+    """Yield a remark for each file whose neighbour table cannot be attributed to a device."""
+    for source in unclaimed_sources(devices, neighbours):
+        yield f"the neighbour table in {source} does not identify its switch; name the file after the switch"
+
+
+def unclaimed_sources(devices: Mapping[str, Device], neighbours: Sequence[Neighbour]) -> Iterator[str]:
+    """Yield each file whose neighbour table cannot be attributed to a device."""
+    sources = dict.fromkeys(neighbour.source for neighbour in neighbours if not neighbour.host)
+    for source in sources:
+        if not source_device("", source, devices) and not any(
+            match_device_name(neighbour.name, devices)
+            for neighbour in neighbours
+            if neighbour.source == source
+        ):
+            yield source
+
+
+def _cable(
+    devices: Mapping[str, Device], neighbour: Neighbour, nodes: Mapping[str, str]
+) -> DiscoveredLink | None:
+    known = (*devices, *nodes)
+    here = source_device(neighbour.host, neighbour.source, known) or to_scenario_name(
+        neighbour.host.partition(".")[0]
+    )
+    by_address = (
+        name for name, address in nodes.items() if neighbour.address and address == neighbour.address
+    )
+    there = match_device_name(neighbour.name, known, is_cut=neighbour.is_cut) or next(by_address, "")
+    there = there or to_scenario_name(neighbour.name.partition("(")[0].partition(".")[0])
+    if not here or not there or here == there:
+        return None
+    why = f"{here} {neighbour.port}".rstrip() + f": neighbour {there} ({neighbour.source}:{neighbour.line})"
+    ends = _end(devices, here, neighbour.port), _end(devices, there, neighbour.far_port)
+    ports = ((here, neighbour.port), (there, neighbour.far_port))
+    if any(name in devices and is_management_port(port) for name, port in ports):
+        return None
+    if here not in devices:
+        ends = ends[::-1]
+    return DiscoveredLink(here=ends[0], there=ends[1], why=why) if ends[0].name in devices else None
+
+
+def _end(devices: Mapping[str, Device], name: str, port: str) -> DiscoveredEnd:
+    found = find_port(devices[name], port) if name in devices and port else None
+    return DiscoveredEnd(name=name, port=found, interface=port)

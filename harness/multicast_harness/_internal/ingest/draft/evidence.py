@@ -1,0 +1,90 @@
+"""Data from the command output that accompanies configurations: neighbour tables and host firewalls."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Sequence
+from dataclasses import dataclass, field, replace
+
+from multicast_harness._internal.assumptions import Assumption
+from multicast_harness._internal.ingest.outputs.base.text import Line
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class Neighbour:
+    """An entry of an LLDP or CDP neighbour table: the device ``name`` is connected to ``port`` on ``host``.
+
+    ``host`` is empty if no prompt identifies the local device, in which case the file name may identify it.
+    ``far_port`` and ``address`` are the neighbour's port and address. ``is_cut`` is true if the name may have
+    been truncated to fit its column.
+    """
+
+    host: str
+    port: str
+    name: str
+    source: str
+    line: int
+    far_port: str = ""
+    address: str = ""
+    is_cut: bool = False
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class HostRules:
+    """The firewall rules of a host, as printed by a tool such as iptables, ip6tables or nft."""
+
+    host: str
+    tool: str
+    source: str
+    lines: tuple[str, ...]
+    numbers: tuple[int, ...] = ()
+    """The original line number, in the file ``source``, of each line in ``lines``."""
+    assumptions: tuple[Assumption, ...] = ()
+    """Assumptions about the parts of the firewall listing that could not be parsed or had to be guessed."""
+    is_legacy: bool = False
+    """Whether the rules come from iptables-legacy. Such rules apply in addition to the iptables-nft rules."""
+    filters_bridged: bool | None = None
+    """Whether bridged packets traverse the rules (br_netfilter), or None if the input does not show it."""
+
+
+@dataclass(slots=True, kw_only=True)
+class Evidence:
+    """The neighbour table entries and host firewall rules that were found in one or more input files."""
+
+    neighbours: list[Neighbour] = field(default_factory=list)
+    rules: list[HostRules] = field(default_factory=list)
+
+    def of(self, host: str) -> Evidence:
+        """Return a copy in which the neighbours and firewall rules that have no host name are attributed to
+        ``host``.
+        """
+        return Evidence(
+            neighbours=[replace(neighbour, host=neighbour.host or host) for neighbour in self.neighbours],
+            rules=[replace(rules, host=rules.host or host) for rules in self.rules],
+        )
+
+    def add(self, other: Evidence) -> None:
+        """Add the neighbours and firewall rules that were parsed from another file."""
+        self.neighbours.extend(other.neighbours)
+        self.rules.extend(other.rules)
+
+
+def lines_from(lines: Sequence[Line], first: int) -> Iterator[Line]:
+    """Yield the lines starting at index ``first``.
+
+    The lines are not copied, because the input may contain the output of many commands.
+    """
+    return (lines[at] for at in range(first, len(lines)))
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class ParsedOutput:
+    """The result of parsing one neighbour table or firewall listing.
+
+    It contains the length of the output in lines, the numbers of the lines that were used, and the neighbours
+    or rules.
+    """
+
+    length: int
+    used: frozenset[int]
+    neighbours: Sequence[Neighbour] = ()
+    rules: Sequence[HostRules] = ()

@@ -1,0 +1,32 @@
+"""Guess the fencing policy of an imported cluster. The policy is not part of corosync.conf."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+
+from multicast_harness._internal.assumptions import Assumption, AssumptionKind
+from multicast_harness._internal.ingest.configs.read import Configuration
+from multicast_harness._internal.scenario.cluster_config.model import ClusterConfig, Program
+
+GUESSED_POLICY = "the fencing policy is assumed to be "
+"""The prefix of the assumption text that reports the guessed policy."""
+
+
+def guess_fencing(
+    cluster: ClusterConfig | None, files: Sequence[Configuration]
+) -> tuple[str, tuple[Assumption, ...]]:
+    """Return the name of the most likely fencing policy, and the assumption that records the guess.
+
+    The name is empty unless the cluster has a corosync.conf.
+    """
+    source = next((found.ledger.source for found in files if found.device.cluster is not None), None)
+    if cluster is None or source is None or cluster.program is not Program.COROSYNC:
+        return "", ()
+    has_proxmox_bridge = any(name.startswith("vmbr") for found in files for name in found.device.bridges)
+    policy, sign = "pacemaker", "nothing indicates Proxmox VE"
+    if has_proxmox_bridge:
+        policy, sign = "proxmox", "a host has a vmbr bridge, as in Proxmox VE"
+    elif cluster.version is not None:
+        policy, sign = "proxmox", "the file sets config_version, as Proxmox VE does"
+    reason = f"{GUESSED_POLICY}{policy}, because {sign}"
+    return policy, (Assumption(kind=AssumptionKind.GUESS, file=source, reason=reason),)

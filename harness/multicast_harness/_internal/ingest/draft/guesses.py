@@ -1,0 +1,202 @@
+"""Reports what the importer had to guess for a draft scenario.
+
+The guesses cover the VLAN, the links between devices, and devices that have no configuration file.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Sequence
+from ipaddress import IPv4Network
+from itertools import islice
+
+from multicast_harness._internal.assumptions import Assumption, AssumptionKind
+from multicast_harness._internal.ingest.configs.base.line_coverage import LineStatus
+from multicast_harness._internal.ingest.configs.linux.running_state import RUNNING_STATE
+from multicast_harness._internal.ingest.configs.read import Configuration
+from multicast_harness._internal.ingest.draft.attachment_points import vlan_mismatch_warning
+from multicast_harness._internal.ingest.draft.bonds import bond
+from multicast_harness._internal.ingest.draft.cabling import unclaimed_sources
+from multicast_harness._internal.ingest.draft.evidence import Neighbour
+from multicast_harness._internal.ingest.draft.model import (
+    GUESSED_BOND_MEMBERS,
+    GUESSED_VLAN,
+    NO_CLUSTER,
+    DraftNode,
+)
+from multicast_harness._internal.ingest.draft.names import match_device_name, mentions
+from multicast_harness._internal.ingest.draft.port_usage import SPARE, interfaces
+from multicast_harness._internal.ingest.draft.ports import DEFAULT_VLAN
+from multicast_harness._internal.ingest.draft.site import Site
+from multicast_harness._internal.ingest.draft.switch_settings import vlan_settings
+from multicast_harness._internal.ingest.draft.uplinks import is_host
+
+_GUESS = AssumptionKind.GUESS
+
+
+def guesses(site: Site, why_vlan: str, neighbours: Sequence[Neighbour]) -> Iterator[Assumption]:
+    """Yield an assumption for each choice or simplification that the importer made to connect the devices."""
+    if not site.files:
+        return
+    cluster = next((found for found in site.files if found.device.cluster is not None), None)
+    yield from _unused_files(site)
+    if not site.switches:
+        reason = "no switch configuration was given, so all nodes are connected to one generic switch"
+        yield _in_file(cluster or site.files[0], _GUESS, reason)
+        return
+    first = next(iter(site.switches))
+    if why_vlan.startswith(GUESSED_VLAN):
+        cause = why_vlan.removeprefix(GUESSED_VLAN)
+        reason = f"VLAN {site.vlan} is assumed to be the cluster VLAN because {cause}"
+        yield site.assume(_GUESS, reason, first, f"vlan {site.vlan}")
+    if cluster is None:
+        reason = f"{NO_CLUSTER} was given, so a generic multicast stream replaces its traffic"
+        yield site.assume(AssumptionKind.STAND_IN, reason, first)
+    for node in site.nodes:
+        yield from node_guesses(site, node, cluster)
+    for link in site.links:
+        if not link.why:
+            ends = " and ".join(link.between)
+            reason = f"no port description or neighbour table confirms the link between {ends}"
+            yield site.assume(_GUESS, reason, link.between[1])
+    yield from _link_ports(site)
+    yield from _acl_addresses(site)
+    for source in unclaimed_sources(site.devices, neighbours):
+        reason = (
+            "the neighbour table is ignored because its switch is unknown; name the file after the switch"
+        )
+        yield Assumption(kind=AssumptionKind.NOT_PARSED, file=source, reason=reason)
+    if not site.has_guesses and not _has_querier(site):
+        yield from _unknown_neighbours(site)
+
+
+def _link_ports(site: Site) -> Iterator[Assumption]:
+    """Yield an assumption for each link between switches that has an unknown port."""
+    for link in (link for link in site.links if link.why and not all(link.ports)):
+        (switch, port), (other, _) = sorted(link.ends, key=lambda end: not end[1])
+        reason = f"the port of {other} that leads to {switch} is unknown, so it is assumed to match"
+        yield site.assume(_GUESS, reason, switch, port)
+    for switch, lag in site.matched_lags:
+        reason = f"the mode or the members of {lag} are unknown, so they are assumed to match its far end"
+        yield site.assume(_GUESS, reason, switch, lag)
+    for end in site.cables.unpaired:
+        if end.port is not None and site.index.forwards(end.switch, end.port.name, site.vlan):
+            reason = f"{end.port.name} is left out because no port of {end.other} is known to be its far end"
+            yield site.assume(_GUESS, reason, end.switch, end.port.name)
+    for end in site.cables.ambiguous:
+        reason = (
+            f"the parallel links between {end.switch} and {end.other} are paired in the order of their ports"
+        )
+        yield site.assume(_GUESS, reason, end.switch, "" if end.port is None else end.port.name)
+
+
+def _acl_addresses(site: Site) -> Iterator[Assumption]:
+    """Yield assumptions about access list entries that match unicast addresses, if any node's address is
+    unknown.
+    """
+    if all(node.address and not node.has_made_up_address for node in site.nodes):
+        return
+    for switch, transcriber in site.transcribers.items():
+        for name, entries in transcriber.used_acls(site.peers[switch], (site.vlan or DEFAULT_VLAN,)).items():
+            unicast = (e for e in entries if e.source or (e.destination and not _is_multicast(e.destination)))
+            for entry in islice(unicast, 1):
+                reason = f"the access list {name} matches addresses, but those of some nodes are unknown"
+                file = site.switches[switch].ledger.source
+                yield Assumption(kind=_GUESS, file=file, line=entry.line, reason=reason)
+
+
+def _is_multicast(prefix: str) -> bool:
+    return IPv4Network(prefix, strict=False).is_multicast
+
+
+def _unused_files(site: Site) -> Iterator[Assumption]:
+    """Yield assumptions about input that the draft does not use.
+
+    This covers host files that belong to no node, and unrecognised lines next to command output.
+    """
+    used = {id(uplink.host) for uplink in site.uplinks.values() if uplink is not None}
+    used.update(map(id, site.other_hosts))
+    running = (host for host in site.files if host.platform is RUNNING_STATE)
+    used.update(id(host) for host in running if match_device_name(host.device.host, site.uplinks))
+    for configuration in site.files:
+        ledger = configuration.ledger
+        if is_host(configuration) and id(configuration) not in used:
+            reason = "the file is ignored because none of its interfaces could be matched to a node"
+            yield Assumption(kind=AssumptionKind.NOT_MODELLED, file=ledger.source, reason=reason)
+        elif not (configuration.platform.profile or is_host(configuration) or configuration.device.cluster):
+            lines = (
+                line
+                for line, fate, _ in ledger
+                if fate is LineStatus.NOT_UNDERSTOOD and not ledger.is_decided(line)
+            )
+            for line in islice(lines, 1):
+                reason = "the file contains text that was not understood"
+                yield Assumption(
+                    kind=AssumptionKind.NOT_PARSED, file=ledger.source, line=line.number, reason=reason
+                )
+
+
+def node_guesses(site: Site, node: DraftNode, cluster: Configuration | None) -> Iterator[Assumption]:
+    """Yield the assumptions about the switch ports of one node interface."""
+    if not node.why:
+        reason = f"no port description or neighbour table names {node.name}, so it is placed on {node.on}"
+        yield (
+            site.assume(_GUESS, reason, node.on)
+            if cluster is None
+            else _in_file(cluster, _GUESS, reason, node)
+        )
+        return
+    uplink = site.uplinks[node.name]
+    places = [place for place in site.places[node.name] if place.vlan == node.vlan] or site.places[node.name]
+    port = places[0].lag or places[0].port
+    is_transcribed = any(port for _, port in node.ends)
+    reasons = (
+        [] if is_transcribed else [vlan_mismatch_warning(p, node.name, uplink, site.vlan) for p in places]
+    )
+    if port is not None and not is_transcribed:
+        reasons.append(
+            f"{node.name} could not be connected to {port.name}, so that port's settings are ignored"
+        )
+    if (bonded := bond(node.name, uplink, places, (node.on,))) is not None:
+        reasons.extend(() if is_transcribed else bonded.remarks)
+        if bonded.as_one and not is_transcribed:
+            reason = f"the multi-chassis LAG is modelled as a single LAG to {bonded.as_one[0]}"
+            yield site.assume(AssumptionKind.STAND_IN, reason, places[0].switch, port.name if port else "")
+        if node.why.endswith(GUESSED_BOND_MEMBERS):
+            reasons.append(f"the switch ports of some bond members of {node.name} are unknown")
+    elif len({id(place.lag or place.port) for place in places if not place.is_down}) > 1:
+        reasons.append(f"{node.name} is connected to several ports in this VLAN, and only the first is used")
+    for reason in dict.fromkeys(filter(None, reasons)):
+        yield site.assume(AssumptionKind.NOT_MODELLED, reason, places[0].switch, port.name if port else "")
+
+
+def _has_querier(site: Site) -> bool:
+    return any(vlan_settings(device, site.vlan).get("querier") for device in site.devices.values())
+
+
+def _unknown_neighbours(site: Site) -> Iterator[Assumption]:
+    """Yield an assumption for each trunk that carries the cluster's VLAN to an unknown device.
+
+    A device is unknown if its configuration was not imported.
+    """
+    names = (*site.switches, *(node.name for node in site.nodes))
+    known = {(switch, port.name) for switch, port, _ in site.index.naming(names)}
+    for switch, device in site.devices.items() if site.vlan is not None else ():
+        used = site.peers[switch]
+        for name, interface in interfaces(device).items():
+            description = interface.port.description
+            if name in used or interface.port.lag or not (interface.is_trunk and interface.is_up):
+                continue
+            is_known = (switch, name) in known or SPARE.match(description)
+            if not is_known and interface.forwards(site.vlan or 0):
+                reason = f"the trunk carries VLAN {site.vlan} to an unknown device, which may have a querier"
+                yield site.assume(_GUESS, reason, switch, name)
+
+
+def _in_file(
+    configuration: Configuration, kind: AssumptionKind, reason: str, node: DraftNode | None = None
+) -> Assumption:
+    """Return an assumption that points to the first line of a configuration file that mentions the node."""
+    names = () if node is None else tuple(filter(None, (node.name, node.address)))
+    lines = (line for line, fate, _ in configuration.ledger if fate is LineStatus.USED)
+    number = next((line.number for line in lines if any(mentions(line.text, name) for name in names)), 0)
+    return Assumption(kind=kind, file=configuration.ledger.source, line=number, reason=reason)

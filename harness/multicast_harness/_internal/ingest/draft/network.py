@@ -1,0 +1,513 @@
+"""Builds a draft of the network around the cluster's VLAN.
+
+Links are taken from neighbour tables first and from port descriptions second. A device name in a description
+is assumed to be the device at the other end. The ports at the ends of these links are transcribed as they are
+configured, and the planner derives the broadcast domains. Anything that the input does not specify is guessed
+and marked as a guess in the draft.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Collection, Iterable, Iterator, Mapping, Sequence
+from dataclasses import replace
+from ipaddress import IPv4Network
+from itertools import chain
+
+from multicast_harness._internal.assumptions import Assumption, AssumptionKind, AssumptionTopic
+from multicast_harness._internal.ingest.configs.base.model import STANDARD_MTU
+from multicast_harness._internal.ingest.configs.base.vlan_ranges import MAX_VLAN_ID
+from multicast_harness._internal.ingest.configs.read import Configuration
+from multicast_harness._internal.ingest.draft import mtus
+from multicast_harness._internal.ingest.draft.addresses import subnet_of, switch_addresses, with_addresses
+from multicast_harness._internal.ingest.draft.attachment_points import AttachmentPoint, find_attachment_points
+from multicast_harness._internal.ingest.draft.bridges import attach_to_bridge
+from multicast_harness._internal.ingest.draft.cables import SwitchCables, match_unknown_lags, mlag_peers
+from multicast_harness._internal.ingest.draft.cabling import discover_links, unattributed_table_remarks
+from multicast_harness._internal.ingest.draft.cluster_networks import cluster_networks
+from multicast_harness._internal.ingest.draft.earlier_cabling import carried_over, node_cables
+from multicast_harness._internal.ingest.draft.evidence import Evidence
+from multicast_harness._internal.ingest.draft.extra_interfaces import PlacedNetwork, PortAssigner
+from multicast_harness._internal.ingest.draft.fencing import guess_fencing
+from multicast_harness._internal.ingest.draft.firewalls import (
+    _forward_rules,
+    firewall_assumptions,
+    with_firewalls,
+)
+from multicast_harness._internal.ingest.draft.guesses import guesses
+from multicast_harness._internal.ingest.draft.host_assumptions import host_assumptions
+from multicast_harness._internal.ingest.draft.host_bridges import (
+    HostBridge,
+    host_bridge,
+    is_transparent,
+    sibling_bridges,
+)
+from multicast_harness._internal.ingest.draft.host_path import HostPath
+from multicast_harness._internal.ingest.draft.links import links, remarks, switch_link_ends
+from multicast_harness._internal.ingest.draft.model import (
+    Draft,
+    DraftLink,
+    DraftNode,
+    DraftSwitch,
+    ScenarioValue,
+    _Cabling,
+)
+from multicast_harness._internal.ingest.draft.nodes import (
+    NodeIdentity,
+    address_of,
+    attach_nodes,
+    free_ports,
+    interfaces_of,
+    known_nodes,
+    named_nodes,
+    node_name,
+)
+from multicast_harness._internal.ingest.draft.other_networks import OtherNetworks
+from multicast_harness._internal.ingest.draft.packet_sizes import with_largest_packets
+from multicast_harness._internal.ingest.draft.port_index import PortIndex, untagged_vlan
+from multicast_harness._internal.ingest.draft.ports import DEFAULT_VLAN
+from multicast_harness._internal.ingest.draft.quorum_server import place_server
+from multicast_harness._internal.ingest.draft.running_hosts import with_running_state
+from multicast_harness._internal.ingest.draft.site import Site, named_switches
+from multicast_harness._internal.ingest.draft.static_ports import Neighbours, neighbours
+from multicast_harness._internal.ingest.draft.switch_assumptions import switch_assumptions
+from multicast_harness._internal.ingest.draft.switch_entries import SwitchTranscriber
+from multicast_harness._internal.ingest.draft.switch_settings import vlan_settings
+from multicast_harness._internal.ingest.draft.uplinks import is_host, uplink
+from multicast_harness._internal.ingest.draft.vlan import _by_address, cluster_vlan
+from multicast_harness._internal.ingest.draft.vlan_selection import (
+    MAX_UNGROUPED,
+    bridged_vlans,
+    configured_vlans,
+    group_remarks,
+    joined_vlans,
+)
+from multicast_harness._internal.scenario.cluster_config.model import ClusterConfig
+
+_ONLY_SWITCH = "sw1"
+_NOT_GIVEN = "placeholder, because no switch configuration was given; run mcast profiles to list platforms"
+
+
+def draft(  # noqa: PLR0913  the first six parameters are released
+    found: Sequence[Configuration],
+    cluster: ClusterConfig | None = None,
+    cluster_text: str = "",
+    vlan: int | None = None,
+    evidence: Evidence | None = None,
+    also: Iterable[int] = (),
+    *,
+    cabling: _Cabling | None = None,
+    hosts: Sequence[DraftNode] = (),
+    ports: Iterable[tuple[str, str]] = (),
+    complete: bool = False,
+    network_only: bool = False,
+    only_link: int | None = None,
+) -> Draft:
+    """Build a draft of the network around the cluster's VLAN, which is detected unless ``vlan`` is given.
+
+    ``evidence`` is the data from the accompanying command output. ``also`` lists additional VLANs to include.
+    ``cabling`` contains the connections from an earlier draft, which apply unless the input contradicts them.
+    ``hosts`` lists additional nodes, on switch ports or on host bridges, and ``ports`` lists additional
+    switch ports that are in use. If ``complete`` is true, the draft includes all ports and VLANs of each
+    switch, instead of only the ports and VLANs that can affect the nodes. If ``network_only`` is true, the
+    caller supplies the traffic, so the draft does not consider the size of the cluster's packets. If
+    ``only_link`` is given, each node has only its interface for the link at that position in the cluster's
+    links, starting at 0. ``vlan`` always refers to the first link.
+    """
+    placement = _Placement(found, cluster, vlan, evidence or Evidence(), cabling or _Cabling(), only_link)
+    others = placement.others
+    attached = (*others.interfaces, *hosts)
+    site = placement.site(attached, ports)
+    interfaces, added = others.behind_bridges(site, site.bridges)
+    names = {bridge.switch.name for bridge in added}
+    siblings = [bridge for bridge in site.siblings if bridge.switch.name not in names]
+    siblings = [*added, *(bridge for bridge in siblings if complete or _is_needed(bridge, site, hosts))]
+    bridges = [*site.bridges.values(), *siblings]
+    vlans = {
+        site.vlan,
+        *also,
+        *(node.vlan for node in (*site.nodes, *attached, *(bridge.node for bridge in siblings))),
+    }
+    vlans |= {*joined_vlans(site.index, site.links), *_untagged_vlans(site, attached)}
+    listed = {number for number in vlans if number is not None}
+    groups = bridged_vlans(site.index, site.transcribers, bridges, listed)
+    listed |= groups.keys()
+    if complete:
+        listed = listed.union(*map(configured_vlans, site.devices.values()), *_access_vlans(site))
+    declared = (device.vlans.get(number) for device in site.devices.values() for number in tuple(listed))
+    listed |= {found.primary for found in declared if found is not None and found.primary is not None}
+    drafted = Draft(
+        vlan=site.vlan,
+        why_vlan=placement.why_vlan,
+        subnet=placement.subnet,
+        switches=(
+            *_switches(site, listed, attached, complete, others.interfaces),
+            *(bridge.with_vlans(listed) for bridge in bridges),
+        ),
+        nodes=(*(site.bridges[n.name].node if n.name in site.bridges else n for n in site.nodes), *hosts),
+        links=(*site.links, *(bridge.link for bridge in bridges if bridge.link is not None)),
+        cluster=cluster_text,
+        remarks=(*placement.remarks(), *group_remarks(groups)),
+        assumptions=tuple(dict.fromkeys(placement.assumptions(site, {*groups, *chain(*groups.values())}))),
+        vlan_groups={number: others for number, others in groups.items() if others},
+        cabling=placement.cabling(site),
+        cluster_links=placement.cluster_links,
+    )
+    if not network_only:
+        drafted = with_largest_packets(drafted, cluster, found)
+        fencing, guess = guess_fencing(cluster if cluster_text else None, found)
+        drafted = replace(drafted, fencing=fencing, assumptions=(*drafted.assumptions, *guess))
+    if only_link:
+        return with_running_state(others.as_only_network(drafted, interfaces), found)
+    prefix_length = IPv4Network(drafted.subnet).prefixlen if interfaces else 0
+    whole = with_running_state(others.add_to(drafted, interfaces, prefix_length), found)
+    return replace(whole, outline=placement.outline(drafted))
+
+
+class _Placement:
+    """Identifies the cluster's VLAN, subnet and nodes, and attaches the nodes to their switch ports."""
+
+    def __init__(
+        self,
+        found: Sequence[Configuration],
+        cluster: ClusterConfig | None,
+        vlan: int | None,
+        evidence: Evidence,
+        earlier: _Cabling,
+        only_link: int | None,
+    ) -> None:
+        self._found, self._evidence, self._earlier = found, evidence, earlier
+        self._switches = named_switches(found)
+        self._devices = devices = {name: switch.device for name, switch in self._switches.items()}
+        self._index = PortIndex(devices)
+        hosts = [configuration for configuration in found if is_host(configuration)]
+        known = known_nodes(hosts, cluster)
+        self._cables = discover_links(devices, evidence.neighbours, known)
+        self._networks, server = cluster_networks(found, hosts, cluster)
+        identities = ((node.name, node.address) for node in (cluster.nodes if cluster is not None else ()))
+        self._assigner = PortAssigner(self._networks, identities, hosts, self._index, self._cables, earlier)
+        detected, self.why_vlan = (
+            (vlan, "selected by you") if vlan is not None else self._detect_vlan(hosts, known)
+        )
+        number = detected if devices else None
+        is_listed = cluster is not None and bool(cluster.nodes)
+        named = () if is_listed else earlier.nodes
+        self._named = named or named_nodes(devices, hosts, cluster, number, self._cables)
+        subnet = subnet_of(found, number, map(address_of, self._named))
+        self._ways = {
+            node_name(node): uplink(hosts, node[0], address_of(node), subnet, vlan=number)
+            for node in self._named
+        }
+        self._paths = {name: HostPath(way) for name, way in self._ways.items() if way is not None}
+        self.subnet = subnet or subnet_of(found, number, (path.way.address for path in self._paths.values()))
+        self._vlan = detected if any(map(_tags_above_bridge, self._paths.values())) else number
+        self._spots = {node_name(node): self._attachment_points(node) for node in self._named}
+        self._nodes, self._node_remarks = self._attach(self._index)
+        placed = self._assigner.place(self._nodes, self._vlan) if len(self._networks) > 1 else []
+        self.others = OtherNetworks(placed=placed)
+        for node in self._nodes if placed else ():
+            interfaces = [network.interfaces[node.name] for network in placed]
+            self._spots[node.name] = self._assigner.without_ports_of(interfaces, node, self._spots[node.name])
+        self._placed, self._is_whole = placed, only_link is None
+        if only_link is not None:
+            self.others = OtherNetworks(placed=placed[only_link - 1 : only_link] if only_link else ())
+        elif server is not None:
+            first = PlacedNetwork(
+                network=self._networks[0], vlan=self._vlan, interfaces={n.name: n for n in self._nodes}
+            )
+            network = (first, *placed)[server.network]
+            interfaces = [*self._nodes, *self.others.interfaces]
+            self.others = OtherNetworks(
+                placed=placed,
+                server=place_server(
+                    server, network, found, self._assigner, self._index, self._cables, interfaces
+                ),
+                default_nic=network.network.nic if server.is_routed and server.network else "",
+            )
+
+    @property
+    def cluster_links(self) -> tuple[int, ...]:
+        """The numbers of the cluster's links that can be drafted."""
+        return tuple(network.link for network in self._networks if network.link is not None)
+
+    def _detect_vlan(
+        self, hosts: Sequence[Configuration], nodes: Mapping[str, str]
+    ) -> tuple[int | None, str]:
+        """Return the VLAN of the cluster's first link, and the reason for choosing it."""
+        configured = (_by_address(self._devices, hosts, other.addresses) for other in self._networks[1:])
+        taken = {vlan for vlan, _ in filter(None, configured)}
+        detected = cluster_vlan(self._devices, hosts, self._cables, nodes, taken=taken)
+        if len(self._networks) < 2 or _by_address(self._devices, hosts, nodes) is not None:
+            return detected
+        first, *others = self._networks
+        if self._assigner.is_identified(first) or all(map(self._assigner.is_identified, others)):
+            vlan = self._assigner.vlan_of_ports(first)
+            if vlan is not None and (detected[0] is not None or vlan != DEFAULT_VLAN):
+                return vlan, f"the switch ports of {first.title} are in this VLAN"
+        return detected
+
+    def _switch_links(self, links: Sequence[DraftLink]) -> list[DraftLink]:
+        """Return the inter-switch links, omitting guessed links that the cluster does not need.
+
+        If only one corosync link is drafted, guessed links with a known port are kept, because other VLANs
+        may depend on them.
+        """
+        if self._is_whole:
+            return self.others.needed_links(links, self._nodes)
+        needed = OtherNetworks(placed=self._placed).needed_links(links, self._nodes)
+        return [link for link in links if link in needed or any(link.ports)]
+
+    def site(self, hosts: Sequence[DraftNode], ports: Iterable[tuple[str, str]]) -> Site:
+        """Return the draft's nodes, host bridges and links, with the switch ports that they use.
+
+        The result also includes the additional nodes in ``hosts`` and the additional switch ports in
+        ``ports``.
+        """
+        index, ends = self._index, tuple(switch_link_ends(self._devices, self._cables, index=self._index))
+        taken = [end for node in (*self._nodes, *self.others.interfaces) for end in node.ends]
+        cables = SwitchCables(index, self._vlan, self._cables, ends, self._earlier.switch_cables, taken)
+        joined = self._switch_links(cables.links())
+        peers: dict[str, dict[str, str]] = {name: {} for name in self._switches}
+        uses = [(end, node.name) for node in (*self._nodes, *hosts) for end in node.ends]
+        uses += [use for link in joined for use in zip(link.ends, link.between[::-1], strict=True)]
+        uses += [(end, "") for end in ports]
+        for (switch, port), peer in uses:
+            if port and switch in peers:
+                peers[switch].setdefault(index.group(switch, port).name, peer)
+        matched = tuple(match_unknown_lags(index, (*self._nodes, *self.others.interfaces), joined))
+        forward = _forward_rules(self._nodes, self._evidence.rules)
+        addresses, pairs = switch_addresses(self._devices, self._vlan, self.subnet), mlag_peers(index)
+        return Site(
+            files=tuple(self._found),
+            switches=self._switches,
+            index=index,
+            cables=cables,
+            vlan=self._vlan,
+            nodes=self._nodes,
+            places=self._spots,
+            uplinks=self._ways,
+            bridges=dict(self._bridges(forward)),
+            siblings=[
+                bridge.with_firewall(forward.get(node.name, {}), has_node=False)
+                for node in self._nodes
+                if node.name in self._paths
+                for bridge in sibling_bridges(node, self._paths[node.name])
+            ],
+            links=joined,
+            peers=peers,
+            matched_lags=matched,
+            forward_rules=forward,
+            other_hosts=tuple(self.others.hosts),
+            transcribers={
+                name: SwitchTranscriber(
+                    name=name,
+                    configuration=configuration,
+                    index=index,
+                    connected=peers[name],
+                    addresses=addresses,
+                    cluster_vlan=self._vlan,
+                    mlag_peer=pairs.get(name, ""),
+                )
+                for name, configuration in self._switches.items()
+            },
+        )
+
+    def remarks(self) -> Iterator[str]:
+        """Yield the comments for the top of the scenario file."""
+        yield from remarks(self._devices, self._vlan, self._cables, index=self._index)
+        yield from unattributed_table_remarks(self._devices, self._evidence.neighbours)
+        yield from self._node_remarks
+        yield from mtus.remarks(self._nodes, self._ways)
+
+    def assumptions(self, site: Site, other_vlans: Collection[int]) -> Iterator[Assumption]:
+        """Yield an assumption for each part of the input that the draft scenario ignores, guesses or
+        approximates.
+        """
+        yield from switch_assumptions(
+            site, {*other_vlans, *filter(None, (n.vlan for n in self.others.placed))}
+        )
+        for node in site.nodes:
+            if (way := self._ways[node.name]) is not None:
+                yield from host_assumptions(node, way, site.vlan, subnet=self.subnet)
+        bridged = [name for name, path in self._paths.items() if path.way.bridge is not None]
+        interfaces = interfaces_of([node for node in site.nodes if not node.has_made_up_address], self._ways)
+        yield from firewall_assumptions(site.nodes, self._evidence.rules, interfaces, bridged=bridged)
+        for assumption in chain(
+            guesses(site, self.why_vlan, self._evidence.neighbours),
+            self.others.assumptions(site, is_whole=self._is_whole),
+        ):
+            is_guess = assumption.kind is AssumptionKind.GUESS
+            yield assumption.with_topic(AssumptionTopic.TOPOLOGY if is_guess else None)
+
+    def cabling(self, site: Site) -> _Cabling:
+        """Return the draft's physical connections, for reuse when the network is drafted again after a
+        configuration change.
+        """
+        return _Cabling(
+            nodes=tuple(self._named),
+            node_cables={n.name: tuple(node_cables(self._spots[n.name], n.ends)) for n in site.nodes}
+            | {
+                f"{name}.{placed.network.nic}": tuple(node_cables(places, placed.interfaces[name].ends))
+                for placed in self._placed
+                for name, places in placed.places.items()
+            },
+            tags={node.name: node.tagged for node in site.nodes if node.why},
+            guesses={node.name: node.on for node in site.nodes if not node.why},
+            switch_cables=tuple(site.cables.cables),
+        )
+
+    def outline(self, drafted: Draft) -> Draft:
+        """Return a simplified copy of a draft, in which the nodes, links and host bridges have no
+        port names.
+        """
+        nodes = self._attach(None)[0]
+        placed = [attach_to_bridge(node, self._ways[node.name]) for node in nodes]
+        joined = tuple(links(self._devices, self._vlan, self._cables, index=self._index))
+        seen = [(node, (bridge or node).name) for node, (_, bridge, _) in zip(nodes, placed, strict=True)]
+        ends = switch_link_ends(self._devices, self._cables, index=self._index)
+        there = neighbours(self._vlan, seen, self._spots, ends, joined)
+        physical = (
+            switch for switch in drafted.switches if switch.name in self._switches or not switch.is_read
+        )
+        return replace(
+            drafted,
+            switches=(
+                *(self._by_neighbour(switch, there.get(switch.name, {})) for switch in physical),
+                *(bridge for _, bridge, _ in placed if bridge is not None),
+            ),
+            nodes=tuple(node for node, _, _ in placed),
+            links=(*joined, *(link for _, _, link in placed if link is not None)),
+        )
+
+    def _by_neighbour(self, switch: DraftSwitch, there: Neighbours) -> DraftSwitch:
+        """Return a switch whose per-port settings in the cluster's VLAN name neighbours instead of ports."""
+        if not there:
+            return switch
+        named = vlan_settings(self._devices[switch.name], self._vlan, there)
+        named.pop("address", None)
+        vlans = switch.settings.get("vlans")
+        if not isinstance(vlans, Mapping):
+            return replace(switch, settings={**switch.settings, **named})
+        own = vlans.get(str(self._vlan))
+        changed = {str(self._vlan): {**own, **named}} if isinstance(own, Mapping) else {}
+        return replace(switch, settings={**switch.settings, "vlans": {**vlans, **changed}})
+
+    def _attachment_points(self, node: NodeIdentity) -> tuple[AttachmentPoint, ...]:
+        found = find_attachment_points(self._devices, self._cables, self._vlan, node, index=self._index)
+        if len(self._networks) > 1:
+            found = self._assigner.candidates(self._networks[0], node_name(node), self._vlan)
+        earlier = self._earlier.node_cables.get(node_name(node), ())
+        name = node[0] or node[1]
+        return carried_over(
+            earlier, found, node=name, index=self._index, discovered=self._cables, vlan=self._vlan
+        )
+
+    def _attach(self, index: PortIndex | None) -> tuple[tuple[DraftNode, ...], tuple[str, ...]]:
+        """Attach the nodes to their switches, and return the nodes with remarks for the user.
+
+        The returned nodes include their addresses and firewall rules. If ``index`` is given, they also
+        include the names of their switch ports.
+        """
+        unplaced = [name for name, spots in self._spots.items() if not spots]
+        guessed = [self._earlier.guesses.get(name, "") for name in unplaced]
+        if not guessed or not self._devices.keys() >= set(guessed):
+            guessed = list(free_ports(self._devices, self._vlan, self._cables, len(unplaced))) or [
+                _ONLY_SWITCH
+            ]
+        nodes, about_cables = attach_nodes(
+            self._named,
+            self._ways,
+            self._spots,
+            guessed,
+            self._vlan,
+            self.subnet,
+            index=index,
+            tags=self._earlier.tags,
+        )
+        nodes = tuple(mtus.with_mtus(nodes, self._ways, self._spots, self._devices))
+        addressed = [
+            replace(node, further_interfaces=self._further_interfaces(node.name))
+            for node in with_addresses(nodes, self._found, self._vlan, self.subnet)
+        ]
+        nodes, about_rules = with_firewalls(addressed, self._evidence.rules, interfaces_of(nodes, self._ways))
+        return nodes, (*about_cables, *about_rules)
+
+    def _further_interfaces(self, node: str) -> tuple[str, ...]:
+        return tuple(other.uplinks[node].interface for other in self._networks[1:] if node in other.uplinks)
+
+    def _bridges(self, forward: Mapping[str, Mapping[str, str]]) -> Iterator[tuple[str, HostBridge]]:
+        has_querier_in_vlan_1 = any(
+            vlan_settings(d, DEFAULT_VLAN).get("querier") for d in self._devices.values()
+        )
+        for node in (node for node in self._nodes if node.name in self._paths):
+            trunks = [port for end in node.ends if (port := self._index.group(*end)).mode == "trunk"]
+            untagged = DEFAULT_VLAN
+            if trunks and has_querier_in_vlan_1:  # queries with tag 1 must not be taken for untagged ones
+                is_free = trunks[0].native is not None and not (node.tagged and node.vlan == trunks[0].native)
+                untagged = (trunks[0].native if is_free else None) or MAX_VLAN_ID
+            path = self._paths[node.name]
+            is_on_trunk = bool(trunks) or self.others.tags_on(node.name, path.way)
+            bridge = host_bridge(node, path, is_on_trunk=is_on_trunk, untagged_vlan_id=untagged)
+            if bridge is not None:
+                yield node.name, bridge.with_firewall(forward.get(node.name, {}))
+
+
+def _is_needed(bridge: HostBridge, site: Site, hosts: Sequence[DraftNode]) -> bool:
+    """Return whether the draft should include a host bridge that has no cluster node.
+
+    If there are many such bridges, a bridge is included only if it has a querier or one of ``hosts`` is
+    attached to it.
+    """
+    is_few = len(site.siblings) <= MAX_UNGROUPED * len(site.nodes)
+    return (
+        is_few or "querier" in bridge.switch.settings or any(host.on == bridge.switch.name for host in hosts)
+    )
+
+
+def _tags_above_bridge(path: HostPath) -> bool:
+    """Return whether the cluster's frames are VLAN-tagged when they pass through the host's Linux bridge."""
+    return path.way.vlan is not None and path.way.bridge is not None and is_transparent(path, path.way.bridge)
+
+
+def _untagged_vlans(site: Site, hosts: Sequence[DraftNode]) -> Iterator[int | None]:
+    """Yield the VLANs to which the switches assign untagged frames from hosts and host bridges."""
+    nodes = (node for node in (*site.nodes, *hosts) if not node.tagged)
+    yield from (untagged_vlan(site.index.group(*end)) for node in nodes for end in node.ends if end[1])
+    for switch, peers in site.peers.items():
+        yield from (site.index.port(switch, port).vlan for port, peer in peers.items() if not peer)
+
+
+def _access_vlans(site: Site) -> Iterator[set[int]]:
+    for switch in site.switches:
+        yield {vlan for port in site.index.ports(switch).values() if (vlan := untagged_vlan(port))}
+
+
+def _switches(
+    site: Site, vlans: set[int], hosts: Sequence[DraftNode], complete: bool, interfaces: Sequence[DraftNode]
+) -> Iterator[DraftSwitch]:
+    """Yield the physical switches. ``interfaces`` is the subset of ``hosts`` that belongs to the cluster."""
+    if not site.switches:
+        yield _placeholder((*site.nodes, *interfaces), () if site.vlan is None else vlans)
+    required = site.unnamed_vlans(hosts)
+    used = (site.index.parsed(switch, port) for switch, peers in site.peers.items() for port in peers)
+    has_jumbo_ports = complete or any(port.mtu is not None for port in used)
+    for name, transcriber in site.transcribers.items():
+        device = site.devices[name]
+        existing = [vlan for vlan in vlans if device.has_vlan(vlan) is not False or (name, vlan) in required]
+        ports: Mapping[str, object] = site.peers[name]
+        if complete:
+            ports = {**ports, **{site.index.group(name, port).name: "" for port in site.index.ports(name)}}
+        mtu = mtus.switch_mtu(device, (*site.nodes, *interfaces))
+        if has_jumbo_ports and device.max_packet_size() != STANDARD_MTU:
+            mtu = device.max_packet_size()
+        settings = transcriber.entry(None if site.vlan is None else existing, ports, mtu)
+        yield DraftSwitch(name=name, title=site.switches[name].platform.title, settings=settings)
+
+
+def _placeholder(nodes: Sequence[DraftNode], vlans: Iterable[int]) -> DraftSwitch:
+    """Return a placeholder for an unknown switch, with an MTU large enough for the nodes."""
+    settings: dict[str, ScenarioValue] = {"profile": "class-c"}
+    if (longest := max((node.mtu or 0 for node in nodes), default=0)) > STANDARD_MTU:
+        settings["mtu"] = longest
+    if vlans:
+        settings["vlans"] = {str(number): {} for number in sorted(vlans)}
+    return DraftSwitch(name=_ONLY_SWITCH, title=_NOT_GIVEN, settings=settings, is_read=False)

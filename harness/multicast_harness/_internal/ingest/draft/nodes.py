@@ -1,0 +1,257 @@
+"""Determines the cluster nodes from the cluster configuration.
+
+Without a cluster configuration, the nodes are inferred from the switch ports and the host configuration
+files.
+"""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Iterator, Mapping, Sequence
+from dataclasses import replace
+
+from multicast_harness._internal.ingest.configs.base.model import Device
+from multicast_harness._internal.ingest.configs.read import Configuration
+from multicast_harness._internal.ingest.draft.attachment_points import (
+    AttachmentPoint,
+    missing_vlan_remark,
+    vlan_mismatch_warning,
+    with_tags,
+)
+from multicast_harness._internal.ingest.draft.bonds import _HASHING_MODES, bond, is_bond_port
+from multicast_harness._internal.ingest.draft.cabling import DiscoveredLinks
+from multicast_harness._internal.ingest.draft.model import DraftNode, ScenarioValue
+from multicast_harness._internal.ingest.draft.names import join_names, mentions, to_scenario_name
+from multicast_harness._internal.ingest.draft.port_index import PortIndex, untagged_vlan
+from multicast_harness._internal.ingest.draft.port_usage import SPARE
+from multicast_harness._internal.ingest.draft.ports import access_ports
+from multicast_harness._internal.ingest.draft.uplinks import Uplink, is_in_subnet, possible_host_names
+from multicast_harness._internal.scenario.cluster_config.model import ClusterConfig
+
+_IPV4 = re.compile(r"\d+(?:\.\d+){3}")
+_GUESSED_NODES = 3
+
+NodeIdentity = tuple[str, str]
+"""The name and address of a node. Each string is empty if the value is unknown."""
+
+
+def known_nodes(hosts: Sequence[Configuration], cluster: ClusterConfig | None) -> dict[str, str]:
+    """Map the names of the cluster nodes to their addresses, for matching against neighbour tables.
+
+    If no cluster configuration lists the nodes, use the names of the imported hosts.
+    """
+    if cluster is not None and cluster.nodes:
+        return {node.name or node.address: node.address for node in cluster.nodes}
+    return {names[0]: "" for host in hosts if (names := possible_host_names(host))}
+
+
+def named_nodes(
+    devices: Mapping[str, Device],
+    hosts: Sequence[Configuration],
+    cluster: ClusterConfig | None,
+    vlan: int | None,
+    cables: DiscoveredLinks,
+) -> tuple[NodeIdentity, ...]:
+    """Return the name and address of each cluster node.
+
+    If the input mentions no nodes, return three nodes with generic names.
+    """
+    if cluster is not None and cluster.nodes:
+        return tuple((node.name, node.address) for node in cluster.nodes)
+    found = dict.fromkeys(_at_access_ports(devices, vlan, cables))
+    known = {name.lower() for name in found}
+    for host in hosts:
+        names = possible_host_names(host)
+        if names and known.isdisjoint(map(str.lower, names)):
+            found[to_scenario_name(names[0])] = None
+    return tuple((name, "") for name in found or (f"n{index + 1}" for index in range(_GUESSED_NODES)))
+
+
+def attach_nodes(
+    named: Sequence[NodeIdentity],
+    ways: Mapping[str, Uplink | None],
+    spots: Mapping[str, Sequence[AttachmentPoint]],
+    switches: Sequence[str],
+    vlan: int | None,
+    subnet: str,
+    *,
+    index: PortIndex | None = None,
+    tags: Mapping[str, bool] | None = None,
+) -> tuple[tuple[DraftNode, ...], tuple[str, ...]]:
+    """Attach the nodes to their switches, and return the nodes with remarks about their links.
+
+    ``ways`` (the host uplinks) and ``spots`` (the candidate switch ports) are keyed by node name. Nodes
+    without a known port are distributed round-robin over ``switches``. If a port ``index`` is given, the
+    returned nodes include the names of their switch ports. ``tags`` specifies whether a node sends tagged
+    frames, for nodes whose host configuration is unknown.
+    """
+    found: list[DraftNode] = []
+    remarks: dict[str, None] = {}
+    as_one: dict[tuple[str, ...], list[str]] = {}
+    taken: set[tuple[str, str]] = set()
+    turn = 0
+    for identity in named:
+        name = node_name(identity)
+        way = ways[name]
+        every = [with_tags(place, way, vlan) for place in spots[name]]
+        at = _cluster_links(every, way, vlan)
+        own = way.address if way is not None and is_in_subnet(way.address, subnet) else ""
+        others = (*switches[turn:], *switches[:turn])
+        turn = turn if at else (turn + 1) % len(switches)
+        node = DraftNode(
+            name=name,
+            on=at[0].switch if at else others[0],
+            vlan=at[0].vlan if at else vlan,
+            address=address_of(identity) or own,
+            why=at[0].why if at else "",
+            is_read=way is not None,
+        )
+        if (bonded := bond(name, way, at, tuple(dict.fromkeys(others)))) is not None:
+            written: dict[str, ScenarioValue] = {"mode": bonded.mode, "on": bonded.ends, **bonded.settings}
+            node = replace(node, on=bonded.ends[0], bond=written, why=bonded.why)
+            remarks |= dict.fromkeys(bonded.remarks)
+        if index is not None:
+            ends = bonded.ports if bonded is not None else ((node.on, at[0].name if at else ""),)
+            groups = {(switch, index.group(switch, port).name) for switch, port in ends if port}
+            if not taken.isdisjoint(groups):  # for example, the uplink of a blade chassis
+                ends = tuple((switch, "") for switch, _ in ends)
+            taken |= groups
+            node = _on_ports(node, ends, index, way, vlan, (tags or {}).get(name))
+        if bonded is not None and not any(port for _, port in node.ends):
+            as_one.setdefault(bonded.as_one, []).append(name)
+        remarks |= dict.fromkeys(
+            filter(None, (vlan_mismatch_warning(place, name, way, vlan) for place in at))
+        )
+        astray = [
+            place for place in every if place.vlan != vlan and (at is every or is_bond_port(place, way))
+        ]
+        remarks |= dict.fromkeys(
+            missing_vlan_remark(place, name, vlan) for place in astray if place.port or place.lag
+        )
+        found.append(node)
+    return tuple(found), (*remarks, *_multi_chassis_remarks(as_one))
+
+
+def _cluster_links(
+    places: Sequence[AttachmentPoint], way: Uplink | None, vlan: int | None
+) -> Sequence[AttachmentPoint]:
+    """Return the switch ports that carry a node's cluster traffic.
+
+    A port outside the cluster's VLAN is included if it shares a bond or multi-chassis LAG with a port in that
+    VLAN. If no port is in the cluster's VLAN, return all of the node's switch ports.
+    """
+    inside = [place for place in places if place.vlan == vlan or place.is_certain]
+    bond_names = () if way is None or way.bond is None else (way.bond.name, *way.bond.members)
+    if not bond_names and not all(place.is_down for place in inside):
+        inside = [place for place in inside if not place.is_down or place.lag or place.is_certain]
+    numbers = {place.lag.mlag for place in inside if place.lag is not None} - {None}
+    others = (
+        place
+        for place in places
+        if place not in inside
+        if any(mentions(place.said, name) for name in bond_names) or (place.lag and place.lag.mlag in numbers)
+    )
+    return [*inside, *others] if inside else places
+
+
+def _on_ports(
+    node: DraftNode,
+    ends: Sequence[tuple[str, str]],
+    index: PortIndex,
+    way: Uplink | None,
+    vlan: int | None,
+    was_tagged: bool | None,
+) -> DraftNode:
+    """Return a copy of a draft node with its switch port names and VLAN tagging filled in.
+
+    The tagging follows the host configuration. Without a host configuration, the tagging is assumed to match
+    the switch port.
+    """
+    if node.bond.get("mode") in _HASHING_MODES and not all(port for _, port in ends):
+        ends = [(node.on, "")] * len(ends)
+    ports = [index.group(*end) for end in ends if end[1]]
+    if vlan is None:
+        tag = None
+    elif way is not None and (way.address or way.vlan is not None):
+        tag = way.vlan
+    elif was_tagged is not None:
+        tag = vlan if was_tagged else None
+    else:
+        tag = vlan if ports and ports[0].mode == "trunk" and ports[0].native != vlan else None
+    own_vlan = tag or (untagged_vlan(ports[0]) if ports and vlan is not None else None) or node.vlan
+    node = replace(node, vlan=own_vlan, tagged=tag is not None)
+    if not node.bond:
+        return replace(node, port=ends[0][1])
+    suffix = f".{own_vlan}" if ports and own_vlan and not tag else ""
+    on = tuple(f"{switch}:{port}" if port else f"{switch}{suffix}" for switch, port in ends)
+    return replace(node, on=ends[0][0], bond={**node.bond, "on": on})
+
+
+def _multi_chassis_remarks(found: Mapping[tuple[str, ...], Sequence[str]]) -> Iterator[str]:
+    """Yield a remark about the nodes whose bonds require a multi-chassis LAG."""
+    for switches, names in found.items():
+        if switches:
+            yield (
+                f"{join_names(names)}: a bond to {join_names(switches)} "
+                "requires a multi-chassis LAG (MLAG, vPC); "
+                f"this scenario connects all member links to {switches[0]}"
+            )
+
+
+def free_ports(
+    devices: Mapping[str, Device], vlan: int | None, cables: DiscoveredLinks, count: int
+) -> tuple[str, ...]:
+    """Return the switch name for each unused access port in the VLAN.
+
+    A port is unused if it has neither a description nor a known neighbour. If there are fewer unused ports
+    than the ``count`` nodes to be placed, return all switches instead.
+    """
+    found = tuple(
+        switch
+        for switch, device in devices.items()
+        for port in access_ports(device)
+        if port.vlan == vlan and not port.description and not cables.at(switch, port)
+    )
+    return found if 0 < count <= len(found) else tuple(devices)
+
+
+def interfaces_of(nodes: Sequence[DraftNode], ways: Mapping[str, Uplink | None]) -> dict[str, str]:
+    """Map each node to the interface that has the node's address.
+
+    Nodes are omitted if their host configuration does not identify the interface.
+    """
+    known = ((node, ways[node.name]) for node in nodes if node.address)
+    return {
+        node.name: way.interface for node, way in known if way is not None and way.address == node.address
+    }
+
+
+def node_name(named: NodeIdentity) -> str:
+    """Return the name of a node in the scenario."""
+    return to_scenario_name(named[0] or named[1])
+
+
+def address_of(named: NodeIdentity) -> str:
+    """Return the IPv4 address of a node, or an empty string if its address is given as a host name."""
+    return named[1] if _IPV4.fullmatch(named[1]) else ""
+
+
+def _at_access_ports(
+    devices: Mapping[str, Device], vlan: int | None, cables: DiscoveredLinks
+) -> Iterator[str]:
+    for switch, device in devices.items():
+        for port in access_ports(device):
+            if port.vlan != vlan:
+                continue
+            members = [device.ports[name] for name in port.members if name in device.ports]
+            description = next(
+                (candidate.description for candidate in (port, *members) if candidate.description), ""
+            )
+            described = (
+                to_scenario_name(description.split()[0])
+                if description.strip() and not SPARE.match(description)
+                else ""
+            )
+            yield from (
+                name for name in cables.at(switch, port) or (described,) if name and name not in devices
+            )

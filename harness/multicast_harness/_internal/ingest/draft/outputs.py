@@ -1,0 +1,91 @@
+"""Finds and parses command output in input that may also contain a configuration.
+
+The output must be removed before the configuration is parsed, because lines such as ``interface Ethernet1
+detected ...`` look like settings.
+"""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Iterator, Sequence
+from dataclasses import dataclass
+
+from multicast_harness._internal.ingest.draft import (
+    neighbour_columns,
+    neighbour_details,
+    neighbour_tables,
+    rule_listings,
+    rule_sources,
+    rule_texts,
+)
+from multicast_harness._internal.ingest.draft.evidence import Evidence, ParsedOutput
+from multicast_harness._internal.ingest.outputs.base.text import Line, parse_prompt
+
+_READERS = (neighbour_tables, neighbour_columns, neighbour_details, rule_texts, rule_listings, rule_sources)
+_ANY = re.compile("|".join(f"(?:{reader.BEGINS.pattern})" for reader in _READERS), re.MULTILINE)
+_LEGEND = re.compile(
+    r"^\s*(?:Capability codes:|\([A-Z]\) [A-Z]\w+.*\([A-Z]\) |[A-Za-z] - [A-Z][\w -]+,"
+    r"|-{20,}$|LLDP (?:neighbors:|Remote Devices? Information)|Last table change time|Number of table \S+ +:"
+    r"|Total (?:cdp )?(?:entries|neighbors) displayed)",
+    re.IGNORECASE,
+)
+"""Matches the legends, headings, separator lines and totals that surround a neighbour table."""
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class Outputs:
+    """The neighbour tables and firewall listings found in one input file.
+
+    ``evidence`` holds the parsed data. ``lines`` contains the numbers of all lines of command output, and
+    ``used`` contains the numbers of the lines that the parsers used.
+    """
+
+    evidence: Evidence
+    used: frozenset[int]
+    lines: frozenset[int]
+
+
+def outputs(lines: Sequence[Line], source: str) -> Outputs:
+    """Parse all neighbour tables and firewall listings in the input."""
+    evidence = Evidence()
+    used: set[int] = set()
+    theirs: set[int] = set()
+    if any(_ANY.match(line.text) for line in lines):
+        for part, reading in _readings(lines, source):
+            evidence.neighbours.extend(reading.neighbours)
+            evidence.rules.extend(reading.rules)
+            used |= reading.used
+            theirs.update(line.number for line in part)
+        theirs.update(line.number for line in lines if _LEGEND.match(line.text))
+    return Outputs(evidence=evidence, used=frozenset(used), lines=frozenset(theirs))
+
+
+def _readings(lines: Sequence[Line], source: str) -> Iterator[tuple[Sequence[Line], ParsedOutput]]:
+    """Yield the lines of each neighbour table or firewall listing, together with the parsed result."""
+    for host, part in _command_outputs(lines):
+        at = 0
+        while at < len(part):
+            reader = next(
+                (candidate for candidate in _READERS if candidate.BEGINS.match(part[at].text)), None
+            )
+            if reader is None:
+                at += 1
+                continue
+            reading = reader.read(part, at, host, source)
+            length = max(1, reading.length)
+            yield part[at : at + length], reading
+            at += length
+
+
+def _command_outputs(lines: Sequence[Line]) -> Iterator[tuple[str, Sequence[Line]]]:
+    """Split a terminal log at prompts.
+
+    Yield each group of lines with the host name from the most recent prompt.
+    """
+    host, first = "", 0
+    for at, line in enumerate(lines):
+        typed = parse_prompt(line.text)
+        if typed is not None:
+            yield host, lines[first:at]
+            host, first = typed.host or host, at + 1
+    yield host, lines[first:]

@@ -1,0 +1,117 @@
+"""The ports of all switches of a draft, indexed by name and by the words of their descriptions."""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Iterable, Iterator, Mapping
+from functools import lru_cache
+
+from multicast_harness._internal.ingest.configs.base.model import Device, Port
+from multicast_harness._internal.ingest.configs.base.switchports import switchports
+from multicast_harness._internal.ingest.configs.base.vlan_ranges import MAX_VLAN_ID, vlans
+from multicast_harness._internal.ingest.draft.names import mentions
+from multicast_harness._internal.ingest.draft.ports import DEFAULT_VLAN
+
+_WORD = re.compile(r"[\w-]+")
+_ALL_VLANS = frozenset(range(1, MAX_VLAN_ID + 1))
+
+
+class PortIndex:
+    """An index of the ports of all imported switches.
+
+    Lookups take constant time, so the time to draft a scenario grows linearly with the number of ports.
+    """
+
+    def __init__(self, devices: Mapping[str, Device]) -> None:
+        self.devices = devices
+        self._resolved = {switch: switchports(device) for switch, device in devices.items()}
+        self._by_word: dict[str, list[tuple[int, str, str]]] = {}
+        position = 0
+        for switch, device in devices.items():
+            for name in dict.fromkeys((*device.lags, *self._resolved[switch])):
+                position += 1
+                for word in set(_WORD.findall(self._resolved[switch][name].description.lower())):
+                    self._by_word.setdefault(word, []).append((position, switch, name))
+
+    def ports(self, switch: str) -> Mapping[str, Port]:
+        """Return the ports and LAGs of a switch, with the defaults of its platform applied."""
+        return self._resolved.get(switch, {})
+
+    def port(self, switch: str, name: str) -> Port:
+        """Return a switch port with the platform's defaults applied.
+
+        A port that is missing from the configuration gets the factory default settings.
+        """
+        return self.ports(switch).get(name) or Port(name=name, mode="access", vlan=DEFAULT_VLAN)
+
+    def parsed(self, switch: str, name: str) -> Port:
+        """Return a switch port or LAG as parsed from the configuration, without the platform's defaults."""
+        device, resolved = self.devices[switch], self.port(switch, name)
+        found = device.lags.get(name) or device.ports.get(name)
+        return resolved if found is None or resolved.mode == "routed" != found.mode else found
+
+    def group(self, switch: str, name: str) -> Port:
+        """Return the LAG that a switch port belongs to, or the port itself if the port is not in a LAG.
+
+        A LAG holds the settings that apply to its member ports.
+        """
+        port = self.port(switch, name)
+        return self.ports(switch).get(port.lag, port)
+
+    def is_up(self, switch: str, name: str) -> bool:
+        """Return whether a switch port or LAG is enabled.
+
+        A LAG counts as enabled only if at least one member port is enabled too.
+        """
+        port = self.port(switch, name)
+        has_link = not port.members or not all(self.port(switch, member).is_down for member in port.members)
+        return has_link and not (port.is_down or self.group(switch, name).is_down)
+
+    def forwards(self, switch: str, name: str, vlan: int | None) -> bool:
+        """Return whether a switch port is enabled and is a member of a VLAN. If ``vlan`` is None, the default
+        VLAN is checked.
+        """
+        return self.is_up(switch, name) and (vlan or DEFAULT_VLAN) in member_vlans(self.group(switch, name))
+
+    def naming(self, names: Iterable[str]) -> Iterator[tuple[str, Port, str]]:
+        """Find the switch ports whose descriptions contain any of the given device names.
+
+        Yield a (switch, port, name) tuple for each match, in configuration file order.
+        """
+        found = [
+            (position, switch, port, name)
+            for name in names
+            for word in _WORD.findall(name.lower())[-1:]
+            for position, switch, port in self._by_word.get(word, ())
+            if mentions(self._resolved[switch][port].description, name)
+        ]
+        for _, switch, port, name in sorted(found, key=lambda entry: entry[0]):
+            yield switch, self.parsed(switch, port), name
+
+
+def member_vlans(port: Port) -> frozenset[int]:
+    """Return the VLANs that a switch port carries.
+
+    The platform's defaults must already be applied to the port.
+    """
+    if port.mode == "trunk":
+        return vlan_set(port.allowed)
+    return frozenset((port.vlan,)) if port.mode == "access" and port.vlan else frozenset()
+
+
+def untagged_vlan(port: Port) -> int | None:
+    """Return the VLAN to which a switch port assigns untagged frames.
+
+    The platform's defaults must already be applied to the port.
+    """
+    return port.native if port.mode == "trunk" else port.vlan
+
+
+@lru_cache(maxsize=1024)
+def vlan_set(text: str) -> frozenset[int]:
+    """Parse an allowed VLAN setting (``none``, ``all`` or a VLAN list) into a set of VLAN IDs.
+
+    A list that cannot be parsed is treated as ``all``.
+    """
+    numbers = () if text == "none" else vlans(text)
+    return _ALL_VLANS if numbers is None else frozenset(numbers)

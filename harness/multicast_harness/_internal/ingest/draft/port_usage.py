@@ -1,0 +1,73 @@
+"""Switch port usage: the VLANs that a port forwards, and whether a device is connected to it."""
+
+from __future__ import annotations
+
+import re
+from dataclasses import dataclass
+
+from multicast_harness._internal.ingest.configs.base.model import Device, Port
+from multicast_harness._internal.ingest.draft.ports import DEFAULT_VLAN, carries
+
+SPARE = re.compile(
+    r"\W*(?:spare|unused|free|not[ _-](?:in[ _-])?used?|available|empty|vacant|disabled|parked|parking)"
+    r"(?:[ _-]?(?:ports?|\d+))*(?![\w-])",
+    re.IGNORECASE,
+)
+"""Matches port descriptions that mark a port as unused."""
+KNOWN_MODES = frozenset({"default", "access", "trunk", "member", "routed", "monitor"})
+"""The port modes whose VLAN membership the importer can derive exactly."""
+
+
+@dataclass(frozen=True, slots=True)
+class Interface:
+    """A port or a LAG of a switch, with the settings that apply to it."""
+
+    device: Device
+    port: Port
+
+    @property
+    def group(self) -> Port:
+        """The LAG that the port belongs to, or the port itself if it is not in a LAG.
+
+        The settings of a LAG override the settings of its member ports.
+        """
+        return self.device.lags.get(self.port.lag, self.port)
+
+    @property
+    def members(self) -> tuple[Port, ...]:
+        """The member ports of a LAG."""
+        return tuple(self.device.ports[name] for name in self.port.members if name in self.device.ports)
+
+    @property
+    def is_up(self) -> bool:
+        """Whether the switch interface is enabled.
+
+        A LAG counts as enabled only if a member port is also enabled.
+        """
+        members = self.members
+        return not (self.port.is_down or self.group.is_down or (members and all(m.is_down for m in members)))
+
+    @property
+    def is_trunk(self) -> bool:
+        """Whether the interface can forward tagged frames."""
+        group = self.group
+        is_implied = group.mode == "default" and group.vlan is None and bool(group.allowed)
+        return is_implied or group.mode not in {"default", "access", "member", "routed", "monitor"}
+
+    @property
+    def untagged(self) -> int:
+        """The VLAN to which the switch interface assigns untagged frames."""
+        return (self.group.native if self.is_trunk else self.group.vlan) or DEFAULT_VLAN
+
+    def forwards(self, vlan: int) -> bool:
+        """Whether the interface is a member of a VLAN, tagged or untagged."""
+        if self.group.mode in {"routed", "monitor"}:
+            return False
+        if not self.is_trunk:
+            return vlan == self.untagged
+        return vlan == self.group.native or carries(self.device, self.group, vlan)
+
+
+def interfaces(device: Device) -> dict[str, Interface]:
+    """Return the ports and LAGs of a switch by name."""
+    return {name: Interface(device, port) for name, port in (*device.ports.items(), *device.lags.items())}

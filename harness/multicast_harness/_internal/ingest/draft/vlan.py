@@ -1,0 +1,129 @@
+"""Detects the cluster's VLAN and records the reason for the choice."""
+
+from __future__ import annotations
+
+import re
+from collections import Counter
+from collections.abc import Collection, Iterator, Mapping, Sequence
+from ipaddress import IPv4Interface
+
+from multicast_harness._internal.ingest.configs.base.model import Device, RoutedInterface
+from multicast_harness._internal.ingest.configs.base.vlan_ranges import format_ranges
+from multicast_harness._internal.ingest.configs.read import Configuration
+from multicast_harness._internal.ingest.draft.attachment_points import find_attachment_points
+from multicast_harness._internal.ingest.draft.cabling import DiscoveredLinks
+from multicast_harness._internal.ingest.draft.model import GUESSED_VLAN
+from multicast_harness._internal.ingest.draft.port_index import PortIndex
+from multicast_harness._internal.ingest.draft.ports import access_ports
+from multicast_harness._internal.ingest.draft.uplinks import is_in_subnet, uplink
+
+_CLUSTER_VLAN_NAME = re.compile(
+    r"cluster|corosync|heart-?beat|\bha\b|(?<![a-z])ring|pve|ceph|ipmi", re.IGNORECASE
+)
+
+
+def cluster_vlan(
+    devices: Mapping[str, Device],
+    hosts: Sequence[Configuration],
+    cables: DiscoveredLinks,
+    nodes: Mapping[str, str],
+    *,
+    taken: Collection[int] = (),
+) -> tuple[int | None, str]:
+    """Return the cluster's VLAN and the reason for choosing it.
+
+    ``nodes`` maps node names to addresses. ``taken`` lists the VLANs that are known to belong to the
+    cluster's other links.
+    """
+    of_ports = set(_vlans_of_ports(devices, cables, nodes))
+    known = _by_address(devices, hosts, nodes, of_ports) or _by_ports(of_ports.difference(taken) or of_ports)
+    if known is not None:
+        return known
+    declared = {vlan.number: vlan.name for device in devices.values() for vlan in device.vlans.values()}
+    declared = {number: name for number, name in declared.items() if number not in taken} or declared
+    called = [number for number, name in declared.items() if _CLUSTER_VLAN_NAME.search(name)]
+    if len(called) > 1:
+        return called[0], f"{GUESSED_VLAN}it is the first of {len(called)} VLANs with a suitable name"
+    if called:
+        return called[0], f'it is named "{declared[called[0]]}"'
+    used = Counter(port.vlan for device in devices.values() for port in access_ports(device))
+    for excluded in (None, *taken):
+        del used[excluded]
+    if used:
+        number, count = used.most_common(1)[0]
+        return number, f"{GUESSED_VLAN}it has the most access ports ({count})"
+    if declared:
+        return next(iter(declared)), f"{GUESSED_VLAN}it is the first VLAN in the configuration"
+    return None, "no VLAN is declared"
+
+
+def _by_address(
+    devices: Mapping[str, Device],
+    hosts: Sequence[Configuration],
+    nodes: Mapping[str, str],
+    of_ports: Collection[int | None] = (),
+) -> tuple[int, str] | None:
+    """Find a link's VLAN from a switch address in the nodes' subnet, or from a node's VLAN tag.
+
+    ``of_ports`` lists the VLANs of the nodes' switch ports.
+    """
+    routed = [(name, found) for name, device in devices.items() for found in device.routed.values()]
+    management = [(name, found) for name, device in devices.items() for found in device.management.values()]
+    return (
+        _by_subnet(routed, nodes, of_ports)
+        or _by_tag(hosts, nodes)
+        or _by_subnet(management, nodes, of_ports)
+    )
+
+
+def _by_subnet(
+    interfaces: Sequence[tuple[str, RoutedInterface]],
+    nodes: Mapping[str, str],
+    of_ports: Collection[int | None],
+) -> tuple[int, str] | None:
+    """Return the VLAN of the switch interface whose subnet best matches the nodes' addresses.
+
+    Candidates are ranked first by the number of matching nodes and then by prefix length. Remaining ties
+    favour a VLAN of the nodes' ports, followed by an enabled interface. The result is a guess if several
+    VLANs rank equally.
+    """
+    ranked: dict[tuple[int, int, bool, bool], dict[int, str]] = {}
+    for switch, interface in interfaces:
+        for address in interface.addresses:
+            count = sum(is_in_subnet(node, address) for node in nodes.values())
+            if count and interface.vlan is not None:
+                length = IPv4Interface(address).network.prefixlen
+                rank = (count, length, interface.vlan in of_ports, not interface.is_down)
+                reason = f"{interface.name} on {switch} has the address {address}"
+                ranked.setdefault(rank, {}).setdefault(interface.vlan, reason)
+    if not ranked:
+        return None
+    best = ranked[max(ranked)]
+    vlan, reason = next(iter(best.items()))
+    if len(best) > 1:
+        return vlan, f"{GUESSED_VLAN}it is one of the VLANs {format_ranges(best)} that have the nodes' subnet"
+    return vlan, f"{reason}, in the cluster nodes' subnet"
+
+
+def _by_tag(hosts: Sequence[Configuration], nodes: Mapping[str, str]) -> tuple[int, str] | None:
+    for name, address in nodes.items():
+        way = uplink(hosts, "", address) if address else None
+        if way is not None and way.vlan is not None:
+            return way.vlan, f"the host configuration of {name} puts {address} in this VLAN"
+    return None
+
+
+def _by_ports(found: set[int | None]) -> tuple[int, str] | None:
+    """Return the VLAN of the nodes' switch ports, provided that all those ports are in the same VLAN."""
+    number = next(iter(found)) if len(found) == 1 else None
+    return None if number is None else (number, "the switch ports of the cluster nodes are in this VLAN")
+
+
+def _vlans_of_ports(
+    devices: Mapping[str, Device], cables: DiscoveredLinks, nodes: Mapping[str, str]
+) -> Iterator[int | None]:
+    index = PortIndex(devices)
+    for name, address in nodes.items():
+        for place in find_attachment_points(devices, cables, None, (name, address), index=index):
+            if not place.is_down and index.group(place.switch, place.name).mode != "routed":
+                yield place.vlan

@@ -1,0 +1,58 @@
+"""Accessors for unvalidated JSON records, and helpers that convert iproute2's text output to such records."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Mapping
+from itertools import pairwise
+
+from multicast_harness._internal.ingest.outputs.base.output_format import ParseContext
+from multicast_harness._internal.ingest.outputs.base.text import Line
+
+Record = Mapping[str, object]
+
+
+def records(value: object) -> list[Record]:
+    """Return the objects of a JSON array. Return an empty list for any other value."""
+    return [item for item in value if isinstance(item, dict)] if isinstance(value, list) else []
+
+
+def child(record: Record, *keys: str) -> Record:
+    """Return a nested object, or an empty object if there is none."""
+    for key in keys:
+        value = record.get(key)
+        record = value if isinstance(value, dict) else {}
+    return record
+
+
+def text_of(record: Record, key: str) -> str:
+    """Return a string or an integer as text, or an empty string for any other value."""
+    value = record.get(key)
+    return str(value) if isinstance(value, str | int) else ""
+
+
+def number_of(record: Record, key: str) -> int | None:
+    """Return an integer, which may be given as decimal text, or None for any other value."""
+    value = record.get(key)
+    if isinstance(value, str):
+        return int(value) if value.isdecimal() and len(value) <= 20 else None
+    return int(value) if isinstance(value, int) and abs(value) < 2**64 else None
+
+
+def words_of(record: Record, key: str) -> tuple[str, ...]:
+    """Return the strings of an array."""
+    value = record.get(key)
+    return tuple(word for word in value if isinstance(word, str)) if isinstance(value, list) else ()
+
+
+def following_words(text: str) -> dict[str, object]:
+    """Map each word to the word after its first occurrence. iproute2 prints each option before its value."""
+    words = text.split()
+    return dict(reversed(list(pairwise(words))))
+
+
+def accept_all(sheet: ParseContext) -> Iterator[Line]:
+    """Yield the non-empty lines of a block, and mark them as recognised."""
+    for line in sheet.block.lines:
+        if line.text:
+            sheet.at(line)
+            yield line

@@ -1,0 +1,67 @@
+"""The output format for pasted logs of corosync, of the kernel and of the services that depend on corosync.
+
+The parser is in ``logs``. It also reads whole log files, through ``log_stream``.
+"""
+
+from __future__ import annotations
+
+import re
+
+from multicast_harness._internal.ingest.outputs.base.output_format import ParseContext, define_format
+from multicast_harness._internal.ingest.outputs.cluster.logs.headers import KEEPALIVED_WORDS
+from multicast_harness._internal.ingest.outputs.cluster.logs.scanner import LogScanner
+
+_SUBSYSTEMS = ("TOTEM", "MAIN", "QUORUM", "KNET", "SERV", "QB", "CFG", "CPG", "VOTEQ", "WD", "CMAP", "CLM")
+_PROGRAMS = (
+    "pmxcfs",
+    "pve-ha-",
+    "watchdog-mux",
+    "Keepalived",
+    "pacemaker",
+    "sbd[",
+    "crmd",
+    "pengine",
+    "stonith-ng",
+    "dlm_controld",
+)
+_MESSAGES = (
+    *("Totem is unable to form a cluster", "A processor failed, forming new", "Token has not been received"),
+    *("parse error in config: ", "parser error: /", "Unit Hang", "NETDEV WATCHDOG", "Reset adapter"),
+    *("with own address as source address", "table full, dropping packet", "table overflow", "soft lockup"),
+    *("Link is Down", ": Link Down", "link status definitely down", "TX timeout", "tx_timeout", "Tx hang"),
+    *("Stopping Corosync", "Stopping corosync.service", "corosync.service: Main process exited"),
+    *("] notice: node lost quorum", "] notice: node has quorum", "client watchdog expired"),
+    *("corosync.service: Failed with result", "No 802.3ad response", "without any active interface"),
+    *(
+        "Link is down",
+        ": Link down",
+        "hard LOCKUP",
+        "Out of memory: Killed process",
+        "Kernel panic - not syncing",
+    ),
+)
+_LOGGED = (
+    r"\bcorosync\w*(?:\[\d+\])?:? .{0,60}?\[[A-Za-z]+ *\] "
+    rf"|(?:^\s*|\d +|\b(?:debug|info|notice|warning|error|crit) +)\[(?:{'|'.join(_SUBSYSTEMS)}) *\] "
+    r"|\b(?:pmxcfs|pve-ha-[lc]rm|watchdog-mux|corosync(?:-q\w+)?|Keepalived\w*|pacemaker-\w+|sbd)\[\d+\]: "
+    r"|\b(?:pacemakerd|crmd|pengine|stonith-ng|dlm_controld)\[\d+\]: "
+    r"|(?:^|\s)(?:Keepalived(?:_vrrp)?: |pmxcfs: \[)"
+    rf"|{'|'.join(_MESSAGES)}"
+    rf"|^[^#!]{{0,200}}?(?:{'|'.join(map(re.escape, KEEPALIVED_WORDS))})"  # not in a configuration's comment
+)
+"""Matches a log line by its program or subsystem name, or by a cluster-related message."""
+_IN_A_LOG = ("corosync", *_PROGRAMS, *(f"[{name}" for name in _SUBSYSTEMS), *_MESSAGES, *KEEPALIVED_WORDS)
+
+
+def _log(sheet: ParseContext) -> None:
+    block = sheet.block
+    unrelated: set[int] = set()
+    scanner = LogScanner(lambda number, _: unrelated.add(number))
+    scanner.scan((line.number, line.text) for line in block.lines)
+    result = scanner.finish(block.source, block.host)
+    sheet.understood.update(line.number for line in block.lines if line.text and line.number not in unrelated)
+    sheet.facts += result.facts
+    sheet.gaps += result.gaps
+
+
+FORMATS = (define_format("log of corosync", _LOGGED, _log, holds=_IN_A_LOG),)

@@ -1,0 +1,177 @@
+"""Parsers for the state of a running corosync: its settings, link statistics, quorum device and version.
+
+The formats follow corosync 2.4 to 3.1 and corosync-qdevice 3.0.
+"""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Iterable, Mapping
+
+from multicast_harness._internal.diagnostics.diagnosis.facts import Place
+from multicast_harness._internal.diagnostics.diagnosis.host_facts import (
+    CorosyncSettings,
+    CorosyncUnreachable,
+    KnetLink,
+    QuorumDevice,
+)
+from multicast_harness._internal.diagnostics.diagnosis.traffic_facts import CorosyncVersion
+from multicast_harness._internal.ingest.outputs.base.output_format import ParseContext, define_format
+from multicast_harness._internal.ingest.outputs.base.records import number_of
+
+_NODE_KEY = re.compile(r"nodelist\.node\.(?P<index>\d+)\.(?P<name>\w+)")
+_NODE_SETTING = re.compile(r"name|nodeid|quorum_votes|ring\d_addr")
+_SHARED_SETTING = re.compile(
+    r"totem\."
+    r"(?:version|config_version|cluster_name|transport|secauth|crypto_cipher|crypto_hash|ip_version|token"
+    r"|token_coefficient|consensus|netmtu|knet_mtu|link_mode|rrp_mode"
+    r"|interface\.\d\.(?:mcastaddr|mcastport|broadcast|knet_transport))"
+    r"|quorum\.(?:provider|expected_votes|two_node|wait_for_all|last_man_standing|auto_tie_breaker"
+    r"|device\.(?:model|votes|net\.(?:host|port|algorithm|tls|tie_breaker)))"
+)
+"""Matches the settings that must be the same on all nodes. None of them is secret."""
+_PLAIN_VALUE = re.compile(r"[\w.:%-]{1,255}")
+_MICROSECOND_S = 1e-6
+
+
+def corosync_settings(
+    entries: Iterable[tuple[str, str]], *, where: str, at: Place, is_running: bool
+) -> CorosyncSettings:
+    """Select the settings that nodes must agree on from (cmap key, value) pairs."""
+    shared: dict[str, str] = {}
+    nodes: dict[str, dict[str, str]] = {}
+    for key, value in entries:
+        if not _PLAIN_VALUE.fullmatch(value):
+            continue
+        if _SHARED_SETTING.fullmatch(key):
+            shared[key] = value
+        elif (node := _NODE_KEY.fullmatch(key)) and _NODE_SETTING.fullmatch(node["name"]):
+            nodes.setdefault(node["index"], {})[node["name"]] = value
+    for index, values in nodes.items():
+        label = values.pop("nodeid", "") or values.get("ring0_addr", index)
+        shared |= {f"node.{label}.{name}": value for name, value in values.items()}
+    return CorosyncSettings(where=where, at=at, settings=tuple(sorted(shared.items())), is_running=is_running)
+
+
+_STATISTIC = re.compile(r"^stats\.(?P<key>[\w.-]+) \(\w+\) = (?P<value>.*)$")
+_OF_LINK = re.compile(r"knet\.node(?P<peer>\d+)\.link(?P<link>\d)\.(?P<name>\w+)")
+
+
+def _statistics(sheet: ParseContext) -> None:
+    """Parse ``corosync-cmapctl -m stats``. The output includes a loopback link to the node itself."""
+    links: dict[tuple[str, str], tuple[dict[str, str], Place]] = {}
+    sheet.is_evaluated = True
+    for line in sheet.block.lines:
+        if match := _STATISTIC.match(line.text):
+            at = sheet.at(line)
+            if key := _OF_LINK.fullmatch(match["key"]):
+                links.setdefault((key["peer"], key["link"]), ({}, at))[0][key["name"]] = match["value"]
+    for (peer, link), (values, at) in links.items():
+        if values.get("enabled") != "0" and values.get("tx_ping_packets") != "0":
+            sheet.facts.append(_link(values, where=sheet.block.host, at=at, peer=peer, link=link))
+
+
+def _link(values: Mapping[str, str], *, where: str, at: Place, peer: str, link: str) -> KnetLink:
+    mean, highest = number_of(values, "latency_ave"), number_of(values, "latency_max")
+    return KnetLink(
+        where=where,
+        at=at,
+        peer=peer,
+        link=link,
+        connected=values["connected"] != "0" if "connected" in values else None,
+        mtu=number_of(values, "mtu"),
+        mean_latency_s=None if mean is None else mean * _MICROSECOND_S,
+        max_latency_s=None if highest is None else highest * _MICROSECOND_S,
+        pings_sent=number_of(values, "tx_ping_packets"),
+        pings_received=number_of(values, "rx_ping_packets"),
+        pongs_received=number_of(values, "rx_pong_packets"),
+        mtu_probes=number_of(values, "tx_pmtu_packets"),
+        times_up=number_of(values, "up_count"),
+    )
+
+
+_DEVICE_TITLE = r"^Qdevice(?:-net)? information$"
+_DEVICE = rf"{_DEVICE_TITLE}|^QNetd host: +\S+$|^State: +(?:Connected|Connect failed)$"
+_DEVICE_PAIR = re.compile(r"(?P<key>[A-Z][\w -]{1,40}):\s*(?P<value>.*)$")
+_DEVICE_REST = re.compile(r"-+$|\s*\d+\s+Node ID = ")
+
+
+def _device(sheet: ParseContext) -> None:
+    """Parse ``corosync-qdevice-tool -s``. The output shows the quorum device's vote only with ``-v``."""
+    values: dict[str, str] = {}
+    sheet.is_evaluated = True
+    for line in sheet.block.lines:
+        if pair := _DEVICE_PAIR.match(line.text):
+            values[pair["key"]] = pair["value"]
+        elif not re.match(_DEVICE_TITLE, line.text) and not _DEVICE_REST.match(line.text):
+            continue
+        sheet.at(line)
+    if "State" in values:
+        timer = values.get("Poll timer running")
+        sheet.facts.append(
+            QuorumDevice(
+                where=sheet.block.host,
+                at=sheet.at(sheet.block.lines[0]),
+                is_running=True,
+                is_connected=values["State"] == "Connected",
+                votes=None if timer is None else "(cast vote)" in timer,
+                server=server
+                if re.fullmatch(r"[\w.:\[\]-]+", server := values.get("QNetd host", ""))
+                else "",
+            )
+        )
+
+
+_UNREACHABLE = re.compile(
+    r"^(?:Could not initialize corosync (?:configuration|cmap) API error (?P<code>\w+)"
+    r"|Failed to initialize the cmap API\. Error (?P<name>\w+)"
+    r"|Cannot initiali[sz]e (?:CMAP|QUORUM|CFG|VOTEQUORUM) service"
+    r"|corosync-qdevice-tool: Can't connect to QDevice socket \(is QDevice running\?\): (?P<device>.+))$"
+)
+_IS_DENIED = {"2": False, "CS_ERR_LIBRARY": False, "11": True, "CS_ERR_ACCESS": True}
+_TRY_AGAIN = frozenset({"6", "CS_ERR_TRY_AGAIN"})
+
+
+def _unreachable(sheet: ParseContext) -> None:
+    for line in sheet.block.lines:
+        match = _UNREACHABLE.match(line.text)
+        if match is None or match["device"] == "Permission denied":
+            continue
+        where, at = sheet.block.host, sheet.at(line)
+        sheet.is_evaluated = True
+        if match["device"]:
+            sheet.facts.append(QuorumDevice(where=where, at=at, is_running=False, votes=False))
+        else:
+            error = match["code"] or match["name"] or ""
+            is_denied, is_busy = _IS_DENIED.get(error), error in _TRY_AGAIN
+            sheet.facts.append(CorosyncUnreachable(where=where, at=at, is_denied=is_denied, is_busy=is_busy))
+
+
+_VERSION = re.compile(r"^Corosync Cluster Engine, version '(?P<major>\d{1,2})\.")
+_VERSION_REST = re.compile(r"Copyright \(c\)|Built-in features:|Available \w+ models:")
+
+
+def _version(sheet: ParseContext) -> None:
+    for line in sheet.block.lines:
+        if match := _VERSION.match(line.text):
+            sheet.facts.append(
+                CorosyncVersion(where=sheet.block.host, at=sheet.at(line), major=int(match["major"]))
+            )
+        elif _VERSION_REST.match(line.text):
+            sheet.at(line)
+
+
+FORMATS = (
+    define_format("corosync-cmapctl -m stats", _STATISTIC.pattern, _statistics),
+    define_format(
+        "corosync-qdevice-tool",
+        _DEVICE,
+        _device,
+        each=True,
+        keeps=r"Ring ID:|Quorate:|Expected votes:",
+        signature=r"(?i:q(?:device|netd))|^State: +Connect failed$"
+        r"|^(?:TLS active|Poll timer running|Echo reply):",
+    ),
+    define_format("error of a corosync tool", _UNREACHABLE.pattern, _unreachable),
+    define_format("corosync -v", _VERSION.pattern, _version),
+)

@@ -1,0 +1,40 @@
+"""Passes configurations found in pasted text to the parsers that ``mcast import`` uses."""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Sequence
+from typing import TYPE_CHECKING
+
+from multicast_harness._internal.ingest.outputs.base.output_format import Block
+from multicast_harness._internal.ingest.outputs.base.text import Line
+
+if TYPE_CHECKING:
+    from multicast_harness._internal.ingest.outputs.read import ParsedOutput
+
+CONFIG_START = re.compile(
+    r"(?:auto|allow-hotplug) [\w.:-]+$|iface \S+(?: inet6? \w+)?$|network:$|\[(?:Match|NetDev|connection)\]$"
+    r"|(?:DEVICE|ONBOOT|STARTMODE|BOOTPROTO|TYPE)=|(?:totem|nodelist|quorum|logging)\s*\{"
+    r"|\s*<(?:cluster|cman)\b|(?:no )?ip igmp snooping\b|(?:hostname|sysname) \S+$"
+)
+"""Matches a line that starts a configuration and therefore ends any preceding command output."""
+NEIGHBOURS_START = re.compile(r"Capability [Cc]odes:|Device[ -]ID[: ]|Local Intf: |Chassis id: ")
+"""Matches the first line of the LLDP or CDP output of a Cisco switch."""
+_NEIGHBOURS = re.compile(r"Neighbor|neighbor|Chassis|Device[ -]ID|Local ?(?:Intf|Interface|Port)|LOCAL-PORT")
+
+
+def with_configurations(
+    reading: ParsedOutput, lines: Sequence[Line], blocks: Sequence[Block]
+) -> ParsedOutput:
+    """Parse the neighbour tables and device configurations in ``lines`` and add them to the result.
+
+    ``blocks`` contains the lines that are not command output.
+    """
+    # The configuration parsers import this package, so they cannot be imported at module level.
+    from multicast_harness._internal.ingest.configs.pasted import add_configurations  # noqa: PLC0415
+
+    if any(_NEIGHBOURS.search(line.text) for line in reading.unknown):
+        from multicast_harness._internal.ingest.draft.neighbour_facts import add_neighbours  # noqa: PLC0415
+
+        reading = add_neighbours(reading, lines, blocks[0].host if blocks else "")
+    return add_configurations(reading, lines, blocks)

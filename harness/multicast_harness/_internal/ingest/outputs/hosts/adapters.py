@@ -1,0 +1,240 @@
+"""Parsers for ``ethtool``, /proc/net/bonding, ``tc qdisc``, and the counter tables of interfaces.
+
+The formats follow ethtool 6.1, iproute2 6.1, net-tools 2.10 and Linux 6.1.
+"""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Iterator
+from dataclasses import replace
+
+from multicast_harness._internal.diagnostics.diagnosis.facts import Place
+from multicast_harness._internal.diagnostics.diagnosis.gaps import GapKind
+from multicast_harness._internal.diagnostics.diagnosis.host_facts import (
+    Bond,
+    BondMember,
+    InterfaceCounters,
+    LinkMode,
+    Queue,
+)
+from multicast_harness._internal.ingest.outputs.base.output_format import (
+    ParseContext,
+    define_format,
+    parse_int,
+)
+from multicast_harness._internal.ingest.outputs.base.records import Record, child, number_of, text_of
+from multicast_harness._internal.ingest.outputs.base.symptoms import is_alarming, is_prose
+from multicast_harness._internal.ingest.outputs.base.text import Line
+from multicast_harness._internal.ingest.outputs.hosts.links import LACP_DEFAULTED, counters_fact
+
+_PAIR = re.compile(r"\s*(?P<key>[\w\[][^:]{0,80}):\s*(?P<value>.*)$")
+
+
+def _pairs(sheet: ParseContext) -> Iterator[tuple[str, str]]:
+    """Yield the names and values of ``name: value`` lines, and stop at the first unrelated line."""
+    sheet.is_evaluated = True
+    for line in sheet.block.lines:
+        pair = _PAIR.match(line.text)
+        if pair is None and line.text and not line.text.startswith((" ", "\t", "802.3ad info")):
+            return
+        if (
+            pair is not None
+            and line.text[0].isalpha()
+            and (is_prose(line.text) or is_alarming(pair["value"]))
+        ):
+            continue
+        sheet.at(line)
+        if pair is not None:
+            yield pair["key"], pair["value"]
+
+
+def _named_in_command(sheet: ParseContext) -> str:
+    """Return the interface named in an ``ethtool`` command or a /proc/net/bonding path, if any."""
+    command = sheet.block.command.partition("|")[0].strip()
+    return re.split(r"[ /]", command)[-1] if re.search(r"ethtool |/bonding/[\w.-]+$", command) else ""
+
+
+_SETTINGS = r"^Settings for (\S+):$"
+
+
+def _settings(sheet: ParseContext) -> None:
+    values = dict(_pairs(sheet))
+    first = sheet.block.lines[0]
+    detected = values.get("Link detected", "")
+    sheet.facts.append(
+        LinkMode(
+            where=sheet.block.host,
+            at=sheet.at(first),
+            interface=re.sub(_SETTINGS, r"\1", first.text),
+            speed_mbit=parse_int(values.get("Speed", "").removesuffix("Mb/s")),
+            half_duplex=values.get("Duplex") == "Half",
+            detected=detected.startswith("yes") if detected else None,
+        )
+    )
+
+
+_ERROR_COUNTER = re.compile(
+    r"(?:port\.)?(?:[rt]x_)?(?:crc_errors?|fcs_err(?:or)?s?(?:_frames)?|align(?:ment)?_err(?:or)?s?"
+    r"(?:_frames)?"
+    r"|symbol_err(?:ors)?|frame_errors|missed(?:_errors)?|no_buffer_count|out_of_buffer|fifo_errors"
+    r"|over_errors|carrier_errors|late_coll(?:isions?)?|abort_late_coll|errors)(?:_phy|\.nic)?"
+)
+"""Matches the counter names that common drivers use for frame errors and receive ring overruns."""
+
+
+def _statistics(sheet: ParseContext) -> None:
+    values = dict(_pairs(sheet))
+    counts = ((name, number_of(values, name)) for name in values if _ERROR_COUNTER.fullmatch(name))
+    sheet.facts.append(
+        InterfaceCounters(
+            where=sheet.block.host,
+            at=sheet.at(sheet.block.lines[0]),
+            interface=_named_in_command(sheet) or "an interface",
+            received=number_of(values, "rx_packets"),
+            sent=number_of(values, "tx_packets"),
+            errors=tuple((name, count) for name, count in counts if count),
+        )
+    )
+
+
+def _driver(sheet: ParseContext) -> None:
+    """Recognise ``ethtool -i`` output. It produces no facts, because versions do not indicate a fault."""
+    list(_pairs(sheet))
+
+
+_BOND = r"^(?:Ethernet Channel Bonding Driver|Bonding Mode|Slave Interface): "
+_BOND_MODES = {
+    "802.3ad": "802.3ad",
+    "active-backup": "active-backup",
+    "round-robin": "balance-rr",
+    "xor": "balance-xor",
+}
+
+
+def _bond_key(text: str) -> str:
+    return text.partition(":")[0] if re.match(_BOND, text) and not text.startswith("Slave") else ""
+
+
+def _bonding(sheet: ParseContext) -> None:
+    bond: dict[str, str] = {}
+    members: list[dict[str, str]] = []
+    for key, value in _pairs(sheet):
+        if key == "Slave Interface":
+            members.append({})
+        (members[-1] if members else bond).setdefault(key, value)  # the actor's values precede the partner's
+    if not members or not all("MII Status" in member for member in members):
+        sheet.report_missing(sheet.block.lines[0], "the state of the bond's members", GapKind.NOT_UNDERSTOOD)
+        members = [member for member in members if "MII Status" in member]
+    described = bond.get("Bonding Mode", "an unknown mode")
+    has_partner = {None: None, "00:00:00:00:00:00": False}.get(bond.get("Partner Mac Address"), True)
+    sheet.facts.append(
+        Bond(
+            where=sheet.block.host,
+            at=sheet.at(sheet.block.lines[0]),
+            interface=_named_in_command(sheet) or "the bond",
+            mode=next((mode for word, mode in _BOND_MODES.items() if word in described), described),
+            members=tuple(_bond_member(member, has_partner=has_partner) for member in members),
+            aggregator=number_of(bond, "Aggregator ID"),
+        )
+    )
+
+
+def _bond_member(values: Record, *, has_partner: bool | None) -> BondMember:
+    state = number_of(values, "port state")
+    return BondMember(
+        name=text_of(values, "Slave Interface"),
+        is_up=values.get("MII Status") == "up",
+        aggregator=number_of(values, "Aggregator ID"),
+        has_partner=has_partner if state is None else not state & LACP_DEFAULTED,
+    )
+
+
+_QDISC = re.compile(r"^qdisc (?P<kind>\w+) [0-9a-f]+: (?:dev (?P<dev>\S+) )?(?P<root>root)?")
+_SENT = re.compile(r"\s*Sent \d+ bytes (?P<packets>\d+) pkts? \(dropped (?P<drops>\d+),")
+_NETEM_DELAY = re.compile(r"\bdelay (\d{1,9}(?:\.\d{1,9})?)(s|ms|us)\b")
+_NETEM_LOSS = re.compile(r"\b(?:loss|corrupt) (\d{1,3}(?:\.\d{1,9})?)%")
+_UNITS_S = {"s": 1.0, "ms": 1e-3, "us": 1e-6}
+
+
+def _qdisc_text(sheet: ParseContext) -> None:
+    entries: list[tuple[dict[str, object], Place]] = []
+    named = re.search(r"\bdev (\S+)", sheet.block.command)
+    for line in sheet.block.lines:
+        if match := _QDISC.match(line.text):
+            entry = {
+                **match.groupdict(),
+                "dev": match["dev"] or (named and named[1]),
+                "options": _netem(line),
+            }
+            entries.append((dict(entry), sheet.at(line)))
+        elif entries and line.text.startswith(" "):
+            sheet.at(line)
+            entries[-1][0].update(sent.groupdict() if (sent := _SENT.match(line.text)) else {})
+    for record, at in entries:
+        add_queue(sheet, record, at)
+
+
+def _netem(line: Line) -> Record:
+    delay, loss = _NETEM_DELAY.search(line.text), _NETEM_LOSS.search(line.text)
+    return {
+        "delay": {"delay": float(delay[1]) * _UNITS_S[delay[2]] if delay else 0},
+        "loss-random": {"loss": float(loss[1]) / 100 if loss else 0},
+    }
+
+
+def add_queue(sheet: ParseContext, entry: Record, at: Place) -> None:
+    """Add a qdisc. Child qdiscs other than netem are omitted, as the root includes their counters."""
+    sheet.is_evaluated = True
+    kind = text_of(entry, "kind")
+    if kind == "noqueue" or not (entry.get("root") or kind in {"netem", "ingress", "clsact"}):
+        return
+    queue = Queue(
+        where=sheet.block.host,
+        at=at,
+        interface=text_of(entry, "dev"),
+        kind=kind,
+        packets=number_of(entry, "packets") or 0,
+        drops=number_of(entry, "drops") or 0,
+    )
+    if kind == "netem":
+        loss = _option(entry, "loss-random", "loss") or _option(entry, "corrupt", "corrupt")
+        queue = replace(queue, loss=loss, delay_s=_option(entry, "delay", "delay"))
+    sheet.facts.append(queue)
+
+
+def _option(entry: Record, group: str, key: str) -> float:
+    value = child(entry, "options", group).get(key)
+    return float(value) if isinstance(value, int | float) and 0 <= value < 1e6 else 0.0
+
+
+_DEVICES = r"^Inter-\| +Receive|^ ?face \|bytes|^Kernel Interface table$|^Iface +MTU +(?:Met +)?RX-OK "
+_DEVICE = re.compile(r"\s*(?P<name>[\w.@-]+)(?:(?P<proc>:)\s*|\s+)(?P<counts>\d[\d ]+)(?:[A-Za-z]+)?$")
+_PROC_COLUMNS = ("bytes", "packets", "errors", "dropped", "fifo_errors")
+_NETSTAT_COLUMNS = ("packets", "errors", "dropped", "fifo_errors")
+
+
+def _device_table(sheet: ParseContext) -> None:
+    """Parse /proc/net/dev, which has 8 columns for each direction, or ``netstat -i``, which has 4."""
+    sheet.is_evaluated = True
+    for line in sheet.block.lines:
+        if re.match(_DEVICES, line.text):
+            sheet.at(line)
+        elif match := _DEVICE.match(line.text):
+            names, width = (_PROC_COLUMNS, 8) if match["proc"] else (_NETSTAT_COLUMNS, 4)
+            counts = match["counts"].split()[-2 * width :]
+            stats = {
+                "rx": dict(zip(names, counts, strict=False)),
+                "tx": dict(zip(names, counts[width:], strict=False)),
+            }
+            sheet.facts.append(counters_fact(sheet.block.host, sheet.at(line), match["name"], stats))
+
+
+FORMATS = (
+    define_format("ethtool", _SETTINGS, _settings, repeats=True),
+    define_format("ethtool -S", r"^NIC statistics:$", _statistics, repeats=True),
+    define_format("ethtool -i", r"^driver: [\w-]+$", _driver),
+    define_format("/proc/net/bonding", _BOND, _bonding, once=_bond_key, repeats=True),
+    define_format("tc qdisc", _QDISC.pattern, _qdisc_text),
+    define_format("/proc/net/dev, netstat -i", _DEVICES, _device_table),
+)

@@ -1,0 +1,130 @@
+"""Parsers for the interface addresses in ``ip -br address``, ``ip -o address`` and ``ifconfig`` output.
+
+The formats follow iproute2 6.1 (ip/ipaddress.c) and net-tools 2.10 (lib/interface.c).
+Link-local (fe80::/10) and loopback addresses are ignored, because every host has them and they do not help to
+locate a cluster.
+"""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Iterator
+from ipaddress import ip_interface
+
+from multicast_harness._internal.diagnostics.diagnosis.facts import HostAddress
+from multicast_harness._internal.diagnostics.diagnosis.host_facts import Interface, LinkMode
+from multicast_harness._internal.ingest.outputs.base.output_format import (
+    OutputFormat,
+    ParseContext,
+    define_format,
+)
+from multicast_harness._internal.ingest.outputs.base.text import Line
+from multicast_harness._internal.ingest.outputs.hosts.links import add_links, counters_fact
+
+_INET = re.compile(r"\binet6? (?P<address>[0-9a-fA-F.:]+/\d{1,3})\b")
+_BRIEF = re.compile(
+    r"^(?P<name>[\w.:-]+)(?:@\S+)? +(?P<state>UP|DOWN|UNKNOWN|LOWERLAYERDOWN) +"
+    r"(?P<rest>[0-9a-fA-F]*[.:][0-9a-fA-F.:]+/\d.*)$"
+)
+_BRIEF_LINK = re.compile(
+    r"^(?P<name>[\w.:-]+)(?:@\S+)? +[A-Z]+ +(?:(?P<mac>[0-9a-f:]{17}) )?<(?P<flags>[A-Z_,-]+)>$"
+)
+_ONE_LINE = re.compile(r"^\d+: (?P<name>[\w.-]+) +inet6? [0-9a-fA-F.:]+/\d")
+_IFCONFIG = re.compile(r"^(?P<name>[\w.-]+(?::\d+)?):? +(?:flags=|Link encap:)")
+_IFCONFIG_DETAIL = re.compile(r"^\s*inet (?:addr:)?(?P<address>[\d.]+) .*?(?:netmask |Mask:)(?P<mask>[\d.]+)")
+_IFCONFIG_FLAGS = re.compile(r"(?<=\d<)[A-Z_,]+(?=>)|^[A-Z ]+(?= MTU:\d)")
+_IFCONFIG_COUNTER = re.compile(r"\b(packets|errors|dropped|overruns)[ :](\d+)")
+
+
+def addresses_in(text: str) -> Iterator[str]:
+    """Yield the addresses that follow ``inet`` or ``inet6`` in the text, including their prefix lengths.
+
+    IPv6 link-local addresses and loopback addresses are skipped.
+    """
+    for match in _INET.finditer(text):
+        if _is_relevant(match["address"]):
+            yield match["address"]
+
+
+def _is_relevant(address: str) -> bool:
+    try:
+        known = ip_interface(address)
+    except ValueError:
+        return False
+    return not (known.is_loopback or known.is_link_local or known.is_multicast)
+
+
+def add_address(sheet: ParseContext, line: Line, address: str, interface: str, tool: str = "") -> None:
+    """Add an address of a host, unless it is a loopback or link-local address."""
+    at = sheet.at(line)
+    if _is_relevant(address):
+        sheet.facts.append(
+            HostAddress(where=sheet.block.host, at=at, address=address, interface=interface, tool=tool)
+        )
+
+
+def _brief(sheet: ParseContext) -> None:
+    for line in sheet.block.lines:
+        if match := _BRIEF.match(line.text):
+            sheet.at(line)
+            for address in match["rest"].split():
+                add_address(sheet, line, address, match["name"], "ip")
+            if match["state"].endswith("DOWN"):
+                where, at = sheet.block.host, sheet.at(line)
+                sheet.facts.append(LinkMode(where=where, at=at, interface=match["name"], detected=False))
+        elif re.fullmatch(r"[\w.@:-]+ +(?:UP|DOWN|UNKNOWN|LOWERLAYERDOWN)", line.text):
+            sheet.at(line)
+
+
+def _brief_links(sheet: ParseContext) -> None:
+    for line in sheet.block.lines:
+        if match := _BRIEF_LINK.match(line.text):
+            link = {"ifname": match["name"], "flags": match["flags"].split(","), "address": match["mac"]}
+            add_links(sheet, [(link, sheet.at(line))])
+
+
+def _one_line(sheet: ParseContext) -> None:
+    for line in sheet.block.lines:
+        if match := _ONE_LINE.match(line.text):
+            sheet.at(line)
+            for address in addresses_in(line.text):
+                add_address(sheet, line, address, match["name"], "ip")
+
+
+def _ifconfig(sheet: ParseContext) -> None:
+    name = ""
+    counters: dict[tuple[str, Line], dict[str, dict[str, str]]] = {}
+    sides: dict[str, dict[str, str]] = {}
+    sheet.is_evaluated = True
+    for line in sheet.block.lines:
+        if begun := _IFCONFIG.match(line.text):
+            name = begun["name"]
+            sides = counters[name, line] = {}
+            sheet.at(line)
+        elif name and (match := _IFCONFIG_DETAIL.match(line.text)):
+            add_address(sheet, line, f"{match['address']}/{match['mask']}", name, "ifconfig")
+        elif name and line.text.startswith((" ", "\t")):
+            sheet.at(line)
+            for counter, count in _IFCONFIG_COUNTER.findall(line.text):
+                key = "fifo_errors" if counter == "overruns" else counter
+                sides.setdefault(line.text.lstrip()[:2].lower(), {})[key] = count
+        # The loopback interface is left out, because ifconfig does not list secondary addresses.
+        if name not in {"", "lo"} and ":" not in name and (flags := _IFCONFIG_FLAGS.search(line.text)):
+            sheet.facts.append(_ifconfig_state(sheet, line, name, re.findall(r"[A-Z_]+", flags[0])))
+    for (name, line), stats in counters.items():
+        if (fact := counters_fact(sheet.block.host, sheet.at(line), name, stats)).errors:
+            sheet.facts.append(fact)
+
+
+def _ifconfig_state(sheet: ParseContext, line: Line, name: str, flags: list[str]) -> Interface:
+    """Convert the flags of ifconfig, which shows a missing carrier by omitting RUNNING."""
+    carrier = ["NO-CARRIER"] if "UP" in flags and "RUNNING" not in flags else []
+    return Interface(where=sheet.block.host, at=sheet.at(line), name=name, flags=(*carrier, *flags))
+
+
+FORMATS: tuple[OutputFormat, ...] = (
+    define_format("ip -br address", _BRIEF.pattern, _brief),
+    define_format("ip -br link", _BRIEF_LINK.pattern, _brief_links),
+    define_format("ip -o address", _ONE_LINE.pattern, _one_line),
+    define_format("ifconfig", _IFCONFIG.pattern, _ifconfig),
+)

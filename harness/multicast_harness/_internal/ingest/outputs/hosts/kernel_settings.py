@@ -1,0 +1,84 @@
+"""Parsers for multicast-related Linux settings, as printed by ``sysctl`` or ``grep . /proc/sys``.
+
+The settings are described in the kernel's Documentation/networking/ip-sysctl.rst. Unrelated settings are
+recognised but produce no facts.
+"""
+
+from __future__ import annotations
+
+import re
+
+from multicast_harness._internal.diagnostics.diagnosis.facts import Family, KernelSetting, Snooping
+from multicast_harness._internal.diagnostics.diagnosis.host_facts import CAPACITY_SETTINGS
+from multicast_harness._internal.ingest.outputs.base.output_format import ParseContext, define_format
+from multicast_harness._internal.ingest.outputs.base.text import Line
+
+_SETTING = re.compile(
+    r"^(?:/proc/sys/)?(?P<key>(?:net|kernel|vm|fs|abi|debug|dev|user|sunrpc|crypto)[./][\w./@:-]+?)"
+    r"(?: ?= ?|:)(?P<value>.*)$"
+)
+_OF_INTERFACE = re.compile(r"^net\.ipv[46]\.conf\.(?P<interface>.+)\.(?P<name>[a-z_0-9]+)$")
+_RELEVANT_SETTINGS = frozenset({"rp_filter", "force_igmp_version", "force_mld_version", "mc_forwarding"})
+_GLOBAL = frozenset(
+    {"igmp_max_memberships", "bridge-nf-call-iptables", "bridge-nf-call-ip6tables", *CAPACITY_SETTINGS}
+)
+
+
+_BRIDGE = re.compile(
+    r"^/sys/(?:class|devices/virtual)/net/(?P<name>[^/\s]+)/bridge/multicast_(?P<what>\w+):"
+    r"(?P<value>\d{1,12})$"
+)
+
+
+def _bridges(sheet: ParseContext) -> None:
+    """Parse the settings of Linux bridges from a listing of their sysfs files.
+
+    Snooping is assumed to be enabled unless the listing shows that it is disabled.
+    """
+    bridges: dict[str, tuple[Line, dict[str, str]]] = {}
+    for line in sheet.block.lines:
+        if match := _BRIDGE.match(line.text):
+            sheet.at(line)
+            bridges.setdefault(match["name"], (line, {}))[1][match["what"]] = match["value"]
+    for name, (line, values) in bridges.items():
+        if not values.keys() & {"snooping", "querier"}:
+            continue
+        for family in Family:
+            sheet.facts.append(
+                Snooping(
+                    where=f"{name} of {sheet.block.host}" if sheet.block.host else name,
+                    at=sheet.at(line),
+                    family=family,
+                    on=values.get("snooping", "1") != "0",
+                    querier=values["querier"] != "0" if "querier" in values else None,
+                    linux=True,
+                )
+            )
+
+
+def _settings(sheet: ParseContext) -> None:
+    for line in sheet.block.lines:
+        match = _SETTING.match(line.text)
+        if match is None:
+            continue
+        at = sheet.at(line)
+        key = match["key"].replace("/", ".")
+        of_interface = _OF_INTERFACE.match(key)
+        interface, name = (
+            of_interface.group("interface", "name") if of_interface else ("", key.rpartition(".")[2])
+        )
+        value = match["value"].strip()
+        if interface in {"lo", "default"}:
+            continue
+        if name in (_RELEVANT_SETTINGS if of_interface else _GLOBAL) and value.isdigit():
+            sheet.facts.append(
+                KernelSetting(
+                    where=sheet.block.host, at=at, name=name, value=int(value[:9]), interface=interface
+                )
+            )
+
+
+FORMATS = (
+    define_format("sysctl", _SETTING.pattern, _settings),
+    define_format("/sys/class/net/.../bridge", _BRIDGE.pattern, _bridges),
+)

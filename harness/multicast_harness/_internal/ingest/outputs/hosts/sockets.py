@@ -1,0 +1,187 @@
+"""Parsers for the kernel's protocol counters and for listings of UDP sockets.
+
+The counters come from /proc/net/snmp, snmp6 and softnet_stat, ``nstat`` or ``netstat -s``, and the sockets
+from ``ss`` or /proc/net/udp and udp6. Counters of other protocols are recognised but produce no facts.
+"""
+
+from __future__ import annotations
+
+import re
+from dataclasses import replace
+from ipaddress import ip_address
+
+from multicast_harness._internal.diagnostics.diagnosis.facts import Place, ReversePathDrops
+from multicast_harness._internal.diagnostics.diagnosis.gaps import Gap, GapKind
+from multicast_harness._internal.diagnostics.diagnosis.host_facts import (
+    BacklogCounters,
+    UdpCounters,
+    UdpSocket,
+)
+from multicast_harness._internal.ingest.outputs.base.output_format import ParseContext, define_format
+from multicast_harness._internal.ingest.outputs.base.text import Line
+
+_PROTOCOL = r"(?:Ip|Icmp|IcmpMsg|Tcp|Udp|UdpLite|MPTcp|Sctp)6?(?:Ext)?"
+_NSTAT = re.compile(rf"^(?P<name>{_PROTOCOL}[A-Z]\w+)\s+(?P<count>\d{{1,20}})(?: +[\d.]+)?$")
+_SNMP = re.compile(rf"^(?P<protocol>{_PROTOCOL}):(?P<words>(?: [\w-]+)*)$")
+_NAMED = re.compile(r"\s*(?P<name>[A-Z]\w+):\s+(?P<count>\d{1,20})$")
+_WORDED = re.compile(r"\s*(?P<count>\d{1,20}) (?P<name>[A-Za-z].*?)\.?$")
+_NETSTAT_NAMES = {"packets received": "InDatagrams", "receive buffer errors": "RcvbufErrors"}
+_COUNTERS_START = (
+    rf"^#kernel$|^{_PROTOCOL}:(?: [A-Z]\w+)*$|{_NSTAT.pattern}|^\s*IPReversePathFilter: \d"
+    r"|^\s*\d+ receive buffer errors$"
+)
+_COUNTERS_SIGNATURE = (
+    rf"\bn(?:et)?stat\b|^#kernel$|{_NSTAT.pattern}|^{_PROTOCOL}: [A-Z]|^\s*[A-Z]\w+: \d+$"
+    r"|\d (?:receive buffer errors|packet receive errors|active connections? openings|ICMP messages)"
+    r"|^\s*\d+ (?:total )?packets received$"
+)
+"""Distinguishes Linux from other systems, such as Junos, that print the same headings."""
+_UNINDENTED = re.compile(r"(?:received|sent|errors|: \d+)\.?$")
+"""Distinguishes an unindented counter line from a sentence that starts with a number."""
+_Counts = dict[str, tuple[int, Place]]
+
+
+def _counters(sheet: ParseContext) -> None:
+    counts: _Counts = {}
+    protocol = ""
+    names: list[str] = []
+    sheet.is_evaluated = True
+    for line in sheet.block.lines:
+        found: list[tuple[str, str]] = []
+        if match := _NSTAT.match(line.text):
+            found = [(match["name"], match["count"])]
+        elif match := _SNMP.match(line.text):
+            protocol, words = match["protocol"], match["words"].split()
+            found = [(protocol + name, word) for name, word in zip(names, words, strict=False)]
+            names = words
+        elif match := _NAMED.match(line.text) or _WORDED.match(line.text):
+            if not line.text.startswith(" ") and not _UNINDENTED.search(line.text):
+                continue
+            name = _NETSTAT_NAMES.get(match["name"], match["name"])
+            found = [((protocol or "Udp") + name, match["count"])]
+        elif line.text != "#kernel" and not (protocol and line.text.startswith("    ")):
+            continue
+        _record(sheet, counts, found, line)
+    _add_counters(sheet, counts)
+
+
+def _record(sheet: ParseContext, counts: _Counts, found: list[tuple[str, str]], line: Line) -> None:
+    at = sheet.at(line)
+    for name, count in found:
+        if count.isdecimal() and len(count) <= 20:
+            if name in counts:  # the output of another run
+                _add_counters(sheet, counts)
+                counts.clear()
+            counts[name] = (int(count), at)
+
+
+def _add_counters(sheet: ParseContext, counts: _Counts) -> None:
+    where = sheet.block.host
+    # Without -a, nstat prints the increase since its last run.
+    is_nstat = "nstat" in sheet.block.command or sheet.block.lines[0].text == "#kernel"
+    is_cumulative = not is_nstat or re.search(r" -[a-z]*a| --ignore", sheet.block.command) is not None
+    for name, (count, at) in counts.items():
+        if name.endswith("IPReversePathFilter"):
+            sheet.facts.append(
+                ReversePathDrops(where=where, at=at, packets=count, is_cumulative=is_cumulative)
+            )
+        elif name in {"UdpRcvbufErrors", "Udp6RcvbufErrors"}:
+            received = counts.get(name.replace("RcvbufErrors", "InDatagrams"))
+            sheet.facts.append(
+                UdpCounters(
+                    where=where,
+                    at=at,
+                    received=received[0] if received else None,
+                    overflows=count,
+                    version=6 if "6" in name else 4,
+                    is_cumulative=is_cumulative,
+                )
+            )
+        elif name in {"UdpInCsumErrors", "IpReasmFails"} and count:
+            reason = "checksum and reassembly errors"
+            sheet.gaps.append(Gap(kind=GapKind.NOT_CHECKED, reason=reason, at=at))
+
+
+_SOFTNET = re.compile(r"^([0-9a-f]{8}) ([0-9a-f]{8})(?: [0-9a-f]{8}){8,}$")
+
+
+def _softnet(sheet: ParseContext) -> None:
+    """Parse /proc/net/softnet_stat, which has one row of hexadecimal counters for each CPU."""
+    rows = [(match, sheet.at(line)) for line in sheet.block.lines if (match := _SOFTNET.match(line.text))]
+    processed, drops = (sum(int(match[column], 16) for match, _ in rows) for column in (1, 2))
+    sheet.facts.append(
+        BacklogCounters(where=sheet.block.host, at=rows[0][1], processed=processed, drops=drops)
+    )
+
+
+_SS_TITLE = r"^(?:Netid +)?State +Recv-Q +Send-Q +Local Address"
+_SS_ROW = re.compile(
+    r"^(?:(?P<netid>[a-z_0-9?]+) +)?(?P<state>[A-Z][A-Z12-]+) +\d+ +\d+ +(?P<address>\S+?)[: ](?P<port>\S+) "
+)
+_SS_PROGRAM = re.compile(r'users:\(\("(?P<name>[\w.-]{1,32})')
+_SS_MEMORY = re.compile(r"skmem:\(r\d+,rb(?P<buffer>\d{1,12})[^)]*?(?:,d(?P<drops>\d{1,12}))?\)")
+
+
+def _ss(sheet: ParseContext) -> None:
+    """Parse the unconnected UDP sockets that ``ss`` lists. Memory details follow on the next line."""
+    sockets: list[UdpSocket] = []
+    is_udp = False
+    sheet.is_evaluated = True
+    for line in sheet.block.lines:
+        if row := _SS_ROW.match(line.text):
+            address, _, port = line.text[row.start("address") :].split()[0].rpartition(":")
+            is_udp = (
+                row["state"] == "UNCONN"
+                and row["netid"] in {None, "udp"}
+                and bool(re.fullmatch(r"\d{1,5}", port))
+            )
+            if is_udp:
+                program = _SS_PROGRAM.search(line.text)
+                sockets.append(
+                    UdpSocket(
+                        where=sheet.block.host,
+                        at=sheet.at(line),
+                        address=address.partition("%")[0].strip("[]"),
+                        port=int(port),
+                        program=program["name"] if program else "",
+                    )
+                )
+        elif not line.text.startswith(("\t", " ")) and not re.match(_SS_TITLE, line.text):
+            continue
+        sheet.at(line)
+        if is_udp and (memory := _SS_MEMORY.search(line.text)):
+            drops = int(memory["drops"]) if memory["drops"] else None
+            sockets[-1] = replace(sockets[-1], buffer=int(memory["buffer"]), drops=drops)
+    sheet.facts += sockets
+
+
+_PROC_TITLE = r"^\s*sl +local_address +rem(?:ote)?_address .* drops$"
+_PROC_ROW = re.compile(
+    r"\s*\d+: (?P<address>[0-9A-F]{8}|[0-9A-F]{32}):(?P<port>[0-9A-F]{4}) .* (?P<drops>\d{1,12})$"
+)
+
+
+def _proc_udp(sheet: ParseContext) -> None:
+    for line in sheet.block.lines:
+        if row := _PROC_ROW.match(line.text):
+            # The kernel prints each 32-bit word of the address in host byte order.
+            packed = b"".join(bytes.fromhex(word)[::-1] for word in re.findall(".{8}", row["address"]))
+            sheet.facts.append(
+                UdpSocket(
+                    where=sheet.block.host,
+                    at=sheet.at(line),
+                    address=str(ip_address(packed)),
+                    port=int(row["port"], 16),
+                    drops=int(row["drops"]),
+                )
+            )
+        elif re.match(_PROC_TITLE, line.text):
+            sheet.at(line)
+
+
+FORMATS = (
+    define_format("nstat, netstat -s", _COUNTERS_START, _counters, signature=_COUNTERS_SIGNATURE),
+    define_format("/proc/net/softnet_stat", _SOFTNET.pattern, _softnet),
+    define_format("ss", rf"{_SS_TITLE}|^(?:udp +)?UNCONN +\d+ +\d+ +\S+:\d", _ss),
+    define_format("/proc/net/udp", _PROC_TITLE, _proc_udp),
+)

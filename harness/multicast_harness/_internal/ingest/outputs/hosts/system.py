@@ -1,0 +1,107 @@
+"""Parsers for the remaining files in a collected archive, selected by command or file name.
+
+Some of these files are irrelevant to the diagnosis. Others are listed as not checked.
+"""
+
+from __future__ import annotations
+
+import re
+
+from multicast_harness._internal.diagnostics.diagnosis.gaps import GapKind
+from multicast_harness._internal.diagnostics.diagnosis.host_facts import CorosyncUnreachable, KeyFingerprint
+from multicast_harness._internal.diagnostics.diagnosis.traffic_facts import CorosyncVersion, RunningDaemons
+from multicast_harness._internal.ingest.outputs.base.output_format import NEVER, ParseContext, define_format
+from multicast_harness._internal.ingest.outputs.base.records import Record, accept_all, text_of, words_of
+from multicast_harness._internal.ingest.outputs.hosts import keepalived
+
+_IRRELEVANT = (
+    r"cat /proc/(?:uptime|net/vlan/config)$|cat /etc/(?:hostname|os-release)$|journalctl --list-boots"
+)
+_NOT_CHECKED = {
+    r"cat /proc/(?:loadavg|meminfo|pressure/\w+)$": "CPU, memory and I/O load",
+    r"cat /proc/net/mcfilter6?$": "source filters of group memberships",
+    r"cat /etc/pve/ha/resources\.cfg$": "HA resources",
+    r"chronyc ": "time synchronisation",
+}
+_UNAVAILABLE = re.compile(
+    r"^(?:(?:Cannot get [\w ]+|netlink error): Operation not supported|no stats available|No data available)$"
+)
+
+
+def _background(sheet: ParseContext) -> None:
+    sheet.is_evaluated = True
+    lines = list(accept_all(sheet))
+    for pattern, subject in _NOT_CHECKED.items():
+        if lines and re.match(pattern, sheet.block.command):
+            sheet.report(lines[0], subject, GapKind.NOT_CHECKED)
+
+
+def _unavailable(sheet: ParseContext) -> None:
+    """Report the error message of a command that the adapter does not support as "not checked"."""
+    sheet.is_evaluated = True
+    for line in sheet.block.lines:
+        if _UNAVAILABLE.match(line.text):
+            sheet.report(line, "commands that an adapter does not support", GapKind.NOT_CHECKED)
+
+
+def read_identity(sheet: ParseContext, identity: Record) -> None:
+    """Add the facts from the node description that ``mcast collect`` writes."""
+    where, at = sheet.block.host, sheet.at(sheet.block.lines[0])
+    sheet.is_evaluated = True
+    if re.fullmatch(r"[0-9a-f]{8,64}", digest := text_of(identity, "authkey_fingerprint")):
+        sheet.facts.append(KeyFingerprint(where=where, at=at, digest=digest))
+    if identity.get("root") is True:  # Other users may be unable to see all processes.
+        names = (name for name in words_of(identity, "processes") if re.fullmatch(r"[\w-]{1,15}", name))
+        sheet.facts.append(RunningDaemons(where=where, at=at, names=tuple(names)))
+    if identity.get("root") is False and "corosync" in words_of(identity, "processes"):
+        sheet.facts.append(CorosyncUnreachable(where=where, at=at, is_denied=True))
+
+
+_PROXMOX_WITH_KNET = 6
+_PROXMOX = re.compile(r"^pve-manager/(?P<major>\d{1,2})\.\d")
+
+
+def _proxmox_version(sheet: ParseContext) -> None:
+    """Derive the corosync version from ``pveversion``.
+
+    Proxmox VE has used corosync 2 since version 4, and corosync 3 since version 6.
+    """
+    for line in sheet.block.lines:
+        if match := _PROXMOX.match(line.text):
+            release = int(match["major"])
+            major = 3 if release >= _PROXMOX_WITH_KNET else 2 if release >= 4 else 1
+            sheet.facts.append(CorosyncVersion(where=sheet.block.host, at=sheet.at(line), major=major))
+
+
+_HA_ROW = re.compile(r"(?:quorum|master|lrm|service|fencing) \S")
+_HA_PROBLEM = re.compile(r"^quorum (?!OK)|old timestamp|lost_\w+_lock|, (?:error|fence|recovery)\)")
+
+
+def _ha_status(sheet: ParseContext) -> None:
+    sheet.is_evaluated = True
+    for line in sheet.block.lines:
+        if _HA_ROW.match(line.text):
+            sheet.at(line)
+            if _HA_PROBLEM.search(line.text):
+                sheet.report(line, "the HA manager reports a lost node, lock or service")
+
+
+def _open_vswitch(sheet: ParseContext) -> None:
+    sheet.is_evaluated = True
+    for line in accept_all(sheet):
+        if re.match(r"(?:member|slave) \S+: disabled|\s*error: ", line.text):
+            sheet.report(line, "an Open vSwitch port or bond member is not working")
+        elif line is sheet.block.lines[0]:
+            sheet.report(line, "the ports and VLANs of Open vSwitch bridges", GapKind.NOT_CHECKED)
+
+
+FORMATS = (
+    define_format("system information", NEVER, _background, command="|".join((_IRRELEVANT, *_NOT_CHECKED))),
+    define_format("unsupported command", _UNAVAILABLE.pattern, _unavailable),
+    define_format("pveversion", _PROXMOX.pattern, _proxmox_version),
+    define_format("ha-manager status", r"^quorum (?:OK$|No quorum on node)", _ha_status),
+    *keepalived.FORMATS,
+    define_format(
+        "Open vSwitch status", NEVER, _open_vswitch, command=r"ovs-vsctl show|ovs-appctl bond/show"
+    ),
+)

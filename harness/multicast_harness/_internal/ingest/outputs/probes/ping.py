@@ -1,0 +1,59 @@
+"""Parser for the output of iputils ``ping``, used to find out which packet sizes get through."""
+
+from __future__ import annotations
+
+import re
+
+from multicast_harness._internal.diagnostics.diagnosis.facts import Pinged
+from multicast_harness._internal.ingest.outputs.base.output_format import ParseContext, define_format
+from multicast_harness._internal.ingest.outputs.base.text import Line
+
+_BEGINS = r"^PING (?P<peer>[^\s(]+) ?\(\S+\) .*?\d+\((?P<size>\d{1,6})\) bytes of data"
+_COUNTS = re.compile(r"^(?P<sent>\d{1,9}) packets transmitted, (?P<received>\d{1,9}) (?:packets )?received")
+_BETWEEN = re.compile(r"^(?:\d+ bytes from |From |ping: |--- |rtt |\^C|pipe )", re.IGNORECASE)
+
+
+def _pings(sheet: ParseContext) -> None:
+    """Parse one or more consecutive ``ping`` runs, each of which ends with a statistics summary."""
+    begun: tuple[Line, str, int] | None = None
+    for line in sheet.block.lines:
+        if match := re.match(_BEGINS, line.text):
+            begun = (line, match["peer"], int(match["size"]))
+        elif begun is not None and (counts := _COUNTS.match(line.text)):
+            first, peer, size = begun
+            sheet.facts.append(
+                Pinged(
+                    where=sheet.block.host,
+                    at=sheet.at(first),
+                    peer=peer,
+                    size=size,
+                    sent=int(counts["sent"]),
+                    received=int(counts["received"]),
+                )
+            )
+        elif not _BETWEEN.match(line.text):
+            continue
+        sheet.at(line)
+
+
+_MTR = r"^HOST: \S+ +Loss% +Snt "
+_HOP = re.compile(r"\s*\d+\.(?:\|--)? (?P<peer>\S+) +(?P<loss>\d{1,3}\.\d)%? +(?P<sent>\d{1,9}) ")
+_MTR_SIZE = 64
+
+
+def _mtr(sheet: ParseContext) -> None:
+    """Parse an ``mtr`` report. Only the last hop counts, because routers limit the rate of their replies."""
+    sheet.at(sheet.block.lines[0])
+    hops = [(hop, sheet.at(line)) for line in sheet.block.lines if (hop := _HOP.match(line.text))]
+    if hops:
+        last, at = hops[-1]
+        sent = int(last["sent"])
+        received = round(sent * (1 - float(last["loss"]) / 100))
+        sheet.facts.append(
+            Pinged(
+                where=sheet.block.host, at=at, peer=last["peer"], size=_MTR_SIZE, sent=sent, received=received
+            )
+        )
+
+
+FORMATS = (define_format("ping", _BEGINS, _pings), define_format("mtr", _MTR, _mtr, repeats=True))

@@ -1,0 +1,348 @@
+"""Parser for ``tcpdump`` text output, which reveals queriers, reports and the groups that carry data.
+
+The formats follow tcpdump 4.99 (print-igmp.c, print-icmp6.c, print-udp.c, print-sll.c). Packets take one
+line, or two with -v. The options -e and -n and all timestamp formats are supported. Captures can be very
+long, so each line is processed once and only totals are kept. A querier is reported as missing only if the
+capture contains IGMP and lasts at least one query interval.
+"""
+
+from __future__ import annotations
+
+import re
+from bisect import bisect_left
+from dataclasses import dataclass, field
+from ipaddress import ip_address
+
+from multicast_harness._internal.diagnostics.diagnosis.facts import (
+    Family,
+    GroupArrived,
+    GroupReported,
+    NoQuerier,
+    QuerierSeen,
+)
+from multicast_harness._internal.diagnostics.diagnosis.gaps import GapKind
+from multicast_harness._internal.diagnostics.diagnosis.traffic_facts import QueriesUnanswered, VrrpInUse
+from multicast_harness._internal.ingest.outputs.base.output_format import ParseContext, define_format
+from multicast_harness._internal.ingest.outputs.base.text import Line
+from multicast_harness._internal.ingest.outputs.probes.vrrp import ADVERTISEMENT, MasterTracker
+
+_QUERY_INTERVAL_S = 125.0
+"""The default IGMP query interval, in seconds (RFC 9776 section 8.2)."""
+_OTHER_QUERIER_S = 255.0
+"""The other querier present interval, in seconds (RFC 9776 section 8.5).
+
+A querier counts as present for this long after its last query.
+"""
+_DAY_S = 86400.0
+_MAX_GROUPS = 2000
+"""The maximum number of distinct streams, and of distinct reports, to track in a capture.
+
+Any excess is ignored.
+"""
+_HEAD = re.compile(
+    r"^ ?(?:(?:\d{4}-\d\d-\d\d )?(?P<h>\d\d):(?P<m>\d\d):(?P<s>\d\d\.\d{3,9})|(?P<epoch>\d{9,10}\.\d{3,9})) "
+    r"(?:(?P<interface>[\w.@-]+) +(?P<way>In|Out|B|M|P|\?) +)?"
+)
+_FLOW = re.compile(r"(?P<source>[\w.:-]+) > (?P<target>[\w.:-]+): (?P<what>.*)$")
+_IGMP_QUERY = re.compile(r"^igmp query v(?P<version>[123])(?P<rest>.*)$")
+_MLD_QUERY = re.compile(r"multicast listener query(?P<v2> v2)?(?P<rest>.*)$")
+_REPORT = re.compile(r"^igmp v(?P<version>[12]) report (?P<group>[\w.-]+)|^igmp v3 report")
+_GROUPS = re.compile(r"\[gaddr (?P<group>\S+) (?P<kind>is_ex|to_ex|is_in|to_in|allow)(?P<rest>[^\]]*)\]")
+_MLD_REPORT = re.compile(r"multicast listener report")
+_MLD_GROUP = re.compile(r"\baddr: (?P<group>[0-9a-f:]+)")
+_GROUP_SPECIFIC = re.compile(r"addr:? (?!::(?:[\s,\]]|$))")
+_LISTENING = re.compile(r"listening on (?P<interface>[^,\s]+)")
+_MESSAGES = re.compile(r"igmp|multicast listener", re.IGNORECASE)
+_RESTRICTIVE_FILTER = re.compile(r" (?:host|src|dst|port|portrange) ")
+"""Matches tcpdump filter keywords that may have excluded IGMP or MLD queries from the capture."""
+_OWN_LINE = re.compile(
+    r"\s|IP6? |ARP,|\^C|tcpdump: |reading from file |listening on |dropped privs to "
+    r"|(?:\^C)?\d+ packets? (?:captured|received by filter|dropped by)"
+)
+"""Matches lines that belong to tcpdump output although they do not start with a timestamp."""
+_LEAVE = re.compile(r"igmp leave|listener done|to_in,? (?:0 source|\{ \})")
+_ONE_DIRECTION = re.compile(r" -[QP] ?in\b|--direction[= ]in\b|\binbound\b")
+_MAX_UNANSWERED = 2
+"""The number of consecutive unanswered queries that a capture may contain before a problem is reported.
+
+Hosts may miss one query (RFC 9776, section 8.1), and the capture may end before they answer the next query.
+"""
+_VRRP_GROUPS = frozenset({"224.0.0.18", "vrrp.mcast.net"})
+_WELL_KNOWN_GROUPS = ("224.0.0.", "ff01::", "ff02::", "239.255.255.250")
+
+
+@dataclass(slots=True, kw_only=True)
+class _Stream:
+    line: Line
+    count: int = 0
+
+
+@dataclass(slots=True, kw_only=True)
+class _Querier:
+    line: Line
+    version: int
+    moments_s: list[float] = field(default_factory=list)
+
+
+class _Capture:
+    """Accumulates totals from ``tcpdump`` output, one line at a time."""
+
+    def __init__(self, sheet: ParseContext) -> None:
+        self._sheet = sheet
+        self._interface = ""
+        self._own = False
+        """Whether the current packet is outgoing, as shown in a capture of all interfaces."""
+        self._first_s: float | None = None
+        self._now_s = 0.0
+        self._messages: dict[Family, Line] = {}
+        self._queriers: dict[tuple[Family, str], _Querier] = {}
+        self._streams: dict[tuple[str, str, str], _Stream] = {}
+        self._reports: dict[tuple[str, str], tuple[Line, int | None]] = {}
+        self._unanswered: dict[Family, list[tuple[float, Line]]] = {}
+        """The general queries captured since the last membership report, by protocol."""
+        self._has_members: dict[Family, bool] = {}
+        self._masters = MasterTracker()
+        self._vrrp: dict[str, Line] = {}
+
+    def take(self, line: Line) -> None:
+        """Process one line of tcpdump output.
+
+        If a packet takes two lines, the first line has the timestamp and the second line has the addresses.
+        """
+        text = line.text
+        head = _HEAD.match(text)
+        if head is None and _OWN_LINE.match(text) is None:
+            return
+        self._sheet.understood.add(line.number)
+        interface = self._interface
+        if head is not None:
+            self._tick(head)
+            self._own = head["way"] == "Out"
+            interface = head["interface"] or interface
+        elif listening := _LISTENING.search(text):
+            self._interface = "" if listening["interface"] == "any" else listening["interface"]
+            return
+        flow = _FLOW.search(text, head.end() if head is not None else 0)
+        if flow is not None:
+            self._track(line, flow, interface)
+            if not self._own:
+                self._packet(line, flow, interface)
+
+    def _track(self, line: Line, flow: re.Match[str], interface: str) -> None:
+        """Track VRRP masters and unanswered queries in both incoming and outgoing packets."""
+        payload = flow["what"]
+        family = Family.MLD if "multicast listener" in payload else Family.IGMP
+        if vrrp := ADVERTISEMENT.search(payload):
+            if flow["target"] in _VRRP_GROUPS:
+                self._vrrp.setdefault(interface, line)
+            self._masters.take(line, vrrp, flow["source"], interface, self._now_s)
+        elif query := _IGMP_QUERY.match(payload) or _MLD_QUERY.search(payload):
+            waiting = self._unanswered.setdefault(family, [])
+            # A capture on several interfaces shows the same query more than once.
+            is_copy = bool(waiting) and self._now_s - waiting[-1][0] < 1
+            if not is_copy and not _GROUP_SPECIFIC.search(query["rest"]):
+                waiting.append((self._now_s, line))
+        elif _MESSAGES.search(payload):
+            self._unanswered.pop(family, None)
+            self._has_members[family] = _LEAVE.search(payload) is None
+
+    def _report_gaps(self) -> None:
+        self._masters.report(self._sheet)
+        command = self._sheet.block.command
+        if _RESTRICTIVE_FILTER.search(command) or _ONE_DIRECTION.search(command):
+            return
+        for family, queries in self._unanswered.items():
+            if len(queries) > _MAX_UNANSWERED:
+                kind = GapKind.UNEXPLAINED if self._has_members.get(family) else GapKind.IF_MEMBER
+                silence = QueriesUnanswered(
+                    where=self._sheet.block.host,
+                    at=self._sheet.at(queries[0][1]),
+                    family=family,
+                    queries=len(queries),
+                    interface=self._interface,
+                )
+                self._sheet.facts.append(silence)
+                self._sheet.report(queries[0][1], silence.describe(), kind)
+        for family in Family:
+            queriers = [querier for (other, _), querier in self._queriers.items() if other is family]
+            last = max(queriers, key=lambda querier: querier.moments_s[-1], default=None)
+            if last is not None and (silent_s := self._now_s - last.moments_s[-1]) > _OTHER_QUERIER_S:
+                self._sheet.report(
+                    last.line, f"the queries stopped {silent_s:.0f} s before the capture ended"
+                )
+
+    def _tick(self, head: re.Match[str]) -> None:
+        if head["epoch"]:
+            now_s = float(head["epoch"])
+        else:
+            now_s = int(head["h"]) * 3600 + int(head["m"]) * 60 + float(head["s"])
+            if self._first_s is not None and now_s < self._now_s - _DAY_S / 2:
+                now_s += _DAY_S
+        self._first_s = now_s if self._first_s is None else self._first_s
+        self._now_s = now_s
+
+    def _packet(self, line: Line, flow: re.Match[str], interface: str) -> None:
+        payload = flow["what"]
+        if _MESSAGES.search(payload) is None:
+            self._data(line, flow, interface)
+            return
+        family = Family.MLD if "multicast listener" in payload else Family.IGMP
+        self._messages.setdefault(family, line)
+        if query := _IGMP_QUERY.match(payload) or _MLD_QUERY.search(payload):
+            if _GROUP_SPECIFIC.search(query["rest"]):
+                return
+            version = 1 + (query["v2"] is not None) if family is Family.MLD else int(query["version"])
+            querier = self._queriers.setdefault(
+                (family, flow["source"]), _Querier(line=line, version=version)
+            )
+            querier.moments_s.append(self._now_s)
+        else:
+            self._report(line, flow)
+
+    def _report(self, line: Line, flow: re.Match[str]) -> None:
+        payload = flow["what"]
+        found: list[tuple[str, int | None]] = []
+        if (report := _REPORT.match(payload)) is not None and report["group"]:
+            found.append((report["group"], int(report["version"])))
+        elif _MLD_REPORT.search(payload) and (single := _MLD_GROUP.search(payload)):
+            found.append((single["group"], 1))
+        for group in _GROUPS.finditer(payload):
+            leaves = group["kind"] in {"is_in", "to_in"} and (
+                "0 source" in group["rest"] or "{ }" in group["rest"]
+            )
+            if not leaves:
+                found.append((group["group"], 3 if _MLD_REPORT.search(payload) is None else 2))
+        for name, version in found:
+            if len(self._reports) < _MAX_GROUPS and not name.startswith(_WELL_KNOWN_GROUPS):
+                self._reports.setdefault((name, flow["source"]), (line, version))
+
+    def _data(self, line: Line, flow: re.Match[str], interface: str) -> None:
+        target = flow["target"]
+        if not target.startswith(("22", "23", "ff")) or target.startswith(_WELL_KNOWN_GROUPS):
+            return
+        key = (target, flow["source"], interface)
+        stream = self._streams.get(key)
+        if stream is None:
+            if len(self._streams) >= _MAX_GROUPS or not _is_group(_without_port(target)):
+                return
+            stream = self._streams[key] = _Stream(line=line)
+        stream.count += 1
+
+    def close(self) -> None:
+        """Convert the totals accumulated from the ``tcpdump`` output to facts for the diagnosis."""
+        self._report_gaps()
+        self._sheet.facts += [
+            VrrpInUse(where=self._sheet.block.host, at=self._sheet.at(line), interface=interface)
+            for interface, line in self._vrrp.items()
+        ]
+        for (family, address), querier in self._queriers.items():
+            self._querier(family, address, querier)
+        lasted_s = self._now_s - (self._first_s or 0.0) if self._first_s is not None else 0.0
+        long_enough = lasted_s >= _QUERY_INTERVAL_S and not _RESTRICTIVE_FILTER.search(
+            self._sheet.block.command
+        )
+        for family, line in self._messages.items():
+            if long_enough and not any(known_family is family for known_family, _ in self._queriers):
+                self._sheet.facts.append(
+                    NoQuerier(
+                        where=self._sheet.block.host,
+                        at=self._sheet.at(line),
+                        family=family,
+                        heard_for_s=lasted_s,
+                    )
+                )
+        for (group, source), (line, version) in self._reports.items():
+            self._sheet.facts.append(
+                GroupReported(
+                    where=self._sheet.block.host,
+                    at=self._sheet.at(line),
+                    group=group,
+                    source=source,
+                    version=version,
+                )
+            )
+        for (group, source, interface), stream in self._streams.items():
+            self._sheet.facts.append(
+                GroupArrived(
+                    where=self._sheet.block.host,
+                    at=self._sheet.at(stream.line),
+                    group=_without_port(group),
+                    source=_without_port(source),
+                    datagrams=stream.count,
+                    interface=interface or self._interface,
+                )
+            )
+
+    def _querier(self, family: Family, address: str, querier: _Querier) -> None:
+        moments_s = querier.moments_s
+        several = len(moments_s) > 2  # the first two may be startup queries
+        every_s = round((moments_s[-1] - moments_s[0]) / (len(moments_s) - 1)) if several else None
+        self._sheet.facts.append(
+            QuerierSeen(
+                where=self._sheet.block.host,
+                at=self._sheet.at(querier.line),
+                family=family,
+                address=address,
+                version=querier.version,
+                interval_s=float(every_s) if every_s else None,
+                after_losing=self._after_losing(family, address, moments_s),
+            )
+        )
+
+    def _after_losing(self, family: Family, address: str, moments_s: list[float]) -> int:
+        """Count the queries that a querier sent after losing the election to a lower address.
+
+        Only queries that closely follow a query from the lower address are counted.
+        """
+        own = _number(address)
+        better = sorted(
+            at_s
+            for (other, source), querier in self._queriers.items()
+            if other is family and own and 0 < _number(source) < own
+            for at_s in querier.moments_s
+        )
+        count = 0
+        for at_s in moments_s:
+            before = bisect_left(better, at_s)
+            count += before > 0 and at_s - better[before - 1] < _OTHER_QUERIER_S
+        return count
+
+
+def _number(address: str) -> int:
+    """Convert an address to an integer. Return 0 for a host name."""
+    try:
+        return int(ip_address(address))
+    except ValueError:
+        return 0
+
+
+def _without_port(address: str) -> str:
+    """Strip the dot-separated port number that tcpdump appends to an address."""
+    dots = address.count(".")
+    return address.rpartition(".")[0] if dots == 4 or (":" in address and dots == 1) else address
+
+
+def _is_group(address: str) -> bool:
+    try:
+        return ip_address(address).is_multicast
+    except ValueError:
+        return False
+
+
+def _parse_capture(sheet: ParseContext) -> None:
+    capture = _Capture(sheet)
+    for line in sheet.block.lines:
+        if line.text:
+            capture.take(line)
+    capture.close()
+
+
+FORMATS = (
+    define_format(
+        "tcpdump",
+        r"^ ?(?:(?:\d{4}-\d\d-\d\d )?\d\d:\d\d:\d\d\.\d{3,9}|\d{9,10}\.\d{3,9}) "
+        r"(?:[\w.@-]+ +(?:In|Out|B|M|P|\?) +)?(?:IP6? |ARP,|[0-9a-f]{2}(?::[0-9a-f]{2}){5} |STP )"
+        r"|^IP6? .* > \S+: |^tcpdump: |^reading from file |^listening on \S+, link-type",
+        _parse_capture,
+    ),
+)

@@ -1,0 +1,156 @@
+"""Parsers for Linux querier and routing daemons: ``mctl show igmp`` (text and JSON) and FRRouting's JSON.
+
+The formats follow the mctl samples in the tests of Infix, and FRRouting's source (pimd/pim_cmd.c,
+pim6_mld.c).
+"""
+
+from __future__ import annotations
+
+import json
+import re
+from collections.abc import Iterator, Mapping
+from typing import TypeGuard
+
+from multicast_harness._internal.diagnostics.diagnosis.facts import Family, Members, QuerierSeen
+from multicast_harness._internal.ingest.outputs.base.output_format import (
+    ADDRESS,
+    ParseContext,
+    define_format,
+    parse_float,
+    parse_int,
+    vlan_of,
+)
+from multicast_harness._internal.ingest.outputs.base.text import Line
+
+_Object = Mapping[str, object]
+
+
+def read_json(sheet: ParseContext) -> None:
+    """Parse the JSON output of mctl or FRRouting.
+
+    An object without queriers or groups comes from another program and is ignored.
+    """
+    try:
+        data = json.loads("\n".join(line.text for line in sheet.block.lines))
+    except (ValueError, RecursionError):
+        return
+    if not isinstance(data, dict):
+        return
+    if "multicast-queriers" in data:
+        _mctl(sheet, data)
+    else:
+        _frr(sheet, data)
+    if sheet.facts:
+        for line in sheet.block.lines:
+            sheet.at(line)
+
+
+def _mctl(sheet: ParseContext, data: _Object) -> None:
+    for entry in _objects(data.get("multicast-queriers")):
+        _querier(
+            sheet,
+            entry,
+            address=_text(entry, "querier"),
+            vlan=_text(entry, "vid"),
+            interval_s=parse_float(_text(entry, "interval")),
+        )
+    for entry in _objects(data.get("multicast-groups")):
+        ports = entry.get("ports")
+        sheet.facts.append(
+            Members(
+                where=_text(entry, "bridge"),
+                at=sheet.at(sheet.block.lines[0]),
+                group=_text(entry, "group"),
+                ports=tuple(map(str, ports)) if isinstance(ports, list) else (),
+                vlan=_text(entry, "vid"),
+            )
+        )
+
+
+def _frr(sheet: ParseContext, data: _Object) -> None:
+    """Parse FRRouting's JSON output, which has one object per interface.
+
+    For MLD, the interface objects are nested in one object per VRF.
+    """
+    for name, entry in data.items():
+        if not isinstance(entry, dict):
+            continue
+        if address := _text(entry, "querierIp"):
+            _querier(sheet, {"interface": name, **entry}, address=address, own=entry.get("querier") is True)
+        elif groups := [
+            *_objects(entry.get("groups")),
+            *(inner for inner in entry.values() if _is_group(inner)),
+        ]:
+            for group in groups:
+                _member(sheet, name, _text(group, "group"))
+        elif any(isinstance(inner, dict) and "querierIp" in inner for inner in entry.values()):
+            _frr(sheet, entry)
+
+
+def _is_group(value: object) -> TypeGuard[_Object]:
+    return isinstance(value, dict) and "group" in value
+
+
+def _member(sheet: ParseContext, name: str, group: str) -> None:
+    at = sheet.at(sheet.block.lines[0])
+    vlan = vlan_of(name)
+    sheet.facts.append(Members(where=sheet.block.host, at=at, group=group, ports=(name,), vlan=vlan))
+
+
+def _querier(
+    sheet: ParseContext,
+    record: _Object,
+    *,
+    address: str,
+    own: bool = False,
+    vlan: str = "",
+    interval_s: float | None = None,
+    line: Line | None = None,
+) -> None:
+    name = _text(record, "interface")
+    if address:
+        sheet.facts.append(
+            QuerierSeen(
+                where=sheet.block.host,
+                at=sheet.at(line or sheet.block.lines[0]),
+                family=Family.MLD if ":" in address else Family.IGMP,
+                address=address,
+                vlan=vlan or vlan_of(name),
+                port=name,
+                own=own,
+                version=parse_int(_text(record, "version")),
+                interval_s=interval_s,
+            )
+        )
+
+
+_OVERVIEW = r"^Multicast Overview$|^Interface +VID +Querier +State\b"
+_ROW = re.compile(
+    rf"^(?P<interface>\S+)(?: +(?P<vid>\d{{1,4}}))? +(?P<querier>{ADDRESS}) +(?:Up|Down)"
+    r" +(?P<interval>\d{1,6}) +\S+ +(?P<version>[123])$"
+)
+
+
+def _overview(sheet: ParseContext) -> None:
+    """Parse ``mctl show igmp``: settings, followed by a row for each interface that has a querier."""
+    for line in sheet.block.lines:
+        if row := _ROW.match(line.text):
+            entry = row.groupdict()
+            interval_s = parse_float(row["interval"])
+            _querier(
+                sheet, entry, address=row["querier"], vlan=row["vid"] or "", interval_s=interval_s, line=line
+            )
+        elif re.match(rf"{_OVERVIEW}|^[A-Z][\w ()]+: ", line.text):
+            sheet.at(line)
+
+
+def _objects(value: object) -> Iterator[_Object]:
+    yield from (item for item in value if isinstance(item, dict)) if isinstance(value, list) else ()
+
+
+def _text(record: _Object, key: str) -> str:
+    value = record.get(key)
+    return "" if value is None or isinstance(value, dict | list) else str(value)
+
+
+FORMATS = (define_format("mctl show igmp", _OVERVIEW, _overview),)

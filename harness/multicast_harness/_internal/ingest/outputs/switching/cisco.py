@@ -1,0 +1,278 @@
+"""Parsers for the IGMP and MLD snooping state and tables of Cisco IOS, IOS-XE and NX-OS.
+
+The formats of "show ip igmp snooping" and "groups" follow the Carrier Packet Transport 9.5 guide (chapter
+01110), and "querier" follows the Catalyst 2960-X guide. "mrouter", the NX-OS tables and the MLD commands
+follow the golden outputs of Cisco's genieparser. The sentence-style output of older switches follows the
+Catalyst 2950 guide.
+
+An empty table is recorded as evidence that the switch has no entries. A table with unrecognised rows is not
+treated as empty.
+"""
+
+from __future__ import annotations
+
+import re
+
+from multicast_harness._internal.diagnostics.diagnosis.facts import (
+    Family,
+    GroupReported,
+    Members,
+    NoQuerier,
+    Place,
+    QuerierSeen,
+    RouterPorts,
+    Snooping,
+)
+from multicast_harness._internal.ingest.outputs.base.output_format import (
+    ADDRESS,
+    IGMP_COMMAND,
+    MULTICAST_GROUP,
+    ParseContext,
+    define_format,
+)
+from multicast_harness._internal.ingest.outputs.base.text import Line
+
+_PAIR = re.compile(r"^\s*(?P<key>[A-Za-z][\w /()=.,-]*?)\s*:\s*(?P<value>.*)$")
+_VLAN = re.compile(r"^\s*[Vv]lan\s+(?P<vlan>\d{1,4})\s*:?\s*$")
+_RULE = re.compile(r"^\s*-[- ]*$")
+_ROW = re.compile(r"^\s*\d{1,4}\s+\S")
+_EITHER = rf"(?P<address>{ADDRESS})"
+_OF_MLD = re.compile(r"\bmld\b", re.IGNORECASE)
+_OF_IGMP = re.compile(r"\bigmp\b", re.IGNORECASE)
+
+
+def _family(sheet: ParseContext) -> Family | None:
+    """Determine whether output is about IGMP or MLD, or return None if that is unknown.
+
+    The tables of both protocols look alike, so the decision is based on the command and the first lines.
+    """
+    above = " ".join((sheet.block.command, *(line.text for line in sheet.block.lines[:3])))
+    if _OF_MLD.search(above):
+        return Family.MLD
+    return Family.IGMP if _OF_IGMP.search(above) else None
+
+
+def _name(sheet: ParseContext, family: Family | None, kind: str) -> None:
+    command = "show ipv6 mld" if family is Family.MLD else "show ip igmp"
+    sheet.name = f"{command} snooping {kind}"
+
+
+_IOS_HEAD = r"^\s*Global (?:IGMP|MLD) Snooping configuration"
+_IOS_SENTENCE = re.compile(
+    r"^\s*IGMP snooping is (?P<globally>globally )?(?P<on>enabled|disabled)"
+    r"(?: on this (?:Vlan|interface))?\.?$"
+)
+
+
+def _ios(sheet: ParseContext) -> None:
+    """Parse the snooping status of Cisco IOS, which lists the global settings and then each VLAN's settings.
+
+    The output states explicitly when snooping is disabled.
+    """
+    vlan, family = "", _family(sheet) or Family.IGMP
+    _name(sheet, family, "(Cisco IOS)")
+    for line in sheet.block.lines:
+        if re.match(_IOS_HEAD, line.text) or _RULE.match(line.text):
+            sheet.at(line)
+        elif match := _VLAN.match(line.text):
+            vlan = match["vlan"]
+            sheet.at(line)
+        elif match := _IOS_SENTENCE.match(line.text):
+            _state(sheet, line, family, "" if match["globally"] else vlan, on=match["on"] == "enabled")
+        elif re.match(r"^\s*IGMP snooping .* on this Vlan$", line.text):
+            sheet.at(line)
+        elif match := _PAIR.match(line.text):
+            sheet.at(line)
+            if re.fullmatch(r"(?:IGMP|MLD) snooping(?: Oper State)?", match["key"]):
+                _state(sheet, line, family, vlan, on=match["value"].lower().startswith("enabled"))
+    if not sheet.facts:
+        sheet.understood.clear()  # "vlan 10" also appears in configurations
+
+
+def _state(sheet: ParseContext, line: Line, family: Family, vlan: str, *, on: bool) -> None:
+    sheet.facts.append(Snooping(where=sheet.block.host, at=sheet.at(line), family=family, on=on, vlan=vlan))
+
+
+_QUERIER_HEAD = r"^\s*Vlan\s+IP Address\s+(?:IGMP |MLD )?Version\s"
+_QUERIER_ROW = re.compile(rf"^\s*(?P<vlan>\d{{1,4}})\s+{_EITHER}\s+v?(?P<version>[123])\s+(?P<rest>\S.*)$")
+_QUERIER_CUT = re.compile(rf"^\s*\d{{1,4}}\s+{_EITHER}$")
+"""Matches a querier table row that wraps onto the next line because the address is too long."""
+
+
+def _ios_querier(sheet: ParseContext) -> None:
+    """Parse the snooping querier table of a Cisco switch.
+
+    An empty table means that the switch knows no querier. NX-OS prints the expiry time before the port.
+    """
+    family, cut, unread = _family(sheet), "", False
+    head: Place | None = None
+    for line in sheet.block.lines:
+        if not line.text:
+            continue
+        text, cut = f"{cut} {line.text}" if cut else line.text, ""
+        if re.match(_QUERIER_HEAD, text):
+            head = sheet.at(line)
+        elif _RULE.match(text):
+            sheet.at(line)
+        elif _QUERIER_CUT.match(text):
+            cut = text
+            sheet.at(line)
+        elif match := _QUERIER_ROW.match(text):
+            family = family or (Family.MLD if match["address"].count(":") > 1 else Family.IGMP)
+            _querier(sheet, line, family, match)
+        elif head is not None and _ROW.match(text):
+            unread = True
+    family = family or Family.IGMP
+    _name(sheet, family, "querier (Cisco)")
+    if head is not None and not sheet.facts and not unread and not cut:
+        sheet.facts.append(NoQuerier(where=sheet.block.host, at=head, family=family))
+
+
+def _querier(sheet: ParseContext, line: Line, family: Family, match: re.Match[str]) -> None:
+    own = re.search(r"\b(?:switch|internal)\b", match["rest"], re.IGNORECASE) is not None
+    sheet.facts.append(
+        QuerierSeen(
+            where=sheet.block.host,
+            at=sheet.at(line),
+            family=family,
+            address=match["address"].lower() if family is Family.MLD else match["address"],
+            vlan=match["vlan"],
+            port="Switch" if own else match["rest"].split()[-1],
+            version=int(match["version"]),
+            own=own,
+        )
+    )
+
+
+_GROUP_HEAD = r"^\s*Vlan\s+Group"
+_KIND = r"(?:[A-Z](?:, ?[A-Z])*|(?i:igmp|mld|user|static|dynamic)(?:[, ]+(?:igmp|mld|user|static|dynamic))*)"
+_GROUP_ROW = re.compile(
+    rf"^\s*(?P<vlan>\d{{1,4}})\s+{_EITHER}\s+(?:(?:{_KIND}|v[123](?:,v[123])*|-)\s+){{1,3}}(?P<ports>\S.*)$"
+)
+_SOURCE_HEAD = r"^\s*(?:SourceIP +Expires|Host \(MAC/IP\) +Filter mode) "
+_GROUP_HEADS = re.compile(rf"{_GROUP_HEAD}|{_SOURCE_HEAD}")
+_SOURCE_ROW = re.compile(rf"^\s*{_EITHER}\s+(?:\S+\s+){{2}}\d+/\d+ *(?P<ports>[A-Z]\S*.*)?$")
+_SOURCE_BELOW = re.compile(rf"^\s*/{_EITHER}\s+(?:{_KIND}\s+)?(?P<ports>[A-Z]\S*.*)$")
+"""Matches a source address that is listed on a line below its group, as in newer releases."""
+_HOST_GROUP = re.compile(rf"^\s*{_EITHER} host information for group")
+_HOST_ROW = re.compile(rf"^\s*{_EITHER}\s+(?:IN|EX)CLUDE\s")
+_MORE_PORTS = re.compile(r"^\s*(?P<ports>[A-Z][A-Za-z-]*\d[\w/.:, -]*)$")
+_LEGEND = re.compile(r"^(?:Type|Flags): [A-Z] -|^\s+[A-Z*] - \w|^\s*Timers: ")
+
+
+def _groups(sheet: ParseContext) -> None:
+    """Parse the snooping group table of a Cisco switch. A group's port list may continue on the next line."""
+    rows: list[tuple[str, str, Line, list[str]]] = []
+    group = vlan = ""
+    for line in sheet.block.lines:
+        if any(form.match(line.text) for form in (_GROUP_HEADS, _RULE, _LEGEND)):
+            sheet.at(line)
+        elif match := _SOURCE_ROW.match(line.text) or _SOURCE_BELOW.match(line.text):
+            _source(sheet, line, match, (vlan, group))
+        elif match := _HOST_GROUP.match(line.text):
+            group = match["address"]
+            sheet.at(line)
+        elif match := _HOST_ROW.match(line.text):
+            host = match["address"]
+            sheet.facts.append(
+                GroupReported(where=sheet.block.host, at=sheet.at(line), group=group, source=host)
+            )
+        elif match := _GROUP_ROW.match(line.text):
+            vlan, group = match["vlan"], match["address"].partition("/")[0].lower()
+            rows.append((vlan, group, line, _ports(match["ports"])))
+        elif rows and (match := _MORE_PORTS.match(line.text)):
+            sheet.at(line)
+            rows[-1][3].extend(_ports(match["ports"]))
+        elif match := _ALL_GROUPS.match(line.text):
+            _routers_among_groups(sheet, line, match)
+    for vlan, group, line, ports in rows:
+        sheet.facts.append(
+            Members(where=sheet.block.host, at=sheet.at(line), group=group, ports=tuple(ports), vlan=vlan)
+        )
+    is_mld = _family(sheet) is Family.MLD or any(":" in group for _, group, _, _ in rows)
+    _name(sheet, Family.MLD if is_mld else None, "groups (Cisco)")
+
+
+def _source(sheet: ParseContext, line: Line, match: re.Match[str], of: tuple[str, str]) -> None:
+    """Record the member ports from a source row in a Cisco snooping group table.
+
+    The source belongs to the group in the preceding rows. A source without ports is stale and is skipped.
+    """
+    at = sheet.at(line)
+    if match["ports"]:
+        ports, source = tuple(_ports(match["ports"])), match["address"].lower()
+        sheet.facts.append(
+            Members(where=sheet.block.host, at=at, group=of[1], ports=ports, vlan=of[0], source=source)
+        )
+
+
+_ALL_GROUPS = re.compile(r"^\s*(?P<vlan>\d{1,4})\s+\*/\*\s+(?:v[123]|-)\s+R\s+(?P<ports>\S.*)$")
+
+
+def _routers_among_groups(sheet: ParseContext, line: Line, match: re.Match[str]) -> None:
+    """Record the router ports in an NX-OS group table, which lists them as members of all groups."""
+    family, ports = _family(sheet), tuple(_ports(match["ports"]))
+    sheet.facts.append(
+        RouterPorts(where=sheet.block.host, at=sheet.at(line), ports=ports, family=family, vlan=match["vlan"])
+    )
+
+
+def _ports(text: str) -> list[str]:
+    return [port for port in re.split(r"[,\s]+", text) if port]
+
+
+_MROUTER_HEAD = r"^\s*Vlan\s+(?:[Pp]orts|Interface-ports|Router-port)\b"
+_MROUTER_ROW = re.compile(r"^\s*(?P<vlan>\d{1,4})\s+(?P<ports>[A-Za-z]\S*.*)$")
+
+
+def _mrouter(sheet: ParseContext) -> None:
+    """Parse the router port table, ignoring "(dynamic)" and the age columns of NX-OS."""
+    family, unread = _family(sheet), False
+    head: Place | None = None
+    nexus = False
+    for line in sheet.block.lines:
+        if re.match(_MROUTER_HEAD, line.text):
+            head = sheet.at(line)
+            nexus = "Router-port" in line.text
+        elif _RULE.match(line.text) or _LEGEND.match(line.text):
+            sheet.at(line)
+        elif match := _MROUTER_ROW.match(line.text):
+            ports = _ports(re.sub(r"\([^)]*\)", "", match["ports"]))
+            sheet.facts.append(
+                RouterPorts(
+                    where=sheet.block.host,
+                    at=sheet.at(line),
+                    ports=tuple(ports[:1] if nexus else ports),
+                    family=family,
+                    vlan=match["vlan"],
+                )
+            )
+        elif head is not None and _ROW.match(line.text):
+            unread = True
+    _name(sheet, family, "mrouter (Cisco)")
+    if head is not None and not sheet.facts and not unread:
+        sheet.facts.append(RouterPorts(where=sheet.block.host, at=head, ports=(), family=family))
+
+
+FORMATS = (
+    define_format(
+        "show ip igmp snooping (Cisco IOS)",
+        rf"{_IOS_HEAD}|^\s*IGMP snooping (?:is globally |[\w -]{{4,60}} this Vlan$)|^vlan \d{{1,4}}$",
+        _ios,
+        signature=r"^\s*(?:Global )?(?:IGMP|MLD) [Ss]nooping\b",
+    ),
+    define_format("show ip igmp snooping querier (Cisco)", _QUERIER_HEAD, _ios_querier),
+    define_format(
+        "show ip igmp snooping groups (Cisco)",
+        rf"{_GROUP_HEAD}|{_HOST_GROUP.pattern}|^Type: S - Static, D - Dynamic, R - Router",
+        _groups,
+        signature=rf"{IGMP_COMMAND}|{_GROUP_HEAD}.*\b(?:Type|Ver|Version|Ports?)\b|{_HOST_GROUP.pattern}"
+        rf"|^Type: S - Static|^\s*\d{{1,4}}\s+{MULTICAST_GROUP}",
+    ),
+    define_format(
+        "show ip igmp snooping mrouter (Cisco)",
+        rf"{_MROUTER_HEAD}|^Type: S - Static, D - Dynamic, V - vPC",
+        _mrouter,
+        signature=rf"{IGMP_COMMAND}|{_MROUTER_HEAD}\s*$|\bRouter-port\b|\((?:dynamic|static)\)",
+    ),
+)

@@ -1,0 +1,264 @@
+"""Parsers for the IGMP and MLD snooping commands of ProCurve, ArubaOS-Switch, AOS-CX and Comware.
+
+The formats follow HPE's documentation: "show ip igmp" (ArubaOS-Switch 16.08, v35741448 and v39054802, with
+the short table from older switches), "show ip igmp snooping" (AOS-CX 10.01, GUID-BB8FCD85 and GUID-F52A1AC1)
+and "display igmp-snooping" (12900E, 504721563).
+"""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Iterator
+from dataclasses import dataclass, field
+
+from multicast_harness._internal.diagnostics.diagnosis.facts import (
+    Family,
+    Members,
+    NoQuerier,
+    QuerierSeen,
+    RouterPorts,
+    Snooping,
+)
+from multicast_harness._internal.ingest.outputs.base.output_format import (
+    IGMP_COMMAND,
+    ParseContext,
+    define_format,
+    parse_duration_s,
+    parse_float,
+    parse_int,
+)
+from multicast_harness._internal.ingest.outputs.base.text import Line
+
+_PAIR = re.compile(
+    r"^\s*(?P<key>[A-Za-z][\w /().,-]*?(?: \[\w+\])?)(?P<own>\s*\[this switch\])?\s*:\s*(?P<value>.*?)\s*$"
+)
+_VLAN = re.compile(r"^\s*VLAN ID\s*:\s*(?P<vlan>\d{1,4})\b")
+_OFF = re.compile(r"^\s*IGMP (?:Snooping )?is not enabled\s*$", re.IGNORECASE)
+_GROUP = re.compile(r"^\s*(?P<group>2(?:2[4-9]|3\d)(?:\.\d{1,3}){3})\s+(?P<rest>\S.*)$")
+_HEAD = re.compile(
+    r"^\s*(?:Active Group Address(?:es)?\b.*|-[-+ ]*|IGMP (?:Snooping|Service) Protocol Info"
+    r"|IGMP Service VLAN Config|Port +Type +\| .*|\S+ +\S+ +\| (?:Auto|Blocked|Forward) .*)$"
+)
+"""Matches the titles, separator lines and port settings in the IGMP status output of an HPE switch.
+
+These lines contain no querier information.
+"""
+_ROUTERS = "Ports with multicast routers"
+
+
+@dataclass(slots=True, kw_only=True)
+class _Vlan:
+    """The values collected so far for one VLAN in a switch's IGMP status output."""
+
+    vlan: str
+    first: Line
+    off: Line | None = None
+    values: dict[str, tuple[str, Line]] = field(default_factory=dict)
+    own: bool = False
+    groups: list[tuple[str, str, Line]] = field(default_factory=list)
+    columns: str = ""
+
+
+def _procurve(sheet: ParseContext) -> None:
+    """Parse ProCurve's "show ip igmp" output: the key/value lines and group table of each VLAN.
+
+    The output states explicitly if IGMP is disabled.
+    """
+    vlans: list[_Vlan] = []
+    drops: bool | None = None
+    for line in sheet.block.lines:
+        if match := _VLAN.match(line.text):
+            vlans.append(_Vlan(vlan=match["vlan"], first=line))
+            sheet.at(line)
+        elif _HEAD.match(line.text):
+            sheet.at(line)
+            if vlans and "Group" in line.text:
+                vlans[-1].columns = line.text
+        elif vlans and _OFF.match(line.text):
+            vlans[-1].off = line
+            sheet.at(line)
+        elif vlans and (match := _GROUP.match(line.text)):
+            vlans[-1].groups.append((match["group"], _port_of(vlans[-1].columns, line.text), line))
+            sheet.at(line)
+        elif match := _PAIR.match(line.text):
+            sheet.at(line)
+            if vlans:
+                vlans[-1].values[match["key"].strip()] = (match["value"], line)
+                vlans[-1].own |= bool(match["own"])
+            elif match["key"] == "IGMP Filter Unknown Multicast Status":
+                drops = match["value"].lower() == "enabled"
+    for vlan in vlans:
+        _add_vlan(sheet, vlan, drops)
+
+
+def _port_of(columns: str, row: str) -> str:
+    """Return the value in the "Ports" column of a table row.
+
+    A port in the "Querier Access Port" column does not count as a group member.
+    """
+    at = columns.find(" Ports")
+    if at < 0 or len(row) <= at + 1:
+        return ""
+    return row[at + 1 :].split(maxsplit=1)[0] if row[at + 1 :].split() else ""
+
+
+def _add_vlan(sheet: ParseContext, vlan: _Vlan, drops: bool | None) -> None:
+    where, here = sheet.block.host, sheet.at(vlan.first)
+    if vlan.off is not None:
+        sheet.facts.append(
+            Snooping(where=where, at=sheet.at(vlan.off), family=Family.IGMP, on=False, vlan=vlan.vlan)
+        )
+        return
+    if "Querier Allowed [Yes]" in vlan.values:
+        _add_settings(sheet, vlan)
+        return
+    # A VLAN's settings and statistics start with the same lines, but have no querier information.
+    if not vlan.values.keys() & {"Querier Address", "IGMP version", "IGMP Configured Version"}:
+        return
+    sheet.facts.append(
+        Snooping(where=where, at=here, family=Family.IGMP, on=True, vlan=vlan.vlan, drops_unregistered=drops)
+    )
+    _add_querier(sheet, vlan)
+    if _ROUTERS in vlan.values:
+        text, line = vlan.values[_ROUTERS]
+        ports = tuple(port for part in re.split(r"[,\s]+", text) for port in _range(part))
+        sheet.facts.append(
+            RouterPorts(where=where, at=sheet.at(line), ports=ports, family=Family.IGMP, vlan=vlan.vlan)
+        )
+    for group, port, line in vlan.groups:
+        ports = (port,) if port else ()
+        sheet.facts.append(Members(where=where, at=sheet.at(line), group=group, ports=ports, vlan=vlan.vlan))
+
+
+def _range(text: str) -> Iterator[str]:
+    """Expand a port range such as A5-A6."""
+    ends = re.fullmatch(r"(?P<slot>[A-Za-z/\d]*?)(?P<first>\d{1,3})-(?P=slot)(?P<last>\d{1,3})", text)
+    if ends is None:
+        yield from (text,) if text else ()
+    else:
+        yield from (f"{ends['slot']}{port}" for port in range(int(ends["first"]), int(ends["last"]) + 1))
+
+
+def _add_settings(sheet: ParseContext, vlan: _Vlan) -> None:
+    """Record the snooping settings from "show ip igmp vlan V config".
+
+    That output omits the active querier.
+    """
+    allowed, line = vlan.values["Querier Allowed [Yes]"]
+    sheet.facts.append(
+        Snooping(
+            where=sheet.block.host,
+            at=sheet.at(line),
+            family=Family.IGMP,
+            on=vlan.values.get("IGMP Enabled [No]", ("No", line))[0] == "Yes",
+            vlan=vlan.vlan,
+            querier=allowed == "Yes",
+            query_interval_s=parse_float(vlan.values.get("Querier Interval [125]", ("", line))[0]),
+            response_s=parse_float(vlan.values.get("Query Max. Response Time (Seconds) [10]", ("", line))[0]),
+        )
+    )
+
+
+def _add_querier(sheet: ParseContext, vlan: _Vlan) -> None:
+    if "Querier Address" not in vlan.values:
+        return
+    address, line = vlan.values["Querier Address"]
+    if address.lower() in {"", "-", "n/a", "none", "0.0.0.0"}:  # noqa: S104  not a bind address
+        at = sheet.at(line)
+        sheet.facts.append(NoQuerier(where=sheet.block.host, at=at, family=Family.IGMP, vlan=vlan.vlan))
+        return
+    expires = vlan.values.get("Querier Expiration Time", ("", line))[0]
+    since = vlan.values.get("Querier UpTime", ("", line))[0]
+    sheet.facts.append(
+        QuerierSeen(
+            where=sheet.block.host,
+            at=sheet.at(line),
+            family=Family.IGMP,
+            address=address.split()[0],
+            vlan=vlan.vlan,
+            port=vlan.values.get("Querier Port", ("", line))[0],
+            own=vlan.own,
+            since_s=parse_duration_s(since),
+            expires_s=parse_duration_s(expires),
+        )
+    )
+
+
+_COMWARE = re.compile(r"^\s*(?P<family>IGMP|MLD) snooping information: (?:VLAN (?P<vlan>\d{1,4})|.*)$")
+_QUERIER = re.compile(r"^Enabled(?: \(IP: (?P<address>[\w.:]+), Expires: (?P<expires>[\d:]+)\))?")
+
+
+def _comware(sheet: ParseContext) -> None:
+    """Parse Comware's snooping status, which consists of global and per-VLAN sections of key/value lines."""
+    sections: list[tuple[Family, str, Line, dict[str, tuple[str, Line]]]] = []
+    for line in sheet.block.lines:
+        if match := _COMWARE.match(line.text):
+            sections.append((Family(match["family"]), match["vlan"] or "", line, {}))
+            sheet.at(line)
+        elif sections and (match := _PAIR.match(line.text)):
+            sections[-1][3][match["key"].strip()] = (match["value"], line)
+            sheet.at(line)
+    for family, vlan, line, values in sections:
+        if vlan:
+            _comware_vlan(sheet, family, vlan, values)
+        elif values.get("Global-enable", ("", line))[0].lower() == "disabled":
+            at = sheet.at(values["Global-enable"][1])
+            sheet.facts.append(Snooping(where=sheet.block.host, at=at, family=family, on=False))
+
+
+def _comware_vlan(
+    sheet: ParseContext, family: Family, vlan: str, values: dict[str, tuple[str, Line]]
+) -> None:
+    state = values.get(f"{family.value} snooping")
+    if state is None:
+        return
+
+    def seconds(key: str) -> float | None:
+        return parse_float(values[key][0].rstrip("s")) if key in values else None
+
+    querier = values.get("Querier", ("", state[1]))
+    asks = _QUERIER.match(querier[0])
+    drops = values["Drop-unknown"][0].lower() == "enabled" if "Drop-unknown" in values else None
+    source = values.get("General-query source IP", ("", state[1]))[0]
+    where = sheet.block.host
+    sheet.facts.append(
+        Snooping(
+            where=where,
+            at=sheet.at(state[1]),
+            family=family,
+            on=state[0].lower() == "enabled",
+            vlan=vlan,
+            querier=asks is not None if "Querier" in values else None,
+            membership_s=seconds("Host-aging-time"),
+            query_interval_s=seconds("Query-interval"),
+            response_s=seconds("Max-response-time"),
+            drops_unregistered=drops,
+            zero_source=source == "0.0.0.0",  # noqa: S104  not a bind address
+            version=parse_int(values["Version"][0]) if "Version" in values else None,
+            router_port_s=seconds("Router-aging-time"),
+        )
+    )
+    if asks is not None and asks["address"]:
+        sheet.facts.append(
+            QuerierSeen(
+                where=where,
+                at=sheet.at(querier[1]),
+                family=family,
+                address=asks["address"],
+                vlan=vlan,
+                own=asks["address"] == source,
+                interval_s=seconds("Query-interval"),
+                expires_s=parse_duration_s(asks["expires"]),
+            )
+        )
+
+
+FORMATS = (
+    define_format(
+        "show ip igmp (ProCurve, ArubaOS-Switch, AOS-CX)",
+        r"^\s*IGMP (?:(?:Snooping|Service) Protocol Info|Service VLAN Config)$|^\s*VLAN ID\s*:\s*\d",
+        _procurve,
+        signature=rf"{IGMP_COMMAND}|^\s*(?:IGMP |Querier (?:Address|Allowed)|Active Group Address)",
+    ),
+    define_format("display igmp-snooping (Comware)", r"^\s*(?:IGMP|MLD) snooping information: ", _comware),
+)

@@ -1,0 +1,125 @@
+"""Parser for ``show ip igmp snooping [vlan V]`` on Cisco NX-OS.
+
+The format follows the Nexus 3000 and 7000 multicast guides. The tabular commands of NX-OS are handled by the
+IOS parsers.
+"""
+
+from __future__ import annotations
+
+import re
+
+from multicast_harness._internal.diagnostics.diagnosis.facts import (
+    Family,
+    NoQuerier,
+    QuerierSeen,
+    RouterPorts,
+    Snooping,
+)
+from multicast_harness._internal.ingest.outputs.base.output_format import (
+    ParseContext,
+    define_format,
+    parse_float,
+)
+from multicast_harness._internal.ingest.outputs.base.text import Line
+
+_NX_VLAN = re.compile(r"^IGMP Snooping information for vlan (?P<vlan>\d{1,4})\s*$", re.IGNORECASE)
+_NX_ON = re.compile(r"^\s*IGMP snooping (?P<on>enabled|disabled)\s*$", re.IGNORECASE)
+_NX_FLOOD = re.compile(r"^\s*Optimi[sz]ed Multicast Flood \(OMF\) (?P<on>enabled|disabled)", re.IGNORECASE)
+_NX_QUERIER = re.compile(
+    r"^\s*IGMP querier (?:(?P<none>none)|present, address: (?P<address>[\w.:]+)"
+    r"(?:, version: (?P<version>[123]))?(?:, (?:i/f|interface:?) (?P<port>\S+))?)",
+    re.IGNORECASE,
+)
+_NX_INTERVAL = re.compile(r"^\s*Querier interval: (?P<seconds>\d{1,6}) secs")
+_NX_PORTS = re.compile(r"^\s*Number of router-ports: (?P<count>\d{1,6})")
+_NX_OWN = re.compile(
+    r"^\s*Switch-querier (?P<on>enabled|disabled)(?P<runs>.*currently running)?", re.IGNORECASE
+)
+_NX_KNOWN = re.compile(
+    r"^(?:Global IGMP Snooping Information:|\s*(?:IGMP\S*|Link Local|VPC|Lookup mode|Router port|Number of"
+    r"|VLAN|Active ports|Report Flooding|Interfaces for|Use Group|Querier|Switch-querier|Optimi[sz]ed)\b.*"
+    r"|\s*(?:(?:Po|Eth|Vlan)[\w/.-]*\s*)+)$"
+)
+
+
+def _nexus(sheet: ParseContext) -> None:
+    """Split NX-OS ``show ip igmp snooping`` output into per-VLAN sections and parse each section."""
+    blocks: list[list[Line]] = []
+    for line in sheet.block.lines:
+        if _NX_VLAN.match(line.text):
+            blocks.append([])
+        if blocks:
+            blocks[-1].append(line)
+        if _NX_KNOWN.match(line.text):
+            sheet.at(line)
+    for lines in blocks:
+        _nexus_vlan(sheet, lines)
+
+
+def _nexus_vlan(sheet: ParseContext, lines: list[Line]) -> None:
+    first = _NX_VLAN.match(lines[0].text)
+    assert first is not None
+    vlan, where = first["vlan"], sheet.block.host
+    sheet.at(lines[0])
+    found = {
+        name: (match, line)
+        for line in lines
+        for name, form in _NX_FORMS.items()
+        if (match := form.match(line.text)) is not None
+    }
+    drops = found["flood"][0]["on"].lower() == "enabled" if "flood" in found else None
+    if "on" in found:
+        match, line = found["on"]
+        own = found["own"][0]["on"].lower() == "enabled" if "own" in found else None
+        sheet.facts.append(
+            Snooping(
+                where=where,
+                at=sheet.at(line),
+                family=Family.IGMP,
+                on=match["on"].lower() == "enabled",
+                vlan=vlan,
+                querier=own,
+                drops_unregistered=drops,
+            )
+        )
+    if "querier" in found:
+        match, line = found["querier"]
+        at = sheet.at(line)
+        if match["none"]:
+            sheet.facts.append(NoQuerier(where=where, at=at, family=Family.IGMP, vlan=vlan))
+        else:
+            interval = found["interval"][0]["seconds"] if "interval" in found else None
+            sheet.facts.append(
+                QuerierSeen(
+                    where=where,
+                    at=at,
+                    family=Family.IGMP,
+                    address=match["address"],
+                    vlan=vlan,
+                    port=match["port"] or "",
+                    version=int(match["version"]) if match["version"] else None,
+                    interval_s=parse_float(interval),
+                    own="own" in found and found["own"][0]["runs"] is not None,
+                )
+            )
+    if "ports" in found and found["ports"][0]["count"] == "0":
+        at = sheet.at(found["ports"][1])
+        sheet.facts.append(RouterPorts(where=where, at=at, ports=(), family=Family.IGMP, vlan=vlan))
+
+
+_NX_FORMS = {
+    "on": _NX_ON,
+    "flood": _NX_FLOOD,
+    "querier": _NX_QUERIER,
+    "interval": _NX_INTERVAL,
+    "ports": _NX_PORTS,
+    "own": _NX_OWN,
+}
+
+FORMATS = (
+    define_format(
+        "show ip igmp snooping (NX-OS)",
+        r"^Global IGMP Snooping Information:|^IGMP Snooping information for vlan \d+\s*$",
+        _nexus,
+    ),
+)

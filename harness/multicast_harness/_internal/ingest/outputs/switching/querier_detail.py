@@ -1,0 +1,143 @@
+"""Parser for Cisco IOS ``show ip igmp snooping querier vlan V [detail]``: the querier and its settings.
+
+The format follows the golden outputs of Cisco's genieparser and the Catalyst 2960-X guide ("on port"). Other
+vendors' switches print the same output with different capitalisation and spacing, according to a Chinese
+command reference quoted in public notes.
+"""
+
+from __future__ import annotations
+
+import re
+
+from multicast_harness._internal.diagnostics.diagnosis.facts import Family, NoQuerier, QuerierSeen, Snooping
+from multicast_harness._internal.ingest.outputs.base.output_format import (
+    ADDRESS,
+    IGMP_COMMAND,
+    ParseContext,
+    define_format,
+    parse_float,
+    parse_int,
+)
+from multicast_harness._internal.ingest.outputs.base.text import Line
+
+_FIRST = r"^IP address *: [^\s,]+$"
+_TITLE = (
+    r"^(?:Global|Vlan \d{1,4}:) +(?:IGMP|MLD) (?:switch|snooping) querier status$"
+    r"|^Global Igmp Snooping Querier Configuration$"
+)
+_VLAN = re.compile(r"^Vlan (?P<vlan>\d{1,4}): ")
+_PAIR = re.compile(r"^(?P<key>[A-Za-z][\w ()/-]*?) *: ?(?P<value>\S.*)$")
+_ELECTED = re.compile(
+    rf"^elected querier is (?:: )?(?P<address>{ADDRESS})"
+    r"(?:\s+(?:\((?P<own>this switch querier)\)|on port (?P<port>\S+)))?$",
+    re.IGNORECASE,
+)
+_Values = dict[str, tuple[str, Line]]
+
+
+def _detail(sheet: ParseContext) -> None:
+    """Parse the key/value lines for the elected querier, the global settings and the per-VLAN settings."""
+    vlan_argument = re.search(r"\bvlan (?P<vlan>\d{1,4})\b", sheet.block.command)
+    first: _Values = {}
+    vlans: dict[str, _Values] = {}
+    elected: dict[str, tuple[Line, re.Match[str]]] = {}
+    vlan, values = "", first
+    for line in sheet.block.lines:
+        if re.match(_TITLE, line.text):
+            begun = _VLAN.match(line.text)
+            vlan = begun["vlan"] if begun else ""
+            values = vlans.setdefault(vlan, {})
+        elif match := _ELECTED.match(line.text):
+            elected[vlan] = (line, match)
+        elif pair := _PAIR.match(line.text):
+            values[pair["key"].lower()] = (pair["value"], line)
+        elif not re.match(r"^-+$", line.text):
+            continue
+        sheet.at(line)
+    family = Family.MLD if any("MLD" in line.text for line in sheet.block.lines) else Family.IGMP
+    for vlan, found in vlans.items():
+        if vlan and "operational state" in found:
+            _settings(sheet, family, vlan, found)
+            _of_vlan(sheet, family, vlan, found, elected.get(vlan))
+    if "ip address" in first and not elected:
+        address, line = first["ip address"]
+        port = first.get("port", ("", line))[0]
+        version = first.get(f"{family.value.lower()} version", ("", line))[0].lstrip("v")
+        if port or version:
+            _querier(
+                sheet, line, family, (vlan_argument["vlan"] if vlan_argument else "", address, port, version)
+            )
+    if not sheet.facts:
+        sheet.understood.clear()  # an address alone could come from any command
+
+
+def _settings(sheet: ParseContext, family: Family, vlan: str, values: _Values) -> None:
+    state, line = values["operational state"]
+    sheet.facts.append(
+        Snooping(
+            where=sheet.block.host,
+            at=sheet.at(line),
+            family=family,
+            on=True,
+            vlan=vlan,
+            querier=values.get("admin state", (state, line))[0].startswith("Enabled"),
+            querier_address=_address(values.get("source ip address", ("", line))[0]),
+            elected=state == "Querier",
+            query_interval_s=parse_float(values.get("query-interval (sec)", ("", line))[0]),
+        )
+    )
+
+
+def _of_vlan(
+    sheet: ParseContext,
+    family: Family,
+    vlan: str,
+    values: _Values,
+    elected: tuple[Line, re.Match[str]] | None,
+) -> None:
+    """Record the elected querier of a VLAN.
+
+    If the output names no elected querier, record the switch itself, provided that its own querier is active.
+    """
+    state, line = values["operational state"]
+    version = values.get("operational version", ("", line))[0]
+    if elected is not None:
+        line, match = elected
+        port = "Switch" if match["own"] or state == "Querier" else match["port"] or ""
+        if _address(match["address"]):
+            _querier(sheet, line, family, (vlan, match["address"], port, version))
+        else:
+            at = sheet.at(line)
+            sheet.facts.append(NoQuerier(where=sheet.block.host, at=at, family=family, vlan=vlan))
+    elif state == "Querier" and "source ip address" in values:
+        _querier(sheet, line, family, (vlan, values["source ip address"][0], "Switch", version))
+
+
+def _address(text: str) -> str:
+    return "" if text in {"0.0.0.0", "::", "N/A"} else text  # noqa: S104  not a bind address
+
+
+def _querier(sheet: ParseContext, line: Line, family: Family, details: tuple[str, str, str, str]) -> None:
+    vlan, address, port, version = details
+    sheet.facts.append(
+        QuerierSeen(
+            where=sheet.block.host,
+            at=sheet.at(line),
+            family=family,
+            address=address,
+            vlan=vlan,
+            port=port,
+            own=port == "Switch",
+            version=parse_int(version),
+        )
+    )
+
+
+FORMATS = (
+    define_format(
+        "show ip igmp snooping querier detail (Cisco)",
+        rf"{_TITLE}|{_FIRST}",
+        _detail,
+        signature=rf"{IGMP_COMMAND}|{_TITLE}|^(?:IGMP|MLD) [Vv]ersion *:|^Max response time *:",
+    ),
+)

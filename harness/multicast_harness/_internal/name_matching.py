@@ -1,0 +1,44 @@
+"""Resolve abbreviated names of labs and their devices."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable
+
+from multicast_harness._internal.errors import ExitCode, HarnessError
+
+_MAX_LISTED = 12
+
+
+class UnknownNameError(HarnessError):
+    """Raised when a name is unknown or ambiguous. The message lists the candidates."""
+
+    exit_code = ExitCode.BAD_INPUT
+
+
+def resolve_name(word: str, names: Iterable[str], what: str) -> str:
+    """Resolve a possibly abbreviated name: return an exact match for ``word``, or else its only prefix match.
+
+    ``what`` is the noun for error messages, such as "node". Raises UnknownNameError.
+    """
+    known = tuple(dict.fromkeys(names))
+    if word in known:
+        return word
+    begun = [name for name in known if word and name.startswith(word)]
+    if len(begun) == 1:
+        return begun[0]
+    if begun:
+        raise UnknownNameError(
+            f'"{word}" is ambiguous and matches {format_names(begun)}; use a longer prefix'
+        )
+    from difflib import get_close_matches  # noqa: PLC0415  needed only for a mistyped name
+
+    close = get_close_matches(word, known, n=1)
+    guess = f'did you mean "{close[0]}"? ' if close else ""
+    raise UnknownNameError(f'unknown {what} "{word}"; {guess}available names: {format_names(known)}')
+
+
+def format_names(names: Iterable[str]) -> str:
+    """Join names with commas. A long list is truncated and ends with the number of omitted names."""
+    known = list(names)
+    more = len(known) - _MAX_LISTED
+    return ", ".join(known[:_MAX_LISTED]) + (f" and {more} more" if more > 0 else "")

@@ -1,0 +1,91 @@
+"""The firewall of one host.
+
+The host's firewall commands are parsed once, and the resulting rules are applied to any number of packets.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Hashable, Sequence
+from functools import lru_cache
+from typing import Protocol
+
+from multicast_harness._internal.net.protocols.firewall.packet import Direction, OwnAddress, Packet
+from multicast_harness._internal.net.protocols.firewall.rules import (
+    FirewallVerdict,
+    Ruleset,
+    UnsupportedRuleError,
+)
+
+_RULESETS = 64
+"""The number of distinct parsed rulesets to cache.
+
+Hosts generated from the same node definition share a ruleset.
+"""
+
+
+class Command(Hashable, Protocol):
+    """One invocation of a firewall tool such as iptables or nft, as stored in a scenario's execution plan."""
+
+    @property
+    def tool(self) -> str:
+        """The tool name: iptables, ip6tables, iptables-restore, ip6tables-restore or nft."""
+
+    @property
+    def arguments(self) -> tuple[str, ...]:
+        """The command-line arguments."""
+
+    @property
+    def text(self) -> str:
+        """The command's standard input."""
+
+
+class HostFirewall:
+    """Applies a host's firewall rules to its packets."""
+
+    def __init__(self, ruleset: Ruleset, addresses: Sequence[OwnAddress]) -> None:
+        self._ruleset = ruleset
+        self._addresses = tuple(addresses)
+
+    @classmethod
+    def of(cls, commands: Sequence[Command], addresses: Sequence[OwnAddress] = ()) -> HostFirewall | None:
+        """Build the firewall of a host from the host's firewall commands and eth0 addresses.
+
+        Return None if there are no commands. Raises UnsupportedRuleError for the first command that is
+        invalid or unsupported. Use ``problems`` to list all errors.
+        """
+        if not commands:
+            return None
+        ruleset, found = _read(tuple(commands), ())
+        if found:
+            raise UnsupportedRuleError(found[0])
+        return cls(ruleset, addresses)
+
+    def evaluate(self, direction: Direction, packet: Packet) -> FirewallVerdict:
+        """Return whether a packet passes the firewall, and which rule or policy determined the verdict.
+
+        When an outgoing packet is dropped, the send call fails with EPERM.
+        """
+        return self._ruleset.evaluate(direction, packet, self._addresses)
+
+
+def problems(commands: Sequence[Command], more_protocols: tuple[int, ...] = ()) -> tuple[str, ...]:
+    """Return the problems in a host's firewall commands, as messages like ``cannot evaluate "-m u32" in
+    ...``.
+
+    A rule for an IP protocol that simulated hosts do not normally send is checked only if ``more_protocols``
+    lists that protocol.
+    """
+    return _read(tuple(commands), more_protocols)[1] if commands else ()
+
+
+@lru_cache(maxsize=_RULESETS)
+def _read(commands: tuple[Command, ...], more_protocols: tuple[int, ...]) -> tuple[Ruleset, tuple[str, ...]]:
+    from multicast_harness._internal.net.protocols.firewall.loading import load_ruleset  # noqa: PLC0415  rarely needed
+
+    ruleset, rejected = load_ruleset(commands)
+    unsupported = (
+        f'cannot evaluate "{word}" in "{rule.text}"'
+        for rule in ruleset.reachable(more_protocols)
+        for word in rule.unsupported
+    )
+    return ruleset, tuple(dict.fromkeys((*rejected, *unsupported)))

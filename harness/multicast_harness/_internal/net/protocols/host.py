@@ -1,0 +1,608 @@
+"""The host side of IGMP and MLD: joining, answering queries, suppressing reports and leaving.
+
+The state machine uses no sockets or clock. It takes frames and timestamps and returns ``Send`` and
+``MessageSeen`` effects, and the caller must call ``tick`` no later than ``next_deadline``. All randomness
+comes from a random number generator that the caller provides.
+
+Versions 1 and 2 follow RFC 1112 appendix I and RFC 2236 sections 3 and 6. Version 3 follows RFC 9776 sections
+5 and 7.2. MLD (RFC 2710, RFC 9777) uses the same state machine, except that hosts discard messages that did
+not originate on the link. ``HostConfig`` selects faulty behaviour.
+"""
+
+from __future__ import annotations
+
+import math
+from random import Random
+from typing import assert_never
+
+from multicast_harness._internal.net.protocols import report_size
+from multicast_harness._internal.net.protocols.deadlines import SmallDeadlines
+from multicast_harness._internal.net.protocols.dialect import Dialect, never_reported
+from multicast_harness._internal.net.protocols.effects import (
+    ANY_SOURCE,
+    Effect,
+    FilterMode,
+    Send,
+    SourceFilter,
+)
+from multicast_harness._internal.net.protocols.host_config import HostConfig
+from multicast_harness._internal.net.protocols.host_state import (
+    JoinedGroup,
+    PendingChange,
+    RepeatedQuery,
+    Timer,
+    TimerPurpose,
+)
+from multicast_harness._internal.net.protocols.intents import received_entry, sent_entry
+from multicast_harness._internal.net.protocols.query_validation import is_suspicious
+from multicast_harness._internal.net.wire import membership
+from multicast_harness._internal.net.wire.malformed import Malformed
+from multicast_harness._internal.net.wire.membership import Address, GroupRecord, Message, RecordType
+
+NO_SOURCE = SourceFilter(mode=FilterMode.INCLUDE)
+"""The source filter of a group that the host has not joined: INCLUDE mode with no sources."""
+
+
+_MIN_MLD_ROBUSTNESS = 2
+"""The minimum MLD robustness variable that Linux adopts from a querier (MLD_QRV_DEFAULT)."""
+
+
+class MembershipHost:
+    """The IGMP or MLD state machine of one host interface.
+
+    ``port`` is the interface name that appears in the effects, such as frames to send, that the state machine
+    returns.
+    """
+
+    __slots__ = (
+        *("_answers_s", "_rng", "_changes", "_config", "_general", "_joined", "_timers_stale", "_may_ignore"),
+        *("_newest", "_older_queriers", "_port", "_query_interval_s", "_robustness", "_uses_records"),
+        *("_cached_state_report", "_timers", "_repeat", "_repeat_until_s", "_version"),
+    )
+
+    def __init__(self, config: HostConfig, chance: Random, *, port: str = "eth0") -> None:
+        self._config = config
+        self._rng = chance
+        self._port = port
+        self._robustness = config.robustness
+        self._query_interval_s = config.query_interval_s
+        self._newest = config.newest_version
+        self._version = self._newest
+        self._uses_records = self._version >= config.dialect.records_version
+        self._may_ignore = bool(config.ignores) or (config.linux and config.dialect is Dialect.MLD)
+        self._joined: dict[Address, JoinedGroup] = {}
+        self._general = Timer(TimerPurpose.ANSWER, None)
+        self._timers: SmallDeadlines[Timer] = SmallDeadlines()
+        self._changes: dict[Address, PendingChange] = {}
+        self._older_queriers: SmallDeadlines[int] = SmallDeadlines()
+        self._cached_state_report: list[Effect] = []
+        """The cached current-state report for all groups. Cleared when a membership changes."""
+        self._repeat: RepeatedQuery | None = None
+        """The host's precomputed response to the last general query, for use if the same query is received
+        again.
+
+        The value is None if a repeated query would have a different effect, or if the host has received
+        another message since that query.
+        """
+        self._repeat_until_s = math.inf
+        self._answers_s = math.inf
+        """The time at which the host must answer a repeated general query, or ``math.inf`` if no such answer
+        is pending.
+
+        The fast path ``receive_repeated_query`` sets this time.
+        """
+        self._timers_stale = False
+        """Whether the host's timers have yet to be updated for a repeated general query.
+
+        The fast path ``receive_repeated_query`` defers this update.
+        """
+
+    @property
+    def config(self) -> HostConfig:
+        """The host's IGMP or MLD configuration, which never changes."""
+        return self._config
+
+    @property
+    def version(self) -> int:
+        """The IGMP or MLD version that the host currently uses.
+
+        The host uses its newest supported version, unless it has recently received a query of an older
+        version. In that case, the host uses the oldest version that it has recently received.
+        """
+        return self._version
+
+    def memberships(self) -> tuple[tuple[Address, SourceFilter], ...]:
+        """Return each joined group with its source filter, in the order of joining."""
+        return tuple((joined_group.group, joined_group.wanted) for joined_group in self._joined.values())
+
+    def join(self, group: Address, now: float, sources: SourceFilter = ANY_SOURCE) -> list[Effect]:
+        """Join a group or change its source filter. A report is sent immediately and retransmitted later.
+
+        Raises ValueError if ``group`` is not a multicast group of this address family.
+        """
+        if not group.is_multicast or not self._config.dialect.matches_family(group):
+            msg = f"{group} is not a valid multicast group for {self._config.dialect.name}"
+            raise ValueError(msg)
+        if never_reported(group):
+            return []
+        return self._leave(group, now) if sources == NO_SOURCE else self._change(group, sources, now)
+
+    def leave(self, group: Address, now: float) -> list[Effect]:
+        """Leave a group. Do nothing if the host is not a member."""
+        return self._leave(group, now)
+
+    def rejoin(self, now: float, *, carrier: bool = False) -> list[Effect]:
+        """Report every group membership as a new join after the interface has come up.
+
+        State learned on the old link is discarded. ``carrier`` is true if the interface only lost its
+        carrier, in which case Linux does not report groups that are in INCLUDE mode.
+        """
+        self._sync_timers()
+        joined, self._joined = self._joined, {}
+        self._robustness = self._config.robustness
+        self._forget_pending()
+        if not (self._config.linux and self._config.dialect is Dialect.IGMP):
+            self._older_queriers.clear()
+            self._update_version()
+        effects: list[Effect] = []
+        for joined_group in joined.values():
+            if (
+                carrier
+                and self._config.linux
+                and self._uses_records
+                and joined_group.wanted.mode is FilterMode.INCLUDE
+            ):
+                self._joined[joined_group.group] = joined_group
+                continue
+            effects += self._change(joined_group.group, joined_group.wanted, now)
+            self._joined[joined_group.group].spoke_last |= joined_group.spoke_last
+        return effects
+
+    def report_again(self) -> list[Effect]:
+        """Send a report for every group membership immediately, for use after the host's active link has
+        changed.
+        """
+        if self._uses_records:
+            return self._report_state()
+        reports = (membership.Report(version=self._version, group=group) for group in self._joined)
+        return [effect for report in reports for effect in self._send(report)]
+
+    def receive(self, frame: bytes, now: float) -> list[Effect]:
+        """Process a frame that the host received.
+
+        A query starts report timers, and another host's report may cancel a pending report. Malformed frames
+        are dropped.
+        """
+        try:
+            read = self._config.dialect.parse(frame)
+        except Malformed:
+            return []
+        return (
+            [received_entry(self._port, read)] if read is not None and self.receive_parsed(read, now) else []
+        )
+
+    def receive_parsed(self, read: membership.ControlFrame, now: float) -> bool:
+        """Like ``receive``, but for a parsed frame. Return False if the host ignores the frame."""
+        self._sync_timers()
+        self._repeat = None
+        config = self._config
+        if read.source_mac == config.mac or (config.dialect is Dialect.MLD and config.dialect.discards(read)):
+            return False
+        if self._older_queriers.next_s <= now:
+            self._forget_older(now)
+        match read.message:
+            case membership.Query() as query:
+                if self._may_ignore and self._ignores(read, query):
+                    return False
+                self._receive_query(query, now)
+                self._repeat = self._prepare_repeat(read, query)
+                self._repeat_until_s = self._older_queriers.next_s
+            case membership.Report(version=version, group=group):
+                if version <= self._newest or config.linux:
+                    self._receive_report(group)
+            case membership.RecordReport() | membership.Leave():
+                pass
+            case _:
+                assert_never(read.message)
+        return True
+
+    def receive_repeated_query(self, read: membership.ControlFrame, now: float) -> float | None:
+        """Process an exact repeat of the last general query, and return the time at which the host must
+        answer.
+
+        This is a fast path for ``receive_parsed`` that covers nearly all frames that a host receives. Return
+        None if the fast path does not apply. In that case nothing has changed and the caller must pass the
+        frame to ``receive_parsed``.
+        """
+        usual = self._repeat
+        if (
+            usual is None
+            or usual.query is not read
+            or self._answers_s < math.inf
+            or self._timers.next_s < math.inf
+        ):
+            return None
+        self._timers_stale = True
+        if usual.older is not None:
+            self._repeat_until_s = now + usual.present_s
+        self._answers_s = due_s = now + usual.response_s * self._rng.random() + usual.extra_s
+        return due_s
+
+    def answer_repeated_query(self, now: float) -> bytes | None:
+        """Return the report frame that answers a repeated general query, as a fast path for ``tick``.
+
+        The query must have been accepted by ``receive_repeated_query``. Return None if the caller must call
+        ``tick`` instead.
+        """
+        usual = self._repeat
+        if usual is None or not self._answers_s <= now < self._repeat_until_s:
+            return None
+        self._answers_s = math.inf
+        return usual.answer
+
+    def tick(self, now: float) -> list[Effect]:
+        """Process expired timers in chronological order."""
+        self._sync_timers()
+        effects: list[Effect] = []
+        timers, older_queriers = self._timers, self._older_queriers
+        while True:
+            due, older_s = timers.next_s, older_queriers.next_s
+            if due > now and older_s > now:
+                return effects
+            if older_s <= due:
+                due = older_s
+                self._forget_older(due)
+            for timer in timers.pop_due(due):
+                effects += self._fire_timer(timer, due)
+
+    @property
+    def next_answer_s(self) -> float:
+        """The earliest time at which the host may send a frame, or ``math.inf`` if nothing is scheduled.
+
+        A caller that needs only the sent frames may delay ``tick`` until that time. Older-version queriers
+        that expire in the meantime are removed on the next call to ``tick``.
+        """
+        return min(self._timers.next_s, self._answers_s)
+
+    def next_deadline(self) -> float | None:
+        """Return the time at which ``tick`` must next be called, or None if no timer is running."""
+        self._sync_timers()
+        next_s = min(self._timers.next_s, self._older_queriers.next_s)
+        return next_s if next_s < math.inf else None
+
+    # --- memberships ----------------------------------------------------------------------------------------
+
+    def _leave(self, group: Address, now: float) -> list[Effect]:
+        return self._change(group, NO_SOURCE, now) if group in self._joined else []
+
+    def _change(self, group: Address, new: SourceFilter, now: float) -> list[Effect]:
+        self._sync_timers()
+        self._forget_older(now)
+        known = self._joined.get(group)
+        old = NO_SOURCE if known is None else known.wanted
+        if old == new:
+            return []
+        self._cached_state_report = []
+        self._repeat = None
+        if known is None:
+            known = self._joined[group] = JoinedGroup(group, new, Timer(TimerPurpose.ANSWER, group))
+        elif new == NO_SOURCE:
+            del self._joined[group]
+            self._timers.discard(known.answer)
+        known.wanted = new
+        if self._uses_records:
+            return self._change_records(group, old, new, now)
+        if old == NO_SOURCE:
+            known.repeats_left = self._config.robustness - 1
+            return self._report(known, now)
+        return self._send_leave(known) if new == NO_SOURCE else []
+
+    def _send_leave(self, gone: JoinedGroup) -> list[Effect]:
+        """Send a leave if this host was the last to report the group (RFC 2236 section 3)."""
+        has_leaves = self._version >= self._config.dialect.leaves_version
+        if not (gone.spoke_last and has_leaves and self._config.leaves):
+            return []
+        return self._send(membership.Leave(group=gone.group))
+
+    def _change_records(
+        self, group: Address, old: SourceFilter, new: SourceFilter, now: float
+    ) -> list[Effect]:
+        if new == NO_SOURCE and not self._config.leaves:
+            if (pending := self._changes.pop(group, None)) is not None:
+                self._timers.discard(pending.timer)
+            return []
+        change = self._changes.get(group)
+        if change is None:
+            change = self._changes[group] = PendingChange(Timer(TimerPurpose.REPEAT, group))
+        if old.mode is not new.mode:
+            change.mode_left = self._robustness
+            change.sources_left.clear()
+        else:
+            for source in sorted(set(old.sources) ^ set(new.sources)):
+                change.sources_left[source] = self._robustness
+        return self._report_change(group, now)
+
+    def _report_change(self, group: Address, now: float) -> list[Effect]:
+        """Send a state-change report, and schedule the next retransmission if more retransmissions are
+        required.
+        """
+        change = self._changes[group]
+        records = self._change_of(group, change)
+        if change.done:
+            del self._changes[group]
+        else:
+            delay_s = self._rng.uniform(0, self._config.unsolicited_v3_s)
+            self._timers.set(change.timer, now + delay_s)
+        return self._send_records(records)
+
+    def _change_of(self, group: Address, change: PendingChange) -> tuple[GroupRecord, ...]:
+        """Build the state-change records (RFC 9776 section 5.1) and decrement their retransmission counts."""
+        known = self._joined.get(group)
+        wanted = NO_SOURCE if known is None else known.wanted
+        includes = wanted.mode is FilterMode.INCLUDE
+        if change.mode_left:
+            change.mode_left -= 1
+            kind = RecordType.TO_IN if includes else RecordType.TO_EX
+            return (GroupRecord(type=kind, group=group, sources=wanted.sources),)
+        changed = tuple(change.sources_left)
+        for source in changed:
+            change.sources_left[source] -= 1
+            if not change.sources_left[source]:
+                del change.sources_left[source]
+        allowed = tuple(source for source in changed if (source in wanted.sources) is includes)
+        blocked = tuple(source for source in changed if source not in allowed)
+        kinds = ((RecordType.ALLOW, allowed), (RecordType.BLOCK, blocked))
+        return tuple(GroupRecord(type=kind, group=group, sources=some) for kind, some in kinds if some)
+
+    # --- queries --------------------------------------------------------------------------------------------
+
+    def _ignores(self, frame: membership.ControlFrame, query: membership.Query) -> bool:
+        config = self._config
+        if config.linux and config.dialect is Dialect.MLD and config.version == 2 > query.version:
+            return True
+        return any(
+            is_suspicious(frame, doubt, config.address, config.prefix_length) for doubt in config.ignores
+        )
+
+    def _receive_query(self, query: membership.Query, now: float) -> None:
+        if query.group is not None and query.group not in self._joined:
+            return  # it is addressed to the group, so only members receive it
+        config = self._config
+        response_s = self._response_s(query)
+        if query.version < self._newest:
+            present_s = self._robustness * self._query_interval_s + response_s
+            self._older_queriers.set(query.version, now + present_s)
+            if query.version < self._version:
+                self._update_version()
+        if config.linux and self._uses_records and query.version == config.dialect.records_version:
+            self._adopt_robustness(query.robustness)
+            self._adopt_interval(query.query_interval_s)
+        if not config.answers_queries:
+            return
+        if self._uses_records:
+            self._schedule_records(query, now + response_s * self._rng.random() + config.extra_delay_s)
+            return
+        # A version 1 host ignores the group field (RFC 2236 section 2.4), but Linux does not.
+        looks = config.linux or self._newest >= config.dialect.leaves_version
+        group = query.group if looks else None
+        for joined_group in self._joined.values() if group is None else self._joined_to(group):
+            # Each group gets a separate random delay.
+            due_s = now + response_s * self._rng.random() + config.extra_delay_s
+            self._schedule_report(joined_group.answer, due_s, now + response_s + config.extra_delay_s)
+
+    def _prepare_repeat(self, read: membership.ControlFrame, query: membership.Query) -> RepeatedQuery | None:
+        """Precompute how the host would respond if it received the same query again.
+
+        Return None if a repeated query would need full processing.
+        """
+        config = self._config
+        older = query.version if query.version < self._newest else None
+        if query.group is not None or any(
+            version_seen != older for version_seen in self._older_queriers.pending()
+        ):
+            return None
+        if self._uses_records:
+            timer, report = self._general, self._cached_state_report
+        elif len(self._joined) == 1:
+            (known,) = self._joined.values()
+            version, report = known.said
+            if version != self._version:
+                return None
+            timer = known.answer
+        else:
+            return None
+        frames = [effect.frame for effect in report if isinstance(effect, Send)]
+        if len(frames) != 1 or not config.answers_queries:
+            return None
+        response_s = self._response_s(query)
+        present_s = self._robustness * self._query_interval_s + response_s
+        return RepeatedQuery(read, timer, response_s, config.extra_delay_s, older, present_s, frames[0])
+
+    def _sync_timers(self) -> None:
+        """Apply the timer updates that were deferred when the fast path processed a repeated
+        general query.
+        """
+        usual = self._repeat
+        if not self._timers_stale or usual is None:
+            return
+        self._timers_stale = False
+        if usual.older is not None:
+            self._older_queriers.set(usual.older, self._repeat_until_s)
+        if self._answers_s < math.inf:
+            self._timers.set(usual.timer, self._answers_s)
+            self._answers_s = math.inf
+
+    def _response_s(self, query: membership.Query) -> float:
+        """Return the max response time that applies to a query."""
+        old_form = query.version == 1 and self._config.dialect is Dialect.IGMP
+        return self._config.v1_response_s if old_form else query.max_response_s
+
+    def _adopt_robustness(self, advertised: int) -> None:
+        """Adopt the querier's robustness variable (QRV) as the number of transmissions, as Linux does.
+
+        If the QRV is 0, IGMP reverts to the host's setting (sysctl igmp_qrv) and MLD keeps the previous
+        value. MLD does not go below 2 unless the host's own setting (mld_qrv) is lower.
+        """
+        own = self._config.robustness
+        if self._config.dialect is Dialect.IGMP:
+            self._robustness = advertised or own
+        elif advertised:
+            self._robustness = max(advertised, min(_MIN_MLD_ROBUSTNESS, own))
+
+    def _adopt_interval(self, advertised_s: float) -> None:
+        """Adopt the query interval that the querier advertises.
+
+        The interval determines the older version querier present timeout (RFC 9776 section 8.12).
+        """
+        unit_s = self._config.interval_unit_s
+        if unit_s:
+            advertised_s = math.ceil(round(advertised_s / unit_s, 6)) * unit_s
+        self._query_interval_s = advertised_s or self._config.query_interval_s
+
+    def _forget_older(self, now: float) -> None:
+        """Remove older-version queriers that have timed out."""
+        if self._older_queriers.pop_due(now):
+            self._update_version()
+
+    def _joined_to(self, group: Address) -> tuple[JoinedGroup, ...]:
+        known = self._joined.get(group)
+        return () if known is None else (known,)
+
+    def _update_version(self) -> None:
+        """Set the host's IGMP or MLD version to the lowest version that any current querier uses (RFC 9776
+        section 7.2.1).
+        """
+        version = min((self._newest, *self._older_queriers.pending()))
+        if version != self._version:
+            self._version = version
+            self._uses_records = version >= self._config.dialect.records_version
+            answer_s = self._timers.at(self._general)
+            self._forget_pending()
+            if answer_s is not None and self._config.linux and self._config.dialect is Dialect.IGMP:
+                self._timers.set(self._general, answer_s)
+
+    def _schedule_report(self, timer: Timer, due_s: float, latest_s: float) -> None:
+        """Schedule a report. A running timer is reset only if it would fire too late (RFC 2236 section 3)."""
+        running_s = self._timers.at(timer)
+        if running_s is None or latest_s < running_s:
+            self._timers.set(timer, due_s)
+
+    def _schedule_records(self, query: membership.Query, due_s: float) -> None:
+        """Schedule the response to a query according to the five rules of RFC 9776 section 5.2."""
+        general_s = self._timers.at(self._general)
+        if general_s is not None and general_s <= due_s:
+            return
+        if query.group is None:
+            self._timers.set(self._general, due_s)
+            return
+        known = self._joined.get(query.group)
+        if known is None:
+            return
+        pending_s = self._timers.at(known.answer)
+        if pending_s is None:
+            known.queried = query.sources
+        elif not query.sources or not known.queried:
+            known.queried = ()
+        else:
+            known.queried = tuple(sorted({*known.queried, *query.sources}))
+        self._timers.set(known.answer, due_s if pending_s is None else min(due_s, pending_s))
+
+    def _receive_report(self, group: Address) -> None:
+        """Suppress the pending report because another member has answered (RFC 2236 section 3).
+
+        Version 3 has no report suppression, but Linux still suppresses the answer to a group-specific query.
+        """
+        if self._uses_records and not self._config.linux:
+            return
+        for joined_group in self._joined_to(group):
+            self._timers.discard(joined_group.answer)
+            if self._uses_records:
+                joined_group.queried = ()
+            else:
+                joined_group.repeats_left = 0
+                joined_group.spoke_last = False
+
+    # --- timers ---------------------------------------------------------------------------------------------
+
+    def _fire_timer(self, timer: Timer, now: float) -> list[Effect]:
+        group = timer.group
+        if timer.due is TimerPurpose.REPEAT and group is not None:
+            return self._report_change(group, now)
+        if group is None:
+            return self._report_state()
+        known = self._joined[group]
+        if not self._uses_records:
+            return self._report(known, now)
+        sources, known.queried = known.queried, ()
+        record = self._current(known, sources)
+        return [] if record is None else self._send_records((record,))
+
+    def _report_state(self) -> list[Effect]:
+        """Report the current state of all joined groups."""
+        if not self._cached_state_report:
+            found = (self._current(joined_group, ()) for joined_group in self._joined.values())
+            records = tuple(record for record in found if record is not None)
+            self._cached_state_report = self._send_records(records) if records else []
+        return list(self._cached_state_report)
+
+    def _current(self, known: JoinedGroup, queried: tuple[Address, ...]) -> GroupRecord | None:
+        """Return the current-state record for a group, or for the queried sources of the group.
+
+        Return None if the host has nothing to report.
+        """
+        wanted = known.wanted
+        includes = wanted.mode is FilterMode.INCLUDE
+        if not queried:
+            kind = RecordType.IS_IN if includes else RecordType.IS_EX
+            return GroupRecord(type=kind, group=known.group, sources=wanted.sources)
+        sources = tuple(source for source in queried if (source in wanted.sources) is includes)
+        return GroupRecord(type=RecordType.IS_IN, group=known.group, sources=sources) if sources else None
+
+    def _forget_pending(self) -> None:
+        """Cancel pending reports, as required after a version change (RFC 9776 section 7.2.1)."""
+        self._repeat = None
+        self._timers.clear()
+        self._changes.clear()
+        for joined_group in self._joined.values():
+            joined_group.queried = ()
+            joined_group.repeats_left = 0
+
+    # --- sending --------------------------------------------------------------------------------------------
+
+    def _report(self, known: JoinedGroup, now: float) -> list[Effect]:
+        """Send an IGMPv1, IGMPv2 or MLDv1 report for a group.
+
+        If the unsolicited report for a join must be repeated, schedule the next transmission (RFC 2236
+        section 3).
+        """
+        known.spoke_last = True
+        if known.repeats_left:
+            known.repeats_left -= 1
+            delay_s = self._rng.uniform(0, self._config.unsolicited_v2_s)
+            self._timers.set(known.answer, now + delay_s)
+        version, report = known.said
+        if version != self._version:
+            report = self._send(membership.Report(version=self._version, group=known.group))
+            known.said = (self._version, report)
+        return list(report)
+
+    def _send_records(self, records: tuple[GroupRecord, ...]) -> list[Effect]:
+        """Send IGMPv3 or MLDv2 group records, split across as many reports as the MTU requires."""
+        room = self._config.mtu - self._config.dialect.report_header_bytes
+        parts = report_size.reports(records, room)
+        return [effect for part in parts for effect in self._send(membership.RecordReport(records=part))]
+
+    def _send(self, message: Message) -> list[Effect]:
+        config = self._config
+        if not config.reports:
+            return []
+        is_leave = isinstance(message, membership.Leave)
+        frame = config.dialect.frame(
+            message,
+            source_mac=config.mac,
+            source=config.address,
+            destination=None if is_leave else config.reports_to,
+            hops=config.hops,
+            router_alert=config.router_alert,
+        )
+        return [Send(port=self._port, frame=frame), sent_entry(message, config.address)]

@@ -1,0 +1,137 @@
+"""The interface between a cluster node and the network, and corosync's plain UDP transports.
+
+A transport carries serialised Totem messages between nodes, which it identifies by their position in the node
+list, starting at 1. It performs no I/O: it appends the datagrams to send and the events to record to the
+list of effects that the caller passes in.
+"""
+
+from __future__ import annotations
+
+import math
+from typing import Protocol
+
+from multicast_harness._internal.net.protocols.probes.program import (
+    Cast,
+    Effect,
+    Endpoint,
+    IncomingDatagram,
+    Join,
+    SocketSpec,
+    Transmit,
+)
+from multicast_harness._internal.net.wire.membership import Address
+
+_UNICAST_HOPS = 64
+
+
+class Transport(Protocol):
+    """The network layer of a cluster node."""
+
+    @property
+    def sockets(self) -> SocketSpec:
+        """The sockets that must be open before the node starts."""
+        ...
+
+    @property
+    def cast(self) -> Cast:
+        """The addressing mode of messages that are sent to all nodes."""
+        ...
+
+    @property
+    def due_s(self) -> float:
+        """The time at which ``tick`` must next be called, or infinity if no timer is running."""
+        ...
+
+    @property
+    def is_steady(self) -> bool:
+        """Whether the transport will treat every message in the same way until the network changes.
+
+        A steady transport has no running timer and does not depend on Totem's traffic, so a simulation may
+        skip that traffic without notifying the transport.
+        """
+        ...
+
+    @property
+    def changes(self) -> int:
+        """A counter that is incremented whenever the transport changes how it sends or accepts messages."""
+        ...
+
+    @property
+    def varies(self) -> bool:
+        """Whether an unchanged network may deliver one message to a node and lose the next."""
+        ...
+
+    def start(self, now: float, effects: list[Effect]) -> None:
+        """Start the transport."""
+
+    def send_to_all(self, payload: bytes, effects: list[Effect]) -> None:
+        """Send a message to all other nodes."""
+
+    def send_to_node(self, node: int, payload: bytes, effects: list[Effect]) -> None:
+        """Send a message to one node, which may be the local node."""
+
+    def receive(self, datagram: IncomingDatagram, now: float, effects: list[Effect]) -> bytes | None:
+        """Process a datagram, and return the Totem message that it completes, if any."""
+
+    def tick(self, now: float, effects: list[Effect]) -> None:
+        """Process expired timers."""
+
+
+class UdpTransport:
+    """Sends each Totem message in one UDP datagram.
+
+    Messages for all nodes are sent to ``group``, which is a multicast or broadcast address. If ``group`` is
+    None, each node receives a separate copy (udpu).
+    """
+
+    due_s = math.inf
+    is_steady = True
+    changes = 0
+    varies = False
+
+    def __init__(
+        self, *, own: Address, nodes: tuple[Address, ...], group: Address | None, port: int, hops: int
+    ) -> None:
+        self._group = group
+        self._senders = frozenset(map(int, nodes))
+        """The node addresses as integers, for faster lookup."""
+        self._endpoints = tuple(Endpoint(address=address, port=port) for address in nodes)
+        if group is None:
+            self.cast = Cast.UNICAST
+            self._to_all = tuple(endpoint for endpoint in self._endpoints if endpoint.address != own)
+        else:
+            self.cast = Cast.MULTICAST if group.is_multicast else Cast.BROADCAST
+            self._to_all = (Endpoint(address=group, port=port),)
+        self.sockets = SocketSpec(
+            version=own.version,
+            local=own,
+            port=port,
+            group=group,
+            group_port=port,
+            hops=hops if self.cast is Cast.MULTICAST else _UNICAST_HOPS,
+            unicast_hops=_UNICAST_HOPS,
+            sends_from=None if group is None else port - 1,
+            broadcast=self.cast is Cast.BROADCAST,
+        )
+
+    def start(self, now: float, effects: list[Effect]) -> None:
+        """Join the multicast group, if there is one."""
+        del now
+        if self._group is not None and self._group.is_multicast:
+            effects.append(Join(group=self._group))
+
+    def send_to_all(self, payload: bytes, effects: list[Effect]) -> None:
+        """Send a message to all other nodes."""
+        effects += [Transmit(payload=payload, to=endpoint) for endpoint in self._to_all]
+
+    def send_to_node(self, node: int, payload: bytes, effects: list[Effect]) -> None:
+        """Send a message to one node."""
+        effects.append(Transmit(payload=payload, to=self._endpoints[node - 1]))
+
+    def receive(self, datagram: IncomingDatagram, now: float, effects: list[Effect]) -> bytes | None:
+        """Return the payload of a datagram, or None if the sender is not a node of the cluster."""
+        del now, effects
+        return datagram.payload if int(datagram.sender.address) in self._senders else None
+
+    def tick(self, now: float, effects: list[Effect]) -> None:
+        """Do nothing, because this transport has no timers."""

@@ -1,0 +1,152 @@
+"""Packet sockets (AF_PACKET, see packet(7)) for capturing and sending frames on ports.
+
+A BPF program can filter the captured frames. Sockets must be created inside the namespace that they capture
+in.
+"""
+
+from __future__ import annotations
+
+import socket
+import struct
+import time
+from collections.abc import Iterable, Iterator
+from dataclasses import dataclass
+
+from multicast_harness._internal.net.sockets.bpf import MAX_FRAME, Instruction, attach
+
+ETH_P_ALL = 0x0003
+SOL_PACKET = 263
+PACKET_IGNORE_OUTGOING = 23
+"""The socket option that stops a packet socket from capturing outgoing frames.
+
+It is defined in linux/if_packet.h since Linux 4.20.
+"""
+ANCILLARY_BYTES = 64
+"""The ancillary buffer size needed for a frame's timestamp."""
+
+_PACKET_STATISTICS = 6
+_PACKET_AUXDATA = 8
+_AUXDATA_TAG = struct.Struct("=16xH")
+"""The struct layout for reading a frame's VLAN tag (tp_vlan_tci) from the kernel's struct tpacket_auxdata."""
+_SO_TIMESTAMPNS = 35
+_TIMESPEC = struct.Struct("qq")
+_BUFFER_BYTES = 4 << 20
+
+
+def grow_buffer(sock: socket.socket, size: int = _BUFFER_BYTES) -> None:
+    """Request a large receive buffer for a socket.
+
+    The size is capped at the host's limit unless the process is privileged.
+    """
+    try:
+        sock.setsockopt(socket.SOL_SOCKET, 33, size)  # SO_RCVBUFFORCE
+    except PermissionError:
+        sock.setsockopt(socket.SOL_SOCKET, socket.SO_RCVBUF, size)
+
+
+def newly_dropped(sock: socket.socket) -> int:
+    """Return the number of frames dropped since the last call because the socket's buffer was full."""
+    return int(struct.unpack("II", sock.getsockopt(SOL_PACKET, _PACKET_STATISTICS, 8))[1])
+
+
+class ReceiveTimestamps:
+    """Converts the kernel's receive timestamps to the monotonic clock."""
+
+    def __init__(self) -> None:
+        self._offset_ns = time.monotonic_ns() - time.time_ns()
+
+    @staticmethod
+    def enable(sock: socket.socket) -> None:
+        """Enable receive timestamps on a socket."""
+        sock.setsockopt(socket.SOL_SOCKET, _SO_TIMESTAMPNS, 1)
+
+    def at_s(self, ancillary: Iterable[tuple[int, int, bytes]]) -> float:
+        """Return the receive timestamp from recvmsg's ancillary data.
+
+        Return the current time if the data contains no timestamp.
+        """
+        for _level, kind, value in ancillary:
+            if kind == _SO_TIMESTAMPNS:
+                seconds, nanoseconds = _TIMESPEC.unpack(value[: _TIMESPEC.size])
+                return float((seconds * 10**9 + nanoseconds + self._offset_ns) / 1e9)
+        return time.monotonic()
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class Frame:
+    """A frame captured on ``port``. ``at_s`` is the kernel's timestamp on the monotonic clock."""
+
+    port: str
+    at_s: float
+    data: bytes
+    vlan: int = 0
+    """The VLAN ID from the tag that the kernel stripped from the captured frame.
+
+    The value is 0 unless VLAN tag reporting has been enabled with ``Tap.report_tags``.
+    """
+
+
+def _vlan(ancillary: Iterable[tuple[int, int, bytes]]) -> int:
+    for level, kind, value in ancillary:
+        if (level, kind) == (SOL_PACKET, _PACKET_AUXDATA):
+            return int(_AUXDATA_TAG.unpack_from(value)[0]) & 0xFFF
+    return 0
+
+
+class Tap:
+    """Captures frames on one port, or on every port of the namespace in which it is created.
+
+    ``program`` is an optional BPF filter. If ``outgoing`` is true, transmitted frames are captured too.
+    """
+
+    def __init__(
+        self, port: str | None = None, program: Iterable[Instruction] | None = None, *, outgoing: bool = False
+    ) -> None:
+        protocol = socket.htons(ETH_P_ALL) if port is None else 0  # all ports now, or one port below
+        self.socket = socket.socket(socket.AF_PACKET, socket.SOCK_RAW | socket.SOCK_NONBLOCK, protocol)
+        ReceiveTimestamps.enable(self.socket)
+        if not outgoing:
+            self.socket.setsockopt(SOL_PACKET, PACKET_IGNORE_OUTGOING, 1)
+        if program is not None:
+            attach(self.socket, program)
+        grow_buffer(self.socket)
+        if port is not None:
+            self.socket.bind((port, ETH_P_ALL))
+        self._stamps = ReceiveTimestamps()
+
+    def report_tags(self) -> None:
+        """Enable VLAN tag reporting, so that frames read from now on carry their VLAN ID in
+        ``Frame.vlan``.
+        """
+        self.socket.setsockopt(SOL_PACKET, _PACKET_AUXDATA, 1)
+
+    def fileno(self) -> int:
+        """Return the file descriptor of the packet socket, for use with a selector."""
+        return self.socket.fileno()
+
+    def frames(self) -> Iterator[Frame]:
+        """Yield all frames that are waiting in the packet socket's receive queue."""
+        while True:
+            try:
+                data, ancillary, _, address = self.socket.recvmsg(MAX_FRAME, 2 * ANCILLARY_BYTES)
+            except BlockingIOError:
+                return
+            except OSError:  # ENETDOWN is raised once when a port goes down; the tap remains usable
+                continue
+            yield Frame(port=address[0], at_s=self._stamps.at_s(ancillary), data=data, vlan=_vlan(ancillary))
+
+    def send(self, port: str, frame: bytes) -> bool:
+        """Send a frame on a port. Return False if that fails, for example because the port is down."""
+        try:
+            self.socket.sendto(frame, (port, 0))
+        except OSError:
+            return False
+        return True
+
+    def drops(self) -> int:
+        """Return the number of frames dropped since the last call because the buffer was full."""
+        return newly_dropped(self.socket)
+
+    def close(self) -> None:
+        """Close the socket."""
+        self.socket.close()

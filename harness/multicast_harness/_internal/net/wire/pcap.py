@@ -1,0 +1,82 @@
+"""Read and write capture files in the classic pcap format (draft-ietf-opsawg-pcap).
+
+Every packet analyser supports this format. The writer produces little-endian Ethernet captures with
+nanosecond or microsecond timestamps, and the reader accepts either byte order and resolution. The caller
+opens and closes the binary files. Times are in seconds from an epoch of the caller's choice.
+"""
+
+from __future__ import annotations
+
+import struct
+from collections.abc import Iterator
+from dataclasses import dataclass
+from typing import BinaryIO
+
+from multicast_harness._internal.net.wire.malformed import Malformed
+
+_MAGIC = {10**6: 0xA1B2C3D4, 10**9: 0xA1B23C4D}
+_VERSION = (2, 4)
+_SNAP_LENGTH = 262144
+_LINKTYPE_ETHERNET = 1
+_FILE = "IHHiIII"
+_RECORD = "IIII"
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class PcapRecord:
+    """A captured frame and its timestamp."""
+
+    time_s: float
+    frame: bytes
+
+
+class PcapWriter:
+    """Writes frames to a binary file, in the order in which they are given."""
+
+    def __init__(self, file: BinaryIO, *, nanoseconds: bool = True) -> None:
+        self._file = file
+        self._units = 10**9 if nanoseconds else 10**6
+        self._record = struct.Struct("<" + _RECORD)
+        head = struct.pack(
+            "<" + _FILE, _MAGIC[self._units], *_VERSION, 0, 0, _SNAP_LENGTH, _LINKTYPE_ETHERNET
+        )
+        file.write(head)
+
+    def write(self, frame: bytes, time_s: float) -> None:
+        """Append a frame, truncated to the snap length of 262144 bytes."""
+        seconds, fraction = divmod(round(time_s * self._units), self._units)
+        kept = frame[:_SNAP_LENGTH]
+        self._file.write(self._record.pack(seconds, fraction, len(kept), len(frame)) + kept)
+
+
+def read(file: BinaryIO) -> Iterator[PcapRecord]:
+    """Yield the frames of a capture. Raises Malformed for another format or a truncated file."""
+    order, units = _read_head(file)
+    record = struct.Struct(order + _RECORD)
+    while head := file.read(record.size):
+        if len(head) < record.size:
+            raise Malformed("the capture file is truncated in the middle of a record header")
+        seconds, fraction, kept, _ = record.unpack(head)
+        if kept > _SNAP_LENGTH:
+            msg = f"a capture record of {kept} bytes exceeds the maximum frame size"
+            raise Malformed(msg)
+        frame = file.read(kept)
+        if len(frame) < kept:
+            raise Malformed("the capture file is truncated in the middle of a frame")
+        yield PcapRecord(time_s=seconds + fraction / units, frame=frame)
+
+
+def _read_head(file: BinaryIO) -> tuple[str, int]:
+    """Read the file header, and return the byte order and the number of timestamp units per second."""
+    head = file.read(struct.calcsize("<" + _FILE))
+    if len(head) < struct.calcsize("<" + _FILE):
+        raise Malformed("the file is too short to be a pcap capture")
+    for order in "<>":
+        magic, *_, linktype = struct.unpack(order + _FILE, head)
+        for units, known in _MAGIC.items():
+            if magic == known:
+                if linktype != _LINKTYPE_ETHERNET:
+                    msg = f"unsupported link type {linktype}: only Ethernet captures can be read"
+                    raise Malformed(msg)
+                return order, units
+    raise Malformed("the file is not a pcap capture")

@@ -1,0 +1,44 @@
+"""The payload of the harness's own probe datagrams.
+
+A 16-byte big-endian header holds the magic number, stream, sender, sequence number and four reserved bytes.
+The payload is padded with zeros to the configured size. To avoid allocations, senders update one buffer in
+place for each datagram, and receivers use ``HEADER.unpack_from``.
+"""
+
+from __future__ import annotations
+
+import struct
+from dataclasses import dataclass
+
+from multicast_harness._internal.net.wire.malformed import Malformed
+
+MAGIC = b"mcHP"
+HEADER = struct.Struct("!4sHHI4x")
+"""The layout of a probe header: magic number, stream number, sender number and sequence number."""
+MINIMUM_SIZE = HEADER.size
+SEQUENCE_MODULUS = 1 << 32
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class Probe:
+    """The header of a probe."""
+
+    stream: int
+    sender: int
+    sequence: int
+
+
+def pack_into(buffer: bytearray, stream: int, sender: int, sequence: int) -> None:
+    """Write a probe header into a buffer of at least ``MINIMUM_SIZE`` bytes, leaving the rest unchanged."""
+    HEADER.pack_into(buffer, 0, MAGIC, stream, sender, sequence)
+
+
+def parse(data: bytes) -> Probe:
+    """Parse a probe header. Raises Malformed if the data is not a probe."""
+    if len(data) < MINIMUM_SIZE:
+        msg = f"truncated probe: expected at least {MINIMUM_SIZE} bytes, got {len(data)}"
+        raise Malformed(msg)
+    magic, stream, sender, sequence = HEADER.unpack_from(data)
+    if magic != MAGIC:
+        raise Malformed("the datagram is not a probe")
+    return Probe(stream=stream, sender=sender, sequence=sequence)

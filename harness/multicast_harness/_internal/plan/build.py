@@ -1,0 +1,187 @@
+"""Build a plan from a scenario variant by resolving names to ports and addresses, and times to seconds.
+
+Planning uses no I/O, clock or randomness, so a scenario file produces the same plan on every host. The
+individual planning stages are in the other modules of this package. Each stage collects its errors, and all
+errors are raised together.
+"""
+
+from __future__ import annotations
+
+from dataclasses import replace
+from pathlib import Path
+
+from multicast_harness._internal.errors import ScenarioError
+from multicast_harness._internal.plan.checks.expectations import Expectations
+from multicast_harness._internal.plan.plan_warnings import warnings_of
+from multicast_harness._internal.plan.resolve.names import ErrorCollector, Names, read_names
+from multicast_harness._internal.plan.resolve.times import TimeResolver
+from multicast_harness._internal.plan.stand_ins import with_assumptions
+from multicast_harness._internal.plan.steps.late_start import (
+    check_late,
+    disconnect_late_devices,
+    starting_steps,
+    without_late_members,
+)
+from multicast_harness._internal.plan.steps.timeline import Timeline
+from multicast_harness._internal.plan.topology.ipv6 import has_ipv6, with_ipv6
+from multicast_harness._internal.plan.topology.network import PlannedNetwork, plan_network, uses_port_model
+from multicast_harness._internal.plan.topology.vxlans import (
+    check_steps,
+    memberships,
+    plan_vxlans,
+    with_vxlan_titles,
+    with_vxlans,
+)
+from multicast_harness._internal.plan.types.model import Action, Plan
+from multicast_harness._internal.plan.types.outages import find_outages
+from multicast_harness._internal.plan.workloads.programs import plan_programs
+from multicast_harness._internal.plan.workloads.shared_sockets import check_ports
+from multicast_harness._internal.plan.workloads.tool_runs import ended_by_s, finish_tools, plan_tools
+from multicast_harness._internal.plan.workloads.traffic import NO_END_S, Streams, finish, plan_streams
+from multicast_harness._internal.scenario.loader import LoadedVariant, examine
+from multicast_harness._internal.scenario.source.duration import text as seconds
+
+MIN_MARGIN_S = 1.0
+"""The minimum time, in seconds, that a run continues after the latest time mentioned in the scenario."""
+
+
+def build_all(path: Path) -> tuple[Plan, ...]:
+    """Build a plan for each variant in a file.
+
+    Raises ScenarioError listing all structural and semantic errors, without duplicates.
+    """
+    loaded, found = examine(path)
+    problems = list(found)
+    plans: list[Plan] = []
+    for variant in loaded.variants:
+        try:
+            plans.append(build(variant))
+        except ScenarioError as error:
+            problems.extend(error.problems)
+    if problems:
+        raise ScenarioError(tuple(problems))
+    return tuple(plans)
+
+
+def build(variant: LoadedVariant, *, ipv6: bool = False, origin: LoadedVariant | None = None) -> Plan:
+    """Build the plan for one variant.
+
+    If ``ipv6`` is true, IPv6 is planned even if the variant does not use it. If the variant was derived from
+    ``origin`` by changing its timeline, the plan has the same VLANs as the plan of ``origin``. Raises
+    ScenarioError listing all errors.
+    """
+    variant = with_vxlans(variant)
+    scenario = variant.scenario
+    mistakes = ErrorCollector(variant)
+    names, network = _plan_devices(variant, origin or variant, mistakes, ipv6=ipv6)
+    moments = TimeResolver(scenario.timeline, mistakes)
+    streams_found = plan_streams(scenario.traffic, names, moments, mistakes)
+    vxlans = plan_vxlans(scenario.network, names, network.switches, len(streams_found) + 1, mistakes)
+    streams_found += memberships(vxlans)
+    tools_found = plan_tools(scenario, names, moments, mistakes, len(streams_found) + 1, network.hosts)
+    check_late(scenario, tools_found, names, mistakes)
+    starting = tuple(starting_steps(scenario.network, names, network, streams_found))
+    network = disconnect_late_devices(network, names)
+    drafts = Streams(without_late_members(streams_found, names), tools_found)
+    programs = tuple(plan_programs(variant, names, network.hosts, mistakes))
+    timeline = Timeline(names, network, drafts, moments, mistakes, starting, programs)
+    actions = timeline.read(variant)
+    check_steps(actions, vxlans, mistakes)
+    check_ports(network.hosts, drafts.all, tools_found, timeline.joiners, mistakes)
+    expectations = Expectations(variant, names, network, moments, mistakes, programs)
+    expectations.outages = find_outages(actions)
+    duration_s = _duration_s(variant, drafts, actions, expectations, mistakes)
+    streams = finish(drafts.all, duration_s, frozenset(timeline.leavers), names)
+    tools = finish_tools(drafts.tools, duration_s)
+    expected = expectations.read(Streams(streams, tools), frozenset(timeline.joiners), duration_s)
+    mistakes.raise_all()
+    plan = Plan(
+        title=scenario.scenario,
+        file=variant.file,
+        variant=variant.name,
+        role=None if variant.role is None else variant.role.value,
+        speed=scenario.speed,
+        seed=scenario.seed,
+        duration_s=duration_s,
+        prefix_length=scenario.network.subnet.prefixlen,
+        prefix_length6=scenario.network.subnet6.prefixlen,
+        ipv6=scenario.network.ipv6,
+        switches=(*with_vxlan_titles(network.switches, vxlans), *(bond.device for bond in network.bonds)),
+        hosts=network.hosts,
+        routes=network.routes,
+        links=(*network.links, *(link for bond in network.bonds for link in bond.all_links)),
+        vxlans=vxlans,
+        impaired=network.impaired,
+        relayed=timeline.relayed,
+        streams=streams,
+        tools=tools,
+        programs=programs,
+        actions=actions,
+        expectations=expected,
+        quirk=scenario.quirk or "",
+        disconnections=network.wiring.disconnections,
+    )
+    plan = with_assumptions(plan, variant, names, mistakes.assumptions)
+    found = (*network.warnings, *timeline.warnings, *warnings_of(variant, names, plan))
+    return replace(
+        plan, warnings=(*variant.warnings, *(variant.where(loc).problem(text) for loc, text in found))
+    )
+
+
+def build_network(variant: LoadedVariant) -> PlannedNetwork:
+    """Plan the network of a valid variant. Unlike a plan, the result lists the members of every bond."""
+    variant = with_vxlans(variant)
+    return _plan_devices(variant, variant, ErrorCollector(variant), ipv6=False)[1]
+
+
+def _plan_devices(
+    variant: LoadedVariant, origin: LoadedVariant, mistakes: ErrorCollector, *, ipv6: bool
+) -> tuple[Names, PlannedNetwork]:
+    scenario = variant.scenario
+    names = read_names(scenario.network, mistakes)
+    model = None
+    if uses_port_model(scenario.network):
+        from multicast_harness._internal.plan.topology.port_model import build_port_model  # noqa: PLC0415  most files have no named ports
+
+        model = build_port_model(variant, names, mistakes, origin)
+        names = model.names
+    network = plan_network(scenario.network, names, mistakes, variant.profiles, model)
+    if ipv6 or has_ipv6(scenario):
+        network = with_ipv6(network, scenario.network, names, mistakes, variant.profiles)
+    return names, network
+
+
+def _duration_s(
+    variant: LoadedVariant,
+    streams: Streams,
+    actions: tuple[Action, ...],
+    expectations: Expectations,
+    mistakes: ErrorCollector,
+) -> float:
+    """Return the duration of the run, in seconds.
+
+    If the scenario file specifies no duration, the default is the time needed to evaluate all expectations,
+    plus one send interval of the slowest stream.
+    """
+    horizon_s, period_s = expectations.horizon_s(streams)
+    written_s = variant.scenario.duration
+    if written_s is None:
+        speed = variant.scenario.speed
+        ends_s = [stream.stop_s for stream in streams.all if stream.stop_s != NO_END_S]
+        ends_s += [end_s for tool in streams.tools if (end_s := ended_by_s(tool, speed)) != NO_END_S]
+        moments_s = [stream.start_s for stream in streams.all]
+        moments_s += [tool.start_of(host) for tool in streams.tools for host in tool.hosts]
+        moments_s += [action.at_s for action in actions]
+        margin_s = max(MIN_MARGIN_S, period_s)
+        return round(max([horizon_s, *ends_s, *moments_s]) + margin_s, 6)
+    starts_s = list({stream.name: stream.start_s for stream in reversed(streams.all)}.items())
+    starts_s += [
+        (tool.name, max(map(tool.start_of, tool.hosts), default=tool.start_s)) for tool in streams.tools
+    ]
+    for name, start_s in starts_s:
+        if start_s >= written_s:
+            message = (
+                f"{name} starts at {seconds(start_s)}, after the end of the scenario ({seconds(written_s)})"
+            )
+            mistakes.add(("traffic", name, "start"), message)
+    return written_s

@@ -1,0 +1,28 @@
+"""The base class for the classes that resolve a scenario's expectations against the partially built plan."""
+
+from __future__ import annotations
+
+from dataclasses import dataclass, field
+
+from multicast_harness._internal.plan.resolve.names import ErrorCollector, Names
+from multicast_harness._internal.plan.resolve.times import TimeResolver
+from multicast_harness._internal.plan.topology.network import PlannedNetwork
+from multicast_harness._internal.plan.types.outages import Outages
+from multicast_harness._internal.plan.workloads.traffic import Streams
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class Reader:
+    """Base class for resolving one type of scenario expectation against the partially built plan.
+
+    Validation errors are collected in ``mistakes``.
+    """
+
+    names: Names
+    network: PlannedNetwork
+    moments: TimeResolver
+    mistakes: ErrorCollector
+    streams: Streams
+    speed: float
+    duration_s: float
+    outages: Outages = field(default_factory=dict)

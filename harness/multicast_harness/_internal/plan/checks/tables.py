@@ -1,0 +1,68 @@
+"""Expectations on switch state: group members, router ports and queriers."""
+
+from __future__ import annotations
+
+from multicast_harness._internal.net.protocols.dialect import Dialect
+from multicast_harness._internal.net.wire.membership import Address
+from multicast_harness._internal.plan.checks.reader import Reader
+from multicast_harness._internal.plan.resolve.names import Loc
+from multicast_harness._internal.plan.topology.port_names import named_ports
+from multicast_harness._internal.plan.topology.vlans import one_domain
+from multicast_harness._internal.plan.types.by_protocol import ByProtocol
+from multicast_harness._internal.plan.types.model import ExpectTables, Origin, PlanSwitch
+from multicast_harness._internal.scenario.expectations import SwitchState
+
+_ROUTER_PORTS = ((Dialect.IGMP, "router_ports"), (Dialect.MLD, "mld_router_ports"))
+
+
+class TableReader(Reader):
+    """Resolves switch table expectations and collects validation errors."""
+
+    def read(self, written: SwitchState, loc: Loc, where: Origin) -> ExpectTables | None:
+        """Resolve a switch state expectation. Return None if the switch or the time is invalid."""
+        at_s = self.moments.at_s(written.at, (*loc, "at"))
+        if at_s is not None and not self.moments.check_within_duration(at_s, (*loc, "at"), self.duration_s):
+            at_s = None
+        name = one_domain(written.switch, self.names, (*loc, "switch"), self.mistakes)
+        switch = next((candidate for candidate in self.network.switches if candidate.name == name), None)
+        if at_s is None or switch is None:
+            return None
+        groups = tuple(
+            (group, self._ports(switch, ports, (*loc, "groups", str(group))))
+            for group, ports in (written.groups or {}).items()
+        )
+        router_ports = {
+            dialect: self._ports(switch, ports, (*loc, key))
+            for dialect, key in _ROUTER_PORTS
+            if (ports := getattr(written, key)) is not None
+        }
+        queriers: dict[Dialect, Address | str | None] = {
+            Dialect.IGMP: written.querier,
+            Dialect.MLD: written.mld_querier,
+        }
+        known = {
+            dialect: None if isinstance(querier, str) else querier
+            for dialect, querier in queriers.items()
+            if querier is not None
+        }
+        return ExpectTables(
+            where=where,
+            switch=switch.name,
+            at_s=at_s,
+            groups=None if written.groups is None else groups,
+            router_ports=ByProtocol(router_ports),
+            querier=ByProtocol(known),
+        )
+
+    def _ports(self, switch: PlanSwitch, written: tuple[str, ...], loc: Loc) -> tuple[str, ...]:
+        names = tuple(port.name for port in switch.ports) if written == ("all",) else written
+        found = named_ports(
+            switch.name,
+            switch.ports,
+            names,
+            loc,
+            self.mistakes,
+            several=self.names.several,
+            complete=self.network.complete,
+        )
+        return found or ()

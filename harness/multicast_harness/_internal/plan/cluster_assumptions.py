@@ -1,0 +1,282 @@
+"""Record, as assumptions, how the simulated corosync cluster differs from the cluster that the scenario file
+describes.
+"""
+
+from __future__ import annotations
+
+from collections import Counter
+from collections.abc import Iterator
+from dataclasses import dataclass, replace
+
+from multicast_harness._internal.assumptions import Assumption, AssumptionKind
+from multicast_harness._internal.plan.resolve.names import Loc
+from multicast_harness._internal.plan.types.conditional import AssumptionCondition, ConditionalAssumption
+from multicast_harness._internal.plan.types.model import Plan
+from multicast_harness._internal.plan.types.tools import Made
+from multicast_harness._internal.plan.workloads.corosync import PlanCorosync
+from multicast_harness._internal.scenario.cluster_config.audit import audit
+from multicast_harness._internal.scenario.cluster_config.cmap import literal_address
+from multicast_harness._internal.scenario.cluster_config.gaps import SECOND_LINK, Audit, Gap, quote
+from multicast_harness._internal.scenario.cluster_config.keys import ONLY_KNET
+from multicast_harness._internal.scenario.cluster_config.model import Transport
+from multicast_harness._internal.scenario.cluster_options import KnetKeys
+from multicast_harness._internal.scenario.loader import LoadedVariant
+from multicast_harness._internal.scenario.source import FilePosition, Mapping, Node, Scalar
+from multicast_harness._internal.scenario.tools import CorosyncSettings, CorosyncUse
+
+_DEFAULT_KNET = "no transport is set, so knet is assumed, as in corosync 3 (corosync 2 would use multicast)"
+_DEFAULT_UDP = (
+    "no transport is set, so multicast is assumed, as in corosync 2 (corosync 3 would use knet); check "
+    '"corosync -v", then set "transport: udp" for version 2 or "transport: knet" for version 3'
+)
+_MULTICAST_LOST = (
+    "corosync detects multicast loss after a number of token rotations, so the time of the split depends on "
+    "the real cluster's message rate and on the speed of its hosts"
+)
+_VERSION_RACE = (
+    "a node with an older config_version is assumed to exit in the first ring that it shares; with udp and "
+    "udpu, a race at start-up can delay the comparison until the next ring"
+)
+_CONSENSUS_FACTOR = 1.2
+_ROUNDING_S = 0.0015
+"""The tolerance for timeouts that were rounded to whole milliseconds."""
+_KNET_KEYS = frozenset(KnetKeys.model_fields) - {"links"}
+_NO_CONFIG = Audit(gaps=(), settings={})
+
+_Found = Assumption | ConditionalAssumption
+
+
+@dataclass(frozen=True, slots=True)
+class _Source:
+    """A set of corosync settings and their location in the scenario file.
+
+    The settings apply either to the whole cluster or to one node that is listed under ``except``.
+    """
+
+    variant: LoadedVariant
+    loc: Loc
+    written: CorosyncSettings
+
+    @property
+    def audit(self) -> Audit:
+        return _NO_CONFIG if self.written.config is None else audit(self.written.config)
+
+    def value(self, key: str) -> str | None:
+        """Return the value of a key in the embedded corosync.conf, or None if the key is not set."""
+        setting = self.audit.settings.get(key)
+        return None if setting is None else setting.value
+
+    def at_key(self, key: str, reason: str, kind: AssumptionKind = AssumptionKind.NOT_MODELLED) -> Assumption:
+        """Create an assumption about a corosync setting, located at the setting's key in the scenario file.
+
+        The key may also be in the corosync.conf that is embedded in the scenario file. If the key appears in
+        neither place, the assumption is located at the enclosing scenario entry.
+        """
+        if key in self.written.model_fields_set:
+            where = self.variant.where((*self.loc, key), key=True)
+            text = quote(key, self.variant.text((*self.loc, key)))
+        elif (setting := self.audit.settings.get(key)) is not None:
+            return self.at_gap(
+                Gap(line=setting.line, text=quote(key, setting.value), reason=reason, kind=kind)
+            )
+        else:
+            loc = self.loc if self.written.config is None else (*self.loc, "config")
+            where, text = self.variant.where(loc, key=True), ""
+        return Assumption(kind=kind, file=str(where.file), line=where.line, text=text, reason=reason)
+
+    def at_gap(self, gap: Gap) -> Assumption:
+        """Return an assumption that points to a line of the corosync.conf embedded in the scenario file."""
+        where = self.variant.where((*self.loc, "config"))
+        line = where.line + gap.line
+        # Only a block scalar has one file line per configuration line. In a quoted string that line
+        # belongs to a later key.
+        if any(
+            other.file == where.file
+            and (where.line, where.column) < (other.line, other.column) <= (line, other.column)
+            for other in _key_positions(self.variant.written)
+        ):
+            line = where.line
+        return Assumption(kind=gap.kind, file=str(where.file), line=line, text=gap.text, reason=gap.reason)
+
+
+def cluster_assumptions(variant: LoadedVariant, plan: Plan, name: str) -> Iterator[_Found]:
+    """Yield the modelling assumptions for the corosync cluster in the named ``traffic`` entry."""
+    written = variant.scenario.traffic[name]
+    tool = next(tool for tool in plan.tools if tool.name == name)
+    assert isinstance(written, CorosyncUse)
+    assert isinstance(tool, PlanCorosync)
+    common = _Source(variant, ("traffic", name), written)
+    nodes = {
+        host: _Source(variant, (*common.loc, "except", key), own)
+        for (host, _), (key, own) in zip(tool.differing, written.except_.items(), strict=True)
+    }
+    for source in (common, *nodes.values()):
+        for gap in source.audit.gaps:
+            yield _unless_installed(source.at_gap(gap), tool) if gap.is_passed_on else source.at_gap(gap)
+        yield from _addresses(source, tool, plan)
+    yield from _transport(common, tool)
+    yield from _omitted_parts(common, tool)
+    yield from _consensus(common, nodes, tool)
+    for host, source in nodes.items():
+        yield from _transport(source, tool.on(host))
+        if source.written.config is not None:
+            yield from _mismatches(common, source, tool)
+    if tool.transport.needs_multicast:
+        lost = common.at_key("transport", _MULTICAST_LOST, AssumptionKind.STAND_IN)
+        yield _when(AssumptionCondition.MULTICAST_LOST, lost, tool)
+
+
+def short_consensus(token_s: float, consensus_s: float | None, node_count: int) -> str:
+    """Return a warning if the consensus timeout is below the minimum in corosync.conf(5), or "" otherwise.
+
+    ``token_s`` includes the token coefficient. Corosync does not enforce the minimum, and a cluster of two
+    nodes is exempt.
+    """
+    minimum_s = _CONSENSUS_FACTOR * token_s
+    if node_count <= 2 or consensus_s is None or consensus_s >= minimum_s - _ROUNDING_S:
+        return ""
+    return (
+        f"the consensus timeout of {consensus_s:g} s is below the minimum of {minimum_s:g} s in "
+        f"corosync.conf(5), which is 1.2 times the total token timeout of {token_s:g} s; corosync starts, "
+        "but may drop healthy nodes during a membership change, which the simulation may not show"
+    )
+
+
+def _consensus(common: _Source, nodes: dict[str, _Source], tool: PlanCorosync) -> Iterator[Assumption]:
+    """Yield an assumption for each consensus timeout that is too short for its token timeout."""
+    own = ((source, tool.on(host)) for host, source in nodes.items() if tool.on(host).times != tool.times)
+    for source, settings in ((common, tool), *own):
+        token_s = replace(settings, differing=()).token_s
+        if reason := short_consensus(token_s, settings.times.consensus_s, len(tool.hosts)):
+            yield source.at_key("consensus", reason)
+
+
+def _when(
+    condition: AssumptionCondition, assumption: Assumption, tool: PlanCorosync
+) -> ConditionalAssumption:
+    return ConditionalAssumption(assumption=assumption, condition=condition, subjects=(tool.name,))
+
+
+def _unless_installed(assumption: Assumption, tool: PlanCorosync) -> _Found:
+    """Make an assumption about the built-in corosync model conditional if the scenario runs the installed
+    corosync.
+
+    The assumption then applies only to predictions, which use the built-in model.
+    """
+    return _when(AssumptionCondition.PREDICTED, assumption, tool) if tool.made is Made.SYSTEM else assumption
+
+
+def _transport(source: _Source, tool: PlanCorosync) -> Iterator[Assumption]:
+    """Yield an assumption for a transport that was guessed, and for each key that the transport ignores."""
+    given = source.written.model_fields_set
+    is_set = "transport" in given or source.value("transport") is not None
+    if not is_set and source.value("version") is not None and source.audit.encryption[0] != "cman":
+        if tool.transport is not Transport.KNET:
+            yield source.at_key("transport", _DEFAULT_UDP, AssumptionKind.GUESS)
+        elif ONLY_KNET.isdisjoint(source.audit.settings):
+            yield source.at_key("transport", _DEFAULT_KNET, AssumptionKind.GUESS)
+    ignored = set() if tool.transport is Transport.KNET else given & _KNET_KEYS
+    if source.written.broadcast and tool.transport is not Transport.UDP:
+        ignored.add("broadcast")
+    if tool.transport is not Transport.KNET:
+        link_keys = {key for link in source.written.links.values() for key in link.model_fields_set}
+        for key in sorted(link_keys - {"on", "port"}):
+            yield source.at_key("links", f"{key} has no effect with the {tool.transport.value} transport")
+    for key in sorted(ignored):
+        yield source.at_key(key, f"{key} has no effect with the {tool.transport.value} transport")
+
+
+def _omitted_parts(source: _Source, tool: PlanCorosync) -> Iterator[Assumption]:
+    """Yield an assumption for each configured link or quorum device that the plan leaves out."""
+    planned = {link.number for link in tool.knet.links}
+    for number, address in source.audit.links.items():
+        if number not in planned and number != min(source.audit.links):
+            reason = (
+                f"link {number} is not simulated, because the nodes in the scenario do not have its "
+                f'addresses; add the interfaces, or name them with "links: {{{number}: eth1}}"'
+                if tool.transport is Transport.KNET
+                else SECOND_LINK
+            )
+            text = quote(f"ring{number}_addr", address.value)
+            yield source.at_gap(Gap(line=address.line, text=text, reason=reason))
+    device = source.audit.device
+    if device is not None and not tool.qnetd_host and "quorum_device" not in source.written.model_fields_set:
+        reason = (
+            "the quorum device and its votes are not simulated, because no node in the scenario has this "
+            'address; add the node, or name it with "quorum_device: NODE"'
+        )
+        yield source.at_gap(Gap(line=device.line, text=quote("host", device.value), reason=reason))
+
+
+def _addresses(source: _Source, tool: PlanCorosync, plan: Plan) -> Iterator[Assumption]:
+    """Yield an assumption for each corosync address setting that conflicts with the simulated cluster
+    network.
+
+    If the configured addresses do not exist in the scenario, the cluster runs on the interfaces that the
+    scenario specifies. This is reported unless the scenario specifies no addresses and no node is multihomed.
+    """
+    addresses = source.audit.addresses
+    wrong_version = f"ipv{6 if tool.version == 4 else 4}"
+    if source.value("ip_version") == wrong_version or (
+        tool.version == 4 and any(":" in address.value for address in addresses)
+    ):
+        yield source.at_key(
+            "ip_version", f"the cluster runs over IPv{tool.version}, as the scenario specifies"
+        )
+    interfaces = Counter(host.owner for host in plan.hosts)
+    hosts = [plan.host(name) for name in tool.endpoints(tool.knet.links[0])]
+    if (link := source.written.links.get(0)) is not None and link.on is not None:
+        return
+    used = {address for host in hosts for address in (host.address, host.address6)}
+    literal = {setting: parsed for setting in addresses if (parsed := literal_address(setting.value))}
+    if not used.isdisjoint(literal.values()):
+        reason = "no node has this address, so the real node would not join; the simulated node uses its own"
+        for setting in (setting for setting, parsed in literal.items() if parsed not in used):
+            yield source.at_gap(Gap(line=setting.line, text=quote("address", setting.value), reason=reason))
+        return
+    has_addresses = any(node.address for node in source.variant.scenario.network.nodes.values())
+    if all(interfaces[host.owner] == 1 for host in hosts) and not (has_addresses and literal):
+        return
+    reason = "the cluster uses the interfaces specified in the scenario, regardless of the configured address"
+    for address in addresses:
+        yield source.at_gap(Gap(line=address.line, text=quote("address", address.value), reason=reason))
+    if not addresses and source.value("bindnetaddr") is not None:
+        yield source.at_key("bindnetaddr", reason)
+
+
+def _mismatches(common: _Source, node: _Source, tool: PlanCorosync) -> Iterator[_Found]:
+    """Yield an assumption for each difference in a node's configuration that the simulation ignores."""
+    if tool.transport is not Transport.KNET and (
+        node.audit.encryption != common.audit.encryption or node.value("key") != common.value("key")
+    ):
+        key = next(
+            (key for key in ("crypto_cipher", "crypto_hash", "key") if node.value(key) != common.value(key)),
+            "secauth",
+        )
+        yield node.at_key(
+            key, "this node's encryption differs from the cluster's, which is modelled only for knet"
+        )
+    if node.audit.device is not None and not tool.qnetd_host:
+        reason = "a quorum device that only some nodes use is not simulated"
+        yield node.at_gap(Gap(line=node.audit.device.line, text="", reason=reason))
+    if common.written.config is None:
+        return
+    if node.value("config_version") != common.value("config_version"):
+        if not any(tool.on(host).config_version for host in tool.hosts):
+            yield node.at_key("config_version", "a different config_version in cluster.conf is not modelled")
+        elif tool.transport is not Transport.KNET and any(map(tool.is_outdated, tool.hosts)):
+            yield _unless_installed(node.at_key("config_version", _VERSION_RACE), tool)
+    if node.audit.nodes and common.audit.nodes and node.audit.nodes != common.audit.nodes:
+        reason = "this node's node list differs from the cluster's, which is not modelled"
+        line = next((address.line for address in node.audit.addresses), 1)
+        yield node.at_gap(Gap(line=line, text="", reason=reason))
+
+
+def _key_positions(node: Node) -> Iterator[FilePosition]:
+    if isinstance(node, Mapping):
+        for key, value in node.entries:
+            yield key.where
+            yield from _key_positions(value)
+    elif not isinstance(node, Scalar):
+        for item in node.items:
+            yield from _key_positions(item)

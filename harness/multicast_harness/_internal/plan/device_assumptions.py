@@ -1,0 +1,29 @@
+"""Record, as assumptions, where the simulated connection to qnetd may differ from a real TCP connection."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+
+from multicast_harness._internal.plan.types.model import Plan
+from multicast_harness._internal.plan.types.tools import PlanTool
+from multicast_harness._internal.plan.workloads.corosync import PlanCorosync
+from multicast_harness._internal.plan.workloads.quorum_rules import device_config, device_users, find_block
+
+
+def device_doubts(plan: Plan, cluster: PlanTool) -> Iterator[str]:
+    """Yield a description of each assumption that a cluster's built-in quorum device depends on."""
+    assert isinstance(cluster, PlanCorosync)
+    users = device_users(cluster)
+    blocks = (find_block(plan, cluster, node) for node in users)
+    for host in dict.fromkeys(block.host for block in blocks if block is not None and not block.rule):
+        yield f"the firewall on {host} cannot be evaluated for TCP, and is assumed to accept qnetd's traffic"
+    if users and any(switch.filters for switch in plan.switches):
+        yield "the TCP connection to qnetd is sent as UDP, so port and bridge filters treat it differently"
+    common = device_config(cluster)
+    for node in users:
+        own = device_config(cluster.on(node))
+        if common is None or own is None:
+            continue
+        rules = [(device.algorithm, device.tie_breaker, device.timeout_s) for device in (common, own)]
+        if rules[0] != rules[1]:
+            yield f"the quorum device settings of {node} differ, which the built-in qnetd ignores"

@@ -1,0 +1,192 @@
+"""Timeline steps that the user applies interactively to a running network.
+
+``sw1.querier=on`` is short for ``set: {switch: sw1, querier: on}``. Any other input is a step as it would
+appear in a scenario file, such as ``link_down: n3`` or ``link_down=n3``. New steps are appended to the
+earlier steps and the whole scenario is planned again. Interactive steps and steps in a scenario file
+therefore share the code for validation and for the reactions of the spanning tree and bonds.
+"""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Iterable
+from dataclasses import dataclass, replace
+from pathlib import Path
+
+from multicast_harness._internal.errors import ExitCode, HarnessError, Problem, ScenarioError
+from multicast_harness._internal.name_matching import resolve_name
+from multicast_harness._internal.plan.build import build
+from multicast_harness._internal.plan.topology.ipv6 import has_ipv6
+from multicast_harness._internal.plan.topology.links import Cable, host_cable, link_cable
+from multicast_harness._internal.plan.types.model import Plan
+from multicast_harness._internal.scenario.flow_style import flow
+from multicast_harness._internal.scenario.loader import LoadedVariant, revise_variant
+from multicast_harness._internal.scenario.source import (
+    Mapping,
+    Node,
+    Scalar,
+    Sequence,
+    closest,
+    parse,
+    put,
+    to_data,
+)
+from multicast_harness._internal.scenario.source.duration import MAX_DURATION_S
+from multicast_harness._internal.scenario.timeline import ACTIONS
+from multicast_harness._internal.scenario.tools import tool_of
+
+_SHORT = re.compile(r"\s*(?P<place>[^\s=:{}\[\]]+)\s*=(?P<value>.*)", re.DOTALL)
+_QUERIERS = frozenset({"querier", "mld_querier"})
+_TIME_KEYS = ("start", "stop")
+_EXAMPLES = "use a setting such as sw1.querier=on, or a timeline step such as 'link_down: n3'"
+
+
+class StepError(HarnessError):
+    """Raised when a live step is malformed or cannot be applied to the running network.
+
+    The message has one line per error.
+    """
+
+    exit_code = ExitCode.BAD_INPUT
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class LiveScenario:
+    """A scenario variant whose network is running, with the steps that the user has applied so far.
+
+    If ``at_rest`` is true, the timeline and the programs in the scenario file are ignored, and no traffic
+    starts or stops automatically.
+    """
+
+    variant: LoadedVariant
+    at_rest: bool
+    steps: tuple[Mapping, ...] = ()
+
+    def with_steps(self, texts: Iterable[str], at_s: float, plan: Plan) -> LiveScenario:
+        """Return a copy of the scenario with additional steps, all scheduled at ``at_s``.
+
+        ``plan`` is the plan from before the new steps. Raises StepError for an invalid step and
+        UnknownNameError for an unknown name.
+        """
+        at_s = min(at_s, MAX_DURATION_S)  # a fast lab can outlive the longest valid duration
+        steps = tuple(_read(text, plan, at_s) for text in texts)
+        return replace(self, steps=(*self.steps, *steps))
+
+    def plan(self) -> Plan:
+        """Build the plan, including the added steps.
+
+        Raises StepError for errors in the added steps, and ScenarioError for errors in the file.
+        """
+        try:
+            variant = revise_variant(self.variant, early=lambda tree: tree, late=self._apply_steps)
+            return build(variant, ipv6=has_ipv6(self.variant.scenario), origin=self.variant)
+        except ScenarioError as error:
+            own = {step.where.file for step in self.steps}
+            step_problems = [problem for problem in error.problems if problem.file in own]
+            if not step_problems:
+                raise
+            raise StepError("\n".join(dict.fromkeys(map(_format_problem, step_problems)))) from error
+
+    def text(self) -> str:
+        """Format the steps that the user added to the running network as timeline entries for a scenario
+        file.
+        """
+        return "".join(f"  - {{{flow(step)}}}\n" for step in self.steps)
+
+    def _apply_steps(self, tree: Mapping) -> Mapping:
+        """Return the scenario's YAML tree with the live steps appended to the timeline.
+
+        The duration and the expectations are removed.
+        """
+        changed: Node = tree
+        for name in ("expect", "duration", *(("timeline", "programs") if self.at_rest else ())):
+            changed = put(changed, (name,), _null(tree))
+        if self.at_rest:
+            changed = _without_schedule(changed)
+        assert isinstance(changed, Mapping)
+        before = changed.get("timeline")
+        items = (*(before.items if isinstance(before, Sequence) else ()), *self.steps)
+        if not items:
+            return changed
+        laid = put(changed, ("timeline",), Sequence(items=items, where=items[0].where))
+        assert isinstance(laid, Mapping)
+        return laid
+
+
+def all_link_ends(plan: Plan) -> tuple[Cable, ...]:
+    """Return every link in the network as a pair of link ends, the form that ``Plan.relayed`` uses."""
+    own = (host_cable(host) for host in plan.hosts if not plan.switch(host.switch).is_bond)
+    return (*own, *map(link_cable, plan.links))
+
+
+def _without_schedule(tree: Node) -> Node:
+    """Remove the probe tools and all traffic start and stop times from a scenario's YAML tree."""
+    traffic = tree.get("traffic") if isinstance(tree, Mapping) else None
+    if not isinstance(traffic, Mapping):
+        return tree
+    for key, use in traffic.entries:
+        if tool_of(to_data(use)):
+            tree = put(tree, ("traffic", key.text), _null(use))
+            continue
+        for name in _TIME_KEYS:
+            if isinstance(use, Mapping) and use.get(name) is not None:
+                tree = put(tree, ("traffic", key.text, name), _null(use))
+    return tree
+
+
+def _null(node: Node) -> Scalar:
+    return Scalar(value=None, text="null", where=node.where)
+
+
+# --- parsing ----------------------------------------------------------------------------------------------
+
+
+def _read(text: str, plan: Plan, at_s: float) -> Mapping:
+    """Parse the text of one live step. Raises StepError if the step is invalid."""
+    place = Path(text)
+    try:
+        match = _SHORT.fullmatch(text)
+        written = _expand_shorthand(match["place"], parse(match["value"], place), plan) if match else None
+        step = written or parse(text, place)
+        if not isinstance(step, Mapping):
+            raise StepError(f"{text}: invalid step; {_EXAMPLES}")
+        if step.get("at") is not None:
+            raise StepError(f'{text}: the step is applied immediately, so it cannot have a time; remove "at"')
+        at = parse(f"{at_s:.3f}".rstrip("0").rstrip(".") + "s", place)
+    except ScenarioError as error:
+        raise StepError("\n".join(map(_format_problem, error.problems))) from error
+    key = Scalar(value="at", text="at", where=step.where)
+    return Mapping(entries=((key, at), *step.entries), where=step.where)
+
+
+def _expand_shorthand(place: str, value: Node, plan: Plan) -> Node:
+    """Expand shorthand such as ``sw1.querier=on`` or ``link_down=n3`` to a full timeline step."""
+    empty = Mapping(entries=(), where=value.where)
+    if place in ACTIONS:
+        return put(empty, (place,), value)
+    switches = {name: None for switch in plan.switches for name in (switch.chassis, switch.name)}
+    device, setting = _split_target(place, (*switches, *(host.name for host in plan.hosts)))
+    name = Scalar(value=device, text=device, where=value.where)
+    if device in switches:
+        return put(put(empty, ("set", "switch"), name), ("set", *setting.split(".")), value)
+    if setting in _QUERIERS and isinstance(value, Scalar) and value.text in {"on", "off"}:
+        return put(empty, (f"{'start' if value.text == 'on' else 'stop'}_{setting}",), name)
+    raise StepError(f"{place}: {device} is not a switch; {_EXAMPLES}")
+
+
+def _split_target(place: str, devices: tuple[str, ...]) -> tuple[str, str]:
+    """Split a target such as ``sw1.20.querier`` into a device name and a setting name.
+
+    Device names may contain dots or be abbreviated.
+    """
+    found = max((name for name in devices if place.startswith(f"{name}.")), key=len, default="")
+    if found:
+        return found, place[len(found) + 1 :]
+    device, _, setting = place.partition(".")
+    if not setting:
+        raise StepError(f"{place}: unknown step{closest(place, ACTIONS)}; {_EXAMPLES}")
+    return resolve_name(device, devices, "device"), setting
+
+
+def _format_problem(problem: Problem) -> str:
+    return f"{problem.file}: {problem.message}"

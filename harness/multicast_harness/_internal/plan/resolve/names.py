@@ -1,0 +1,365 @@
+"""Resolve the device names in a scenario, and collect validation errors.
+
+A node definition named ``n`` with a count of 3 creates n1, n2 and n3. In a list of node names, ``n`` then
+refers to all three nodes.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Mapping
+from dataclasses import dataclass, field
+
+from multicast_harness._internal.assumptions import Assumption, AssumptionKind
+from multicast_harness._internal.errors import Problem, ScenarioError
+from multicast_harness._internal.plan.resolve.device_names import domain_name, interface_name
+from multicast_harness._internal.scenario.loader import LoadedVariant
+from multicast_harness._internal.scenario.network import MAX_NODES, Network
+from multicast_harness._internal.scenario.source import closest
+from multicast_harness._internal.scenario.switches import MAX_SWITCHES
+from multicast_harness._internal.scenario.values import split_vlan
+
+RESERVED = frozenset({"all", "none", "members", "non-members", "router-ports"})
+"""Keywords that have a special meaning in lists of node names."""
+
+Loc = tuple[str | int, ...]
+
+
+class ErrorCollector:
+    """Collects the validation errors of one variant so that they can all be reported at once.
+
+    It also collects the ``assumptions`` that planning makes about valid input.
+    """
+
+    def __init__(self, variant: LoadedVariant) -> None:
+        self._variant = variant
+        self._found: list[Problem] = []
+        self._count = 0
+        self.assumptions: list[Assumption] = []
+
+    def __len__(self) -> int:
+        """Return the number of validation errors, including errors that were counted but not listed."""
+        return self._count
+
+    def add(self, loc: Loc, message: str, *, key: bool = False, certain: bool = False) -> None:
+        """Add a validation error for the value at ``loc`` in the scenario file, or for its key if ``key`` is
+        true.
+
+        Invalid parts of the scenario may already have been removed because of earlier errors. In that case,
+        the new error is reported only if it cannot be a side effect of the removal. This requires that
+        ``certain`` is true or that the section containing ``loc`` is unaffected.
+        """
+        self._count += 1
+        if certain or not self._may_be_secondary(loc):
+            self._found.append(self._variant.where(loc, key=key).problem(message))
+
+    def assume(self, loc: Loc, kind: AssumptionKind, reason: str, *, line: str = "") -> None:
+        """Record an assumption about the value at ``loc`` in the scenario file.
+
+        ``line`` identifies the device configuration line that the value came from, if that line is known.
+        """
+        file, _, number = line.rpartition(":")
+        if not (file and number.isdecimal()):
+            place = self._variant.where(loc)
+            file, number = str(place.file), str(place.line)
+        self.assumptions.append(Assumption(kind=kind, file=file, line=int(number), reason=reason))
+
+    def scenario_line(self, loc: Loc) -> str:
+        """Format a location in the scenario file as ``file:line``.
+
+        The directory is omitted, so the result is the same on every host.
+        """
+        place = self._variant.where(loc)
+        return f"{place.file.name}:{place.line}"
+
+    def add_all(self, loc: Loc, found: Iterable[tuple[str, str]]) -> None:
+        """Add a validation error for each (key, message) pair.
+
+        The keys are relative to the location ``loc``.
+        """
+        for key, message in found:
+            self.add((*loc, key), message)
+
+    def add_reported(self) -> None:
+        """Count a validation error without listing it, because it was reported when the scenario file was
+        loaded.
+        """
+        self._count += 1
+
+    def add_unknown(self, loc: Loc, kind: str, name: str, known: Iterable[str]) -> None:
+        """Add an error for an unknown name, suggesting the closest known name."""
+        self._count += 1
+        doubts = self._variant.doubts
+        made_as = kind if kind in {"stream", "step"} else "device"
+        if doubts is None or not doubts.affects_name(made_as, name):
+            self._found.append(self._variant.where(loc).problem(_unknown(kind, name, known)))
+
+    def _may_be_secondary(self, loc: Loc) -> bool:
+        """Return whether an error at ``loc`` may be a side effect of removing invalid scenario entries."""
+        doubts = self._variant.doubts
+        if doubts is None:
+            return False
+        place = self._variant.where(loc[:2])
+        written = self._variant.scenario.duration is not None
+        return doubts.about(str(loc[0]), (place.line, place.column), duration_written=written)
+
+    def raise_all(self) -> None:
+        """Raise ScenarioError if there were any errors."""
+        if self._count:
+            raise ScenarioError(tuple(self._found))
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class Names:
+    """The names of all devices in a scenario, grouped by device type and listed in file order.
+
+    ``several`` maps the name of each device definition that has a ``count`` to the names of the devices that
+    it creates. ``levels`` groups the switches by their definition in the scenario file. ``vlans`` holds the
+    VLAN IDs of each switch that has VLANs.
+    """
+
+    switches: tuple[str, ...]
+    nodes: tuple[str, ...]
+    routers: tuple[str, ...]
+    several: dict[str, tuple[str, ...]] = field(default_factory=dict)
+    levels: tuple[tuple[str, ...], ...] = ()
+    vlans: dict[str, tuple[int, ...]] = field(default_factory=dict)
+    starts: dict[str, float] = field(default_factory=dict)
+    """Maps each node or router that starts after the beginning of the scenario to its start time."""
+    interfaces: tuple[str, ...] = ()
+    """The additional interfaces of multihomed nodes, such as n1.eth1."""
+    router_interfaces: tuple[str, ...] = ()
+    """The additional interfaces of routers. These are also included in ``routers``."""
+    ports: dict[str, frozenset[str]] = field(default_factory=dict)
+    """Maps each switch that has named ports to the names of its ports and neighbouring devices.
+
+    The names include ports and devices that are left out of the plan.
+    """
+
+    @property
+    def hosts(self) -> tuple[str, ...]:
+        """The names of all hosts: first the nodes, then the routers, then the additional
+        interfaces of nodes.
+        """
+        return self.nodes + self.routers + self.interfaces
+
+    def canonical(self, name: str) -> str:
+        """Return the plan's name for a default interface, e.g. ``n1`` for ``n1.eth0``.
+
+        Any other name is returned unchanged.
+        """
+        host = name.rpartition(".")[0]
+        return host if self.several.get(name) == (host,) else name
+
+    def interfaces_of(self, host: str) -> tuple[str, ...]:
+        """Return the names of a host's interfaces, starting with the interface named after the host.
+
+        If ``host`` is itself an additional interface, such as n1.eth1, return only that interface.
+        """
+        others = (*self.interfaces, *self.router_interfaces)
+        return (host, *(name for name in others if name.rpartition(".")[0] == host))
+
+    @property
+    def domains(self) -> tuple[str, ...]:
+        """The names of all broadcast domains.
+
+        A broadcast domain is a switch without VLANs (sw1) or one VLAN of a switch (sw1.20).
+        """
+        return tuple(domain for switch in self.switches for domain in self.domains_of(switch))
+
+    def domains_of(self, switch: str) -> tuple[str, ...]:
+        """Return the broadcast domains of a switch, in the order of its VLANs."""
+        return tuple(domain_name(switch, vlan) for vlan in self.vlans.get(switch, (None,)))
+
+    def expanded(self, name: str, among: tuple[str, ...]) -> tuple[str, ...]:
+        """Expand a name to the devices that it refers to, e.g. ``n`` to n1, n2 and n3.
+
+        Return an empty tuple unless all of the devices are in ``among``.
+        """
+        if name in among:
+            return (name,)
+        group = self.several.get(name, ())
+        return group if group and set(group) <= set(among) else ()
+
+    def who(
+        self, who: tuple[str, ...], loc: Loc, mistakes: ErrorCollector, *, everyone: tuple[str, ...]
+    ) -> tuple[str, ...]:
+        """Resolve a list of host names, preserving order and removing duplicates.
+
+        "all" expands to ``everyone``, and "-name" excludes a host.
+        """
+        chosen: dict[str, None] = {}
+        for index, word in enumerate(who):
+            name = word.removeprefix("-")
+            if word == "all":
+                chosen.update(dict.fromkeys(everyone))
+                continue
+            hosts = self.expanded(name, self.hosts)
+            if not hosts:
+                mistakes.add_unknown((*loc, index), "node", name, (*self.hosts, *self.several))
+            for host in hosts:
+                if word.startswith("-"):
+                    chosen.pop(host, None)
+                else:
+                    chosen[host] = None
+        return tuple(chosen)
+
+    def known(self, kind: str, name: str, among: tuple[str, ...], loc: Loc, mistakes: ErrorCollector) -> bool:
+        """Return whether the canonical form of ``name`` is in ``among``, and report an error otherwise."""
+        if self.canonical(name) in among:
+            return True
+        if several := self.expanded(name, among):
+            them = f"{', '.join(several[:3])}{', ...' * (len(several) > 3)}"
+            hint = f"use {them}" if len(several) == 1 else "specify one of them"
+            mistakes.add(loc, f"expected a single device name, but {name} expands to {them}; {hint}")
+        else:
+            mistakes.add_unknown(loc, kind, name, among)
+        return False
+
+
+def _unknown(kind: str, name: str, known: Iterable[str]) -> str:
+    """Return the error message for an unknown name, suggesting the closest known name."""
+    names = tuple(known)
+    listed = f"; available: {', '.join(names)}" if 0 < len(names) <= 8 else ""
+    return f'unknown {kind} "{name}"{closest(name, names) or listed or "; none are defined" * (not names)}'
+
+
+def read_names(network: Network, mistakes: ErrorCollector) -> Names:
+    """Collect the names of all devices, and report duplicates."""
+    vlans: dict[str, tuple[int, ...]] = {}
+    several: dict[str, tuple[str, ...]] = {}
+    taken: dict[str, str] = {}
+
+    def expand(section: str, name: str, count: int | None) -> tuple[str, ...]:
+        if name in RESERVED:
+            message = f'"{name}" is a reserved word; choose another name'
+            mistakes.add(("network", section, name), message, key=True, certain=True)
+        if objection := _name_error(name, count):
+            mistakes.add(("network", section, name), objection, key=True, certain=True)
+        names = (name,) if count is None else tuple(f"{name}{number}" for number in range(1, count + 1))
+        if count is not None:
+            several[name] = names
+        for new in names:
+            if new in taken:
+                mistakes.add(
+                    ("network", section, name),
+                    f"the name {new} is already used by the entry {taken[new]}",
+                    key=True,
+                )
+            taken[new] = f"{section}.{name}"
+        return names
+
+    levels: list[tuple[str, ...]] = []
+    _check_device_counts(network, mistakes)
+    for section, devices in (("switches", network.switches), ("bridges", network.bridges)):
+        for name, entry in devices.items():
+            made = expand(section, name, entry.count)
+            levels.append(made)
+            if entry.vlans:
+                vlans.update(dict.fromkeys(made, tuple(entry.vlans)))
+                ids = entry.vlans if entry.count else ()
+                several.update({f"{name}.{vlan}": tuple(f"{new}.{vlan}" for new in made) for vlan in ids})
+    routers = tuple(new for name in network.routers for new in expand("routers", name, None))
+    nodes = [new for name, entry in network.nodes.items() for new in expand("nodes", name, entry.count)]
+    interfaces = _interfaces(network, several)
+    of_routers = _interfaces_of_routers(network, several)
+    return Names(
+        switches=tuple(name for level in levels for name in level),
+        nodes=tuple(nodes),
+        routers=routers + of_routers,
+        several=several,
+        levels=tuple(levels),
+        vlans=vlans,
+        starts=_starts(network, several, interfaces + of_routers),
+        interfaces=interfaces,
+        router_interfaces=of_routers,
+    )
+
+
+def _starts(
+    network: Network, several: Mapping[str, tuple[str, ...]], interfaces: tuple[str, ...]
+) -> dict[str, float]:
+    found = {name: router.starts for name, router in network.routers.items() if router.starts is not None}
+    for name, nodes in network.nodes.items():
+        if nodes.starts is not None:
+            found.update(dict.fromkeys(several.get(name, (name,)), nodes.starts))
+    found.update(
+        {
+            interface: found[node]
+            for interface in interfaces
+            if (node := interface.rpartition(".")[0]) in found
+        }
+    )
+    return found
+
+
+def _interfaces(network: Network, several: dict[str, tuple[str, ...]]) -> tuple[str, ...]:
+    """Return the names of the additional interfaces of multihomed nodes.
+
+    All interface names are also added to the name lookup table ``several``.
+    """
+    found: list[str] = []
+    for name, nodes in network.nodes.items():
+        made = several.get(name, (name,))
+        for nic in nodes.nics or ():
+            if nic == nodes.default_nic:
+                several.update({interface_name(new, nic): (new,) for new in made})
+                several[interface_name(name, nic)] = made
+            else:
+                own = tuple(interface_name(new, nic) for new in made)
+                found += own
+                if nodes.count is not None:
+                    several[interface_name(name, nic)] = own
+    return tuple(found)
+
+
+def _interfaces_of_routers(network: Network, several: dict[str, tuple[str, ...]]) -> tuple[str, ...]:
+    """Return the names of the additional interfaces of multihomed routers.
+
+    A router's first interface has the same name as the router. The interface names are also added to the name
+    lookup table ``several``.
+    """
+    found: list[str] = []
+    for name, router in network.routers.items():
+        first, *others = router.nics or ("eth0",)
+        if router.nics is not None:
+            several[interface_name(name, first)] = (name,)
+        found += (interface_name(name, nic) for nic in others)
+    return tuple(found)
+
+
+def _name_error(name: str, count: int | None) -> str:
+    """Return an error message if a device name uses dots in an invalid way, or "" if the name is valid."""
+    switch, vlan = split_vlan(name)
+    if vlan:
+        return (
+            f'"{name}" is not a valid device name, because it means VLAN {vlan} of {switch}; use '
+            f"{switch}-{vlan} instead"
+        )
+    if count is not None and "." in name:
+        return (
+            f'"count" cannot be used with a name that contains dots, because it would create {name}1; use a '
+            "name without dots, or a separate entry for each device"
+        )
+    return ""
+
+
+def _check_device_counts(network: Network, mistakes: ErrorCollector) -> None:
+    """Raise an error if the scenario has too many devices to plan.
+
+    The error is raised immediately, because processing that many devices would take too long.
+    """
+    nodes = sum(entry.count or 1 for entry in network.nodes.values())
+    devices = (*network.switches.values(), *network.bridges.values())
+    # With named ports, only the VLANs in use count. They are checked once they are known.
+    switches = sum((each.count or 1) * (1 if each.ports else len(each.vlans or (None,))) for each in devices)
+    if nodes > MAX_NODES:
+        mistakes.add(("network", "nodes"), f"too many nodes: got {nodes}, but the maximum is {MAX_NODES}")
+    if switches > MAX_SWITCHES:
+        section = "switches" if network.switches else "bridges"
+        message = (
+            f"too many switches: got {switches} (each VLAN counts as a switch), but the maximum is "
+            f"{MAX_SWITCHES}"
+        )
+        mistakes.add(("network", section), message)
+    if nodes > MAX_NODES or switches > MAX_SWITCHES:
+        mistakes.raise_all()

@@ -1,0 +1,60 @@
+"""Build the configuration of emulated IGMP and MLD hosts.
+
+An emulated host is a state machine that sends membership reports in place of a node's kernel.
+"""
+
+from __future__ import annotations
+
+from dataclasses import replace
+
+from multicast_harness._internal.net.protocols.dialect import Dialect
+from multicast_harness._internal.net.protocols.host_config import HostConfig, IgnoredQuery
+from multicast_harness._internal.net.wire.membership import Address
+from multicast_harness._internal.net.wire.mld import ALL_NODES
+from multicast_harness._internal.plan.resolve.addresses import mac_bytes
+from multicast_harness._internal.plan.settings.mld import MLD_VERSIONS
+from multicast_harness._internal.plan.types.devices import PlanHost
+from multicast_harness._internal.scenario.hosts import EmulatedHost
+
+_LINK_LOCAL_PREFIX = 64
+
+
+def emulated(written: EmulatedHost, host: PlanHost, prefix_length: int) -> HostConfig:
+    """Return the configuration of the IGMP state machine for ``host``."""
+    base = _emulated(written, host.address, host)
+    return replace(base, prefix_length=prefix_length, version=written.version)
+
+
+def emulated_mld(written: EmulatedHost, host: PlanHost) -> HostConfig:
+    """Return the configuration of the MLD state machine for ``host``.
+
+    MLD uses the link-local address (RFC 9777 section 5.2.14). Unless the scenario file sets an MLD version,
+    the host uses the MLD version that corresponds to its IGMP version. Raises ValueError for a host without
+    IPv6.
+    """
+    base = _emulated(written, host.address_for(ALL_NODES), host)
+    version: int | None = written.mld_version
+    if version is None and written.version is not None:
+        version = MLD_VERSIONS[written.version]
+    return replace(base, prefix_length=_LINK_LOCAL_PREFIX, dialect=Dialect.MLD, version=version)
+
+
+def _emulated(written: EmulatedHost, address: Address, host: PlanHost) -> HostConfig:
+    """Return the emulated host settings that IGMP and MLD have in common.
+
+    A ``reports_to`` address applies only to the protocol with the same address family.
+    """
+    to = written.reports_to
+    return HostConfig(
+        address=address,
+        mac=mac_bytes(host.mac),
+        reports=written.reports,
+        answers_queries=written.answers_queries,
+        leaves=written.leaves,
+        reports_to=to if to is not None and to.version == address.version else None,
+        router_alert=written.router_alert,
+        hops=written.ttl,
+        extra_delay_s=written.extra_delay,
+        ignores=tuple(kind for kind in IgnoredQuery if kind in written.ignores_queries),
+        mtu=host.mtu,
+    )

@@ -1,0 +1,207 @@
+"""Determine the IGMP and MLD behaviour of hosts, and the memberships that a switch can learn from their
+reports.
+
+Before a scenario starts, a lab waits until the switches have learned the initial group memberships. This
+module decides whether a switch must learn, may learn or can never learn each membership. The functions have
+no side effects.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Iterator
+from enum import Enum
+from typing import assert_never
+
+from multicast_harness._internal.net.protocols.dialect import Dialect, source_specific
+from multicast_harness._internal.net.protocols.host_config import HostConfig
+from multicast_harness._internal.net.protocols.querier_config import QuerierConfig
+from multicast_harness._internal.net.protocols.snooping_config import GroupLimit, HeaderCheck, SnoopingConfig
+from multicast_harness._internal.net.wire.membership import Address
+from multicast_harness._internal.plan.resolve.device_names import owner_of
+from multicast_harness._internal.plan.types.model import Cast, Plan, PlanHost, PlanStream, PlanSwitch
+from multicast_harness._internal.scenario.profiles import DataPlane
+
+_PREFIX_OF_A_LINK = 64
+UNSOLICITED_V2_S = 10.0
+UNSOLICITED_V3_S = 1.0
+"""The Unsolicited Report Intervals of IGMPv2 and IGMPv3, in seconds.
+
+See RFC 2236 section 8.10 and RFC 9776 section 8.11.
+"""
+MAX_BRIDGE_SOURCES = 32
+"""The maximum number of sources per group and port on a Linux bridge (net/bridge/br_private.h)."""
+
+
+class LearningCertainty(Enum):
+    """Whether a switch must, may or cannot learn a membership."""
+
+    CERTAIN = "certain"
+    POSSIBLE = "possible"
+    NEVER = "never"
+
+
+def queriers_at_start(plan: Plan) -> Iterator[QuerierConfig]:
+    """Yield the IGMP and MLD queriers that initially run on switches and hosts."""
+    behaviours = (behaviour for switch in plan.switches for behaviour in switch.behaviour.values())
+    yield from (querier for behaviour in behaviours if (querier := behaviour.effective_querier()) is not None)
+    queriers = (querier for host in plan.hosts for querier in host.querier.values())
+    yield from (querier.config for querier in queriers if querier.on)
+
+
+def mld_version(plan: Plan, host: PlanHost) -> int:
+    """Return the MLD version that a host uses.
+
+    This is the version forced by the scenario, if any, and otherwise the lowest version among the queriers
+    that run initially.
+    """
+    versions = (querier.version for querier in queriers_at_start(plan) if querier.dialect is Dialect.MLD)
+    return host.forced_version.get(Dialect.MLD, min(versions, default=Dialect.MLD.records_version))
+
+
+def igmp_querier(switch: PlanSwitch) -> QuerierConfig | None:
+    """Return the IGMP querier that initially runs on a switch, or None."""
+    behaviour = switch.behaviour.get(Dialect.IGMP)
+    return None if behaviour is None else behaviour.effective_querier()
+
+
+def sort_by_querier_address(switches: Iterable[PlanSwitch]) -> list[PlanSwitch]:
+    """Sort switches into startup order, with the lowest querier address first.
+
+    A Linux bridge does not send queries while it receives queries from another querier, so the first querier
+    to start would suppress the others. When all queriers start together, the lowest address must win the
+    election (RFC 2236 section 3).
+    """
+
+    def rank(switch: PlanSwitch) -> tuple[bool, int]:
+        querier = igmp_querier(switch)
+        address = 0 if querier is None else int(querier.address)
+        return address == 0, address
+
+    return sorted(switches, key=rank)
+
+
+def longest_response_s(plan: Plan) -> float:
+    """Return the longest time that hosts may take to report after a query or join, in scenario time."""
+    times_s = (querier.max_response_s for querier in queriers_at_start(plan))
+    return max(times_s, default=UNSOLICITED_V3_S)
+
+
+def count_initial_groups(plan: Plan) -> int:
+    """Return the maximum number of groups per protocol that a switch can learn before the timeline starts."""
+    groups = {stream.group for stream in plan.streams if stream.cast is Cast.MULTICAST}
+    groups.update(group for host in plan.hosts for group in host.own_groups)
+    of_ipv6 = sum(group.version == 6 for group in groups)
+    return max(of_ipv6, len(groups) - of_ipv6)
+
+
+def learning_certainty(
+    switch: PlanSwitch, host: PlanHost, stream: PlanStream, groups: int
+) -> LearningCertainty:
+    """Return whether a switch will certainly, possibly or never learn a host's membership from the host's
+    reports.
+
+    The result is uncertain in these cases:
+
+    - The host has a firewall, or the switch has a filter, which may drop the reports.
+    - The switch has no room for all ``groups``, or for all sources of one group.
+    - The group requires a source-specific join, but an older querier makes the host omit the sources.
+    - The host starts with a newer protocol version than the switch supports, and falls back only after
+      receiving an older query.
+    """
+    is_filtered = _filters_reports(switch, host, stream.group)
+    certainty = (
+        LearningCertainty.NEVER if is_filtered else _unfiltered_certainty(switch, host, stream, groups)
+    )
+    if is_filtered is None and certainty is LearningCertainty.CERTAIN:
+        return LearningCertainty.POSSIBLE
+    return certainty
+
+
+def _filters_reports(switch: PlanSwitch, host: PlanHost, group: Address) -> bool | None:
+    """Return whether a switch drops a host's reports on arrival, or None if that is uncertain."""
+    igmp = switch.behaviour.get(Dialect.IGMP)
+    blocked = [limit.port for limit in igmp.storm_control if not limit.rate_per_s] if igmp else []
+    if blocked and switch.name != host.switch:
+        return None
+    if host.port in blocked or not switch.filters:
+        return host.port in blocked
+    from multicast_harness._internal.plan.types.filtering import dropped_reports  # noqa: PLC0415  rarely needed
+
+    return dropped_reports(switch, host, group)
+
+
+def _unfiltered_certainty(
+    switch: PlanSwitch, host: PlanHost, stream: PlanStream, groups: int
+) -> LearningCertainty:
+    dialect = Dialect.of(stream.group)
+    behaviour = switch.behaviour.get(dialect)
+    if behaviour is None or not behaviour.snooping:
+        return LearningCertainty.CERTAIN
+    speaks = host.emulated.get(dialect)
+    if speaks is not None and not (speaks.reports and _passes_header_checks(behaviour, speaks)):
+        return LearningCertainty.NEVER
+    if stream.source_specific and set(stream.senders) <= {host.name}:
+        return LearningCertainty.NEVER  # the host is the only sender, so it joins no source
+    own = _port_of(switch, host) if behaviour.refused_groups else ""
+    if any(entry.includes(stream.group, own) for entry in behaviour.refused_groups):
+        return LearningCertainty.NEVER
+    any_source = behaviour.any_source_in_ssm or not source_specific(stream.group)
+    if not any_source and not stream.source_specific:
+        return LearningCertainty.NEVER
+    of_port = behaviour.above_most_groups is not GroupLimit.ALL_TO_PORT
+    rooms = (behaviour.most_groups, behaviour.most_groups_per_port if of_port else 0)
+    taken = len({entry.group for entry in behaviour.static_groups})
+    full = any(0 < room < groups + taken for room in rooms)
+    doubtful = (
+        host.firewall
+        or full
+        or _exceeds_source_limit(switch, stream)
+        or not any_source
+        or may_use_unsupported_version(switch, host, stream.group)
+    )
+    return LearningCertainty.POSSIBLE if doubtful else LearningCertainty.CERTAIN
+
+
+def _port_of(switch: PlanSwitch, host: PlanHost) -> str:
+    """Return the name of the switch port to which a host or the host's bond is connected.
+
+    Return an empty string if the host is not connected to the switch.
+    """
+    return next((port.name for port in switch.ports if owner_of(port.peer) == host.name), "")
+
+
+def may_use_unsupported_version(switch: PlanSwitch, host: PlanHost, group: Address) -> bool:
+    """Return whether a host may report in a version that the switch does not support."""
+    dialect = Dialect.of(group)
+    behaviour, machine = switch.behaviour.get(dialect), host.emulated.get(dialect)
+    spoken = host.forced_version.get(dialect, dialect.records_version)
+    spoken = spoken if machine is None else machine.newest_version
+    return behaviour is not None and behaviour.newest_version < spoken
+
+
+def _exceeds_source_limit(switch: PlanSwitch, stream: PlanStream) -> bool:
+    """Return whether a stream has more sources than a switch can store for one group on one port."""
+    genuine = switch.data_plane is DataPlane.LINUX_BRIDGE
+    return genuine and stream.source_specific and len(stream.senders) > MAX_BRIDGE_SOURCES
+
+
+def _passes_header_checks(behaviour: SnoopingConfig, host: HostConfig) -> bool:
+    """Return whether a host's reports pass the switch's header checks."""
+    read = behaviour.recognises(router_alert=host.router_alert)
+    return read and all(_passes_check(check, host) for check in behaviour.checks)
+
+
+def _passes_check(check: HeaderCheck, host: HostConfig) -> bool:
+    match check:
+        case HeaderCheck.ROUTER_ALERT:
+            return host.router_alert
+        case HeaderCheck.HOPS:
+            return host.hops == 1
+        case HeaderCheck.TRAFFIC_CLASS:
+            return True
+        case HeaderCheck.DESTINATION:
+            return (
+                host.reports_to is None
+            )  # IGMPv3/MLDv2 reports go to another address, but an older querier stops them
+        case _:
+            assert_never(check)

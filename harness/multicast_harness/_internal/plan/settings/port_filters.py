@@ -1,0 +1,75 @@
+"""Plan the packet filters of switches from ACLs, protected ports, private VLANs and the FORWARD chains of
+Linux bridges.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Mapping
+from dataclasses import replace
+
+from multicast_harness._internal.plan.resolve.names import ErrorCollector
+from multicast_harness._internal.plan.settings.switch_entry import SwitchEntry
+from multicast_harness._internal.plan.types.devices import PlanSwitch
+from multicast_harness._internal.plan.types.filters import FilterKind, SwitchFilter
+from multicast_harness._internal.scenario.profiles import DataPlane
+from multicast_harness._internal.scenario.switches import Switch
+
+
+def apply_port_filters(
+    switches: tuple[PlanSwitch, ...], entries: Mapping[str, SwitchEntry], errors: ErrorCollector
+) -> tuple[PlanSwitch, ...]:
+    """Return copies of the planned broadcast domains with their packet filters added.
+
+    ``entries`` maps the name of each physical switch to its definition in the scenario file.
+    """
+    if not any(_has_filters(entry.written) for entry in entries.values()):
+        return switches
+    # Most networks have no filters, and these modules load the firewall parsers.
+    from multicast_harness._internal.plan.settings.acls import AclPlanner  # noqa: PLC0415
+    from multicast_harness._internal.plan.settings.bridge_firewall import plan_bridge_firewalls  # noqa: PLC0415
+    from multicast_harness._internal.plan.settings.private_vlans import plan_private_vlans  # noqa: PLC0415
+
+    acls = AclPlanner(errors)
+    private = plan_private_vlans(switches, entries, errors)
+    firewalls = plan_bridge_firewalls(switches, entries, errors)
+    filtered = []
+    for switch in switches:
+        entry = entries.get(switch.chassis)
+        if entry is None or switch.is_bond:
+            filtered.append(switch)
+            continue
+        filters = (
+            *acls.filters(switch, entry),
+            *_protected_ports(switch, entry, errors),
+            *private.get(switch.name, ()),
+            *firewalls.get(switch.name, ()),
+        )
+        filtered.append(replace(switch, filters=filters))
+    return tuple(filtered)
+
+
+def _has_filters(written: Switch) -> bool:
+    return bool(
+        written.acls
+        or written.forward_firewall
+        or any(port.protected or port.promiscuous for port in written.ports.values())
+        or any(vlan.private for vlan in (written.vlans or {}).values())
+    )
+
+
+def _protected_ports(
+    switch: PlanSwitch, entry: SwitchEntry, errors: ErrorCollector
+) -> Iterator[SwitchFilter]:
+    ports = [port for port in switch.ports if (written := entry.port(port.label)) and written.protected]
+    if len(ports) < 2:
+        return
+    if switch.data_plane is DataPlane.OPENVSWITCH:
+        errors.add(
+            (*entry.loc, "ports", ports[0].label, "protected"),
+            'protected ports are not supported on a real Open vSwitch; add "emulated: on" to the switch',
+        )
+    names = tuple(port.name for port in ports)
+    line = (
+        "" if any(port.line or port.lines for port in ports) else errors.scenario_line((*entry.loc, "ports"))
+    )
+    yield SwitchFilter(kind=FilterKind.PROTECTED, ingress=names, egress=names, line=line)

@@ -1,0 +1,124 @@
+"""Add assumptions to a plan that record how the simulation simplifies the scenario.
+
+The assumptions state where a substitute replaces a real protocol, and which cluster settings are ignored.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Iterator
+from dataclasses import replace
+
+from multicast_harness._internal.assumptions import Assumption, AssumptionKind
+from multicast_harness._internal.plan.resolve.names import Names
+from multicast_harness._internal.plan.types.conditional import AssumptionCondition, ConditionalAssumption
+from multicast_harness._internal.plan.types.model import ExpectCluster, ExpectFound, ExpectReport, Plan
+from multicast_harness._internal.plan.types.tools import Made, PlanTool
+from multicast_harness._internal.plan.vendor_defaults import unverified_defaults
+from multicast_harness._internal.scenario.loader import LoadedVariant
+from multicast_harness._internal.scenario.tools import CorosyncUse, DiscoveryUse
+
+_VRRP_PORT = "the port is ignored, because VRRP (IP protocol 112) has no ports"
+_DISCOVERY = (
+    "this discovery protocol is simulated as a generic exchange of multicast requests and unicast replies"
+)
+_PREDICTED = "the model cannot run an installed program, so the built-in implementation replaces it"
+_BOND_HASH = (
+    "the Linux hash decides which traffic uses this bond member, but a real switch may use a different hash"
+)
+
+
+def with_assumptions(
+    plan: Plan, variant: LoadedVariant, names: Names, made: Iterable[Assumption] = ()
+) -> Plan:
+    """Return a copy of the plan that lists the assumptions from the scenario file and the assumptions made
+    during planning.
+
+    ``made`` holds the assumptions that earlier planning stages have made.
+    """
+    written = (entry.as_assumption() for entry in variant.scenario.assumptions or ())
+    found = (
+        *written,
+        *made,
+        *_traffic(variant, plan),
+        *_bonds(plan),
+        *unverified_defaults(variant, names, plan),
+    )
+    return replace(
+        plan,
+        assumptions=tuple(dict.fromkeys(item for item in found if isinstance(item, Assumption))),
+        conditional_assumptions=tuple(item for item in found if isinstance(item, ConditionalAssumption)),
+    )
+
+
+def _traffic(variant: LoadedVariant, plan: Plan) -> Iterator[Assumption | ConditionalAssumption]:
+    """Yield the assumptions about a scenario's traffic.
+
+    Only traffic that is evaluated by at least one expectation is considered.
+    """
+    evaluated = _evaluated_traffic(plan)
+    tools = {tool.name: tool for tool in plan.tools}
+    for name, written in variant.scenario.traffic.items():
+        if name not in evaluated:
+            continue
+        # The stream patterns use their real IP protocol, group and port.
+        pattern = getattr(written, "pattern", None)
+        if pattern == "keepalived" and "port" in written.model_fields_set:
+            yield replace(_stand_in(variant, name, "port", _VRRP_PORT), kind=AssumptionKind.NOT_MODELLED)
+        elif pattern is not None and isinstance(written, DiscoveryUse):
+            yield _stand_in(variant, name, "pattern", _DISCOVERY)
+        if name in tools and tools[name].made is Made.SYSTEM:
+            assumption = _stand_in(variant, name, "tool", _PREDICTED)
+            yield ConditionalAssumption(
+                assumption=assumption, condition=AssumptionCondition.PREDICTED, subjects=(name,)
+            )
+        if isinstance(written, CorosyncUse):
+            from multicast_harness._internal.plan.cluster_assumptions import cluster_assumptions  # noqa: PLC0415  rarely needed
+            from multicast_harness._internal.plan.fencing_assumptions import fencing_assumptions  # noqa: PLC0415  rarely needed
+
+            yield from cluster_assumptions(variant, plan, name)
+            yield from _quorum_device(variant, plan, tools[name])
+            yield from fencing_assumptions(variant, plan, name)
+
+
+def _quorum_device(
+    variant: LoadedVariant, plan: Plan, tool: PlanTool
+) -> Iterator[Assumption | ConditionalAssumption]:
+    from multicast_harness._internal.plan.device_assumptions import device_doubts  # noqa: PLC0415  rarely needed
+
+    where = variant.where(("traffic", tool.name), key=True)
+    for reason in device_doubts(plan, tool):
+        doubt = Assumption(kind=AssumptionKind.STAND_IN, file=str(where.file), line=where.line, reason=reason)
+        if tool.made is Made.SYSTEM:
+            yield ConditionalAssumption(
+                assumption=doubt, condition=AssumptionCondition.PREDICTED, subjects=(tool.name,)
+            )
+        else:
+            yield doubt
+
+
+def _evaluated_traffic(plan: Plan) -> set[str]:
+    numbers: set[int] = set()
+    for expectation in plan.expectations:
+        if isinstance(expectation, ExpectCluster | ExpectFound | ExpectReport):
+            numbers.add(expectation.tool)
+        elif (subject := getattr(expectation, "subject", None)) is not None:
+            numbers.update(subject.streams)
+    streams = {stream.name for stream in plan.streams if stream.number in numbers}
+    return streams | {tool.name for tool in plan.tools if tool.number in numbers}
+
+
+def _stand_in(variant: LoadedVariant, traffic: str, key: str, reason: str) -> Assumption:
+    where = variant.where(("traffic", traffic, key), key=True)
+    text = f"{key}: {getattr(variant.scenario.traffic[traffic], key)}"
+    return Assumption(
+        kind=AssumptionKind.STAND_IN, file=str(where.file), line=where.line, text=text, reason=reason
+    )
+
+
+def _bonds(plan: Plan) -> Iterator[Assumption]:
+    for action in plan.actions:
+        members = (impairment.cable for end in action.impaired for impairment in end.impairments)
+        if any(member is not None and member.count > 1 for member in members):
+            yield Assumption(
+                kind=AssumptionKind.STAND_IN, file=str(plan.file), line=action.line, reason=_BOND_HASH
+            )

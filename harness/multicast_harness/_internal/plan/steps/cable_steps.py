@@ -1,0 +1,360 @@
+"""Timeline steps that change link state and link impairments."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Sequence
+from dataclasses import replace
+from itertools import permutations
+
+from multicast_harness._internal.plan.resolve.device_names import chassis_of, owner_of
+from multicast_harness._internal.plan.resolve.names import ErrorCollector, Loc, Names
+from multicast_harness._internal.plan.steps.changes import Change
+from multicast_harness._internal.plan.steps.link_power import LinkPower
+from multicast_harness._internal.plan.steps.no_ops import NoOpDetector
+from multicast_harness._internal.plan.topology.aggregates import Aggregates, Member
+from multicast_harness._internal.plan.topology.cables import describe_loop, path
+from multicast_harness._internal.plan.topology.links import (
+    Cable,
+    Impairments,
+    describe_link,
+    host_cables,
+    link_cable,
+    physical,
+    resolve,
+)
+from multicast_harness._internal.plan.topology.network import PlannedNetwork
+from multicast_harness._internal.plan.topology.vlans import report_unknown_switch
+from multicast_harness._internal.plan.types.impairment import Impairment
+from multicast_harness._internal.plan.types.model import ActionKind, End, ImpairedEnd
+from multicast_harness._internal.scenario.links import CableDirection, Impair, Silence
+from multicast_harness._internal.scenario.timeline import Step
+
+
+class LinkSteps:
+    """Resolves the timeline steps that change the state or impairments of links, in chronological order.
+
+    The class also collects validation errors, including loops in a network without a spanning tree.
+    """
+
+    def __init__(
+        self, names: Names, network: PlannedNetwork, idle: NoOpDetector, mistakes: ErrorCollector
+    ) -> None:
+        self._names = names
+        self._network = network
+        self._idle = idle
+        self._mistakes = mistakes
+        self._cables = (*host_cables(network.hosts, network.bonds), *map(link_cable, network.links))
+        self._aggregates = Aggregates(network.aggregates)
+        self._impairments = Impairments(network.impaired, self._aggregates)
+        self._labels = network.labels()
+        self._now_s = 0.0
+        self._loops: set[tuple[Loc, tuple[str, ...]]] = set()
+        self._up = {(link.a, link.b): link.up for link in network.links}
+        self._power = LinkPower(self._cables, network.aggregates, names.switches)
+
+    def until(self, at_s: float) -> Iterator[tuple[float, Loc, Change]]:
+        """Yield the changes in bonds' active member links that are due by ``at_s``.
+
+        ``at_s`` also becomes the current time for the next timeline step.
+        """
+        for turn in self._aggregates.until(at_s):
+            impaired = self._impairments.again(turn.aggregate.ends)
+            yield turn.at_s, turn.loc, Change(kind=ActionKind.IMPAIR, text=turn.text, impaired=impaired)
+        self._now_s = at_s
+
+    def _member(self, names: Sequence[str]) -> Member | None:
+        """Return the first member link of a link aggregate that appears in ``names``.
+
+        Return None if no name refers to a member link.
+        """
+        found = (self._aggregates.member(name) for name in names)
+        return next((member for member in found if member is not None), None)
+
+    def _shares(
+        self, names: Sequence[str], ends: tuple[End, ...]
+    ) -> Iterator[tuple[Member | None, tuple[End, ...]]]:
+        """Yield the bond member that a step refers to, and the link ends that the step affects.
+
+        The member is None if the step does not refer to a bond member. If several aggregates share the
+        physical link, yield one pair for each aggregate, with that aggregate's ends on the affected sides of
+        the link.
+        """
+        member = self._member(names)
+        sharing = () if member is None else self._aggregates.sharing(member)
+        if len(sharing) < 2:
+            yield member, ends
+            return
+        places = [(shared, list(enumerate(shared.aggregate.ends))) for shared in sharing]
+        sides = {index % 2 for _, own in places for index, end in own if end in ends}
+        yield from ((shared, tuple(end for i, end in own if i % 2 in sides)) for shared, own in places)
+
+    def _notify_bond(self, member: Member | None, loc: Loc) -> None:
+        """Notify a bond of a change in one of its member links."""
+        if member is not None:
+            mute = self._impairments.mute(member.aggregate.ends, member.cable)
+            self._aggregates.changed(member, self._now_s, loc, mute=mute)
+
+    def impair(self, step: Step, written: Silence | Impair, loc: Loc) -> Change | None:
+        """Resolve a timeline step that changes the impairments of a link: ``silence``, ``restore`` or
+        ``impair``.
+        """
+        found = self._ends_in(written, loc)
+        if found is None:
+            return None
+        ends, words = found
+        changes = []
+        for member, own in self._shares(written.between or (written.from_ or "", written.to or ""), ends):
+            cable = "" if member is None else member.cable
+            changes.append(self._impair(step, own, words, resolve(written), loc, cable))
+            self._notify_bond(member, loc)
+        return replace(changes[0], impaired=tuple(end for change in changes for end in change.impaired))
+
+    def _impair(
+        self, step: Step, ends: tuple[End, ...], words: str, impairment: Impairment, loc: Loc, cable: str
+    ) -> Change:
+        frames = impairment.frames
+        of = f" for {frames}" if frames else ""
+        if step.silence is not None:
+            impaired = self._impairments.silence(ends, impairment, cable)
+            return Change(kind=ActionKind.SILENCE, text=f"silence {words}{of}", impaired=impaired)
+        if step.restore is not None:
+            if not self._impairments.silent(ends, impairment, cable):
+                self._mistakes.add(
+                    loc, f"there is nothing to restore: the link {words} is not silenced{of} at that time"
+                )
+            impaired = self._impairments.restore(ends, impairment, cable)
+            return Change(kind=ActionKind.RESTORE, text=f"restore {words}{of}", impaired=impaired)
+        impaired = self._impairments.impair(ends, impairment, cable)
+        return Change(kind=ActionKind.IMPAIR, text=f"impair {words}: {impairment}", impaired=impaired)
+
+    def _ends_in(self, written: CableDirection, loc: Loc) -> tuple[tuple[End, ...], str] | None:
+        """Return the link ends whose outgoing frames a timeline step affects, and a description
+        of the link.
+        """
+        if written.between is not None:
+            lanes = self.cable(written.between, (*loc, "between"))
+            words = f"{written.between[0]} <-> {written.between[1]}"
+            return (_ends(lanes), words) if lanes else None
+        if written.from_ is None or written.to is None:
+            raise AssertionError('expected a validated link direction to have both "from" and "to"')
+        lanes = self.cable((written.from_, written.to), (*loc, "from"))
+        return (tuple(here for here, _ in lanes), f"{written.from_} -> {written.to}") if lanes else None
+
+    def repair(self, names: tuple[str, ...], loc: Loc) -> Change | None:
+        """Remove all impairments from a link."""
+        lanes = self.cable(names, loc)
+        if not lanes:
+            return None
+        member = self._member(names)
+        words = describe_link(lanes, self._labels) if member is None else member.name
+        impaired: tuple[ImpairedEnd, ...] = ()
+        for shared, ends in self._shares(names, _ends(lanes)):
+            cable = "" if shared is None else shared.cable
+            if not impaired and not self._impairments.impaired(ends, cable):
+                self._mistakes.add(
+                    loc, f"there is nothing to repair: the link {words} has no impairment at that time"
+                )
+            impaired += self._impairments.repair(ends, cable)
+            self._notify_bond(shared, loc)
+        return Change(kind=ActionKind.REPAIR, text=f"repair {words}", impaired=impaired)
+
+    @property
+    def relayed(self) -> tuple[Cable, ...]:
+        """The links that must be emulated by a frame relay.
+
+        A relay is needed if a link's impairments delay frames at any time in the scenario, instead of only
+        dropping frames.
+        """
+        return self._impairments.relayed(self._cables)
+
+    def link(self, names: tuple[str, ...], loc: Loc, *, up: bool) -> tuple[Change, ...]:
+        """Bring a link up or down."""
+        lanes = self.cable(names, loc)
+        if not lanes:
+            return ()
+        if (member := self._member(names)) is not None:
+            sharing = self._aggregates.sharing(member)
+            return tuple(change for shared in sharing for change in self._link_of_bond(shared, loc, up=up))
+        self._idle.cable(lanes, loc, up=up)
+        return (self._set_lanes(lanes, loc, up=up, has_power=self._power.has_power(lanes[0])),)
+
+    def power(self, devices: Sequence[str], loc: Loc, *, on: bool) -> tuple[Change, ...]:
+        """Switch devices on or off, and return the changes to their links."""
+        self._power.switch(devices, on=on)
+        return self._follow_power(loc)
+
+    def stands_in_for(self, switch: str) -> tuple[str, ...]:
+        """Return the running MLAG peers whose bond members are simulated on the powered-off ``switch``."""
+        return self._power.stands_in_for(switch)
+
+    def _follow_power(self, loc: Loc) -> tuple[Change, ...]:
+        changes = [
+            self._set_lanes(lanes, loc, up=up)
+            for lanes, up in self._power.update()
+            if any(map(self._idle.is_plugged, lanes))
+        ]
+        members = sorted(self._power.members(), key=lambda entry: not entry[1])
+        changes += (
+            self._set_member(member, loc, up=up)
+            for member, up in members
+            if self._aggregates.is_down(member) is up
+        )
+        return tuple(changes)
+
+    def _set_lanes(self, lanes: Sequence[Cable], loc: Loc, *, up: bool, has_power: bool = True) -> Change:
+        kind = ActionKind.LINK_UP if up else ActionKind.LINK_DOWN
+        text = f"link {describe_link(lanes, self._labels)} {'up' if up else 'down'}"
+        if not has_power:
+            return Change(kind=kind, text=f"{text} (one end has no power)")
+        lanes = [lane for lane in lanes if not up or self._idle.is_plugged(lane)]
+        for lane in lanes:
+            self._switch_link(lane, loc, up=up)
+        active = [lane for lane in lanes if lane[0] not in self._network.wiring.inactive_ends]
+        return Change(
+            kind=kind, text=text if active else f"{text} (the port is inactive)", ends=_ends(active)
+        )
+
+    def _link_of_bond(self, member: Member, loc: Loc, *, up: bool) -> tuple[Change, ...]:
+        """Bring a member link of an aggregated bond up or down. The bond is down if all members are down."""
+        self._power.plug(member, up=up)
+        if self._power.affects(member.aggregate):
+            text = f"link {member.name} {'up' if up else 'down'} (one end has no power)"
+            return self._follow_power(loc) or (Change(kind=ActionKind.IMPAIR, text=text),)
+        near, far = member.aggregate.ends[:2]
+        if (not up and self._aggregates.is_last(member)) or not self._power.has_power((near, far)):
+            return self._follow_power(loc)
+        return (self._set_member(member, loc, up=up),)
+
+    def _set_member(self, member: Member, loc: Loc, *, up: bool) -> Change:
+        self._aggregates.set_link(member, up=up)
+        impaired = self._impairments.set_link(member.aggregate.ends, member.cable, up=up)
+        self._notify_bond(member, loc)
+        text = f"link {member.name} {'up' if up else 'down'}"
+        return Change(kind=ActionKind.IMPAIR, text=text, impaired=impaired)
+
+    def cable(self, names: tuple[str, ...], loc: Loc) -> tuple[Cable, ...]:
+        """Find a link by the names of its ends. The first end of the result matches the first name.
+
+        A single name is enough if it identifies a host or a port. For a trunk, the result has one link per
+        VLAN, unless a name selects a single VLAN (sw1.20).
+        """
+        written = tuple(dict.fromkeys(names))
+        names = tuple(map(self._planned_name, written))
+        bonds = (name for bond in self._network.bonds for name in (bond.device.name, bond.device.chassis))
+        devices = (*self._names.switches, *self._names.domains, *self._names.hosts, *bonds)
+        unknown_names = [name for name in names if name.partition(":")[0] not in devices]
+        for name in unknown_names:
+            place, device = (*loc, names.index(name)), name.partition(":")[0]
+            report_unknown_switch(
+                device, self._names, place, self._mistakes, kind="device", others=self._names.hosts
+            )
+        if unknown_names:
+            return ()
+        if len(names) == 1 and ":" not in names[0] and names[0] not in self._names.hosts:
+            self._mistakes.add(
+                loc,
+                f"{names[0]} is a switch, which does not identify a single link; specify a port "
+                f"({names[0]}:p1) or both ends of the link",
+            )
+            return ()
+        found = [lane for lane in self._oriented() if all(map(_is_end, names, lane))]
+        if not found and self._network.complete:
+            problem = "are not connected to each other" if len(names) == 2 else "is not a connected port"
+            if others := self._other_interfaces(names):
+                problem += f" by that interface; specify {' or '.join(others)}"
+            elif any(chassis_of(name.partition(":")[0]) in self._names.ports for name in names):
+                problem += " in any VLAN that works"
+            self._mistakes.add(loc, f"{' and '.join(written)} {problem}")
+        cables = {physical(lane)[0]: self._labels.get(lane[0], lane[0].port) for lane in found}
+        if len(cables) > 1:
+            ports = ", ".join(f"{here.device}:{port}" for here, port in cables.items())
+            are = "is" if len(names) == 1 else "are"
+            self._mistakes.add(
+                loc, f"{' and '.join(names)} {are} connected by several links; specify a port ({ports})"
+            )
+        return tuple(found) if len(cables) == 1 else ()
+
+    def _other_interfaces(self, names: tuple[str, ...]) -> list[str]:
+        """Return the additional interfaces of a host in ``names`` that are connected to the other device."""
+        return [
+            interface
+            for host, other in permutations(names, 2)
+            for interface in (*self._names.interfaces, *self._names.router_interfaces)
+            if interface.partition(".")[0] == host.partition(".")[0]
+            and any(_is_end(interface, near) and _is_end(other, far) for near, far in self._oriented())
+        ]
+
+    def _planned_name(self, name: str) -> str:
+        """Translate a port name or member link name from the scenario file to the corresponding port name in
+        the plan.
+        """
+        device, separator, port = name.partition(":")
+        device = self._names.canonical(device)
+        name = f"{device}{separator}{port}"
+        chassis = chassis_of(device)
+        planned = self._network.wiring.port_names.get(f"{chassis}:{port}")
+        if planned is not None:
+            return planned.replace(chassis, device, 1) if planned.startswith(f"{chassis}:") else planned
+        if port in self._names.ports.get(chassis, ()):
+            return f"{device}:"  # a port without a link, whose name may look like a planned name
+        member = self._aggregates.member(name)
+        return name if member is None else _end_of(member)
+
+    def _oriented(self) -> tuple[Cable, ...]:
+        return (*self._cables, *((b, a) for a, b in self._cables))
+
+    def check_loops_at_start(self) -> None:
+        """Report loops in the initial topology."""
+        joined: list[tuple[str, str]] = []
+        parts: dict[str, str] = {}
+        """The union-find forest of connected switches, which maps each switch to its parent.
+
+        The root of each connected component maps to itself.
+        """
+        for link, loc in zip(self._network.links, self._network.link_locs, strict=True):
+            if not link.up:
+                continue
+            a, b = _find_root(parts, link.a[0]), _find_root(parts, link.b[0])
+            if a == b:
+                self._check_loop(joined, (link.a[0], link.b[0]), loc)
+            parts[a] = b
+            joined.append((link.a[0], link.b[0]))
+
+    def _switch_link(self, cable: Cable, loc: Loc, *, up: bool) -> None:
+        ends = tuple((end.device, end.port) for end in cable)
+        for key in self._up:
+            if set(key) != set(ends):
+                continue
+            if up and not self._up[key]:
+                joined = [(a[0], b[0]) for (a, b), is_up in self._up.items() if is_up]
+                self._check_loop(joined, (key[0][0], key[1][0]), loc)
+            self._up[key] = up
+
+    def _check_loop(self, joined: list[tuple[str, str]], new: tuple[str, str], loc: Loc) -> None:
+        ring = () if self._network.tree is not None else path(joined, *new)
+        switches = (loc, tuple(map(chassis_of, ring)))
+        if ring and switches not in self._loops:  # report a loop once, not once per VLAN
+            self._loops.add(switches)
+            self._mistakes.add(loc, describe_loop(ring))
+
+
+def _find_root(parts: dict[str, str], switch: str) -> str:
+    """Return the root of the connected component that contains ``switch``."""
+    while (above := parts.setdefault(switch, switch)) != switch:
+        parts[switch] = switch = parts.setdefault(above, above)
+    return switch
+
+
+def _end_of(member: Member) -> str:
+    """Return the name of the logical port that represents the link aggregate of a member link."""
+    end = member.aggregate.ends[0]
+    return f"{end.device}:{end.port}"
+
+
+def _ends(lanes: Sequence[Cable]) -> tuple[End, ...]:
+    return tuple(end for lane in lanes for end in lane)
+
+
+def _is_end(name: str, end: End) -> bool:
+    devices = {end.device, chassis_of(end.device), owner_of(end.device)}
+    return any(name in {device, f"{device}:{end.port}"} for device in devices)

@@ -1,0 +1,36 @@
+"""The change that a timeline step makes to the network, before the time of that step has been resolved."""
+
+from __future__ import annotations
+
+from dataclasses import dataclass
+
+from multicast_harness._internal.net.protocols.dialect import Dialect
+from multicast_harness._internal.plan.settings.behaviour import SwitchConfiguration
+from multicast_harness._internal.plan.types.by_protocol import NEITHER, ByProtocol
+from multicast_harness._internal.plan.types.model import ActionKind, End, Forgery, ImpairedEnd
+from multicast_harness._internal.plan.types.programs import ProgramControl
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class Change:
+    """The effect of a timeline step on the network.
+
+    The class has the same fields as ``Action``, except for the time and the line number.
+    """
+
+    kind: ActionKind
+    text: str
+    target: str = ""
+    ends: tuple[End, ...] = ()
+    impaired: tuple[ImpairedEnd, ...] = ()
+    configured: ByProtocol[SwitchConfiguration] = NEITHER
+    dialect: Dialect = Dialect.IGMP
+    stream: int | None = None
+    forgery: Forgery | None = None
+    program: ProgramControl | None = None
+    after_s: tuple[float, ...] = (0.0,)
+    """The times at which a timeline step's change to the network is applied, as offsets in seconds from the
+    step's time.
+
+    A step that repeats has several offsets.
+    """

@@ -1,0 +1,226 @@
+"""Resolve ``forge`` timeline steps, which inject crafted packets, to complete packets and send times."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable
+from dataclasses import dataclass, replace
+
+from multicast_harness._internal.net.protocols.dialect import Dialect
+from multicast_harness._internal.net.wire.membership import (
+    Address,
+    GroupRecord,
+    Leave,
+    Message,
+    Query,
+    RecordReport,
+    RecordType,
+    Report,
+)
+from multicast_harness._internal.net.wire.mld import ALL_NODES
+from multicast_harness._internal.net.wire.pim import Hello, hello_frame
+from multicast_harness._internal.plan.resolve.addresses import mac_bytes
+from multicast_harness._internal.plan.resolve.names import ErrorCollector, Loc
+from multicast_harness._internal.plan.resolve.times import TimeResolver
+from multicast_harness._internal.plan.types.model import Forgery, PlanHost, PlanSwitch
+from multicast_harness._internal.scenario.hosts import (
+    Forge,
+    ForgedFrame,
+    ForgedHello,
+    ForgedLeave,
+    ForgedPacket,
+    ForgedQuery,
+    ForgedReport,
+)
+from multicast_harness._internal.scenario.source.duration import text as seconds
+
+MAX_REPETITIONS = 10_000
+"""The maximum number of times that a "forge" step can repeat.
+
+Each repetition adds one action to the plan and one record to the run.
+"""
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class ForgedStep:
+    """A forged packet, its description, and its send times in seconds after the time of the step."""
+
+    target: str
+    text: str
+    forgery: Forgery
+    after_s: tuple[float, ...]
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class Devices:
+    """Lookup tables for forging packets: hosts by name, and MAC addresses by IP address."""
+
+    hosts: dict[str, PlanHost]
+    macs: dict[Address, str]
+
+
+def macs(hosts: Iterable[PlanHost], switches: Iterable[PlanSwitch]) -> dict[Address, str]:
+    """Map every IP address of the network's devices to its MAC address."""
+    found: dict[Address, str] = {}
+    for host in hosts:
+        own = (host.address, host.address6, host.link_local)
+        found |= {address: host.mac for address in own if address is not None}
+    for switch in switches:
+        found[switch.address] = switch.mac
+        if Dialect.MLD in switch.querier_ready:
+            found[switch.querier_ready[Dialect.MLD].address] = switch.mac
+    return found
+
+
+def read_forge(
+    written: Forge, at_s: float, devices: Devices, moments: TimeResolver, loc: Loc, mistakes: ErrorCollector
+) -> ForgedStep | None:
+    """Resolve a ``forge`` timeline step, which injects a crafted packet.
+
+    Return None if the step is invalid.
+    """
+    host = devices.hosts.get(written.node)
+    if host is None:
+        return None
+    here = (*loc, written.message)
+    packet = written.packet
+    after_s = _after_s(written, at_s, moments, loc, mistakes)
+    source, source_mac = packet.source or _default_source(host, packet.dialect), packet.mac or host.mac
+    forgery = Forgery(message=_message(packet, source), source=source, source_mac=source_mac)
+    try:
+        _check(forgery)
+    except ValueError as error:
+        mistakes.add(here, str(error))
+        return None
+    if isinstance(packet, ForgedFrame):
+        forgery = replace(
+            forgery, destination=packet.destination, hops=packet.ttl, router_alert=packet.router_alert
+        )
+    if forgery.destination is not None and not forgery.destination.is_multicast:
+        mac = devices.macs.get(forgery.destination)
+        if mac is None:
+            text = (
+                f"the destination {forgery.destination} is neither a multicast group nor the address of a "
+                "device in this network"
+            )
+            mistakes.add((*here, "destination"), text)
+            return None
+        forgery = replace(forgery, destination_mac=mac)
+    return ForgedStep(target=host.name, text=_text(host, forgery), forgery=forgery, after_s=after_s)
+
+
+def _default_source(host: PlanHost, dialect: Dialect) -> Address:
+    """Return the source address that a host normally uses for IGMP or MLD messages.
+
+    If a scenario forges any IPv6 packet, every host has an IPv6 address.
+    """
+    return host.address if dialect is Dialect.IGMP else host.address_for(ALL_NODES)
+
+
+def _check(forgery: Forgery) -> None:
+    """Raise ValueError if the packet cannot be encoded."""
+    if isinstance(forgery.message, Hello):
+        hello_frame(forgery.message, source_mac=bytes(6))
+    else:
+        dialect = Dialect.of(forgery.source)
+        dialect.frame(forgery.message, source_mac=mac_bytes(forgery.source_mac), source=forgery.source)
+
+
+def _after_s(
+    written: Forge, at_s: float, moments: TimeResolver, loc: Loc, mistakes: ErrorCollector
+) -> tuple[float, ...]:
+    """Return the times at which a forged packet is sent, as offsets in seconds from its timeline step.
+
+    The first offset is 0.
+    """
+    if written.every is None:
+        return (0.0,)
+    times = written.times or 0
+    if written.until is not None:
+        until_s = moments.at_s(written.until, (*loc, "until"))
+        if until_s is None:
+            return (0.0,)
+        times = -int((at_s - until_s) // written.every)  # rounded up: nothing is sent at ``until`` itself
+        if times < 1:
+            mistakes.add(
+                (*loc, "until"),
+                f'"until" ({seconds(until_s)}) must be later than the first packet ({seconds(at_s)})',
+            )
+            return (0.0,)
+        if times > MAX_REPETITIONS:
+            mistakes.add(
+                (*loc, "every"), f"too many repetitions: got {times}, but the maximum is {MAX_REPETITIONS}"
+            )
+            return (0.0,)
+    return tuple(round(number * written.every, 9) for number in range(times))
+
+
+def _message(frame: ForgedPacket, source: Address) -> Message | Hello:
+    match frame:
+        case ForgedHello():
+            return Hello(source=source, hold_time_s=frame.hold)
+        case ForgedQuery():
+            return Query(
+                version=frame.spoken_version,
+                group=frame.group,
+                sources=frame.sources,
+                max_response_s=frame.max_response,
+            )
+        case ForgedReport(has_records=True):
+            kind = RecordType.ALLOW if frame.sources else RecordType.TO_EX
+            return RecordReport(records=(_record(kind, frame.group, frame.sources),))
+        case ForgedReport():
+            return Report(version=frame.spoken_version, group=frame.group)
+        case ForgedLeave(has_records=True):
+            return RecordReport(records=(_record(RecordType.TO_IN, frame.group),))
+        case ForgedLeave():
+            return Leave(group=frame.group)
+        case _:
+            raise AssertionError(frame)
+
+
+def _record(kind: RecordType, group: Address, sources: tuple[Address, ...] = ()) -> GroupRecord:
+    return GroupRecord(type=kind, group=group, sources=sources)
+
+
+def _text(host: PlanHost, forgery: Forgery) -> str:
+    """Describe a packet: ``n3 forges a query (version 2, 10 s) from 10.77.0.1 without router alert``."""
+    dialect = Dialect.of(forgery.source)
+    words = [f"{host.name} forges {_describe_message(forgery.message, dialect)}"]
+    if forgery.source != _default_source(host, dialect):
+        words.append(f"from {forgery.source}")
+    if forgery.source_mac != host.mac:
+        words.append(f"with source MAC {forgery.source_mac}")
+    if forgery.destination is not None:
+        words.append(f"to {forgery.destination}")
+    if forgery.hops != 1:
+        words.append(f"with {'TTL' if dialect is Dialect.IGMP else 'hop limit'} {forgery.hops}")
+    if not forgery.router_alert:
+        words.append("without router alert")
+    return " ".join(words)
+
+
+def _describe_message(message: Message | Hello, dialect: Dialect) -> str:
+    a = "a" if dialect is Dialect.IGMP else "an MLD"
+    records = f"(version {dialect.records_version})"
+    match message:
+        case Hello():
+            return f"a PIM hello with hold time {seconds(message.hold_time_s)}"
+        case Query():
+            about = "" if message.group is None else f" for {message.group}"
+            sources = _listed(message.sources, " and sources " if message.sources[1:] else " and source ")
+            return f"{a} query{about}{sources} (version {message.version}, {seconds(message.max_response_s)})"
+        case Report():
+            return f"{a} report for {message.group} (version {message.version})"
+        case Leave():
+            return f"{a} leave for {message.group}"
+        case RecordReport(records=(record,)) if record.type is RecordType.TO_IN:
+            return f"{a} leave for {record.group} {records}"
+        case RecordReport(records=(record,)):
+            return f"{a} report for {record.group}{_listed(record.sources, ' from ')} {records}"
+        case _:
+            raise AssertionError(message)
+
+
+def _listed(addresses: Iterable[object], before: str) -> str:
+    found = ", ".join(str(address) for address in addresses)
+    return f"{before}{found}" if found else ""

@@ -1,0 +1,99 @@
+"""Track which links lose their carrier because a device at one end has no power.
+
+An aggregated bond is modelled as one logical link to the switch of its first member. If the members are
+connected to two switches (MLAG) and the first switch is powered off, its logical link and its peer link stay
+up. The first switch then forwards the bond's traffic on behalf of its peer.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Iterator, Sequence
+
+from multicast_harness._internal.plan.resolve.device_names import chassis_of, owner_of
+from multicast_harness._internal.plan.topology.aggregates import Aggregate, Member
+from multicast_harness._internal.plan.topology.links import Cable, physical
+from multicast_harness._internal.plan.types.model import End
+
+
+class LinkPower:
+    """The power state of a network's devices, and its effect on links and on the member links of bonds."""
+
+    def __init__(
+        self, lanes: Sequence[Cable], aggregates: Sequence[Aggregate], switches: Sequence[str]
+    ) -> None:
+        self._lanes = lanes
+        self._aggregates = aggregates
+        self._switches = switches
+        self._off: set[str] = set()
+        self._dead: set[End] = set()
+        self._unplugged: set[tuple[str, str]] = set()
+        """The member links that a timeline step has taken down, as pairs of bond and interface."""
+
+    def switch(self, devices: Iterable[str], *, on: bool) -> None:
+        """Record that devices have gained or lost power."""
+        (self._off.difference_update if on else self._off.update)(devices)
+
+    def plug(self, member: Member, *, up: bool) -> None:
+        """Record that a timeline step has brought a member link up or down."""
+        (self._unplugged.discard if up else self._unplugged.add)((member.aggregate.host, member.cable))
+
+    def has_power(self, lane: Cable) -> bool:
+        """Return whether a link had power at both ends when ``update`` was last called."""
+        return lane[0] not in self._dead
+
+    def affects(self, aggregate: Aggregate) -> bool:
+        """Return whether any member link of a bond ends on a device that is off."""
+        return any(self._off & self._devices(member) for member in _members(aggregate))
+
+    def update(self) -> Iterator[tuple[tuple[Cable, ...], bool]]:
+        """Yield (per-VLAN links, new state) for each physical link that has gained or lost power."""
+        alive = {end: bool(self._usable(bond)) for bond in self._aggregates for end in bond.ends}
+        peer_links = {frozenset((off, peer)) for off in self._off for peer in self.stands_in_for(off)}
+        changed: dict[tuple[Cable, bool], list[Cable]] = {}
+        for lane in self._lanes:
+            devices = frozenset(map(_device, lane))
+            up = devices in peer_links or alive.get(lane[0], not devices & self._off)
+            if up is not self.has_power(lane):
+                (self._dead.difference_update if up else self._dead.update)(lane)
+                changed.setdefault((physical(lane), up), []).append(lane)
+        for (_, up), lanes in changed.items():
+            yield tuple(lanes), up
+
+    def members(self) -> Iterator[tuple[Member, bool]]:
+        """Yield (member link, whether it should be up) for every bond that still has a usable member."""
+        for aggregate in self._aggregates:
+            if usable := self._usable(aggregate):
+                yield from ((member, member in usable) for member in _members(aggregate))
+
+    def stands_in_for(self, switch: str) -> tuple[str, ...]:
+        """Return the running MLAG peers whose bond members are simulated on the powered-off ``switch``."""
+        peers: set[str] = set()
+        for aggregate in self._aggregates:
+            logical = set(map(_device, aggregate.ends))
+            if switch in logical:
+                peers.update(*(self._devices(member) - logical for member in self._usable(aggregate)))
+        return tuple(sorted(peers))
+
+    def _usable(self, aggregate: Aggregate) -> list[Member]:
+        return [
+            member
+            for member in _members(aggregate)
+            if (aggregate.host, member.cable) not in self._unplugged and not self._off & self._devices(member)
+        ]
+
+    def _devices(self, member: Member) -> set[str]:
+        """Return the devices at the two physical ends of a member link."""
+        aggregate = member.aggregate
+        near, far = map(_device, aggregate.ends[:2])
+        named = {chassis_of(name.partition(":")[0]) for name in member.names}
+        switches = named.intersection(self._switches)
+        hosts = {near, far}.difference(self._switches)
+        return switches | hosts if len(switches | hosts) > 1 else {near, far}
+
+
+def _members(aggregate: Aggregate) -> list[Member]:
+    return [Member(aggregate=aggregate, cable=cable) for cable in aggregate.written.interfaces]
+
+
+def _device(end: End) -> str:
+    return chassis_of(owner_of(end.device))

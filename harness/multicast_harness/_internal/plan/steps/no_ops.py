@@ -1,0 +1,92 @@
+"""Detect timeline steps that have no effect because a querier or link is already in the requested state."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable
+from functools import cached_property
+
+from multicast_harness._internal.net.protocols.dialect import Dialect
+from multicast_harness._internal.plan.resolve.names import Loc
+from multicast_harness._internal.plan.settings.firewall import PlanWarning
+from multicast_harness._internal.plan.topology.links import Cable, describe_link, host_cable, link_cable
+from multicast_harness._internal.plan.topology.network import PlannedNetwork
+from multicast_harness._internal.plan.types.model import End
+
+
+class NoOpDetector:
+    """Detects timeline steps that have no effect on a querier or link. Steps must be given in time order."""
+
+    def __init__(self, network: PlannedNetwork) -> None:
+        self._found: list[PlanWarning] = []
+        self._effective: set[Loc] = set()
+        """The file locations of the timeline steps that had an effect in at least one VLAN of a switch."""
+        self._network = network
+
+    @cached_property
+    def _runs(self) -> dict[tuple[str, Dialect], bool]:
+        """Whether each host's querier is running, keyed by host name and protocol.
+
+        The mapping is built lazily, because a network may have 100,000 hosts.
+        """
+        return {
+            (host.name, dialect): querier.on
+            for host in self._network.hosts
+            for dialect, querier in host.querier.items()
+        }
+
+    @cached_property
+    def _plugged(self) -> dict[frozenset[End], bool]:
+        hosts = {frozenset(host_cable(host)): host.up for host in self._network.hosts}
+        links = {frozenset(link_cable(link)): link.up or link.blocked for link in self._network.links}
+        bonded = {frozenset(link_cable(link)): link.up for bond in self._network.bonds for link in bond.links}
+        return hosts | links | bonded
+
+    @property
+    def warnings(self) -> tuple[PlanWarning, ...]:
+        """A warning for each step that has no effect."""
+        return tuple((loc, text) for loc, text in self._found if loc not in self._effective)
+
+    def is_plugged(self, lane: Cable) -> bool:
+        """Return whether a link is enabled, regardless of whether its ends have power."""
+        return self._plugged.get(frozenset(lane), True)
+
+    def runs_querier(self, host: str, dialect: Dialect) -> bool | None:
+        """Return whether a host's querier is running, or None if the host has no querier."""
+        return self._runs.get((host, dialect)) if host in self._querying_hosts else None
+
+    @cached_property
+    def _querying_hosts(self) -> frozenset[str]:
+        return frozenset(host.name for host in self._network.hosts if host.querier)
+
+    def querier(self, name: str, dialect: Dialect, loc: Loc, *, on: bool, switch: bool | None) -> None:
+        """Record that a timeline step starts or stops a querier.
+
+        If the device is a switch, the ``switch`` argument specifies whether the querier was already running.
+        If the device is a host, the argument is None.
+        """
+        key = (name, dialect)
+        ran = self._runs.get(key) if switch is None else switch
+        if ran is on:
+            label = "MLD querier" if dialect is Dialect.MLD else "querier"
+            self._found.append((loc, _no_effect_message(f"the {label} of {name}", "on" if on else "off")))
+        else:
+            self._effective.add(loc)
+        self._runs[key] = on
+
+    def cable(self, lanes: Iterable[Cable], loc: Loc, *, up: bool) -> None:
+        """Record that a link goes up or down in all of its VLANs."""
+        found = tuple(lanes)
+        if all(self._plugged.get(frozenset(lane)) is up for lane in found):
+            self._found.append(
+                (
+                    loc,
+                    _no_effect_message(
+                        f"the link {describe_link(found, self._network.labels())}", "up" if up else "down"
+                    ),
+                )
+            )
+        self._plugged.update((frozenset(lane), up) for lane in found)
+
+
+def _no_effect_message(subject: str, state: str) -> str:
+    return f"this step has no effect: {subject} is already {state} at that time"

@@ -1,0 +1,165 @@
+"""Timeline steps that power hosts and switches off and on.
+
+Each step becomes an action that marks the event, followed by ordinary actions on links and queriers. Bonds
+and the spanning tree therefore react as they do to any other loss of carrier.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+
+from multicast_harness._internal.assumptions import AssumptionKind
+from multicast_harness._internal.net.protocols.dialect import Dialect
+from multicast_harness._internal.plan.resolve.names import ErrorCollector, Loc, Names
+from multicast_harness._internal.plan.steps.cable_steps import LinkSteps
+from multicast_harness._internal.plan.steps.changes import Change
+from multicast_harness._internal.plan.steps.switch_steps import SwitchSteps
+from multicast_harness._internal.plan.topology.vlans import report_unknown_switch
+from multicast_harness._internal.plan.types.model import ActionKind
+from multicast_harness._internal.scenario.source.duration import text as seconds
+from multicast_harness._internal.scenario.timeline import Step
+
+SHUTDOWN_S = 2.0
+"""The time that a host's links stay up after a shutdown, so that its programs can notify their peers."""
+POWER_ACTIONS = frozenset({"shutdown", "crash", "boot", "power_off", "power_on"})
+_SWITCH_ACTIONS = frozenset({"power_off", "power_on"})
+
+
+class _Halt(Step):
+    """The generated step that completes a shutdown by taking the host's links down."""
+
+
+def halting_steps(step: Step, at_s: float) -> Iterator[tuple[float, Step]]:
+    """Yield the time and the step that complete a shutdown. Yield nothing if ``step`` is not a shutdown."""
+    if step.shutdown is not None:
+        yield round(at_s + SHUTDOWN_S, 9), _Halt.model_construct(at=step.at, shutdown=step.shutdown)
+
+
+class PowerSteps:
+    """Resolves power steps in chronological order and collects validation errors."""
+
+    def __init__(
+        self, names: Names, links: LinkSteps, switches: SwitchSteps, mistakes: ErrorCollector
+    ) -> None:
+        self._names = names
+        self._links = links
+        self._switches = switches
+        self._mistakes = mistakes
+        self._off: set[str] = set()
+        self._halting: set[str] = set()
+        self._queriers: dict[str, tuple[tuple[str, Dialect], ...]] = {}
+        """The queriers that each device ran until it was switched off."""
+
+    def changes(self, step: Step, name: str, loc: Loc) -> tuple[Change, ...]:
+        """Return the changes that a power step makes, or an empty tuple if the step is invalid."""
+        if isinstance(step, _Halt):
+            return self._halt(name, loc)
+        if not self._check_device(step.action, name, loc) or not self._check_state(step.action, name, loc):
+            return ()
+        match step.action:
+            case "power_off":
+                return self._power_off(name, loc)
+            case "power_on":
+                return self._power_on(name, loc)
+            case "boot":
+                return self._boot(name, loc)
+            case _:
+                return self._stop(name, loc, clean=step.shutdown is not None)
+
+    def _check_device(self, action: str, name: str, loc: Loc) -> bool:
+        names, mistakes = self._names, self._mistakes
+        if action in _SWITCH_ACTIONS:
+            if name in names.hosts:
+                mistakes.add(loc, f"{name} is not a switch; use shutdown, crash or boot for a host")
+            elif name in names.domains and name not in names.switches:
+                mistakes.add(loc, f"{name} is a VLAN; specify the whole switch")
+            elif name not in names.switches:
+                report_unknown_switch(name, names, loc, mistakes)
+            return name in names.switches
+        if name in names.switches:
+            mistakes.add(loc, f"{name} is a switch; use power_off or power_on")
+            return False
+        if name in {*names.interfaces, *names.router_interfaces} or names.canonical(name) != name:
+            mistakes.add(loc, f"{name} is an interface; specify the host, {name.rpartition('.')[0]}")
+            return False
+        return names.known("node", name, names.hosts, loc, mistakes)
+
+    def _check_state(self, action: str, name: str, loc: Loc) -> bool:
+        on = action in {"boot", "power_on"}
+        if on and name in self._halting:
+            message = f"{name} is still shutting down; boot it at least {seconds(SHUTDOWN_S)} after that step"
+        elif on is not (name in self._off):
+            message = f"{name} is already {'on' if on else 'off'} at that time"
+        else:
+            (self._off.remove if on else self._off.add)(name)
+            return True
+        self._mistakes.add(loc, message)
+        return False
+
+    def _stop(self, name: str, loc: Loc, *, clean: bool) -> tuple[Change, ...]:
+        interfaces = self._names.interfaces_of(name)
+        kind, verb = (ActionKind.SHUTDOWN, "shuts down") if clean else (ActionKind.CRASH, "crashes")
+        if clean:
+            self._halting.add(name)
+        return (
+            *(Change(kind=kind, text=f"{host} {verb}", target=host) for host in interfaces),
+            *self._stop_queriers(name, interfaces, loc),
+            *(() if clean else self._links.power(interfaces, loc, on=False)),
+        )
+
+    def _halt(self, name: str, loc: Loc) -> tuple[Change, ...]:
+        if name not in self._halting:  # the shutdown step was invalid
+            return ()
+        self._halting.remove(name)
+        return self._links.power(self._names.interfaces_of(name), loc, on=False)
+
+    def _boot(self, name: str, loc: Loc) -> tuple[Change, ...]:
+        interfaces = self._names.interfaces_of(name)
+        return (
+            *(Change(kind=ActionKind.BOOT, text=f"{host} boots", target=host) for host in interfaces),
+            *self._links.power(interfaces, loc, on=True),
+            *(
+                Change(kind=ActionKind.RESTART_NODE, text=f"{host} starts its network", target=host)
+                for host in interfaces
+            ),
+            *self._start_queriers(name, loc),
+        )
+
+    def _power_off(self, name: str, loc: Loc) -> tuple[Change, ...]:
+        links = self._links.power((name,), loc, on=False)
+        queriers: tuple[Change, ...] = ()
+        if peers := self._links.stands_in_for(name):
+            queriers = self._stop_queriers(name, self._names.domains_of(name), loc)
+            self._mistakes.assume(
+                loc,
+                AssumptionKind.STAND_IN,
+                f"bonds that span {name} and {', '.join(peers)} are simulated as ports of {name}, so {name} "
+                "still forwards their traffic over the peer link while it is off",
+            )
+        return (Change(kind=ActionKind.POWER_OFF, text=f"{name} loses power", target=name), *queriers, *links)
+
+    def _power_on(self, name: str, loc: Loc) -> tuple[Change, ...]:
+        return (
+            Change(kind=ActionKind.POWER_ON, text=f"{name} is powered on", target=name),
+            *self._links.power((name,), loc, on=True),
+            *(
+                Change(kind=ActionKind.RESTART_SWITCH, text=f"restart {domain}", target=domain)
+                for domain in self._names.domains_of(name)
+            ),
+            *self._start_queriers(name, loc),
+        )
+
+    def _stop_queriers(self, name: str, parts: tuple[str, ...], loc: Loc) -> tuple[Change, ...]:
+        running = [(part, dialect) for part in parts for dialect in Dialect]
+        changes = [
+            change
+            for part, dialect in running
+            if (change := self._switches.turn(part, dialect, loc, on=False))
+        ]
+        self._queriers[name] = tuple((change.target, change.dialect) for change in changes)
+        return tuple(changes)
+
+    def _start_queriers(self, name: str, loc: Loc) -> tuple[Change, ...]:
+        stopped = self._queriers.pop(name, ())
+        changes = (self._switches.turn(part, dialect, loc, on=True) for part, dialect in stopped)
+        return tuple(change for change in changes if change is not None)

@@ -1,0 +1,221 @@
+"""Timeline steps that configure switches and start or stop queriers.
+
+A switch's settings accumulate in chronological order, so each change carries the complete configuration that
+applies from then on.
+"""
+
+from __future__ import annotations
+
+from multicast_harness._internal.net.protocols.dialect import Dialect
+from multicast_harness._internal.plan.resolve.device_names import chassis_of
+from multicast_harness._internal.plan.resolve.names import ErrorCollector, Loc, Names
+from multicast_harness._internal.plan.settings.behaviour import (
+    NamedPorts,
+    SwitchConfiguration,
+    apply_settings,
+    describe_settings,
+)
+from multicast_harness._internal.plan.settings.mld import SHARED_SETTINGS_PLATFORMS, derive_mld_from_igmp
+from multicast_harness._internal.plan.settings.open_vswitch import NO_QUERIER, find_unsupported_settings
+from multicast_harness._internal.plan.settings.shared_querier import reject_per_vlan_settings
+from multicast_harness._internal.plan.steps.changes import Change
+from multicast_harness._internal.plan.steps.no_ops import NoOpDetector
+from multicast_harness._internal.plan.steps.vlan_snooping import VlanSnoopingSteps
+from multicast_harness._internal.plan.topology.ipv6 import resolve_mld_settings
+from multicast_harness._internal.plan.topology.network import PlannedNetwork
+from multicast_harness._internal.plan.topology.port_names import ports_named_in, with_labels
+from multicast_harness._internal.plan.topology.vlans import domains
+from multicast_harness._internal.plan.types.by_protocol import NEITHER
+from multicast_harness._internal.plan.types.model import ActionKind, PlanSwitch
+from multicast_harness._internal.scenario.profiles import DataPlane
+from multicast_harness._internal.scenario.switches import MldSettings
+from multicast_harness._internal.scenario.timeline import SetSwitch
+
+_QUERIERS = {Dialect.IGMP: ("querier", "querier"), Dialect.MLD: ("MLD querier", "mld_querier")}
+"""Maps each protocol to the display name of its querier and the scenario key for a host's querier."""
+
+
+class SwitchSteps:
+    """Resolves switch and querier steps in chronological order and collects validation errors."""
+
+    def __init__(
+        self, names: Names, network: PlannedNetwork, idle: NoOpDetector, mistakes: ErrorCollector
+    ) -> None:
+        self._names = names
+        self._network = network
+        self._idle = idle
+        self._mistakes = mistakes
+        self._configured = dict(network.configured)
+        self.vlan_snooping = VlanSnoopingSteps(network.switches, self._configured, mistakes)
+
+    def queriers(self, name: str, dialect: Dialect, loc: Loc, *, on: bool) -> tuple[Change, ...]:
+        """Start or stop the querier of a host or switch.
+
+        For a switch with VLANs, the step applies to each VLAN. A router has one querier per interface: r1
+        selects all of the router's queriers, and r1.eth0 selects a single querier.
+        """
+        names, kind = self._names, "switch, router or node"
+        if self.vlan_snooping.reject_single_vlan(name, loc):
+            return ()
+        if name in names.routers:
+            among = names.interfaces_of(name)
+        else:
+            among = names.expanded(name, names.routers) or domains(
+                name, names, loc, self._mistakes, kind=kind, others=names.hosts
+            )
+        changes = (self._querier(target, dialect, loc, on=on) for target in among)
+        return tuple(change for change in changes if change is not None)
+
+    def turn(self, name: str, dialect: Dialect, loc: Loc, *, on: bool) -> Change | None:
+        """Start or stop the querier of a host or a broadcast domain.
+
+        Return None if the device has no such querier, or if the querier is already in that state.
+        """
+        configured = self._configured.get(name, NEITHER).get(dialect)
+        if configured is None:
+            runs = self._idle.runs_querier(name, dialect)
+        else:
+            runs = configured.behaviour.querier is not None
+        return None if runs is None or runs is on else self._querier(name, dialect, loc, on=on)
+
+    def _querier(self, name: str, dialect: Dialect, loc: Loc, *, on: bool) -> Change | None:
+        label, key = _QUERIERS[dialect]
+        if any(host.name == name and dialect not in host.querier for host in self._network.hosts):
+            self._mistakes.add(
+                loc, f'{name} has no {label}; add "{key}: off" to define one that is initially stopped'
+            )
+            return None
+        before = self._configured.get(name, NEITHER).get(dialect)
+        ran = None if before is None else before.behaviour.querier is not None
+        self._idle.querier(name, dialect, loc, on=on, switch=ran)
+        if before is not None:
+            platform = self._switch(name).platform
+            if platform is DataPlane.OPENVSWITCH:
+                self._mistakes.add(loc, NO_QUERIER)
+                return None
+            if platform is DataPlane.LINUX_BRIDGE and dialect is Dialect.MLD:
+                verb = "start" if on else "stop"
+                self._mistakes.add(
+                    loc,
+                    f"a Linux bridge has a single querier for both IGMP and MLD; use {verb}_querier instead",
+                )
+                return None
+            self._configure(name, before.with_querier(on))
+        return Change(
+            kind=ActionKind.START_QUERIER if on else ActionKind.STOP_QUERIER,
+            text=f"{name}: {label} {'on' if on else 'off'}",
+            target=name,
+            configured=self._configured.get(name, NEITHER),
+            dialect=dialect,
+        )
+
+    def _configure(self, name: str, after: SwitchConfiguration, source_filtering: bool | None = None) -> None:
+        """Store a switch's new configuration, and update MLD too if the platform shares the settings."""
+        dialect = after.behaviour.dialect
+        both = self._configured[name] | {dialect: after}
+        if (
+            dialect is Dialect.IGMP
+            and Dialect.MLD in both
+            and self._switch(name).platform in SHARED_SETTINGS_PLATFORMS
+        ):
+            both |= {Dialect.MLD: derive_mld_from_igmp(after, both[Dialect.MLD], source_filtering)}
+        self._configured[name] = both
+
+    def _switch(self, name: str) -> PlanSwitch:
+        return next(switch for switch in self._network.switches if switch.name == name)
+
+    def set(self, settings: SetSwitch, loc: Loc) -> tuple[Change, ...]:
+        """Change the settings of a switch in the named VLAN, or in all of its VLANs."""
+        name = settings.switch
+        targets = domains(name, self._names, (*loc, "switch"), self._mistakes)
+        switches = tuple(switch for switch in self._network.switches if switch.name in targets)
+        on = settings.vlan_snooping
+        if on is not None and switches and not self.vlan_snooping.can_switch(name, switches[0], loc, on=on):
+            return ()
+        shared = self.vlan_snooping.shared(name)
+        if shared is not None and reject_per_vlan_settings(shared, settings, loc, self._mistakes):
+            return ()
+        named = ports_named_in(
+            name,
+            tuple(port for switch in switches for port in switch.ports),
+            settings,
+            loc,
+            self._mistakes,
+            several=self._names.several,
+            complete=self._network.complete,
+            declared=self._names.ports.get(chassis_of(name), ()),
+        )
+        changes = (self._set_one(switch, switches, settings, named, loc) for switch in switches)
+        return tuple(change for change in changes if change is not None)
+
+    def _set_one(
+        self,
+        switch: PlanSwitch,
+        among: tuple[PlanSwitch, ...],
+        settings: SetSwitch,
+        named: NamedPorts,
+        loc: Loc,
+    ) -> Change | None:
+        """Apply a "set" step to one broadcast domain (a switch or one of its VLANs).
+
+        ``among`` holds all broadcast domains that the step targets, and ``named`` holds the per-port settings
+        with resolved port names.
+        """
+        name = switch.name
+        own = named.among({port.name for port in switch.ports})
+        if switch.platform is DataPlane.OPENVSWITCH:
+            self._mistakes.add_all(loc, find_unsupported_settings(settings))
+        words = [describe_settings(settings, own)]
+        if settings.vlan_snooping is not None:
+            words.insert(0, self.vlan_snooping.switch(switch, on=settings.vlan_snooping))
+        try:
+            after = apply_settings(self._configured[name][Dialect.IGMP], settings, own)
+        except ValueError as error:
+            self._mistakes.add((*loc, "querier"), str(error))
+            return None
+        self._configure(name, after, settings.source_filtering)
+        if settings.mld is not None:
+            words.append(self._set_mld(switch, among, settings.mld, (*loc, "mld")))
+        description = ", ".join(part for part in words if part)
+        if not description:
+            self._mistakes.add(loc, f"this step specifies no settings for {settings.switch}")
+            return None
+        return Change(
+            kind=ActionKind.CONFIGURE,
+            text=f"{name}: {with_labels(description, switch.ports)}",
+            target=name,
+            configured=self._configured[name],
+        )
+
+    def _set_mld(
+        self, switch: PlanSwitch, among: tuple[PlanSwitch, ...], settings: MldSettings, loc: Loc
+    ) -> str:
+        """Apply MLD settings and describe them, e.g. ``MLD snooping off``. On error, nothing is changed."""
+        name, complete = switch.name, self._network.complete
+        before = self._configured[name].get(Dialect.MLD)
+        if before is None:
+            return "MLD"
+        after = resolve_mld_settings(
+            switch, before, settings, loc, self._names, self._mistakes, complete=complete, among=among
+        )
+        if after is None:
+            return "MLD"
+        self._configure(name, after)
+        behaviour = after.behaviour
+        named = NamedPorts(
+            router_ports=None if settings.router_ports is None else behaviour.static_router_ports,
+            fast_leave_ports=(
+                None if settings.fast_leave_ports is None else tuple(sorted(behaviour.fast_leave_ports))
+            ),
+            no_unregistered_ports=(
+                None
+                if settings.no_unregistered_ports is None
+                else tuple(sorted(behaviour.no_unregistered_ports))
+            ),
+            static_groups=None if settings.static_groups is None else behaviour.static_groups,
+            refused_groups=None if settings.refused_groups is None else behaviour.refused_groups,
+        )
+        words = describe_settings(settings, named)
+        if switch.platform in SHARED_SETTINGS_PLATFORMS:  # these settings do not start the querier
+            words = words.replace("querier on", "querier")
+        return f"MLD {words}" if words else ""

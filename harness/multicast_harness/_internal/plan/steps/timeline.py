@@ -1,0 +1,268 @@
+"""Resolve timeline steps to actions on devices, ports and streams, in chronological order."""
+
+from __future__ import annotations
+
+import math
+from collections.abc import Iterator
+from dataclasses import replace
+
+from multicast_harness._internal.net.protocols.dialect import Dialect
+from multicast_harness._internal.plan.resolve.names import ErrorCollector, Loc, Names
+from multicast_harness._internal.plan.resolve.times import TimeResolver
+from multicast_harness._internal.plan.settings.firewall import PlanWarning
+from multicast_harness._internal.plan.steps.bond_actions import bond_actions
+from multicast_harness._internal.plan.steps.cable_steps import LinkSteps
+from multicast_harness._internal.plan.steps.changes import Change
+from multicast_harness._internal.plan.steps.forged_packets import Devices, macs, read_forge
+from multicast_harness._internal.plan.steps.late_start import StartupStep
+from multicast_harness._internal.plan.steps.no_ops import NoOpDetector
+from multicast_harness._internal.plan.steps.power_steps import POWER_ACTIONS, PowerSteps, halting_steps
+from multicast_harness._internal.plan.steps.program_steps import program_changes
+from multicast_harness._internal.plan.steps.switch_steps import SwitchSteps
+from multicast_harness._internal.plan.steps.tree_actions import TreeActions
+from multicast_harness._internal.plan.topology.links import Cable, expand_flap
+from multicast_harness._internal.plan.topology.network import PlannedNetwork
+from multicast_harness._internal.plan.topology.vlans import domains
+from multicast_harness._internal.plan.types.model import Action, ActionKind, Cast
+from multicast_harness._internal.plan.types.programs import PlanProgram
+from multicast_harness._internal.plan.workloads.traffic import Streams
+from multicast_harness._internal.scenario.hosts import Forge
+from multicast_harness._internal.scenario.links import Impair, Silence
+from multicast_harness._internal.scenario.loader import LoadedVariant
+from multicast_harness._internal.scenario.programs import ProgramTarget
+from multicast_harness._internal.scenario.source.duration import text as seconds
+from multicast_harness._internal.scenario.timeline import Membership, SetSwitch, Step
+
+
+class Timeline:
+    """Resolves the steps of one variant against its network and collects validation errors."""
+
+    def __init__(
+        self,
+        names: Names,
+        network: PlannedNetwork,
+        streams: Streams,
+        moments: TimeResolver,
+        mistakes: ErrorCollector,
+        starting: tuple[StartupStep, ...] = (),
+        programs: tuple[PlanProgram, ...] = (),
+    ) -> None:
+        """Initialise the timeline.
+
+        ``starting`` holds the generated steps that bring up nodes that start after the beginning of the
+        scenario.
+        """
+        self._starting = starting
+        self._programs = programs
+        self._names = names
+        self._network = network
+        self._streams = streams
+        self._moments = moments
+        self._mistakes = mistakes
+        self._members = {(name, stream.number) for stream in streams.multicast for name in stream.receivers}
+        self._tree = (
+            None
+            if network.tree is None
+            else TreeActions(names.domains, network.links, network.tree, network.labels())
+        )
+        self._idle = NoOpDetector(network)
+        self._switches = SwitchSteps(names, network, self._idle, mistakes)
+        self._cables = LinkSteps(names, network, self._idle, mistakes)
+        self._power = PowerSteps(names, self._cables, self._switches, mistakes)
+        self.leavers: set[tuple[str, int]] = set()
+        """A (node, stream number) pair for every step in the timeline that leaves a group."""
+        self.joiners: set[tuple[str, int]] = set()
+        """A (node, stream number) pair for every step in the timeline that joins a group."""
+
+    def read(self, variant: LoadedVariant) -> tuple[Action, ...]:
+        """Return all actions sorted by time. Simultaneous steps stay in file order."""
+        self._cables.check_loops_at_start()
+        timed: list[StartupStep] = list(self._starting)
+        end_s = variant.scenario.duration
+        for index, step in enumerate(variant.scenario.timeline):
+            at_s = self._moments.at_s(step.at, ("timeline", index, "at"))
+            if at_s is None:
+                continue
+            loc: Loc = ("timeline", index)
+            if step.flap is not None and not self._cables.cable(step.flap.link, (*loc, "flap", "link")):
+                continue
+            parts = expand_flap(step, at_s)
+            last_s = parts[-1][0]
+            if end_s is not None and last_s > end_s:
+                message = f"{seconds(last_s)} is after the end of the scenario ({seconds(end_s)})"
+                self._mistakes.add(("timeline", index, "at" if step.flap is None else "flap"), message)
+            timed.extend((moment_s, loc, part) for moment_s, part in (*parts, *halting_steps(step, at_s)))
+        actions: list[Action] = []
+        for at_s, loc, step in sorted(timed, key=lambda entry: entry[0]):
+            if self._tree is not None:
+                actions.extend(self._tree.until(at_s))
+            actions.extend(self._aggregate_actions(at_s, variant))
+            for done, after_s in self._timed(step, at_s, end_s, loc):
+                action = Action(
+                    at_s=round(at_s + after_s, 9),
+                    kind=done.kind,
+                    text=done.text,
+                    line=variant.where(loc).line,
+                    name=None if after_s else step.name,
+                    target=done.target,
+                    ends=done.ends,
+                    impaired=done.impaired,
+                    behaviour=done.configured.each(lambda after: after.behaviour),
+                    dialect=done.dialect,
+                    stream=done.stream,
+                    forgery=done.forgery,
+                    program=done.program,
+                )
+                actions.extend(self._with_tree(action))
+        if self._tree is not None:
+            actions.extend(self._tree.until())
+        actions.extend(self._aggregate_actions(math.inf, variant))
+        actions.extend(
+            bond_actions(self._network.bonds, self._network.hosts, tuple(actions), self._network.labels())
+        )
+        in_time = (action for action in actions if end_s is None or action.at_s <= end_s)
+        return tuple(sorted(in_time, key=lambda action: action.at_s))
+
+    def _aggregate_actions(self, at_s: float, variant: LoadedVariant) -> Iterator[Action]:
+        """Yield the actions, due by ``at_s``, that link aggregates take after member links fail
+        or recover.
+        """
+        for moment_s, loc, done in self._cables.until(at_s):
+            line = variant.where(loc).line
+            yield Action(at_s=moment_s, kind=done.kind, text=done.text, line=line, impaired=done.impaired)
+
+    def _timed(
+        self, step: Step, at_s: float, end_s: float | None, loc: Loc
+    ) -> Iterator[tuple[Change, float]]:
+        """Yield the changes that a timeline step makes, each with its delay in seconds after the time of the
+        step.
+        """
+        for done in self._changes(step, at_s, loc):
+            for after_s in self._checked_offsets(done, at_s, end_s, (*loc, step.action)):
+                yield done, after_s
+
+    def _with_tree(self, action: Action) -> tuple[Action, ...]:
+        """Return an action followed by the spanning tree actions that it triggers."""
+        if self._tree is None or action.kind not in {ActionKind.LINK_DOWN, ActionKind.LINK_UP}:
+            return (action,)
+        up = action.kind is ActionKind.LINK_UP
+        switched = self._tree.switch(action.ends, up=up, at_s=action.at_s, line=action.line)
+        return (replace(action, ends=switched.ends, text=action.text + switched.words), *switched.follows)
+
+    def _changes(self, step: Step, at_s: float, loc: Loc) -> tuple[Change, ...]:  # noqa: PLR0911  one per type
+        """Return the changes that a timeline step makes to the network.
+
+        A step normally makes one change, but makes one change per VLAN if it targets a switch with VLANs.
+        Return an empty tuple if the step is invalid.
+        """
+        here = (*loc, step.action)
+        match getattr(step, step.action):
+            case Forge() as forge:
+                change = self._forge(forge, at_s, here)
+            case ProgramTarget():
+                return program_changes(step, self._programs, here, self._names, self._mistakes)
+            case SetSwitch() as settings:
+                return self._switches.set(settings, here)
+            case Silence() | Impair() as written:
+                change = self._cables.impair(step, written, here)
+            case Membership() as membership:
+                return self._membership(membership, here, joins=step.join is not None)
+            case tuple() as names if step.repair is not None:
+                change = self._cables.repair(names, here)
+            case tuple() as names:
+                return self._cables.link(names, here, up=step.link_up is not None)
+            case str() as name if step.action in POWER_ACTIONS:
+                return self._power.changes(step, name, here)
+            case str() as name:
+                return self._device(step, name, here)
+            case never:
+                raise AssertionError(never)
+        return () if change is None else (change,)
+
+    def _device(self, step: Step, name: str, loc: Loc) -> tuple[Change, ...]:
+        names, mistakes = self._names, self._mistakes
+        match step.action:
+            case "start_querier" | "stop_querier" | "start_mld_querier" | "stop_mld_querier":
+                on = step.action in {"start_querier", "start_mld_querier"}
+                dialect = Dialect.MLD if step.action.endswith("mld_querier") else Dialect.IGMP
+                return self._switches.queriers(name, dialect, loc, on=on)
+            case "restart_switch":
+                if self._switches.vlan_snooping.reject_single_vlan(name, loc):
+                    return ()
+                kind, targets = ActionKind.RESTART_SWITCH, domains(name, names, loc, mistakes)
+            case _:
+                known = names.known("node", name, names.hosts, loc, mistakes)
+                is_default_interface = names.canonical(name) != name
+                interfaces = (names.canonical(name),) if is_default_interface else names.interfaces_of(name)
+                kind, targets = ActionKind.RESTART_NODE, interfaces if known else ()
+        return tuple(Change(kind=kind, text=f"restart {target}", target=target) for target in targets)
+
+    def _checked_offsets(
+        self, change: Change, at_s: float, end_s: float | None, loc: Loc
+    ) -> tuple[float, ...]:
+        """Return the times at which a timeline step repeats its change, as offsets in seconds from the step's
+        time.
+
+        Report an error if the last repetition is after the end of the scenario.
+        """
+        last_s = round(at_s + change.after_s[-1], 9)
+        if end_s is not None and at_s <= end_s < last_s:
+            end = f"the end of the scenario ({seconds(end_s)})"
+            self._mistakes.add(loc, f"the last repetition, at {seconds(last_s)}, is after {end}")
+        return change.after_s
+
+    def _forge(self, forge: Forge, at_s: float, loc: Loc) -> Change | None:
+        if not self._names.known("node", forge.node, self._names.hosts, (*loc, "node"), self._mistakes):
+            return None
+        forge = forge.model_copy(update={"node": self._names.canonical(forge.node)})
+        hosts = {host.name: host for host in self._network.hosts}
+        devices = Devices(hosts=hosts, macs=macs(self._network.hosts, self._network.switches))
+        forged = read_forge(forge, at_s, devices, self._moments, loc, self._mistakes)
+        if forged is None:
+            return None
+        return Change(
+            kind=ActionKind.FORGE,
+            text=forged.text,
+            target=forged.target,
+            forgery=forged.forgery,
+            after_s=forged.after_s,
+        )
+
+    def _membership(self, membership: Membership, loc: Loc, *, joins: bool) -> tuple[Change, ...]:
+        """Join or leave the groups of a stream, with a separate change for each group."""
+        streams = self._streams.named(membership.stream, Cast.MULTICAST, (*loc, "stream"), self._mistakes)
+        node = self._names.canonical(membership.node)
+        if not self._names.known("node", node, self._names.hosts, (*loc, "node"), self._mistakes):
+            return ()
+        if any(((node, stream.number) in self._members) is joins for stream in streams):
+            state = "already a member" if joins else "not a member"
+            self._mistakes.add(loc, f"{node} is {state} of {membership.stream} at that time")
+        entries = {(node, stream.number) for stream in streams}
+        (self.joiners if joins else self.leavers).update(entries)
+        (self._members.update if joins else self._members.difference_update)(entries)
+        description = f"{node} {'joins' if joins else 'leaves'} {membership.stream}"
+        return tuple(
+            Change(
+                kind=ActionKind.JOIN if joins else ActionKind.LEAVE,
+                text=description
+                if len({stream.group for stream in streams}) == 1
+                else f"{description} ({stream.group})",
+                target=node,
+                stream=stream.number,
+            )
+            for stream in streams
+        )
+
+    @property
+    def relayed(self) -> tuple[Cable, ...]:
+        """The links that must be emulated by a frame relay.
+
+        A relay is needed if a link's impairments delay frames at any time in the scenario, instead of only
+        dropping frames.
+        """
+        return self._cables.relayed
+
+    @property
+    def warnings(self) -> tuple[PlanWarning, ...]:
+        """A warning for each step that has no effect."""
+        return self._idle.warnings

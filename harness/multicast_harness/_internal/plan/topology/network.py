@@ -1,0 +1,464 @@
+"""Plan the network: the addresses of every device, and the ports at both ends of every link.
+
+Devices with errors are omitted so that the others can still be validated.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Mapping
+from dataclasses import dataclass, field, replace
+from typing import TYPE_CHECKING
+
+from multicast_harness._internal.net.protocols.dialect import Dialect
+from multicast_harness._internal.plan.resolve.device_names import chassis_of, domain_name
+from multicast_harness._internal.plan.resolve.names import ErrorCollector, Loc, Names
+from multicast_harness._internal.plan.settings.behaviour import (
+    NO_ADDRESS,
+    NamedPorts,
+    SwitchConfiguration,
+    apply_settings,
+    factory_defaults,
+    router_querier,
+)
+from multicast_harness._internal.plan.settings.emulated_hosts import emulated
+from multicast_harness._internal.plan.settings.firewall import PlanWarning, read_firewall
+from multicast_harness._internal.plan.settings.open_vswitch import find_unsupported_settings
+from multicast_harness._internal.plan.settings.port_filters import apply_port_filters
+from multicast_harness._internal.plan.settings.shared_querier import apply_shared_queriers, with_shared_state
+from multicast_harness._internal.plan.settings.switch_entry import SwitchEntry
+from multicast_harness._internal.plan.topology.aggregates import Aggregate, describe_bond
+from multicast_harness._internal.plan.topology.bonds import PlannedBond
+from multicast_harness._internal.plan.topology.links import host_cable, impaired_at_start, link_cable
+from multicast_harness._internal.plan.topology.numbering import Device, NumberedDevices, number_devices
+from multicast_harness._internal.plan.topology.port_names import ports_named_in
+from multicast_harness._internal.plan.topology.ports import Place, Wiring, assign_ports, ports_of_switches
+from multicast_harness._internal.plan.topology.routers import plan_routes
+from multicast_harness._internal.plan.topology.spanning_tree import TreeSettings, tree
+from multicast_harness._internal.plan.topology.vlans import is_svi_down, settings_of
+from multicast_harness._internal.plan.types.by_protocol import ByProtocol
+from multicast_harness._internal.plan.types.model import (
+    End,
+    FirewallCommand,
+    HostQuerier,
+    ImpairedEnd,
+    PeerKind,
+    PlanHost,
+    PlanLink,
+    PlanSwitch,
+    Port,
+)
+from multicast_harness._internal.plan.types.routing import PlanRoute
+from multicast_harness._internal.scenario.links import SpanningTree as WrittenTree
+from multicast_harness._internal.scenario.network import Network, Nodes, Plugged, Router
+from multicast_harness._internal.scenario.profiles import DataPlane, Profile, is_file, load
+from multicast_harness._internal.scenario.queriers import Querier
+from multicast_harness._internal.scenario.switches import Switch, SwitchSettings
+
+if TYPE_CHECKING:
+    from multicast_harness._internal.plan.topology.port_model import PortModel
+
+_STRICT = 1
+"""The rp_filter value for strict mode (RFC 3704 section 2.2)."""
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class PlannedNetwork:
+    """The planned devices and links of a network.
+
+    ``configured`` holds the initial configuration of each switch. ``complete`` is false if devices were
+    omitted because of validation errors. In that case, an unknown name in the scenario file may simply refer
+    to an omitted device.
+    """
+
+    switches: tuple[PlanSwitch, ...]
+    hosts: tuple[PlanHost, ...]
+    links: tuple[PlanLink, ...]
+    routes: tuple[PlanRoute, ...]
+    link_locs: tuple[Loc, ...]
+    bonds: tuple[PlannedBond, ...]
+    """The bonds that are modelled as separate devices.
+
+    Their devices and links are not included in ``switches`` and ``links``.
+    """
+    aggregates: tuple[Aggregate, ...]
+    """Bonds that appear as a single switch port."""
+    impaired: tuple[ImpairedEnd, ...]
+    tree: TreeSettings | None
+    configured: dict[str, ByProtocol[SwitchConfiguration]]
+    warnings: tuple[PlanWarning, ...]
+    complete: bool
+    wiring: Wiring = field(default_factory=Wiring)
+    """The port names and configuration faults of a network that is modelled port by port."""
+
+    def labels(self) -> dict[End, str]:
+        """Return the configured name of each named port."""
+        named = ((place, fields["label"]) for place, fields in self.wiring.port_fields.items())
+        return {End(device=device, port=port): label for (device, port), label in named if label}
+
+
+def plan_network(
+    network: Network,
+    names: Names,
+    mistakes: ErrorCollector,
+    own: Mapping[str, Profile],
+    model: PortModel | None = None,
+) -> PlannedNetwork:
+    """Resolve a network, collecting errors and omitting the devices that have them.
+
+    ``own`` holds the user's custom profiles, keyed by the value that refers to them in the scenario.
+    ``model`` is required if :func:`uses_port_model` is true, and ``names`` must then be its names.
+    """
+    used = None if model is None else {domain_name(chassis.name, vlan) for chassis, vlan in model.used}
+    devices = number_devices(network, names, mistakes, used)
+    wiring = _wire(network, names, devices, mistakes, model)
+    bonds = tuple(wiring.bonds)
+    firewalls, warnings = _firewalls(network, mistakes)
+    hosts = _hosts(network, devices, wiring.places, firewalls, mistakes)
+    if wiring.down_hosts:
+        hosts = tuple(replace(host, up=False) if host.name in wiring.down_hosts else host for host in hosts)
+    settings = _tree(network, names, mistakes)
+    switches = tuple(device for device, _ in devices.switches)
+    links = _blocked(tuple(switch.name for switch in switches), tuple(wiring.links), settings)
+    planned: list[PlanSwitch] = []
+    configured: dict[str, ByProtocol[SwitchConfiguration]] = {}
+    ports_of = _ports(devices, hosts, links, wiring)
+    resolver = _PortResolver(ports_of, names, mistakes)
+    for device, written in devices.switches:
+        profile = _profile(device, written.profile, own, mistakes)
+        if profile is None:
+            continue
+        root = settings is not None and settings.starts_at(device.name)
+        begins = _configured(replace(device, root=root), profile, written, resolver, mistakes)
+        if begins is not None:
+            begins = begins.in_subnet(device.prefix_length or network.subnet.prefixlen)
+            configured[device.name] = ByProtocol({Dialect.IGMP: begins})
+            planned.append(_switch(device, profile, written, configured[device.name], ports_of[device.name]))
+    entries = {
+        name: SwitchEntry(written=written, loc=device.loc, access_vlans=wiring.access_vlans.get(name, {}))
+        for device, written in devices.switches
+        for name in (chassis_of(device.name),)
+    }
+    refined = apply_port_filters(apply_shared_queriers(tuple(planned), entries, mistakes), entries, mistakes)
+    return PlannedNetwork(
+        switches=refined,
+        hosts=hosts,
+        links=tuple(link for link, _ in links),
+        routes=plan_routes(network, hosts, (link for link, _ in links), mistakes),
+        link_locs=tuple(loc for _, loc in links),
+        bonds=bonds,
+        aggregates=tuple(_aggregates(devices, hosts, links) if model is None else wiring.aggregates),
+        impaired=impaired_at_start(network, names, hosts, links, bonds, mistakes),
+        tree=settings,
+        warnings=(*warnings, *_unplugged(switches, ports_of, wiring)),
+        configured=with_shared_state(configured, refined),
+        complete=len(mistakes) == 0,
+        wiring=wiring,
+    )
+
+
+def uses_port_model(network: Network) -> bool:
+    """Return whether a network's broadcast domains must be derived from its port settings.
+
+    This is the case if the network has named ports, VLAN tags or VLAN states.
+    """
+    for switch in (*network.switches.values(), *network.bridges.values()):
+        vlans = (switch.vlans or {}).values()
+        if switch.ports or switch.mlag_peer or not switch.vlan_aware:
+            return True
+        if vlans and (switch.bond or switch.vlan_snooping is False):
+            return True
+        if any(vlan.state != "active" or vlan.svi != "up" or vlan.private for vlan in vlans):
+            return True
+    hosts: list[Nodes | Router] = [*network.nodes.values(), *network.routers.values()]
+    interfaces: list[Plugged | Router] = [
+        *hosts,
+        *(nic for host in hosts for nic in (host.nics or {}).values()),
+    ]
+    bonds = [
+        getattr(each, "bond", None)
+        for each in (*interfaces, *network.switches.values(), *network.bridges.values())
+    ]
+    return any(each.tagged for each in interfaces) or any(bond.port for bond in bonds if bond is not None)
+
+
+def _wire(
+    network: Network,
+    names: Names,
+    devices: NumberedDevices,
+    mistakes: ErrorCollector,
+    model: PortModel | None,
+) -> Wiring:
+    if model is None:
+        places, links, bonds = assign_ports(network, names, devices, mistakes)
+        return Wiring(places=places, links=list(links), bonds=list(bonds))
+    from multicast_harness._internal.plan.topology.port_wiring import wire_ports  # noqa: PLC0415  most files have no named ports
+
+    return wire_ports(model, devices, network.mtu, mistakes)
+
+
+def _ports(
+    devices: NumberedDevices,
+    hosts: tuple[PlanHost, ...],
+    links: tuple[tuple[PlanLink, Loc], ...],
+    wiring: Wiring,
+) -> dict[str, tuple[Port, ...]]:
+    """Return the connected ports of each broadcast domain, with the settings of named ports."""
+    found = ports_of_switches(devices, hosts, links, tuple(wiring.bonds))
+    if not wiring.port_fields:
+        return found
+    return {
+        name: tuple(replace(port, **wiring.port_fields[name, port.name]) for port in ports)
+        for name, ports in found.items()
+    }
+
+
+def _aggregates(
+    devices: NumberedDevices, hosts: tuple[PlanHost, ...], links: tuple[tuple[PlanLink, Loc], ...]
+) -> Iterator[Aggregate]:
+    bonds = {device.name: written.bond for device, written in devices.nodes if written.bond is not None}
+    for host in hosts if bonds else ():
+        bond = bonds.get(host.name)
+        if bond is not None and bond.is_aggregate:
+            yield Aggregate(host=host.name, written=bond, ends=host_cable(host))
+    bridges = {device.name: switch.bond for device, switch in devices.switches if switch.bond is not None}
+    for link, _ in links if bridges else ():
+        bond = bridges.get(link.a[0])
+        if bond is not None and bond.is_aggregate:
+            yield Aggregate(host=link.a[0], written=bond, ends=link_cable(link))
+
+
+def _unplugged(
+    switches: tuple[Device, ...], ports_of: Mapping[str, tuple[Port, ...]], wiring: Wiring
+) -> Iterator[PlanWarning]:
+    """Warn about switches that have no links.
+
+    A variant creates such a switch by accident if it misspells a switch name.
+    """
+    used = {chassis_of(name) for name, ports in ports_of.items() if ports}
+    used.update(name for fault in wiring.disconnections for name in (fault.chassis, fault.peer))
+    for device in switches:
+        if chassis_of(device.name) not in used:
+            yield device.loc, f"{chassis_of(device.name)} is not connected to any other device"
+
+
+# --- hosts -------------------------------------------------------------------------------------------------
+
+
+def _hosts(
+    network: Network,
+    devices: NumberedDevices,
+    places: Mapping[str, Place],
+    firewalls: Mapping[Loc, tuple[FirewallCommand, ...]],
+    mistakes: ErrorCollector,
+) -> tuple[PlanHost, ...]:
+    hosts: list[PlanHost] = []
+    for device, written in devices.nodes:
+        if device.name in places:
+            host = _host(device, written, places[device.name], PeerKind.NODE)
+            host = replace(
+                host,
+                firewall=firewalls[device.loc[:3]],
+                strict_reverse_path=written.rp_filter == _STRICT,
+                lacks_default_route=not (written.has_default_route or device.node),
+                most_memberships=written.igmp_max_memberships or 0,
+            )
+            if written.host is not None:
+                machine = emulated(written.host, host, host.prefix_length or network.subnet.prefixlen)
+                host = replace(host, emulated=ByProtocol({Dialect.IGMP: machine}))
+            if written.igmp_version is not None:
+                host = replace(host, forced_version=ByProtocol({Dialect.IGMP: written.igmp_version}))
+            hosts += _with_querier(host, written.querier, device, network, mistakes)
+    for device, router in devices.routers:
+        if device.name in places:
+            host = _host(device, router, places[device.name], PeerKind.ROUTER)
+            host = replace(host, forwards="nics" in device.loc)
+            hosts += _with_querier(host, router.querier, device, network, mistakes)
+    return tuple(hosts)
+
+
+def _with_querier(
+    host: PlanHost, setting: Querier | bool | None, device: Device, network: Network, mistakes: ErrorCollector
+) -> tuple[PlanHost, ...]:
+    """Return the host with an IGMP querier added if the scenario configures a querier for it.
+
+    The result is a tuple of one host, or an empty tuple on error.
+    """
+    if setting is None:
+        return (host,)
+    try:
+        prefix_length = host.prefix_length or network.subnet.prefixlen
+        querier = router_querier(setting, mac=host.mac, address=host.address, prefix_length=prefix_length)
+    except ValueError as error:
+        mistakes.add((*device.loc, "querier"), str(error))
+        return ()
+    own = HostQuerier(config=querier, on=setting is not False)
+    return (replace(host, querier=ByProtocol({Dialect.IGMP: own})),)
+
+
+def _firewalls(
+    network: Network, mistakes: ErrorCollector
+) -> tuple[dict[Loc, tuple[FirewallCommand, ...]], tuple[PlanWarning, ...]]:
+    """Return the firewall commands of each node definition, keyed by its location in the scenario file.
+
+    Also return warnings about typographic characters that were corrected in the rules.
+    """
+    firewalls: dict[Loc, tuple[FirewallCommand, ...]] = {}
+    warnings: list[PlanWarning] = []
+    for name, nodes in network.nodes.items():
+        loc: Loc = ("network", "nodes", name)
+        firewalls[loc], found = read_firewall(nodes.firewall, (*loc, "firewall"), mistakes)
+        warnings.extend(found)
+    return firewalls, tuple(warnings)
+
+
+def _host(device: Device, written: Nodes | Router, place: Place, kind: PeerKind) -> PlanHost:
+    bond = written.bond if isinstance(written, Nodes) else None
+    return PlanHost(
+        name=device.name,
+        kind=kind,
+        number=device.number,
+        mac=device.mac,
+        address=device.address,
+        switch=place[0],
+        port=place[1],
+        mtu=device.mtu,
+        up=written.port == "up",
+        interface=device.interface,
+        node=device.node,
+        prefix_length=device.prefix_length,
+        bond="" if bond is None or not bond.is_aggregate else describe_bond(bond),
+    )
+
+
+# --- the spanning tree -------------------------------------------------------------------------------------
+
+
+def _tree(network: Network, names: Names, mistakes: ErrorCollector) -> TreeSettings | None:
+    """Return the spanning tree settings, or None if the network has no spanning tree."""
+    written = network.spanning_tree
+    if not written or not names.switches:
+        return None
+    settings = written if isinstance(written, WrittenTree) else WrittenTree()
+    root = settings.root or names.switches[0]
+    loc = ("network", "spanning_tree", "root")
+    if not names.known("switch", root, names.switches, loc, mistakes):
+        root = names.switches[0]
+    return TreeSettings(root=root, change_over_s=settings.change_over)
+
+
+def _blocked(
+    switches: tuple[str, ...], links: tuple[tuple[PlanLink, Loc], ...], settings: TreeSettings | None
+) -> tuple[tuple[PlanLink, Loc], ...]:
+    """Return the links, with every link that is up but outside the spanning tree marked as blocked."""
+    if settings is None:
+        return links
+    joined = [(link.a[0], link.b[0]) for link, _ in links]
+    up = [number for number, (link, _) in enumerate(links) if link.up]
+    forwarding = tree(switches, joined, up, settings.root)
+    return tuple(
+        (replace(link, up=False, blocked=True), loc) if link.up and number not in forwarding else (link, loc)
+        for number, (link, loc) in enumerate(links)
+    )
+
+
+# --- switches ----------------------------------------------------------------------------------------------
+
+
+def _profile(
+    device: Device, name: str, own: Mapping[str, Profile], mistakes: ErrorCollector
+) -> Profile | None:
+    """Look up a built-in or custom vendor profile. Return None if the profile is unknown or invalid.
+
+    Errors in a custom profile are not repeated, because they were reported when the profile was read.
+    """
+    if is_file(name) and name not in own:
+        mistakes.add_reported()
+        return None
+    try:
+        profile = own[name] if is_file(name) else load(name)
+    except ValueError as error:
+        mistakes.add((*device.loc, "profile"), str(error), certain=True)
+        return None
+    if device.loc[1] == "bridges" and profile.data_plane is not DataPlane.LINUX_BRIDGE:
+        message = 'a bridge must use the profile linux-bridge; define other kinds of switch under "switches"'
+        mistakes.add((*device.loc, "profile"), message, certain=True)
+        return None
+    return profile
+
+
+class _PortResolver:
+    """Resolves the port references in a switch's settings to planned ports.
+
+    Switch-wide settings are resolved only once for all VLANs.
+    """
+
+    def __init__(
+        self, ports_of: Mapping[str, tuple[Port, ...]], names: Names, mistakes: ErrorCollector
+    ) -> None:
+        self._ports_of = ports_of
+        self._names = names
+        self._mistakes = mistakes
+        self._resolved: dict[tuple[str, Loc], NamedPorts] = {}
+
+    def resolve(self, device: Device, settings: SwitchSettings, loc: Loc) -> NamedPorts:
+        """Resolve the port references in the settings at ``loc`` to the ports of one broadcast domain."""
+        chassis = chassis_of(device.name)
+        name = chassis if loc == device.loc else device.name
+        if (name, loc) not in self._resolved:
+            domains = self._names.domains_of(chassis) if name == chassis else (name,)
+            self._resolved[name, loc] = ports_named_in(
+                name,
+                tuple(port for domain in domains for port in self._ports_of[domain]),
+                settings,
+                loc,
+                self._mistakes,
+                several=self._names.several,
+                complete=len(self._mistakes) == 0,
+                declared=self._names.ports.get(chassis, ()),
+            )
+        return self._resolved[name, loc].among({port.name for port in self._ports_of[device.name]})
+
+
+def _configured(
+    device: Device, profile: Profile, written: Switch, ports: _PortResolver, mistakes: ErrorCollector
+) -> SwitchConfiguration | None:
+    """Return a broadcast domain's initial configuration."""
+    address = NO_ADDRESS if is_svi_down(written, device.vlan) else device.address
+    begins = factory_defaults(profile, mac=device.mac, address=address, root=device.root)
+    for settings, loc in settings_of(written, device.vlan, device.loc):
+        named = ports.resolve(device, settings, loc)
+        if profile.data_plane is DataPlane.OPENVSWITCH:
+            mistakes.add_all(loc, find_unsupported_settings(settings))
+        try:
+            begins = apply_settings(begins, settings, named)
+        except ValueError as error:
+            mistakes.add((*loc, "querier"), str(error))
+            return None
+    return begins
+
+
+def _switch(
+    device: Device,
+    profile: Profile,
+    written: Switch,
+    begins: ByProtocol[SwitchConfiguration],
+    ports: tuple[Port, ...],
+) -> PlanSwitch:
+    shares_querier = device.vlan is not None and (written.vlan_snooping is False or not written.vlan_aware)
+    return PlanSwitch(
+        name=device.name,
+        chassis=chassis_of(device.name),
+        vlan=device.vlan,
+        profile=written.profile if is_file(written.profile) else profile.name,
+        title=profile.title,
+        data_plane=DataPlane.EMULATED if written.emulated else profile.data_plane,
+        platform=profile.data_plane,
+        mac=device.mac,
+        address=device.address,
+        mtu=device.mtu,
+        behaviour=begins.each(lambda configured: configured.behaviour),
+        querier_ready=begins.each(lambda configured: configured.ready),
+        ports=ports,
+        querier_group=chassis_of(device.name) if shares_querier else "",
+        vlan_aware=written.vlan_aware,
+    )

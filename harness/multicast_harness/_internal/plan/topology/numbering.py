@@ -1,0 +1,253 @@
+"""Assign a number, MAC address and IP address to every device, before links are resolved."""
+
+from __future__ import annotations
+
+from collections.abc import Collection, Iterable
+from dataclasses import dataclass, replace
+from ipaddress import IPv4Address, IPv4Network
+from itertools import chain, islice, takewhile
+
+from multicast_harness._internal.plan.resolve import addresses
+from multicast_harness._internal.plan.resolve.addresses import AddressPlan
+from multicast_harness._internal.plan.resolve.device_names import domain_name
+from multicast_harness._internal.plan.resolve.names import ErrorCollector, Loc, Names
+from multicast_harness._internal.plan.topology.interfaces import list_node_interfaces
+from multicast_harness._internal.plan.topology.routers import list_router_interfaces
+from multicast_harness._internal.plan.topology.subnets import find_subnets, longest_match, with_prefix_length
+from multicast_harness._internal.plan.topology.vlans import written_address
+from multicast_harness._internal.scenario.network import Network, Nodes, Router
+from multicast_harness._internal.scenario.switches import Switch
+
+_SPARE_ADDRESSES = IPv4Network("198.18.0.0/15")
+"""The address range for switches that do not fit in the scenario's subnet.
+
+RFC 2544 reserves this range for test networks.
+"""
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class Device:
+    """A device with its number and addresses assigned, before its links are resolved.
+
+    ``loc`` is the device's location in the scenario file.
+    """
+
+    name: str
+    number: int
+    loc: Loc
+    mac: str
+    address: IPv4Address
+    mtu: int
+    vlan: int | None = None
+    """The VLAN ID, if this planned device represents one VLAN of a switch. Otherwise the value is None."""
+    root: bool = False
+    """Whether a switch is the root of the spanning tree."""
+    interface: str = "eth0"
+    node: str = ""
+    """The name of the multihomed node that owns this interface.
+
+    The name is set only for a node's additional interfaces. See ``NodeInterface``.
+    """
+    prefix_length: int = 0
+    """The prefix length of the device's own subnet, or 0 if the device is in ``network.subnet``."""
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class NumberedDevices:
+    """All devices of a network, each paired with its entry in the scenario file."""
+
+    switches: tuple[tuple[Device, Switch], ...]
+    """The switches, each paired with its definition. A switch with VLANs appears once per VLAN."""
+    nodes: tuple[tuple[Device, Nodes], ...]
+    routers: tuple[tuple[Device, Router], ...]
+
+
+def number_devices(
+    network: Network, names: Names, mistakes: ErrorCollector, used: Collection[str] | None = None
+) -> NumberedDevices:
+    """Number the devices in scenario file order and validate their addresses.
+
+    ``used`` names the broadcast domains that hosts reach, if the domains were derived from port settings. The
+    user does not control the number of derived domains, so these domains are assigned any free addresses.
+    """
+    room = AddressPlan(
+        subnet=network.subnet,
+        nodes=len(names.nodes) + len(names.interfaces),
+        routers=len(names.routers),
+        switches=len(names.domains) if used is None else 0,
+    )
+    found = NumberedDevices(
+        switches=_switches(network, names, room),
+        nodes=_nodes(network, names, room),
+        routers=_routers(network, room),
+    )
+    found = _with_subnets(found, mistakes)
+    room = replace(
+        room, nodes=max((node.number for node, _ in found.nodes if not node.prefix_length), default=0)
+    )
+    if room.fits:
+        if used is not None:
+            found = _with_free_addresses(found, room, used)
+        devices = [device for device, _ in found.nodes]
+        devices += [device for device, _ in found.routers]
+        devices += [device for device, _ in found.switches]
+        # Derived VLANs may have the addresses of their own subnets.
+        anywhere = {device.name for device, _ in found.switches if used is not None}
+        _check_addresses(devices, room, anywhere, mistakes)
+    else:
+        each_vlan = " (each VLAN counts as a switch)" if names.vlans and used is None else ""
+        mistakes.add(
+            ("network", "subnet"),
+            f"the subnet {network.subnet} is too small for the number of devices: nodes {room.nodes}, "
+            f"routers {room.routers}, switches {room.switches}{each_vlan}",
+        )
+    return found
+
+
+def _with_subnets(found: NumberedDevices, mistakes: ErrorCollector) -> NumberedDevices:
+    """Add a prefix length to each device that is in a subnet other than ``network.subnet``."""
+    nodes = [(device, entry.address) for device, entry in found.nodes]
+    subnets = find_subnets([*nodes, *((device, entry.address) for device, entry in found.routers)], mistakes)
+    if not subnets:
+        return found
+
+    def placed(device: Device, switch: Switch) -> Device:
+        subnet = longest_match(subnets, device.address) if _has_address(switch, device.vlan) else None
+        return device if subnet is None else replace(device, prefix_length=subnet.prefixlen)
+
+    return NumberedDevices(
+        switches=tuple((placed(device, entry), entry) for device, entry in found.switches),
+        nodes=tuple(
+            (with_prefix_length(device, entry.address, subnets), entry) for device, entry in found.nodes
+        ),
+        routers=tuple(
+            (with_prefix_length(device, entry.address, subnets), entry) for device, entry in found.routers
+        ),
+    )
+
+
+def _with_free_addresses(found: NumberedDevices, room: AddressPlan, used: Collection[str]) -> NumberedDevices:
+    """Assign a free IP address to each switch that has no address in the scenario file.
+
+    If the subnet is full, the address is taken from outside the subnet.
+    """
+    automatic = [each.name for each, switch in found.switches if not _has_address(switch, each.vlan)]
+    movable = set(automatic)
+    taken = {
+        each.address
+        for each, _ in (*found.nodes, *found.routers, *found.switches)
+        if each.name not in movable
+    }
+    inside = takewhile(
+        lambda address: address in room.subnet, map(room.switch, range(1, room.subnet.num_addresses))
+    )
+    free = list(islice((each for each in inside if room.usable(each) and each not in taken), len(automatic)))
+    if len(free) < len(automatic):
+        automatic.sort(key=lambda name: name not in used)
+    spare = (
+        address for address in _SPARE_ADDRESSES.hosts() if address not in room.subnet and address not in taken
+    )
+    chosen = dict(zip(automatic, chain(free, spare), strict=False))
+    switches = (
+        (replace(each, address=chosen.get(each.name, each.address)), switch)
+        for each, switch in found.switches
+    )
+    return replace(found, switches=tuple(switches))
+
+
+def _has_address(switch: Switch, vlan: int | None) -> bool:
+    entry = (switch.vlans or {}).get(vlan or 0)
+    return switch.address is not None or (entry is not None and entry.address is not None)
+
+
+def _expanded(name: str, count: int | None) -> tuple[str, ...]:
+    return (name,) if count is None else tuple(f"{name}{number}" for number in range(1, count + 1))
+
+
+def _offset_address(address: IPv4Address, steps: int) -> IPv4Address:
+    """Return the IPv4 address that is ``steps`` above ``address``, but at most 255.255.255.255."""
+    return IPv4Address(min(int(address) + steps, 2**32 - 1))
+
+
+def _switches(network: Network, names: Names, room: AddressPlan) -> tuple[tuple[Device, Switch], ...]:
+    found: list[tuple[Device, Switch]] = []
+    written = [("switches", name, switch) for name, switch in network.switches.items()]
+    written += [("bridges", name, bridge) for name, bridge in network.bridges.items()]
+    for section, written_name, switch in written:
+        for index, name in enumerate(_expanded(written_name, switch.count)):
+            vlans = names.vlans.get(name, ())
+            for vlan in vlans or (None,):
+                number = len(found) + 1
+                own, steps = written_address(switch, vlan, index, vlans)
+                device = Device(
+                    name=domain_name(name, vlan),
+                    number=number,
+                    loc=("network", section, written_name),
+                    mac=addresses.switch_mac(number),
+                    address=room.switch(number) if own is None else _offset_address(own, steps),
+                    mtu=switch.mtu or network.mtu,
+                    vlan=vlan,
+                )
+                found.append((device, switch))
+    return tuple(found)
+
+
+def _nodes(network: Network, names: Names, room: AddressPlan) -> tuple[tuple[Device, Nodes], ...]:
+    found: list[tuple[Device, Nodes]] = []
+    for number, interface in enumerate(list_node_interfaces(network, names), start=1):
+        written = interface.entry.address
+        device = Device(
+            name=interface.name,
+            number=number,
+            loc=interface.loc,
+            mac=addresses.node_mac(number),
+            address=room.node(number) if written is None else _offset_address(written, interface.index),
+            mtu=interface.entry.mtu or network.mtu,
+            interface=interface.interface,
+            node=interface.node,
+        )
+        found.append((device, interface.entry))
+    return tuple(found)
+
+
+def _routers(network: Network, room: AddressPlan) -> tuple[tuple[Device, Router], ...]:
+    return tuple(
+        (
+            Device(
+                name=interface.name,
+                number=number,
+                loc=interface.loc,
+                mac=addresses.router_mac(number),
+                address=IPv4Address(int(interface.entry.address or room.router(number))),
+                mtu=interface.entry.mtu or network.mtu,
+                interface=interface.interface,
+                node=interface.node,
+            ),
+            interface.entry,
+        )
+        for number, interface in enumerate(list_router_interfaces(network), start=1)
+    )
+
+
+def _check_addresses(
+    devices: Iterable[Device], room: AddressPlan, anywhere: set[str], mistakes: ErrorCollector
+) -> None:
+    """Check that the devices' IP addresses are unique and inside their subnets.
+
+    The devices named in ``anywhere`` may have addresses outside the subnet.
+    """
+    holders: dict[IPv4Address, str] = {}
+    for device in devices:
+        vlan = () if device.vlan is None else ("vlans", str(device.vlan))
+        loc = (*device.loc, *vlan, "address")
+        is_elsewhere = device.name in anywhere and room.is_in_other_subnet(device.address)
+        own = room
+        if device.prefix_length:
+            own = replace(room, subnet=IPv4Network((device.address, device.prefix_length), strict=False))
+        if not is_elsewhere and not own.usable(device.address):
+            mistakes.add(loc, own.describe_invalid_address(device.name, device.address))
+        elif device.address in holders:
+            mistakes.add(
+                loc, f"{holders[device.address]} and {device.name} have the same address, {device.address}"
+            )
+        holders.setdefault(device.address, device.name)

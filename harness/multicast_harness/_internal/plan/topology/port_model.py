@@ -1,0 +1,170 @@
+"""The port-level model of a network: its switches, its logical links and the VLANs to include in the plan.
+
+The model is used for networks that have named ports, VLAN tags or VLAN states. In all other networks, every
+VLAN in the scenario file is a broadcast domain, and ``ports.assign_ports`` connects those domains directly.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Mapping
+from dataclasses import dataclass, replace
+
+from multicast_harness._internal.assumptions import AssumptionKind
+from multicast_harness._internal.plan.resolve.names import ErrorCollector, Names
+from multicast_harness._internal.plan.topology.broadcast_domains import Domain, DomainGraph, attach_host
+from multicast_harness._internal.plan.topology.physical_links import LinkReader
+from multicast_harness._internal.plan.topology.port_channels import LogicalLink, bundle_links
+from multicast_harness._internal.plan.topology.switch_ends import Chassis, HostEnd
+from multicast_harness._internal.scenario.loader import LoadedVariant
+from multicast_harness._internal.scenario.network import Network
+from multicast_harness._internal.scenario.profiles import DataPlane, Profile, is_file, load
+from multicast_harness._internal.scenario.source import Mapping as MappingNode
+from multicast_harness._internal.scenario.source import Node, Scalar, Sequence
+from multicast_harness._internal.scenario.switches import MAX_SWITCHES, SwitchSettings
+from multicast_harness._internal.scenario.values import split_vlan
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class PortModel:
+    """The port-level model of a network: its switches, logical links and broadcast domains.
+
+    ``names`` includes the VLANs that the plan contains for each switch. ``used`` holds the broadcast domains
+    that the hosts can reach.
+    """
+
+    names: Names
+    switches: Mapping[str, Chassis]
+    links: tuple[LogicalLink, ...]
+    graph: DomainGraph
+    used: tuple[Domain, ...]
+
+
+def build_port_model(
+    variant: LoadedVariant, names: Names, errors: ErrorCollector, origin: LoadedVariant
+) -> PortModel:
+    """Build the port-level model of a scenario's network and derive its broadcast domains.
+
+    VLANs that the timeline or the expectations of the variant ``origin`` refer to are also included.
+    """
+    network = variant.scenario.network
+    switches = dict(_read_switches(network, names, variant.profiles, errors))
+    listed = _with_vlans(
+        names, {(each, vlan) for each in switches.values() for vlan in each.listed_vlans}, switches
+    )
+    failing = {step.power_off for step in origin.scenario.timeline if step.power_off is not None}
+    links = bundle_links(LinkReader(network, listed, switches, errors).read(), switches, errors, failing)
+    graph = DomainGraph(links)
+    used = graph.reach(attach_host(link, link.a)[0] for link in links if isinstance(link.a, HostEnd))
+    always = [
+        (each, vlan) for each in switches.values() if not each.written.ports for vlan in each.listed_vlans
+    ]
+    wanted = graph.reach((*used, *always, *_mentioned_domains(origin, switches)))
+    planned = graph.select(switches, wanted, _reconfigured_switches(origin))
+    if len(planned) > MAX_SWITCHES:
+        errors.add(
+            ("network", "switches"),
+            f"too many switches: got {len(planned)} (each VLAN in use counts as a switch), but the maximum "
+            f"is {MAX_SWITCHES}",
+        )
+        errors.raise_all()
+    names = replace(_with_vlans(names, planned, switches), ports=_port_references(switches, links))
+    return PortModel(names=names, switches=switches, links=links, graph=graph, used=tuple(used))
+
+
+def _read_switches(
+    network: Network, names: Names, own: Mapping[str, Profile], errors: ErrorCollector
+) -> Iterator[tuple[str, Chassis]]:
+    for section, entries in (("switches", network.switches), ("bridges", network.bridges)):
+        for entry, written in entries.items():
+            loc = ("network", section, entry)
+            profile = _profile(written.profile, own)
+            for number, vlan in (written.vlans or {}).items():
+                if vlan.private is not None and vlan.model_fields_set & SwitchSettings.model_fields.keys():
+                    reason = (
+                        f"the multicast settings of the primary VLAN {vlan.private.primary} apply instead"
+                    )
+                    errors.assume((*loc, "vlans", str(number)), AssumptionKind.NOT_MODELLED, reason)
+            for name in names.several[entry] if written.count else (entry,):
+                chassis = Chassis(
+                    name=name,
+                    written=written,
+                    loc=loc,
+                    is_linux=profile is not None and profile.data_plane is DataPlane.LINUX_BRIDGE,
+                    queries_by_default=profile is not None and bool(profile.querier),
+                    scenario_line=errors.scenario_line,
+                )
+                yield name, chassis
+
+
+def _profile(name: str, own: Mapping[str, Profile]) -> Profile | None:
+    """Return the vendor profile with the given name, or None if the profile is invalid.
+
+    An invalid profile is reported later, when the switch is configured.
+    """
+    try:
+        return own.get(name) if is_file(name) else load(name)
+    except ValueError:
+        return None
+
+
+def _with_vlans(names: Names, domains: set[Domain], switches: Mapping[str, Chassis]) -> Names:
+    """Return a copy of the device names in which each switch has the VLANs of the given broadcast domains.
+
+    VLANs that the scenario file lists come first, in file order. The remaining VLANs follow, sorted by ID.
+    """
+    found: dict[str, set[int]] = {name: set() for name, chassis in switches.items() if chassis.has_vlans}
+    for chassis, vlan in domains:
+        if vlan is not None:
+            found[chassis.name].add(vlan)
+    vlans = {}
+    for name, numbers in found.items():
+        listed = [vlan for vlan in switches[name].written.vlans or () if vlan in numbers]
+        vlans[name] = (*listed, *sorted(numbers.difference(listed)))
+    return replace(names, vlans=vlans)
+
+
+def _mentioned_domains(variant: LoadedVariant, switches: Mapping[str, Chassis]) -> Iterator[Domain]:
+    """Yield the VLANs that the timeline or an expectation names, as in ``sw1.20``."""
+    for section in ("timeline", "expect"):
+        for text in _texts(variant.tree.get(section)):
+            name, vlan = split_vlan(text.partition(":")[0])
+            chassis = switches.get(name)
+            if vlan and chassis is not None and chassis.has_vlans and chassis.has_vlan(int(vlan)):
+                yield chassis, chassis.primary(int(vlan))
+
+
+def _texts(node: Node | None) -> Iterator[str]:
+    match node:
+        case Scalar():
+            yield from (part.strip() for part in node.text.split(","))
+        case MappingNode():
+            yield from (text for _, value in node.entries for text in _texts(value))
+        case Sequence():
+            yield from (text for item in node.items for text in _texts(item))
+        case _:
+            pass
+
+
+def _reconfigured_switches(variant: LoadedVariant) -> set[str]:
+    """Return the names of the switches on which a timeline step may start a querier in every VLAN."""
+    found: set[str | None] = set()
+    for step in variant.scenario.timeline:
+        found.update((step.start_querier, step.start_mld_querier))
+        if step.set is not None and (step.set.querier or step.set.mld):
+            found.add(step.set.switch)
+    return {name for name in found if name is not None}
+
+
+def _port_references(
+    switches: Mapping[str, Chassis], links: tuple[LogicalLink, ...]
+) -> dict[str, frozenset[str]]:
+    """Map each switch that has named ports to the names of its ports, port-channel members and neighbouring
+    devices.
+    """
+    found = {name: {*each.numbers, *each.channels} for name, each in switches.items() if each.written.ports}
+    for link in links:
+        for pair in link.members:
+            for end, peer in (pair, pair[::-1]):
+                if not isinstance(end, HostEnd) and end.chassis.name in found:
+                    found[end.chassis.name].add(peer.name if isinstance(peer, HostEnd) else peer.chassis.name)
+    return {name: frozenset(references) for name, references in found.items()}

@@ -1,0 +1,306 @@
+"""Convert the logical links of a network's port-level model to the ports, links and bonds of a plan.
+
+A named port is numbered by its position in the switch's ``ports`` section, so its number is the same in every
+variant. Unnamed ports are numbered after the named ports.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from dataclasses import replace
+from itertools import count
+from typing import Any
+
+from multicast_harness._internal.plan.resolve.device_names import bond_name, domain_name
+from multicast_harness._internal.plan.resolve.names import ErrorCollector
+from multicast_harness._internal.plan.topology.aggregates import Aggregate
+from multicast_harness._internal.plan.topology.bonds import HOST_PORT, PlannedBond, planned_bond
+from multicast_harness._internal.plan.topology.broadcast_domains import Crossing, Domain, attach_host
+from multicast_harness._internal.plan.topology.cables import PortRequest, number_ports
+from multicast_harness._internal.plan.topology.link_faults import list_disconnections
+from multicast_harness._internal.plan.topology.numbering import Device, NumberedDevices
+from multicast_harness._internal.plan.topology.port_channels import AnyEnd, LogicalLink, channel_mode
+from multicast_harness._internal.plan.topology.port_model import PortModel
+from multicast_harness._internal.plan.topology.ports import Place, Wiring
+from multicast_harness._internal.plan.topology.switch_ends import UNTAGGED, HostEnd, SwitchEnd
+from multicast_harness._internal.plan.types.devices import End, PlanLink
+from multicast_harness._internal.scenario.bonds import Bond, BondMode, LacpRate
+
+
+def wire_ports(model: PortModel, devices: NumberedDevices, mtu: int, errors: ErrorCollector) -> Wiring:
+    """Return the ports and links of a plan, built from the network's port-level model.
+
+    ``mtu`` is the default MTU of the network.
+    """
+    return _Wirer(model, devices, mtu, errors).wire()
+
+
+def _name(domain: Domain) -> str:
+    return domain_name(domain[0].name, domain[1])
+
+
+def _owner(end: AnyEnd) -> str:
+    return end.name if isinstance(end, HostEnd) else end.chassis.name
+
+
+class _Wirer:
+    """Builds the ports, links and bonds of a plan (a ``Wiring``) by processing one logical link at a time."""
+
+    def __init__(self, model: PortModel, devices: NumberedDevices, mtu: int, errors: ErrorCollector) -> None:
+        self._model = model
+        self._mtu = mtu
+        self._errors = errors
+        self._domains = {device.name: device for device, _ in devices.switches}
+        self._nodes = {device.name: (device, entry.bond) for device, entry in devices.nodes}
+        self._wiring = Wiring(disconnections=list_disconnections(model, errors))
+        self._lanes = self._find_lanes()
+        self._ports = self._number_ports()
+
+    def wire(self) -> Wiring:
+        hosts: dict[str, list[LogicalLink]] = {}
+        standby: dict[str, list[LogicalLink]] = {}
+        for link in self._model.links:
+            if link.link.standby_member:
+                standby.setdefault(_owner(link.a), []).append(link)
+            elif isinstance(link.a, HostEnd):
+                hosts.setdefault(link.a.name, []).append(link)
+            else:
+                self._wire_link(link)
+        for links in hosts.values():  # a bond whose members do not bundle uses only one of its links
+            self._wire_host(min(links, key=lambda link: (link.fault is not None, not link.up)))
+        for links in standby.values():
+            (self._wire_host_bond if isinstance(links[0].a, HostEnd) else self._wire_bridge_bond)(links)
+        return self._wiring
+
+    # --- ports --------------------------------------------------------------------------------------------
+
+    def _find_lanes(self) -> dict[LogicalLink, list[tuple[str, str, int]]]:
+        """Map each link between switches to the pairs of broadcast domains that the link connects in the
+        plan.
+
+        Each pair is accompanied by the VLAN tag that its frames carry on the link.
+        """
+        lanes: dict[LogicalLink, list[tuple[str, str, int]]] = {}
+        for name, chassis in self._model.switches.items():
+            for vlan in self._model.names.vlans.get(name, (None,)):
+                for link, side, found in self._model.graph.crossings((chassis, vlan)):
+                    if side == 0 and isinstance(found, Crossing) and _name(found.domain) in self._domains:
+                        lanes.setdefault(link, []).append(
+                            (domain_name(name, vlan), _name(found.domain), found.tag)
+                        )
+        return lanes
+
+    def _number_ports(self) -> dict[tuple[LogicalLink, int], str]:
+        """Assign a numbered port name, such as p3, to the switch port at each end of each link.
+
+        Return the names keyed by link and side.
+        """
+        requests: dict[tuple[LogicalLink, int], PortRequest] = {}
+        numbers: dict[tuple[LogicalLink, int], int] = {}
+        taken: set[tuple[str, int]] = set()
+        free = {
+            name: count(len(each.numbers) + 1) for name, each in self._model.switches.items() if each.numbers
+        }
+        for link in self._model.links:
+            for side, (end, peer) in enumerate(((link.a, link.b), (link.b, link.a))):
+                if isinstance(end, HostEnd):
+                    continue
+                switch = end.chassis.name
+                if switch not in free:
+                    requests[link, side] = PortRequest(
+                        switch=switch, domain=switch, wanted=end.wanted, peer=_owner(peer), loc=end.loc
+                    )
+                    continue
+                domains = [far if side else near for near, far, _ in self._lanes.get(link, ())]
+                if isinstance(peer, HostEnd):
+                    domains = [_name(attach_host(link, peer)[0])]
+                number = end.chassis.numbers.get(end.name)
+                is_stem = side == 0 and bool(link.link.standby_member)
+                if number is None or (not is_stem and any((domain, number) in taken for domain in domains)):
+                    number = next(free[switch])
+                taken.update((domain, number) for domain in domains)
+                numbers[link, side] = number
+        numbers.update(zip(requests, number_ports(tuple(requests.values()), self._errors), strict=True))
+        return {key: f"p{number}" for key, number in numbers.items()}
+
+    def _port_mtu(self, link: LogicalLink, side: int) -> int:
+        """Return the MTU of the port at one end of a logical link, which is the smallest MTU of the port's
+        member links.
+        """
+        written = link.link.written
+        given = link.a.port_mtu if isinstance(link.a, HostEnd) else None
+        given = given if written is None or written.mtu is None else written.mtu[side]
+        ends = [end for pair in link.members if isinstance(end := pair[side], SwitchEnd)]
+        if isinstance(link.a, SwitchEnd) and not (link.a.name or link.b.name or link.link.standby_member):
+            ends = [link.a, link.b]
+        mtus = []
+        for end in ends:
+            member = end.chassis.written.ports.get(end.member)
+            own = [port.mtu for port in (end.port, member) if port is not None and port.mtu is not None]
+            mtus.append(min(own, default=given or end.chassis.written.mtu or self._mtu))
+        return min(mtus)
+
+    def _add_port(self, link: LogicalLink, side: int, domain: str, tag: int, port: str = "") -> Place:
+        """Record the settings of the switch port at one end of a link, for one broadcast domain.
+
+        Return the name of the broadcast domain and the name of the port.
+        """
+        end, peer = (link.a, link.b) if side == 0 else (link.b, link.a)
+        assert isinstance(end, SwitchEnd)
+        place = (domain, port or self._ports[link, side])
+        fields: dict[str, Any] = {
+            "label": end.name,
+            "line": end.port.lines.get("port", ""),
+            "lines": tuple(item for item in end.port.lines.items() if item[0] != "port"),
+            "tagged": tag != UNTAGGED,
+            "mtu": self._port_mtu(link, side),
+        }
+        bundled = side if end.name or end.port.members else 1 - side  # an unnamed port follows its peer
+        if mode := channel_mode(end if bundled == side else peer):
+            members = [pair[bundled] for pair in link.members]
+            fields["members"] = tuple(
+                each.member if _owner(each) == _owner(members[0]) else f"{_owner(each)}:{each.member}"
+                for each in members
+            )
+            fields["lacp"] = "" if mode == "off" else mode
+        self._wiring.port_fields[place] = fields
+        if end.port.mode == "access" and end.chassis.has_vlans:
+            self._wiring.access_vlans.setdefault(end.chassis.name, {})[place[1]] = end.port.vlan
+        for each in (pair[side] for pair in link.members):
+            assert isinstance(each, SwitchEnd)
+            for name in filter(None, (each.name, each.member)):
+                self._wiring.port_names.setdefault(
+                    f"{each.chassis.name}:{name}", f"{end.chassis.name}:{place[1]}"
+                )
+        return place
+
+    # --- single links and port-channels -------------------------------------------------------------------
+
+    def _wire_host(self, link: LogicalLink) -> None:
+        host = link.a
+        assert isinstance(host, HostEnd)
+        domain, fault = attach_host(link, host)
+        place = self._wiring.places[host.name] = self._add_port(link, 1, _name(domain), host.tag)
+        ends = (End(device=host.name, port="eth0"), End(device=place[0], port=place[1]))
+        if fault is not None or not link.up:
+            self._wiring.down_hosts.add(host.name)
+        if fault is not None:
+            self._wiring.inactive_ends.update(ends)
+        if host.lacp:
+            self._wiring.port_names.update(
+                {f"{host.name}:{a.member}": f"{host.name}:eth0" for a, _ in link.members}
+            )
+            self._add_aggregate(link, host.name, self._nodes[host.name][1], ends)
+
+    def _wire_link(self, link: LogicalLink) -> None:
+        ends: list[End] = []
+        for near, far, tag in self._lanes.get(link, ()):
+            a, b = self._add_port(link, 0, near, tag), self._add_port(link, 1, far, tag)
+            mtu, b_mtu = (self._wiring.port_fields[place]["mtu"] for place in (a, b))
+            self._wiring.links.append((PlanLink(a=a, b=b, mtu=mtu, b_mtu=b_mtu, up=link.up), link.link.loc))
+            ends += (End(device=device, port=port) for device, port in (a, b))
+        assert isinstance(link.a, SwitchEnd)
+        if ends:
+            name = f"{link.a.chassis.name}:{ends[0].port}"
+            self._add_aggregate(link, name, link.a.chassis.written.bond, ends)
+
+    def _add_aggregate(self, link: LogicalLink, name: str, bond: Bond | None, ends: Sequence[End]) -> None:
+        """Register a logical link with several member links as a link aggregate, so that timeline steps can
+        refer to each member.
+        """
+        if len(link.members) < 2:
+            return
+        is_static = "off" in map(channel_mode, link.members[0])
+        rates = {end.port.lacp_rate for pair in link.members for end in pair if isinstance(end, SwitchEnd)}
+        rates.add(None if bond is None else bond.lacp_rate)
+        rate = LacpRate.FAST if rates - {None} == {LacpRate.FAST} else LacpRate.SLOW
+        bond = bond or Bond.model_construct(mode=BondMode.BALANCE_XOR if is_static else BondMode.LACP, on=())
+        member_names = []
+        for pair in link.members:
+            names = [f"{_owner(end)}:{end.member}" for end in pair if end.member]
+            for side, end in enumerate(pair):  # on an MLAG peer, the port-channel is only a part of the port
+                alone = sum(_owner(other[side]) == _owner(end) for other in link.members) == 1
+                names += (
+                    [f"{_owner(end)}:{end.name}"] if isinstance(end, SwitchEnd) and end.name and alone else []
+                )
+            member_names.append(tuple(names))
+        self._wiring.aggregates.append(
+            Aggregate(
+                host=name,
+                written=bond.model_copy(update={"on": ("",) * len(link.members), "lacp_rate": rate}),
+                ends=tuple(ends),
+                member_names=tuple(member_names),
+            )
+        )
+
+    # --- active-backup bonds ------------------------------------------------------------------------------
+
+    def _wire_host_bond(self, links: Sequence[LogicalLink]) -> None:
+        host = links[0].a
+        assert isinstance(host, HostEnd)
+        device, bond = self._nodes[host.name]
+        assert bond is not None
+        members: dict[str, tuple[LogicalLink, Place]] = {}
+        for link in links:
+            assert isinstance(link.a, HostEnd)
+            domain, fault = attach_host(link, link.a)
+            if fault is None:
+                members[link.link.standby_member] = link, self._add_port(link, 1, _name(domain), link.a.tag)
+        if not members:
+            self._wire_host(links[0])
+            return
+        planned = self._add_bond(device, bond, links, members, None)
+        self._wiring.places[host.name] = (planned.device.name, HOST_PORT)
+
+    def _wire_bridge_bond(self, links: Sequence[LogicalLink]) -> None:
+        """Plan the bond of a bridge, creating one bond device for each VLAN that the bond's member links
+        carry.
+        """
+        bridge = links[0].a
+        assert isinstance(bridge, SwitchEnd)
+        assert bridge.chassis.written.bond is not None
+        members: dict[str, dict[str, tuple[LogicalLink, Place]]] = {}
+        stems: dict[str, Place] = {}
+        for link in links:
+            for near, far, tag in self._lanes.get(link, ()):
+                members.setdefault(near, {})[link.link.standby_member] = (
+                    link,
+                    self._add_port(link, 1, far, tag),
+                )
+                stems[near] = self._add_port(link, 0, near, tag, self._ports[links[0], 0])
+        for domain, own in members.items():
+            device = replace(self._domains[domain], mtu=self._wiring.port_fields[stems[domain]]["mtu"])
+            self._add_bond(device, bridge.chassis.written.bond, links, own, stems[domain])
+
+    def _add_bond(
+        self,
+        device: Device,
+        bond: Bond,
+        links: Sequence[LogicalLink],
+        members: dict[str, tuple[LogicalLink, Place]],
+        stem: Place | None,
+    ) -> PlannedBond:
+        name = domain_name(bond_name(_owner(links[0].a)), device.vlan)
+        places = {f"{name}:{interface}": place for interface, (_, place) in members.items()}
+        mtus = {place[0]: self._mtu for place in places.values()}
+        planned = planned_bond(device, bond, places if stem is None else places | {name: stem}, mtus)
+        assert planned is not None
+        down = frozenset(link.link.standby_member for link in links if not link.up)
+        active = next((each for each in (bond.first, *bond.interfaces) if each not in down), None)
+        ports = tuple(replace(port, up=port.name not in down) for port in planned.device.ports)
+        planned = replace(
+            planned,
+            device=replace(planned.device, ports=ports),
+            down=down,
+            links=tuple(
+                replace(
+                    link,
+                    b_mtu=self._wiring.port_fields[link.b]["mtu"],
+                    up=link.a[1] not in down,
+                    blocked=link.a[1] not in {active, *down},
+                )
+                for link in planned.links
+            ),
+        )
+        self._wiring.bonds.append(planned)
+        return planned

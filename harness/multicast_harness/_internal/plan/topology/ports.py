@@ -1,0 +1,279 @@
+"""Assign links to switch ports.
+
+The ports of each switch are numbered in file order: first nodes, then routers, then links to other switches.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Mapping
+from dataclasses import dataclass, field
+from typing import Any
+
+from multicast_harness._internal.plan.resolve import addresses
+from multicast_harness._internal.plan.resolve.device_names import bond_name, chassis_of
+from multicast_harness._internal.plan.resolve.names import ErrorCollector, Loc, Names
+from multicast_harness._internal.plan.topology.aggregates import Aggregate
+from multicast_harness._internal.plan.topology.bonds import (
+    HOST_PORT,
+    PlannedBond,
+    bond_requests,
+    planned_bond,
+)
+from multicast_harness._internal.plan.topology.cables import (
+    Link,
+    PortRequest,
+    check_single_attachment,
+    number_ports,
+    read_end,
+    read_links,
+)
+from multicast_harness._internal.plan.topology.numbering import Device, NumberedDevices
+from multicast_harness._internal.plan.topology.vlans import access
+from multicast_harness._internal.plan.types.devices import End, PeerKind, PlanHost, PlanLink, Port
+from multicast_harness._internal.plan.types.disconnections import Disconnection
+from multicast_harness._internal.scenario.network import Network
+
+Place = tuple[str, str]
+"""A switch port, as a pair of the switch or VLAN name and the port name."""
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class Wiring:
+    """The physical connections of a network: host ports, links between switches, and bonds.
+
+    ``places`` maps each host name to the host's switch port. The fields other than ``places``, ``links`` and
+    ``bonds`` are used only for networks that are modelled port by port.
+    """
+
+    places: dict[str, Place] = field(default_factory=dict)
+    links: list[tuple[PlanLink, Loc]] = field(default_factory=list)
+    bonds: list[PlannedBond] = field(default_factory=list)
+    aggregates: list[Aggregate] = field(default_factory=list)
+    port_fields: dict[Place, dict[str, Any]] = field(default_factory=dict)
+    """The ``Port`` field values derived from each switch port's settings, keyed by port."""
+    port_names: dict[str, str] = field(default_factory=dict)
+    """Maps references to named ports (``alder:Gi1/0/3``) to references to planned ports (``alder:p3``)."""
+    access_vlans: dict[str, dict[str, int]] = field(default_factory=dict)
+    """The VLAN ID of each access port, keyed by physical switch. See ``SwitchEntry.access_vlans``."""
+    down_hosts: set[str] = field(default_factory=set)
+    inactive_ends: set[End] = field(default_factory=set)
+    """The ends of host links that stay down because of a configuration fault, even after a link_up step."""
+    disconnections: tuple[Disconnection, ...] = ()
+
+
+def assign_ports(
+    network: Network, names: Names, devices: NumberedDevices, mistakes: ErrorCollector
+) -> tuple[dict[str, Place], tuple[tuple[PlanLink, Loc], ...], tuple[PlannedBond, ...]]:
+    """Assign switch ports to all hosts and links.
+
+    Return a mapping from host name to switch port, the links between switches, and the bonds.
+    """
+    requests, links = _requests(network, names, devices, mistakes)
+    numbers = number_ports(requests, mistakes)
+    places = {
+        request.peer: (request.domain, f"p{number}")
+        for request, number in zip(requests, numbers, strict=True)
+    }
+    mtus = {device.name: device.mtu for device, _ in devices.switches}
+    found = [planned_bond(device, node.bond, places, mtus, node.port_mtu) for device, node in devices.nodes]
+    found += [planned_bond(device, switch.bond, places, mtus) for device, switch in devices.switches]
+    bonds = tuple(bond for bond in found if bond is not None)
+    places.update((bond.host, (bond.device.name, HOST_PORT)) for bond in bonds if bond.stem is None)
+    return places, _links(links, requests, numbers, mtus), bonds
+
+
+def ports_of_switches(
+    devices: NumberedDevices,
+    hosts: tuple[PlanHost, ...],
+    links: tuple[tuple[PlanLink, Loc], ...],
+    bonds: tuple[PlannedBond, ...],
+) -> dict[str, tuple[Port, ...]]:
+    """Return the connected ports of each switch, sorted by number."""
+    plugs = _plugs(hosts, links)
+    for bond, link in ((planned, link) for planned in bonds for link in planned.links):
+        # The first reports are withheld from nodes, but a bridge behind a bond has to learn from them.
+        kind = PeerKind.NODE if bond.stem is None else PeerKind.SWITCH
+        plug = _Plug(port=link.b[1], peer=link.a, kind=kind, mtu=link.b_mtu, up=link.up)
+        plugs.setdefault(link.b[0], []).append(plug)
+    for stem in (bond.stem for bond in bonds if bond.stem is not None):
+        plug = _Plug(port=stem.a[1], peer=stem.b, kind=PeerKind.SWITCH, mtu=stem.mtu, up=True)
+        plugs.setdefault(stem.a[0], []).append(plug)
+    mtus = {device.name: node.port_mtu for device, node in devices.nodes}
+    mtus |= {device.name: router.port_mtu for device, router in devices.routers}
+    return {device.name: _ports(device, plugs.get(device.name, ()), mtus) for device, _ in devices.switches}
+
+
+def _requests(
+    network: Network, names: Names, devices: NumberedDevices, mistakes: ErrorCollector
+) -> tuple[tuple[PortRequest, ...], tuple[Link, ...]]:
+    """Return the switch port requests and the links between switches.
+
+    There is one request per host, followed by two requests per link.
+    """
+    requests: list[PortRequest] = []
+    turns: dict[Loc, int] = {}
+    taken: frozenset[str] = frozenset()
+    places_of: dict[Loc, list[tuple[str, int | None, Loc]]] = {}
+    for device, written in devices.nodes:
+        if written.bond is not None:
+            taken = taken or frozenset((*names.hosts, *names.switches))
+            requests += bond_requests(device, written.vlan, written.bond, names, taken, mistakes)
+            continue
+        turn = turns[device.loc] = turns.get(device.loc, -1) + 1
+        if turn == 0:
+            check_single_attachment(device.name, written, device.loc, mistakes)
+            places_of[device.loc] = [
+                (switch, wanted, (*device.loc, "on", index))
+                for index, text in enumerate(written.on)
+                for switch, wanted in read_end(text, names, (*device.loc, "on", index), mistakes)
+            ]
+        places = places_of[device.loc]
+        if places:
+            requests += _request(device, places[turn % len(places)], written.vlan, names, mistakes)
+    for device, router in devices.routers:
+        loc = (*device.loc, "on")
+        for switch, wanted in read_end(router.on, names, loc, mistakes)[:1]:
+            requests += _request(device, (switch, wanted, loc), router.vlan, names, mistakes)
+    links = read_links(network.links, names, mistakes)
+    of_bridges, as_links = _bridge_bond_requests(devices, names, links, mistakes)
+    requests += of_bridges
+    links += as_links
+    for link in links:
+        for (switch, wanted), (peer, _) in ((link.a, link.b), (link.b, link.a)):
+            request = PortRequest(switch=switch, domain=switch, wanted=wanted, peer=peer, loc=link.loc)
+            requests.append(request)
+    return tuple(requests), links
+
+
+def _bridge_bond_requests(
+    devices: NumberedDevices, names: Names, links: tuple[Link, ...], mistakes: ErrorCollector
+) -> tuple[tuple[PortRequest, ...], tuple[Link, ...]]:
+    """Return the switch port requests for the bonds of bridges, and the links for aggregated bonds.
+
+    An aggregated bond is a bond that both ends treat as a single link.
+    """
+    bonds = [(device, switch.bond) for device, switch in devices.switches if switch.bond is not None]
+    if not bonds:
+        return (), ()
+    bonded = {device.name for device, _ in bonds}
+    for link in links:
+        for name in bonded.intersection((link.a[0], link.b[0])):
+            mistakes.add(
+                link.loc,
+                f"{name} has a bond, so its links to other switches must be member links of that bond",
+            )
+    taken = frozenset((*names.hosts, *names.switches))
+    requests: list[PortRequest] = []
+    as_links: list[Link] = []
+    for device, bond in bonds:
+        cables = bond_requests(device, None, bond, names, taken, mistakes)
+        if bond.is_aggregate:
+            as_links += [_as_link(device, request) for request in cables[:1]]
+        elif cables:
+            requests += (*cables, _to_bond(device))
+    return tuple(requests), tuple(as_links)
+
+
+def _to_bond(bridge: Device) -> PortRequest:
+    """Return the port allocation request for the port that connects a host bridge to its uplink bond."""
+    name, loc = bridge.name, (*bridge.loc, "bond")
+    return PortRequest(switch=name, domain=name, wanted=None, peer=bond_name(name), loc=loc)
+
+
+def _as_link(bridge: Device, end: PortRequest) -> Link:
+    """Convert a bridge's aggregated bond, which is one logical port at each end, to a single link."""
+    return Link(
+        a=(bridge.name, None),
+        b=(end.switch, end.wanted),
+        lanes=((bridge.name, end.domain),),
+        mtu=None,
+        up=True,
+        loc=(*bridge.loc, "bond"),
+    )
+
+
+def _request(
+    device: Device,
+    place: tuple[str, int | None, Loc],
+    vlan: int | None,
+    names: Names,
+    mistakes: ErrorCollector,
+) -> tuple[PortRequest, ...]:
+    """Return the port request that connects a host to the switch given in ``place``.
+
+    The result is a tuple of one request, or an empty tuple on error.
+    """
+    name, wanted, loc = place
+    domain = access(name, vlan, names, (loc, (*device.loc, "vlan")), mistakes)
+    if domain is None:
+        return ()
+    switch = chassis_of(name)
+    return (PortRequest(switch=switch, domain=domain, wanted=wanted, peer=device.name, loc=loc),)
+
+
+def _links(
+    links: tuple[Link, ...], requests: tuple[PortRequest, ...], numbers: tuple[int, ...], mtus: dict[str, int]
+) -> tuple[tuple[PlanLink, Loc], ...]:
+    """Plan one logical link for each VLAN of each physical link.
+
+    The last items of ``requests`` must be the port requests for these links, two per link.
+    """
+    first = len(requests) - 2 * len(links)
+    planned: list[tuple[PlanLink, Loc]] = []
+    for index, link in enumerate(links):
+        at = first + 2 * index
+        ports = tuple(f"p{numbers[end]}" for end in (at, at + 1))
+        for lane in link.lanes:
+            a, b = zip(lane, ports, strict=True)
+            least = min(mtus.get(a[0], 1500), mtus.get(b[0], 1500))
+            mtu, b_mtu = link.mtu or (least, least)
+            planned.append((PlanLink(a=a, b=b, mtu=mtu, b_mtu=b_mtu, up=link.up), link.loc))
+    return tuple(planned)
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class _Plug:
+    """The link connected to a switch port. ``mtu`` is None if the link leads to a host."""
+
+    port: str
+    peer: tuple[str, str]
+    kind: PeerKind
+    mtu: int | None
+    up: bool
+
+
+def _plugs(hosts: tuple[PlanHost, ...], links: tuple[tuple[PlanLink, Loc], ...]) -> dict[str, list[_Plug]]:
+    """Return the links connected to each switch, host links first."""
+    found: dict[str, list[_Plug]] = {}
+    for host in hosts:
+        plug = _Plug(port=host.port, peer=(host.name, "eth0"), kind=host.kind, mtu=None, up=host.up)
+        found.setdefault(host.switch, []).append(plug)
+    for link, _ in links:
+        for here, there, mtu in ((link.a, link.b, link.mtu), (link.b, link.a, link.b_mtu)):
+            plug = _Plug(port=here[1], peer=there, kind=PeerKind.SWITCH, mtu=mtu, up=link.up)
+            found.setdefault(here[0], []).append(plug)
+    return found
+
+
+def _ports(switch: Device, plugs: Iterable[_Plug], mtus: Mapping[str, int | None]) -> tuple[Port, ...]:
+    """Build a switch's ports, sorted by number.
+
+    A port connected to a host uses the MTU set for that port, and defaults to the switch's MTU. A port
+    connected to another switch uses the MTU set for that end of the link.
+    """
+    ports = [_port(switch, plug, plug.mtu or mtus.get(plug.peer[0]) or switch.mtu) for plug in plugs]
+    return tuple(sorted(ports, key=lambda port: port.number))
+
+
+def _port(switch: Device, plug: _Plug, mtu: int) -> Port:
+    number = int(plug.port[1:])
+    return Port(
+        name=plug.port,
+        number=number,
+        mac=addresses.port_mac(switch.number, number),
+        peer=plug.peer[0],
+        peer_port=plug.peer[1],
+        peer_kind=plug.kind,
+        mtu=mtu,
+        up=plug.up,
+    )

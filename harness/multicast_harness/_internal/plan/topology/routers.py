@@ -1,0 +1,169 @@
+"""Routers with several interfaces, and the traffic that they forward between those interfaces.
+
+As with nodes, each interface is a host in the plan: r1 is the first interface and r1.eth1 is another. A
+router forwards unicast between all of its networks. It forwards multicast according to its static routes and
+decrements the TTL (RFC 1812 section 5.3.1). Link-local groups are never forwarded, regardless of TTL (RFC
+5771 section 4, and RFC 4291 section 2.7 for IPv6). This module has no side effects.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Iterator, Mapping, Sequence
+from dataclasses import dataclass
+
+from multicast_harness._internal.net.wire.membership import Address
+from multicast_harness._internal.plan.resolve.device_names import interface_name
+from multicast_harness._internal.plan.resolve.names import ErrorCollector, Loc
+from multicast_harness._internal.plan.resolve.reachability import breadth_first_search
+from multicast_harness._internal.plan.types.devices import PlanHost, PlanLink
+from multicast_harness._internal.plan.types.routing import PlanRoute
+from multicast_harness._internal.scenario.group_ranges import bounds
+from multicast_harness._internal.scenario.network import Network, Router
+from multicast_harness._internal.scenario.routes import MulticastRoute
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class RouterInterface:
+    """A router interface as specified in the scenario file.
+
+    ``entry`` is the router's definition, rewritten as if the router had only this interface.
+    """
+
+    name: str
+    entry: Router
+    loc: Loc
+    interface: str = "eth0"
+    node: str = ""
+
+
+def list_router_interfaces(network: Network) -> tuple[RouterInterface, ...]:
+    """Return the interfaces of all routers.
+
+    The first interface of each router has the router's own name, and these interfaces are listed first.
+    """
+    first: list[RouterInterface] = []
+    others: list[RouterInterface] = []
+    for name, router in network.routers.items():
+        loc: Loc = ("network", "routers", name)
+        if router.nics is None:
+            first.append(RouterInterface(name=name, entry=router, loc=loc))
+            continue
+        for index, (nic, connected) in enumerate(router.nics.items()):
+            own = {key: getattr(connected, key) for key in type(connected).model_fields}
+            inherited = {key for key in ("querier", "mld_querier") if own[key] is None}
+            changed = {key: value for key, value in own.items() if key not in inherited}
+            interface = RouterInterface(
+                name=name if index == 0 else interface_name(name, nic),
+                entry=router.model_copy(update={"nics": None, "routes": False, **changed}),
+                loc=(*loc, "nics", nic),
+                interface=nic,
+                node="" if index == 0 else name,
+            )
+            (others if index else first).append(interface)
+    return (*first, *others)
+
+
+# --- route resolution ---------------------------------------------------------------------------------------
+
+
+def plan_routes(
+    network: Network, hosts: Iterable[PlanHost], links: Iterable[PlanLink], mistakes: ErrorCollector
+) -> tuple[PlanRoute, ...]:
+    """Return the multicast routes of all routers. Report an error if the routes form a loop."""
+    if not any(router.routes for router in network.routers.values()):
+        return ()
+    switches = {host.name: host.switch for host in hosts}
+    domains = _domains(switches.values(), links)
+    found: list[tuple[PlanRoute, Loc]] = []
+    for name, router in network.routers.items():
+        if not router.routes or router.nics is None:
+            continue
+        names = {
+            nic: name if index == 0 else interface_name(name, nic) for index, nic in enumerate(router.nics)
+        }
+        loc: Loc = ("network", "routers", name, "routes")
+        written = (MulticastRoute(),) if router.routes is True else router.routes
+        for entry in written:
+            planned = (
+                route
+                for route in _resolved(entry, names)
+                if {route.came_in, route.goes_out} <= switches.keys()
+            )
+            found += ((route, loc) for route in planned)
+    routes = tuple(route for route, _ in found)
+    for route, loc in found:
+        if _forms_loop(route, routes, switches, domains):
+            mistakes.add(loc, _loop_message(route, switches))
+            break
+    return routes
+
+
+def _domains(switches: Iterable[str], links: Iterable[PlanLink]) -> dict[str, frozenset[str]]:
+    """Map each switch to the set of switches that it can reach over links, including links that are down."""
+    joined: dict[str, list[str]] = {}
+    for link in links:
+        joined.setdefault(link.a[0], []).append(link.b[0])
+        joined.setdefault(link.b[0], []).append(link.a[0])
+    return {
+        start: frozenset(breadth_first_search(start, lambda switch: joined.get(switch, ())))
+        for start in set(switches)
+    }
+
+
+def _resolved(written: MulticastRoute, names: Mapping[str, str]) -> Iterator[PlanRoute]:
+    ranges: list[tuple[Address, Address] | tuple[None, None]]
+    ranges = [bounds(text) for text in written.groups] or [(None, None)]
+    for came_in in written.from_ or names:
+        for goes_out in written.to or names:
+            if came_in != goes_out:
+                for first, last in ranges:
+                    yield PlanRoute(
+                        came_in=names[came_in],
+                        goes_out=names[goes_out],
+                        first=first,
+                        last=last,
+                        ttl_threshold=written.ttl_threshold,
+                    )
+
+
+def _forms_loop(
+    start: PlanRoute,
+    routes: Sequence[PlanRoute],
+    switches: Mapping[str, str],
+    domains: Mapping[str, frozenset[str]],
+) -> bool:
+    """Return whether traffic that takes the route ``start`` can return to its ingress interface.
+
+    In any loop, one route has the narrowest group range and all other routes include that range. The loop is
+    detected when the search starts from that route.
+    """
+    seen, waiting = {start.goes_out}, [start.goes_out]
+    for out in waiting:
+        for route in routes:
+            is_reachable = route.came_in != out and switches[route.came_in] in domains[switches[out]]
+            if not is_reachable or not _covers(route, start):
+                continue
+            if route.came_in == start.came_in:
+                return True
+            if route.goes_out not in seen:
+                seen.add(route.goes_out)
+                waiting.append(route.goes_out)
+    return False
+
+
+def _covers(route: PlanRoute, other: PlanRoute) -> bool:
+    """Return whether the multicast route ``route`` covers every group of the route ``other``.
+
+    The group ranges of two routes are either disjoint or nested.
+    """
+    if other.first is None or other.last is None:
+        return route.first is None
+    return route.includes(other.first) and route.includes(other.last)
+
+
+def _loop_message(route: PlanRoute, switches: Mapping[str, str]) -> str:
+    return (
+        f"the multicast routes form a loop: traffic routed from {switches[route.came_in]} to "
+        f"{switches[route.goes_out]} returns to {switches[route.came_in]} by another path and circulates "
+        "until its TTL expires; route in only one direction, or use different groups"
+    )

@@ -1,0 +1,107 @@
+"""The timeline of a plan: timed actions on devices."""
+
+from __future__ import annotations
+
+from dataclasses import dataclass
+from enum import Enum
+
+from multicast_harness._internal.net.protocols.dialect import Dialect
+from multicast_harness._internal.net.protocols.snooping_config import SnoopingConfig
+from multicast_harness._internal.net.wire.membership import Address, Message
+from multicast_harness._internal.net.wire.pim import Hello
+from multicast_harness._internal.plan.types.by_protocol import NEITHER, ByProtocol
+from multicast_harness._internal.plan.types.devices import End, ImpairedEnd
+from multicast_harness._internal.plan.types.optional import optional
+from multicast_harness._internal.plan.types.programs import ProgramControl
+
+
+class ActionKind(Enum):
+    """The kinds of timeline action."""
+
+    CONFIGURE = "configure"
+    START_QUERIER = "start querier"
+    STOP_QUERIER = "stop querier"
+    LINK_DOWN = "link down"
+    LINK_UP = "link up"
+    SILENCE = "silence"
+    RESTORE = "restore"
+    IMPAIR = "impair"
+    REPAIR = "repair"
+    TOPOLOGY_CHANGE = "topology change"
+    JOIN = "join"
+    LEAVE = "leave"
+    RESTART_SWITCH = "restart switch"
+    RESTART_NODE = "restart node"
+    FORGE = "forge"
+    CHANGE_OVER = "change over"
+    REPORT_AGAIN = "report again"
+    SHUTDOWN = "shutdown"
+    CRASH = "crash"
+    BOOT = "boot"
+    POWER_OFF = "power off"
+    POWER_ON = "power on"
+    CONTROL_PROGRAM = "control program"
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class Forgery:
+    """A crafted packet that a timeline step injects, and that a host's network stack would not normally send.
+
+    Times in ``message`` are in scenario time. ``destination`` defaults to the address that the RFCs specify,
+    and ``destination_mac`` to the group's MAC address.
+    """
+
+    message: Message | Hello
+    source: Address
+    source_mac: str
+    destination: Address | None = None
+    destination_mac: str | None = None
+    hops: int = 1
+    router_alert: bool = True
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class Action:
+    """A timed change to the network.
+
+    ``text`` describes the action, and ``line`` is its line in the scenario file. The other fields depend on
+    ``kind``:
+
+    - CONFIGURE: ``behaviour`` replaces the whole configuration of the switch ``target``.
+    - START/STOP_QUERIER: the switch or host ``target`` starts or stops its querier for ``dialect``. For a
+      switch, ``behaviour`` is the resulting configuration.
+    - LINK_DOWN/UP: ``ends`` holds both ends of the link, or is empty if the spanning tree blocks it anyway.
+    - SILENCE/RESTORE/IMPAIR/REPAIR: ``impaired`` holds the ends that change, each with all its impairments.
+    - TOPOLOGY_CHANGE: the spanning tree notifies the switch ``target``.
+    - JOIN/LEAVE: the node ``target`` joins or leaves the group of the stream numbered ``stream``.
+    - RESTART_SWITCH/NODE: ``target`` restarts.
+    - FORGE: the host ``target`` sends ``forgery``.
+    - CHANGE_OVER: from now on, the bond ``target`` uses only the member links listed in ``ends``.
+    - REPORT_AGAIN: the host ``target`` immediately reports all of its memberships.
+    - CONTROL_PROGRAM: the host ``target`` starts or signals a user program, as specified by ``program``.
+    - SHUTDOWN/CRASH/BOOT: the programs on the host ``target`` exit, are killed or start again.
+    - POWER_OFF/ON: the switch ``target`` loses or regains power.
+
+    Separate actions carry out the effects of the last five kinds on links, queriers and tables.
+    """
+
+    at_s: float
+    kind: ActionKind
+    text: str
+    line: int
+    name: str | None = None
+    target: str = ""
+    ends: tuple[End, ...] = ()
+    impaired: tuple[ImpairedEnd, ...] = ()
+    behaviour: ByProtocol[SnoopingConfig] = NEITHER
+    dialect: Dialect = Dialect.IGMP
+    stream: int | None = None
+    forgery: Forgery | None = None
+    program: ProgramControl | None = optional(None)  # noqa: RUF009  declares a field
+
+    @property
+    def devices(self) -> tuple[str, ...]:
+        """The switches and hosts that the action affects, without duplicates."""
+        ends = (*self.ends, *(impaired.end for impaired in self.impaired))
+        target = (self.target,) if self.target else ()
+        return tuple(dict.fromkeys((*target, *(end.device for end in ends))))

@@ -1,0 +1,162 @@
+"""Evaluate the packet filters of the switches in a plan.
+
+The simulator, the lab backends and the failure explanations all use this module.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterable
+from dataclasses import dataclass
+from functools import lru_cache
+from ipaddress import IPv4Address, IPv6Address
+
+from multicast_harness._internal.net.protocols.firewall.frames import packet_from_frame
+from multicast_harness._internal.net.protocols.firewall.packet import ICMPV6, IGMP, Direction, Packet
+from multicast_harness._internal.net.protocols.firewall.rules import PacketState
+from multicast_harness._internal.net.wire.membership import Address
+from multicast_harness._internal.plan.resolve.addresses import mac_bytes
+from multicast_harness._internal.plan.types.filters import FilterRule, SwitchFilter
+from multicast_harness._internal.plan.types.model import End, Plan, PlanHost, PlanSwitch
+
+_MESSAGE_TYPES = {4: (0x11, 0x16, 0x22), 6: (130, 131, 143)}
+"""The IGMP and MLD message type numbers, keyed by IP version.
+
+Each tuple holds the types of a query, a single-group report, and an IGMPv3 or MLDv2 report.
+"""
+_ALL_HOSTS: dict[int, Address] = {4: IPv4Address("224.0.0.1"), 6: IPv6Address("ff02::1")}
+_ALL_ROUTERS: dict[int, Address] = {4: IPv4Address("224.0.0.22"), 6: IPv6Address("ff02::16")}
+_packet_in = lru_cache(maxsize=64)(packet_from_frame)
+
+
+@lru_cache(maxsize=4096)
+def _state_of(packet: Packet) -> PacketState:
+    return PacketState(Direction.IN, packet, ())
+
+
+def dropping_rule(rules: Iterable[FilterRule], packet: Packet) -> FilterRule | None:
+    """Return the rule that drops a packet, or None if the packet passes."""
+    state = _state_of(packet)
+    first = next((rule for rule in rules if all(map(state.matches, rule.conditions))), None)
+    return first if first is not None and first.drops else None
+
+
+def query_packet(source: Address) -> Packet:
+    """Return an IGMP or MLD general query packet with the given source address."""
+    return _message(source, _ALL_HOSTS[source.version], _MESSAGE_TYPES[source.version][0])
+
+
+def report_packet(source: Address, group: Address, *, records: bool) -> Packet:
+    """Return a membership report packet for a group.
+
+    If ``records`` is true, the packet is an IGMPv3 or MLDv2 report.
+    """
+    _, single, several = _MESSAGE_TYPES[group.version]
+    return (
+        _message(source, _ALL_ROUTERS[group.version], several) if records else _message(source, group, single)
+    )
+
+
+def report_source(host: PlanHost, group: Address) -> Address:
+    """Return the source address of a host's reports for a group."""
+    return host.address if group.version == 4 else host.link_local or IPv6Address(0)
+
+
+def _message(source: Address, destination: Address, message_type: int) -> Packet:
+    is_mld = destination.version == 6
+    return Packet(
+        protocol=ICMPV6 if is_mld else IGMP,
+        source=source,
+        destination=destination,
+        message_type=message_type,
+        hop_by_hop=is_mld,
+    )
+
+
+class ForwardingFilters:
+    """The filters of one switch that depend on both the ingress port and the egress port."""
+
+    def __init__(self, switch: PlanSwitch) -> None:
+        self._filters = tuple(
+            (frozenset(item.ingress), frozenset(item.egress), item)
+            for item in switch.filters
+            if item.ingress and item.egress
+        )
+
+    def passes(self, ingress: str, egress: str, packet: Packet) -> bool:
+        """Return whether the switch may forward a packet from one port to another."""
+        return not any(
+            ingress in sources and egress in targets and dropping_rule(item.rules, packet)
+            for sources, targets, item in self._filters
+        )
+
+    def passes_frame(self, ingress: str, egress: str, frame: bytes) -> bool:
+        """Return whether the switch may forward a raw IGMP, MLD or PIM frame from one port to another."""
+        return self.passes(ingress, egress, _packet_in(frame))
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class LinkFilter:
+    """A switch's packet filter for one direction of a link, optionally limited by source MAC address.
+
+    If ``only`` is not empty, the filter applies only to frames from the MAC addresses in ``only``. The filter
+    never applies to frames from the MAC address ``exempt``.
+    """
+
+    planned: SwitchFilter
+    only: frozenset[bytes] = frozenset()
+    exempt: bytes = b""
+
+    def dropping_rule(self, packet: Packet, source_mac: bytes) -> FilterRule | None:
+        """Return the filter rule that drops a packet sent from ``source_mac``, or None if no rule drops the
+        packet.
+        """
+        if (self.only and source_mac not in self.only) or (self.exempt and source_mac == self.exempt):
+            return None
+        return dropping_rule(self.planned.rules, packet)
+
+
+def link_filters(plan: Plan) -> dict[End, list[LinkFilter]]:
+    """Return the packet filters that apply to the frames leaving each link end.
+
+    Each list holds the egress filters of the sending end, followed by the ingress filters of the receiving
+    end.
+    """
+    filtering = [switch for switch in plan.switches if switch.filters]
+    macs = {switch.name: switch.mac for switch in plan.switches} | {
+        host.name: host.mac for host in plan.hosts
+    }
+    found: dict[End, list[LinkFilter]] = {}
+    for switch in filtering:
+        for item in (item for item in switch.filters if not item.ingress):
+            only = frozenset(mac_bytes(macs[name]) for name in item.senders)
+            outgoing = LinkFilter(planned=item, only=only, exempt=b"" if only else mac_bytes(switch.mac))
+            for port in item.egress:
+                found.setdefault(End(device=switch.name, port=port), []).append(outgoing)
+    for switch in filtering:
+        peers = {port.name: End(device=port.peer, port=port.peer_port) for port in switch.ports}
+        for item in (item for item in switch.filters if not item.egress):
+            incoming = LinkFilter(planned=item)
+            for port in item.ingress:
+                found.setdefault(peers[port], []).append(incoming)
+    return found
+
+
+def dropped_reports(switch: PlanSwitch, host: PlanHost, group: Address) -> bool | None:
+    """Return whether a switch's filters drop a host's membership reports before snooping processes them.
+
+    Return None if the result depends on the report's protocol version or path. A switch without snooping
+    floods the reports to its neighbours, so all filters of such a switch are considered.
+    """
+    packets = [report_packet(report_source(host, group), group, records=records) for records in (False, True)]
+    is_attached = switch.name == host.switch
+    possible = False
+    for item in switch.filters:
+        if item.egress and switch.snoops(group):
+            continue
+        if is_attached and item.ingress and host.port not in item.ingress:
+            continue
+        dropped = [dropping_rule(item.rules, packet) is not None for packet in packets]
+        if is_attached and not item.egress and all(dropped):
+            return True
+        possible |= any(dropped)
+    return None if possible else False

@@ -1,0 +1,65 @@
+"""The frame filters of a switch as plain data: ACLs, port isolation and the firewall of a bridge."""
+
+from __future__ import annotations
+
+from dataclasses import dataclass
+from enum import Enum
+
+from multicast_harness._internal.net.protocols.firewall.conditions import RangeCondition
+
+
+class FilterKind(Enum):
+    """The setting that a filter implements. The values are used in the text form of a plan."""
+
+    ACL_IN = "inbound ACL"
+    ACL_OUT = "outbound ACL"
+    SVI_IN = "inbound SVI ACL"
+    SVI_OUT = "outbound SVI ACL"
+    PROTECTED = "protected ports"
+    PRIVATE_VLAN = "private VLAN"
+    FIREWALL = "bridge firewall"
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class FilterRule:
+    """An ACL entry or firewall rule. A packet matches the rule if it meets all of the rule's conditions.
+
+    The conditions use neither negation nor masks. If the rule has any conditions, one condition selects the
+    IP version. ``line`` is the rule's source line, if known. ``text`` is empty for the implicit deny of an
+    ACL.
+    """
+
+    conditions: tuple[RangeCondition, ...] = ()
+    drops: bool = True
+    text: str = ""
+    line: str = ""
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class SwitchFilter:
+    """A stateless packet filter in one broadcast domain.
+
+    The first matching rule determines whether a frame is dropped. Frames that match no rule pass. The port
+    fields determine which frames are filtered:
+
+    - If only ``ingress`` is set, frames received on those ports are filtered before snooping.
+    - If only ``egress`` is set, frames sent on those ports are filtered, except for frames that the switch
+      originates. If ``senders`` is also set, only frames that originate from those devices are filtered.
+    - If both are set, frames forwarded from an ingress port to an egress port are filtered after snooping.
+
+    ``name`` is the name of the ACL, or a description of the private VLAN. ``line`` is the source line of the
+    setting, unless the setting has a separate line for each port.
+    """
+
+    kind: FilterKind
+    ingress: tuple[str, ...] = ()
+    egress: tuple[str, ...] = ()
+    senders: tuple[str, ...] = ()
+    rules: tuple[FilterRule, ...] = (FilterRule(),)
+    name: str = ""
+    line: str = ""
+
+    def __str__(self) -> str:
+        """Describe the filter, e.g. ``inbound ACL SERVERS on p1, p2``."""
+        ports = ", ".join(dict.fromkeys((*self.ingress, *self.egress)))
+        return " ".join(part for part in (self.kind.value, self.name, "on", ports) if part)

@@ -1,0 +1,146 @@
+"""Link impairments as plain data for the backends, with their descriptions.
+
+Times and rates are in scenario time. Sizes are IP packet sizes in bytes, except that queue sizes count whole
+frames.
+"""
+
+from __future__ import annotations
+
+from dataclasses import dataclass
+from enum import Enum
+from functools import cache
+
+from multicast_harness._internal.net.protocols.link_aggregation import HashPolicy, hash_of
+from multicast_harness._internal.scenario.source.duration import text as seconds
+
+QUEUE_BYTES = 65536
+"""The default queue size of a rate-limited link, about 40 full-size frames."""
+
+
+class FrameKind(Enum):
+    """The frames that an impairment applies to, selected by destination or content.
+
+    MULTICAST matches IPv4 and IPv6 packets sent to a group, including IGMP and MLD. UNICAST matches frames
+    sent to a single station. Broadcasts match neither. LAST_HOP matches packets with a TTL or hop limit of 1,
+    which routers do not forward.
+    """
+
+    ALL = "all"
+    MULTICAST = "multicast"
+    UNICAST = "unicast"
+    IGMP = "igmp"
+    MLD = "mld"
+    LAST_HOP = "last-hop"
+
+
+@cache
+def kinds_of(to: FrameKind | None, hops: int) -> frozenset[FrameKind]:
+    """Return the frame kinds that an impairment can use to match a datagram.
+
+    ``to`` is MULTICAST, UNICAST, or None for a broadcast.
+    """
+    found = {FrameKind.ALL, *(() if to is None else (to,)), *((FrameKind.LAST_HOP,) if hops == 1 else ())}
+    return frozenset(found)
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class OneCable:
+    """Selects the frames that a bond hashes to one of its member links.
+
+    ``number`` is the zero-based index of the link among the ``count`` active links. ``name`` is the name of
+    the member link, e.g. ``n1:eno2``.
+    """
+
+    name: str
+    number: int
+    count: int
+    policy: HashPolicy
+
+    def takes(self, frame: bytes) -> bool:
+        """Return whether a frame is hashed to this member link. Only the frame's headers are needed."""
+        return hash_of(frame, self.policy) % self.count == self.number
+
+    def __str__(self) -> str:
+        by = f" (hash {self.policy.value})" if self.count > 1 else ""
+        return f"sent over {self.name}{by}"
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class Impairment:
+    """An impairment of frames that match ``kind`` and exceed ``larger_than`` bytes (any size if None).
+
+    ``loss`` and ``duplicate`` are probabilities from 0 to 1. ``delay_s`` varies by up to ``jitter_s`` in
+    either direction, which may reorder frames. A ``rate_bit_s`` of 0 means no limit. Frames above the rate
+    wait in a queue of ``queue_bytes`` and are dropped if it is full. The effects apply in this order: loss,
+    rate limit, delay, duplication. If ``cable`` is set, only frames that a bond sends over that member link
+    are affected.
+    """
+
+    kind: FrameKind = FrameKind.ALL
+    larger_than: int | None = None
+    loss: float = 0.0
+    delay_s: float = 0.0
+    jitter_s: float = 0.0
+    duplicate: float = 0.0
+    rate_bit_s: float = 0.0
+    queue_bytes: int = QUEUE_BYTES
+    cable: OneCable | None = None
+
+    @property
+    def holds_frames(self) -> bool:
+        """Whether the impairment requires frames to be relayed, because a drop rule alone cannot implement
+        it.
+        """
+        return bool(self.delay_s or self.duplicate or self.rate_bit_s or self.cable)
+
+    @property
+    def is_repeatable(self) -> bool:
+        """Whether identical frames are either all dropped or all forwarded without delay."""
+        return self.loss in (0, 1) and not (self.delay_s or self.duplicate or self.rate_bit_s)
+
+    @property
+    def frames(self) -> str:
+        """A description of the affected frames, or "" if all frames are affected.
+
+        An example is ``multicast, packets larger than 1472 bytes``. For a member link of a bond, the text
+        ends with e.g. ``sent over n1:eno2 (hash layer2)``.
+        """
+        frames = [] if self.kind is FrameKind.ALL else [_KINDS[self.kind]]
+        if self.larger_than is not None:
+            frames.append(f"packets larger than {self.larger_than} bytes")
+        words = ", ".join(frames)
+        return words if self.cable is None else f"{words or 'frames'} {self.cable}"
+
+    def __str__(self) -> str:
+        """Describe the impairment, e.g. ``loss 20%, delay 20 ms +- 5 ms for multicast``."""
+        effects = []
+        if self.loss:
+            effects.append("all frames dropped" if self.loss == 1 else f"loss {_share(self.loss)}")
+        if self.rate_bit_s:
+            effects.append(f"rate {_bandwidth(self.rate_bit_s)}, queue {self.queue_bytes} bytes")
+        if self.delay_s:
+            jitter = f" +- {seconds(self.jitter_s)}" if self.jitter_s else ""
+            effects.append(f"delay {seconds(self.delay_s)}{jitter}")
+        if self.duplicate:
+            effects.append(f"duplication {_share(self.duplicate)}")
+        return ", ".join(effects) + (f" for {self.frames}" if self.frames else "")
+
+
+_KINDS = {
+    FrameKind.MULTICAST: "multicast",
+    FrameKind.UNICAST: "unicast",
+    FrameKind.IGMP: "IGMP",
+    FrameKind.MLD: "MLD",
+    FrameKind.LAST_HOP: "packets with a TTL of 1",
+}
+
+
+def _share(share: float) -> str:
+    return f"{share * 100:g}%"
+
+
+def _bandwidth(bit_s: float) -> str:
+    for unit, factor in (("G", 1e9), ("M", 1e6), ("k", 1e3)):
+        if bit_s >= factor:
+            return f"{bit_s / factor:g}{unit}bit/s"
+    return f"{bit_s:g}bit/s"

@@ -1,0 +1,310 @@
+"""The plan: one scenario variant with all names, ports, addresses, groups and times resolved.
+
+A plan is immutable data, built without I/O, a clock or randomness. Backends build the network it describes,
+and verdicts are evaluated against it. All times are seconds of scenario time since the start of the scenario,
+and a backend divides them by ``speed``. ``Plan.graph`` provides the network as a networkx graph.
+
+All classes that make up a plan can be imported from this module.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from dataclasses import dataclass
+from functools import cached_property
+from ipaddress import IPv4Interface
+from pathlib import Path
+from typing import TYPE_CHECKING
+
+from multicast_harness._internal.assumptions import Assumption
+from multicast_harness._internal.errors import Problem
+from multicast_harness._internal.net.wire.membership import Address
+from multicast_harness._internal.plan.types.actions import Action, ActionKind, Forgery
+from multicast_harness._internal.plan.types.conditional import ConditionalAssumption
+from multicast_harness._internal.plan.types.devices import (
+    End,
+    FirewallCommand,
+    HostQuerier,
+    ImpairedEnd,
+    PeerKind,
+    PlanHost,
+    PlanLink,
+    PlanSwitch,
+    Port,
+)
+from multicast_harness._internal.plan.types.disconnections import Disconnection
+from multicast_harness._internal.plan.types.expected import (
+    UNBOUNDED,
+    Audience,
+    Expectation,
+    ExpectCluster,
+    ExpectDelivery,
+    ExpectFound,
+    ExpectHeal,
+    ExpectLoad,
+    ExpectMatrix,
+    ExpectProgram,
+    ExpectQueries,
+    ExpectReport,
+    ExpectSilence,
+    ExpectStop,
+    ExpectTables,
+    Origin,
+    Subject,
+)
+from multicast_harness._internal.plan.types.optional import optional
+from multicast_harness._internal.plan.types.overlays import PlanVxlan, carriers
+from multicast_harness._internal.plan.types.programs import PlanProgram
+from multicast_harness._internal.plan.types.routing import PlanRoute
+from multicast_harness._internal.plan.types.streams import ROUNDING, Cast, PlanStream
+from multicast_harness._internal.plan.types.tools import PlanTool
+
+if TYPE_CHECKING:
+    import networkx
+
+__all__ = [
+    "ROUNDING",
+    "UNBOUNDED",
+    "Action",
+    "ActionKind",
+    "Audience",
+    "Cast",
+    "End",
+    "ExpectCluster",
+    "ExpectDelivery",
+    "ExpectFound",
+    "ExpectHeal",
+    "ExpectLoad",
+    "ExpectMatrix",
+    "ExpectProgram",
+    "ExpectQueries",
+    "ExpectReport",
+    "ExpectSilence",
+    "ExpectStop",
+    "ExpectTables",
+    "Expectation",
+    "FirewallCommand",
+    "Forgery",
+    "HostQuerier",
+    "ImpairedEnd",
+    "Origin",
+    "PeerKind",
+    "Plan",
+    "PlanHost",
+    "PlanLink",
+    "PlanRoute",
+    "PlanStream",
+    "PlanSwitch",
+    "PlanVxlan",
+    "Port",
+    "Subject",
+]
+
+
+@dataclass(frozen=True, kw_only=True)
+class Plan:
+    """A scenario variant with all names, ports, addresses and times resolved.
+
+    The class does not use ``__slots__``, so that the results of frequent lookups can be cached.
+    """
+
+    title: str
+    file: Path
+    variant: str
+    role: str | None
+    speed: float
+    seed: int
+    duration_s: float
+    prefix_length: int
+    prefix_length6: int = 64
+    ipv6: bool = False
+    """Whether hosts may send background IPv6 traffic.
+
+    If false, packet captures contain only the traffic that the scenario defines.
+    """
+    switches: tuple[PlanSwitch, ...]
+    hosts: tuple[PlanHost, ...]
+    links: tuple[PlanLink, ...]
+    routes: tuple[PlanRoute, ...] = ()
+    """Multicast routes between router interfaces."""
+    vxlans: tuple[PlanVxlan, ...] = ()
+    impaired: tuple[ImpairedEnd, ...] = ()
+    """The initial link impairments."""
+    relayed: tuple[tuple[End, End], ...] = ()
+    """The links that need a frame relay.
+
+    These links delay frames at some point in the scenario, which a drop rule cannot do.
+    """
+    streams: tuple[PlanStream, ...]
+    tools: tuple[PlanTool, ...] = ()
+    programs: tuple[PlanProgram, ...] = optional(())
+    """The user's own programs, with one entry for each program and host."""
+    actions: tuple[Action, ...]
+    expectations: tuple[Expectation, ...]
+    quirk: str = ""
+    """The reason why results from a real kernel may differ from the model's prediction.
+
+    If the string is empty, the results must agree.
+    """
+    warnings: tuple[Problem, ...] = ()
+    """Warnings about input that was corrected or is probably unintended."""
+    assumptions: tuple[Assumption, ...] = ()
+    """Notes on the parts of the scenario's input files that the plan ignores, guesses or approximates."""
+    conditional_assumptions: tuple[ConditionalAssumption, ...] = ()
+    """Assumptions that matter only in some runs. Each verdict lists the assumptions that it depends on."""
+    disconnections: tuple[Disconnection, ...] = optional(())
+    """The port and VLAN misconfigurations that disconnect a host or a link from a planned VLAN."""
+
+    @property
+    def name(self) -> str:
+        """The name of the plan, ``file-stem::variant``."""
+        return f"{self.file.name.removesuffix('.scenario.yaml')}::{self.variant}"
+
+    @property
+    def impaired_ever(self) -> Iterator[ImpairedEnd]:
+        """All link impairments in the plan, both those present at the start and those added by timeline
+        actions.
+        """
+        yield from self.impaired
+        yield from (end for action in self.actions for end in action.impaired)
+
+    @cached_property
+    def nodes(self) -> tuple[PlanHost, ...]:
+        """The hosts that are not routers."""
+        return tuple(host for host in self.hosts if host.kind is PeerKind.NODE)
+
+    @cached_property
+    def routers(self) -> tuple[PlanHost, ...]:
+        """The hosts that are routers."""
+        return tuple(host for host in self.hosts if host.kind is PeerKind.ROUTER)
+
+    @cached_property
+    def querying_hosts(self) -> tuple[PlanHost, ...]:
+        """The hosts that have a querier, whether or not it runs from the start."""
+        return tuple(host for host in self.hosts if host.querier)
+
+    @cached_property
+    def query_recording_hosts(self) -> frozenset[str]:
+        """The names of the hosts that record the IGMP and MLD queries they receive.
+
+        A host records queries only if an expectation checks the number of queries at that host.
+        """
+        found = (
+            expectation.hosts for expectation in self.expectations if isinstance(expectation, ExpectQueries)
+        )
+        return frozenset(host for hosts in found for host in hosts)
+
+    def links_of_bond(self, host: str) -> tuple[PlanLink, ...]:
+        """Return the member links of a host's bond, if the bond is modelled as a separate device.
+
+        The first end of each link is at the bond. Return an empty tuple if the host has no such bond.
+        """
+        return self._links_of_bonds.get(self._hosts[host].switch, ())
+
+    def place_of(self, host: PlanHost) -> tuple[str, str]:
+        """Return the switch and port that a host is initially connected to.
+
+        For a host with a bond, return the switch and port of the active member link.
+        """
+        carrying = (link.b for link in self.links_of_bond(host.name) if link.carries)
+        return next(carrying, (host.switch, host.port))
+
+    @cached_property
+    def carriers(self) -> frozenset[str]:
+        """The switches that carry VXLAN traffic."""
+        return carriers(self.vxlans, self._hosts, self.links)
+
+    def host(self, name: str) -> PlanHost:
+        """Return a host by name. Raises KeyError if it does not exist."""
+        return self._hosts[name]
+
+    def host_with(self, address: Address) -> PlanHost | None:
+        """Return the interface that has an IPv4 or IPv6 address, or None if no host has the address."""
+        return self._by_address.get(address)
+
+    def interfaces_of(self, name: str) -> tuple[PlanHost, ...]:
+        """Return all interfaces of the node or router that owns the named interface.
+
+        The default interface comes first.
+        """
+        return self._interfaces[self._hosts[name].owner]
+
+    def address_of(self, host: PlanHost) -> IPv4Interface:
+        """Return the IPv4 address of an interface with its prefix length."""
+        return IPv4Interface((host.address, host.prefix_length or self.prefix_length))
+
+    def switch(self, name: str) -> PlanSwitch:
+        """Return a switch by name. Raises KeyError if it does not exist."""
+        return self._switches[name]
+
+    def port_label(self, device: str, port: str) -> str:
+        """Return the configured name of a device's port, or ``port`` unchanged if no name is configured."""
+        return self._labels.get((device, port), port)
+
+    def stream(self, number: int) -> PlanStream:
+        """Return the stream with the given number, which is the number carried in its datagrams.
+
+        Raises KeyError if there is no such stream.
+        """
+        return self._streams[number]
+
+    @cached_property
+    def _links_of_bonds(self) -> dict[str, tuple[PlanLink, ...]]:
+        found: dict[str, tuple[PlanLink, ...]] = {}
+        for link in self.links:
+            if self._switches[link.a[0]].is_bond:
+                found[link.a[0]] = (*found.get(link.a[0], ()), link)
+        return found
+
+    @cached_property
+    def _labels(self) -> dict[tuple[str, str], str]:
+        ports = ((switch.name, port) for switch in self.switches for port in switch.ports)
+        return {(switch, port.name): port.label for switch, port in ports if port.label}
+
+    @cached_property
+    def _hosts(self) -> dict[str, PlanHost]:
+        return {host.name: host for host in self.hosts}
+
+    @cached_property
+    def _by_address(self) -> dict[Address, PlanHost]:
+        return {
+            address: host
+            for host in self.hosts
+            for address in (host.address, host.address6, host.link_local)
+            if address is not None
+        }
+
+    @cached_property
+    def _interfaces(self) -> dict[str, tuple[PlanHost, ...]]:
+        found: dict[str, tuple[PlanHost, ...]] = {}
+        for host in self.hosts:
+            found[host.owner] = (*found.get(host.owner, ()), host)
+        return found
+
+    @cached_property
+    def _switches(self) -> dict[str, PlanSwitch]:
+        return {switch.name: switch for switch in self.switches}
+
+    @cached_property
+    def _streams(self) -> dict[int, PlanStream]:
+        return {stream.number: stream for stream in self.streams}
+
+    @property
+    def graph(self) -> networkx.MultiGraph[str]:
+        """The network as a graph.
+
+        Graph nodes have the attributes ``kind`` and ``plan``, and edges have ``ports``, ``mtu`` and ``up``.
+        Switch nodes are broadcast domains and also have ``chassis`` and ``vlan``. A trunk has one edge per
+        VLAN.
+        """
+        import networkx  # noqa: PLC0415  slow to import (0.25 s), and only needed to inspect a plan
+
+        graph: networkx.MultiGraph[str] = networkx.MultiGraph(name=self.name, speed=self.speed)
+        for switch in self.switches:
+            graph.add_node(switch.name, kind="switch", plan=switch, chassis=switch.chassis, vlan=switch.vlan)
+        for host in self.hosts:
+            graph.add_node(host.name, kind=host.kind.value, plan=host)
+            graph.add_edge(host.name, host.switch, ports=("eth0", host.port), mtu=host.mtu, up=host.up)
+        for link in self.links:
+            graph.add_edge(link.a[0], link.b[0], ports=(link.a[1], link.b[1]), mtu=link.mtu, up=link.up)
+        return graph

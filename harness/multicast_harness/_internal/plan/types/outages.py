@@ -1,0 +1,44 @@
+"""The periods in which hosts are switched off."""
+
+from __future__ import annotations
+
+import math
+from collections.abc import Iterable, Mapping
+from dataclasses import dataclass, replace
+
+from multicast_harness._internal.plan.types.actions import Action, ActionKind
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class Outage:
+    """A period in which a host runs no programs. ``clean`` is true for a shutdown and false for a crash."""
+
+    from_s: float
+    until_s: float = math.inf
+    clean: bool
+
+    def covers(self, at_s: float) -> bool:
+        """Return whether the host is off at the given time."""
+        return self.from_s <= at_s < self.until_s
+
+
+Outages = Mapping[str, tuple[Outage, ...]]
+"""The outages of each host, in chronological order."""
+
+
+def find_outages(actions: Iterable[Action]) -> Outages:
+    """Return each host's outages caused by shutdowns and crashes. ``actions`` must be sorted by time."""
+    found: dict[str, tuple[Outage, ...]] = {}
+    for action in actions:
+        before = found.get(action.target, ())
+        if action.kind in {ActionKind.SHUTDOWN, ActionKind.CRASH}:
+            outage = Outage(from_s=action.at_s, clean=action.kind is ActionKind.SHUTDOWN)
+            found[action.target] = (*before, outage)
+        elif action.kind is ActionKind.BOOT:
+            found[action.target] = (*before[:-1], replace(before[-1], until_s=action.at_s))
+    return found
+
+
+def is_running(outages: Outages, host: str, at_s: float) -> bool:
+    """Return whether a host is powered on at a given time."""
+    return not any(outage.covers(at_s) for outage in outages.get(host, ()))

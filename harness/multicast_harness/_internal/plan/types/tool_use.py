@@ -1,0 +1,78 @@
+"""The context for planning a probe tool.
+
+The context holds the tool's entry in the scenario file and the resolved fields that all tools have in common.
+"""
+
+from __future__ import annotations
+
+from dataclasses import dataclass
+from typing import Generic, TypedDict, TypeVar
+
+from multicast_harness._internal.plan.resolve.names import ErrorCollector, Loc, Names
+from multicast_harness._internal.plan.types.devices import PlanHost
+from multicast_harness._internal.plan.types.tools import Made
+from multicast_harness._internal.scenario.tools import ToolUse
+
+Written = TypeVar("Written", bound=ToolUse)
+
+
+class Common(TypedDict):
+    """The fields that all planned probe tools have in common, except for ``hosts``."""
+
+    name: str
+    number: int
+    made: Made
+    version: int
+    start_s: float
+    stop_s: float
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class Use(Generic[Written]):
+    """A probe tool's entry in a scenario file, with helpers that resolve names and collect errors."""
+
+    written: Written
+    common: Common
+    names: Names
+    mistakes: ErrorCollector
+    devices: tuple[PlanHost, ...] = ()
+    """The planned hosts and their additional interfaces."""
+
+    def mistake(self, key: str | Loc, message: str) -> None:
+        """Add a validation error at a key, or a path of keys, within a probe tool's entry in the scenario
+        file.
+        """
+        self.mistakes.add(self._place(key), message)
+
+    def node(self, key: str, name: str, among: tuple[str, ...]) -> bool:
+        """Return whether ``name`` is one of the node names in ``among``.
+
+        If the name is not listed, an "unknown node" error is also reported.
+        """
+        return self.names.known("node", name, among, self._place(key), self.mistakes)
+
+    def hosts(
+        self,
+        key: str,
+        written: tuple[str, ...],
+        *,
+        but: str = "",
+        least: int = 1,
+        too_few: str = "no nodes are selected to run this tool",
+    ) -> tuple[str, ...]:
+        """Resolve the nodes that run the tool, and report an error if there are fewer than ``least``.
+
+        The name "all" expands to every node except the node named by ``but``.
+        """
+        before = len(self.mistakes)
+        everyone = tuple(name for name in self.names.nodes if name != but)
+        hosts = self.names.who(written, self._place(key), self.mistakes, everyone=everyone)
+        if len(hosts) < least and len(self.mistakes) == before:
+            self.mistake(key, too_few)
+        for name in hosts:
+            if name in self.names.routers:
+                self.mistake(key, f"{name} is a router, and tools can only run on nodes")
+        return hosts
+
+    def _place(self, key: str | Loc) -> Loc:
+        return ("traffic", self.common["name"], *((key,) if isinstance(key, str) else key))

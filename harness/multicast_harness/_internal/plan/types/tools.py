@@ -1,0 +1,165 @@
+"""The base class of planned probe tools, which is the interface used by plans, records and verdicts.
+
+Each tool has a subclass with its specific settings. ``PLAN_CLASSES`` lists the subclasses.
+"""
+
+from __future__ import annotations
+
+from abc import ABC, abstractmethod
+from dataclasses import dataclass
+from enum import Enum
+from typing import TYPE_CHECKING, Any, ClassVar, Self
+
+from multicast_harness._internal.net.protocols.probes.program import Cast
+from multicast_harness._internal.net.wire.membership import Address
+
+if TYPE_CHECKING:  # avoids a circular import
+    from multicast_harness._internal.plan.types.model import PlanStream
+    from multicast_harness._internal.plan.types.tool_use import Use
+
+STREAMS_PER_TOOL = 2
+"""The number of stream numbers reserved for each probe tool.
+
+The first number is for multicast replies, and the second is for unicast replies.
+"""
+
+
+class Made(Enum):
+    """The implementation of a probe tool that a lab runs: the harness's built-in version or the installed
+    program.
+    """
+
+    NATIVE = "native"
+    SYSTEM = "system"
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class PlanTool(ABC):
+    """A probe tool that runs on ``hosts`` from ``start_s`` until it exits or is interrupted at ``stop_s``.
+
+    Tools and streams share one sequence of numbers, so ``number`` follows the last stream number. ``version``
+    is the IP version. Times are in scenario seconds.
+    """
+
+    program: ClassVar[str]
+    """The name of the executable for the installed version of the probe tool."""
+    asks: ClassVar[bool] = True
+    """Whether the tool sends requests, and can therefore detect missing replies."""
+    asks_group: ClassVar[bool] = False
+    """Whether requests are sent to the group instead of to each peer."""
+
+    name: str
+    number: int
+    made: Made
+    version: int
+    hosts: tuple[str, ...]
+    start_s: float
+    stop_s: float
+
+    @classmethod
+    @abstractmethod
+    def planned(cls, use: Use[Any]) -> Self:
+        """Plan the tool from its scenario entry, collecting validation errors."""
+
+    # --- hosts --------------------------------------------------------------------------------------------
+
+    @property
+    def parties(self) -> tuple[str, ...]:
+        """All hosts that run one of the tool's programs, whether client or server, without duplicates."""
+        return self.hosts
+
+    @property
+    def helpers(self) -> tuple[str, ...]:
+        """Additional hosts that exchange unrecorded unicast traffic with the hosts in ``parties``."""
+        return ()
+
+    @abstractmethod
+    def peers_of(self, host: str) -> tuple[str, ...]:
+        """Return the peers for which the tool on a host reports statistics.
+
+        Return an empty tuple if the tool accepts datagrams from any sender.
+        """
+
+    @property
+    def ports(self) -> tuple[tuple[str, int], ...]:
+        """The (host, UDP port) pairs that the probe tool needs for its exclusive use."""
+        return ()
+
+    def shares_ports_with(self, other: PlanTool) -> bool:
+        """Return whether this tool and ``other`` use the same server program, and may therefore
+        share a port.
+        """
+        del other
+        return False
+
+    def not_heard(self, sender: str, receiver: str) -> str:
+        """Describe the probe tool setting that makes ``receiver`` ignore ``sender``.
+
+        Return an empty string if no setting has that effect.
+        """
+        del sender, receiver
+        return ""
+
+    # --- timing -------------------------------------------------------------------------------------------
+
+    def start_of(self, host: str) -> float:
+        """Return the time at which the program starts on a host."""
+        del host
+        return self.start_s
+
+    @property
+    @abstractmethod
+    def period_s(self) -> float:
+        """The interval, in seconds, between the probe tool's requests to a peer.
+
+        For a tool that sends no requests, this is the interval between received datagrams.
+        """
+
+    @property
+    def uneven_s(self) -> float:
+        """The tolerance, in seconds, for jitter in the timing of the probe tool's datagrams.
+
+        Datagrams whose timing stays within this tolerance of a constant rate are recorded as one series.
+        """
+        return 0.0
+
+    @property
+    @abstractmethod
+    def asks_until_s(self) -> float:
+        """The time by which all requests have been sent, or infinity if the tool runs until interrupted."""
+
+    @property
+    def waits_s(self) -> float:
+        """How long the tool waits for replies after its last request."""
+        return 1.0
+
+    # --- received traffic ---------------------------------------------------------------------------------
+
+    @property
+    @abstractmethod
+    def heard_group(self) -> Address:
+        """The multicast group that the hosts running the probe tool join."""
+
+    @property
+    @abstractmethod
+    def casts(self) -> tuple[Cast, ...]:
+        """The kinds of datagram, unicast or multicast, that the probe tool counts."""
+
+    @property
+    def unicasts(self) -> bool:
+        """Whether the tool's hosts send unicast datagrams to each other."""
+        return Cast.UNICAST in self.casts
+
+    @abstractmethod
+    def answers(self) -> tuple[PlanStream, ...]:
+        """Return the tool's replies as streams, so that the delivery of each reply can be explained.
+
+        Datagram n of a stream corresponds to reply n + 1. Its scheduled time is the nominal time of the
+        matching request, assuming that the tool starts without delay.
+        """
+
+    # --- descriptions -------------------------------------------------------------------------------------
+
+    @abstractmethod
+    def settings(self) -> tuple[str, ...]:
+        """Return a short description of each of the tool's settings, for the text form of a plan."""

@@ -1,0 +1,150 @@
+"""Find the unverified default values from vendor profiles that the switches in a plan rely on.
+
+``analysis.verdicts.vendor_defaults`` later selects the values that a verdict depends on.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Iterator
+from functools import lru_cache
+
+from pydantic import BaseModel
+
+from multicast_harness._internal.assumptions import Assumption, AssumptionKind
+from multicast_harness._internal.net.protocols.dialect import Dialect
+from multicast_harness._internal.plan.resolve.names import Names
+from multicast_harness._internal.plan.settings.mld import SHARED_SETTINGS_PLATFORMS
+from multicast_harness._internal.plan.topology.vlans import settings_of
+from multicast_harness._internal.plan.types.conditional import AssumptionCondition, ConditionalAssumption
+from multicast_harness._internal.plan.types.model import Plan, PlanSwitch
+from multicast_harness._internal.scenario.loader import LoadedVariant
+from multicast_harness._internal.scenario.profiles import Profile, is_file, load
+from multicast_harness._internal.scenario.switches import Switch
+
+_TOPICS = {
+    "the default state of snooping": ("snooping", "mld_snooping"),
+    "the default state of the querier": ("querier",),
+    "the precondition for sending queries": ("querier_needs_address", "querier_yields_to_router_port"),
+    "the forwarding of groups without members": ("unregistered",),
+    "flooding without a querier": ("flood_until",),
+    "the membership timeout": ("membership_interval",),
+    "the handling of leaves": ("last_member_interval", "last_member_count", "fast_leave"),
+    "the group table limit": ("most_groups", "most_groups_per_port", "above_most_groups"),
+    "the learning of router ports": (
+        "router_port_interval",
+        "learn_router_from_zero",
+        "learn_router_from_pim",
+    ),
+    "the relaying of reports": ("relay_reports_to", "relay_records_to", "report_suppression"),
+    "the reaction to a topology change": ("on_topology_change", "topology_change_queries"),
+    "the validation of IGMP and MLD headers": ("checks",),
+    "whether groups are looked up by IP or MAC address": ("lookup",),
+    "the filtering of multicast by source": ("source_filtering",),
+    "the handling of any-source joins in the source-specific range": ("any_source_in_ssm",),
+    "the flooding of link-local groups": ("floods_link_groups",),
+    "the source address of queries": ("queries_from_zero",),
+    "the newest supported IGMP version": ("newest_version",),
+}
+_TOPIC_OF = {setting: topic for topic, settings in _TOPICS.items() for setting in settings}
+_QUERIER = "querier_defaults."
+
+
+def unverified_defaults(variant: LoadedVariant, names: Names, plan: Plan) -> Iterator[ConditionalAssumption]:
+    """Yield an assumption for each unverified vendor profile value, naming the switches that use it.
+
+    A switch does not use the value if the scenario overrides it.
+    """
+    network = variant.scenario.network
+    entries = {
+        chassis: entry
+        for name, entry in (*network.switches.items(), *network.bridges.items())
+        for chassis in names.several.get(name, (name,))
+    }
+    users: dict[tuple[Assumption, str, Dialect], list[str]] = {}
+    for switch in plan.switches:
+        entry = entries.get(switch.chassis)
+        if entry is None or switch.is_bond:
+            continue
+        own = variant.profiles.get(switch.profile) if is_file(switch.profile) else None
+        candidates = _shipped_candidates(switch.profile) if own is None else _candidates(own)
+        for dialect in switch.behaviour if candidates else ():
+            overridden = _overridden(entry, switch, dialect)
+            for setting, assumption in candidates:
+                if setting not in overridden:
+                    users.setdefault((assumption, setting, dialect), []).append(switch.name)
+    for (assumption, setting, dialect), switches in users.items():
+        yield ConditionalAssumption(
+            assumption=assumption,
+            condition=AssumptionCondition.DEFAULT_USED,
+            subjects=tuple(switches),
+            setting=setting,
+            protocol=dialect.name.lower(),
+        )
+
+
+@lru_cache
+def _shipped_candidates(name: str) -> tuple[tuple[str, Assumption], ...]:
+    profile = load(name)
+    # A profile without a vendor defines a behaviour. It makes no claim about a real platform.
+    return () if profile.vendor == "none" else _candidates(profile)
+
+
+def _candidates(profile: Profile) -> tuple[tuple[str, Assumption], ...]:
+    found = []
+    for origin in profile.provenance:
+        # A querier that needs an address cannot send from 0.0.0.0, so one assumption covers both values.
+        if origin.verified or (origin.setting == "queries_from_zero" and profile.querier_needs_address):
+            continue
+        topic = _TOPIC_OF.get(origin.setting) or (
+            "the default configuration of the querier"
+            if origin.setting.startswith(_QUERIER)
+            else f"the default value of {origin.setting}"
+        )
+        assumption = Assumption(
+            kind=AssumptionKind.VENDOR_DEFAULT,
+            file=origin.file,
+            line=origin.line,
+            text=f"{origin.setting.removeprefix(_QUERIER)}: {_shown(profile.value_of(origin.setting))}",
+            reason=f"{topic} has not been verified for {profile.name}",
+        )
+        found.append((origin.setting, assumption))
+    return tuple(found)
+
+
+def _shown(value: object) -> str:
+    match value:
+        case bool():
+            return "on" if value else "off"
+        case float():
+            return f"{value:g}s"
+        case tuple():
+            return f"[{', '.join(value)}]"
+        case _:
+            return str(value)
+
+
+def _overridden(entry: Switch, switch: PlanSwitch, dialect: Dialect) -> set[str]:
+    """Return the names of the vendor profile settings that have no effect on a switch.
+
+    These are the settings that the scenario overrides or that do not apply to the protocol (IGMP or MLD).
+    """
+    layers = [settings for settings, _ in settings_of(entry, switch.vlan, ())]
+    if dialect is Dialect.IGMP or switch.platform in SHARED_SETTINGS_PLATFORMS:
+        return {"mld_snooping", *_keys(layers)}
+    keys = set(_keys(layer.mld for layer in layers if layer.mld is not None))
+    return keys | {"snooping", "querier"} | ({"mld_snooping"} if "snooping" in keys else set())
+
+
+def _keys(layers: Iterable[BaseModel]) -> Iterator[str]:
+    for layer in layers:
+        for key in layer.model_fields_set:
+            value = getattr(layer, key)
+            if value is None:
+                continue
+            yield key
+            if key == "unregistered":  # An explicit rule applies whether or not a querier is known.
+                yield "flood_until"
+            elif key == "querier" and isinstance(value, BaseModel):
+                yield from (_QUERIER + name for name in value.model_fields_set)
+                if "address" in value.model_fields_set:
+                    yield "queries_from_zero"

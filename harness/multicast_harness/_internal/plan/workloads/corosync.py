@@ -1,0 +1,299 @@
+"""The planned form of a corosync cluster.
+
+The nodes form a Totem ring, and an application sends messages to all nodes in the ring.
+"""
+
+from __future__ import annotations
+
+import math
+from dataclasses import dataclass, replace
+from ipaddress import IPv4Address
+from typing import TYPE_CHECKING, ClassVar, Self
+
+from multicast_harness._internal.net.protocols.probes.program import Cast
+from multicast_harness._internal.net.protocols.totem.config import TOKEN_COEFFICIENT_S, TOKEN_S, TotemConfig
+from multicast_harness._internal.net.protocols.totem.group import PORT
+from multicast_harness._internal.net.wire.membership import Address
+from multicast_harness._internal.net.wire.totem import MULTICAST_HEADER
+from multicast_harness._internal.plan.types.fencing import FencingPolicy
+from multicast_harness._internal.plan.types.model import PlanStream
+from multicast_harness._internal.plan.types.optional import optional
+from multicast_harness._internal.plan.workloads.cluster_nodes import PlanClusterNodes
+from multicast_harness._internal.plan.workloads.fencing import planned_fencing
+from multicast_harness._internal.plan.workloads.probe_replies import build_reply_streams
+from multicast_harness._internal.scenario.cluster_config.model import (
+    KnetLink,
+    KnetSettings,
+    QuorumOptions,
+    Times,
+    Transport,
+)
+from multicast_harness._internal.scenario.source.duration import text as seconds
+
+if TYPE_CHECKING:
+    from multicast_harness._internal.plan.types.tool_use import Use
+    from multicast_harness._internal.scenario.tools import CorosyncUse
+
+_ROTATION_S = 1.0
+_HOP_REAL_S = 0.001
+"""The minimum real time, in seconds, for passing the token from one node to the next in a lab.
+
+The hosts of a lab share one process, which can pass about a thousand tokens per second.
+"""
+_MIN_HOP_S = 0.05
+"""The minimum time, in seconds, for which a simulated corosync node holds the token.
+
+A faster token rotation would add CPU load without changing the results.
+"""
+_DEFAULT_KNET, _DEFAULT_QUORUM = KnetSettings(), QuorumOptions()
+_BROADCAST = IPv4Address("255.255.255.255")
+_PACKING = 10
+"""The number of framing bytes that precede an application message inside a Totem packet."""
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class PlanCorosync(PlanClusterNodes):
+    """A corosync cluster running on ``hosts``.
+
+    A value of None in ``times`` selects corosync's default for the number of nodes. The application on each
+    node sends a message of ``size`` bytes every ``message_s`` seconds. ``votes`` lists each node's votes in
+    the order of ``hosts``. ``differing`` holds the complete configuration of each node that is configured
+    differently from the rest.
+    """
+
+    program: ClassVar[str] = "corosync"
+
+    cluster_name: str
+    transport: Transport
+    group: Address
+    hops: int
+    net_mtu: int
+    times: Times
+    message_s: float
+    size: int
+    two_node: bool
+    votes: tuple[int, ...]
+    expected_votes: int
+    differing: tuple[tuple[str, PlanCorosync], ...]
+    broadcast: bool = optional(False)
+    knet: KnetSettings = optional(_DEFAULT_KNET)  # noqa: RUF009  it returns a field
+    quorum: QuorumOptions = optional(_DEFAULT_QUORUM)  # noqa: RUF009  it returns a field
+    """The quorum options. ``expected_votes`` does not include the votes of a quorum device by default."""
+    qnetd_host: str = optional("")
+    """The host or interface on which qnetd listens, if ``quorum`` has a device."""
+    configured_ids: tuple[int, ...] = optional(())
+    """The node IDs in the order of ``hosts``, or empty if they are 1, 2, 3 and so on.
+
+    Use ``node_ids`` instead of reading this field.
+    """
+    link_hosts: tuple[tuple[str, ...], ...] = optional(())
+    """The interface of each node on each link, or empty if there is one link and it uses ``hosts``.
+
+    Use ``endpoints`` instead of reading this field.
+    """
+    verbatim: tuple[tuple[str, str], ...] = optional(())
+    """The settings of the embedded corosync.conf that the scenario does not override, under their cmap keys.
+
+    The installed corosync receives these settings unchanged, including those that the model ignores.
+    """
+    fencing: FencingPolicy | None = optional(None)  # noqa: RUF009  it returns a field
+
+    @classmethod
+    def planned(cls, use: Use[CorosyncUse]) -> Self:
+        """Plan the cluster from its scenario entry, collecting validation errors."""
+        from multicast_harness._internal.plan.workloads.corosync_settings import (  # noqa: PLC0415  labs do not need the config parsers
+            _cluster_settings,
+            _node_settings,
+        )
+
+        common = cls(**use.common, **_cluster_settings(use), differing=())
+        common = replace(common, fencing=planned_fencing(use, common.hosts))
+        differing = tuple((name, replace(common, **own)) for name, own in _node_settings(use, common))
+        return replace(common, differing=differing)
+
+    @property
+    def node_ids(self) -> tuple[int, ...]:
+        """The corosync node IDs, in the order of ``hosts``."""
+        return self.configured_ids or tuple(range(1, len(self.hosts) + 1))
+
+    def endpoints(self, link: KnetLink) -> tuple[str, ...]:
+        """Return the interface that each node uses for a link, such as n1.eth1, in the order of ``hosts``.
+
+        With the udp and udpu transports, ``knet.links`` has exactly one entry.
+        """
+        numbers = [known.number for known in self.knet.links]
+        return self.link_hosts[numbers.index(link.number)] if self.link_hosts else self.hosts
+
+    def port_of(self, link: KnetLink) -> int:
+        """Return the UDP port of a link."""
+        return self.port if link.number == 0 else link.port or PORT + link.number
+
+    @property
+    def helpers(self) -> tuple[str, ...]:
+        """The host that runs qnetd, unless it is a node of the cluster."""
+        return (self.qnetd_host,) if self.qnetd_host and self.qnetd_host not in self.hosts else ()
+
+    def on(self, host: str) -> PlanCorosync:
+        """Return the cluster configuration that applies on the given node."""
+        return dict(self.differing).get(host, self)
+
+    @property
+    def config_version(self) -> int:
+        """The value of ``totem.config_version`` in the embedded corosync.conf, or 0 if it is not set."""
+        version = dict(self.verbatim).get("totem.config_version", "")
+        return int(version) if version.isdecimal() else 0
+
+    def is_outdated(self, host: str) -> bool:
+        """Return whether a node's config_version is lower than another node's.
+
+        Corosync exits with status 1 on such a node if it joins the other node when it starts.
+        """
+        return 0 < self.on(host).config_version < max(self.on(name).config_version for name in self.hosts)
+
+    @property
+    def ports(self) -> tuple[tuple[str, int], ...]:
+        """The (host, UDP port) pairs that corosync uses.
+
+        Kronosnet uses one port for each link. With the other transports, each node receives on its configured
+        port and sends from that port number minus 1.
+        """
+        return tuple(pair for index, name in enumerate(self.hosts) for pair in self.on(name)._ports(index))
+
+    def _ports(self, index: int) -> tuple[tuple[str, int], ...]:
+        if self.transport is Transport.KNET:
+            return tuple((self.endpoints(link)[index], self.port_of(link)) for link in self.knet.links)
+        interface = self.endpoints(self.knet.links[0])[index]
+        return (interface, self.port), (interface, self.port - 1)
+
+    def is_quorate(self, members: tuple[str, ...]) -> bool:
+        """Return whether a ring has quorum, i.e. more than half of the expected votes (votequorum(5))."""
+        votes = sum(votes for host, votes in zip(self.hosts, self.votes, strict=True) if host in members)
+        return votes >= (1 if self.two_node else self.expected_votes // 2 + 1)
+
+    def not_heard(self, sender: str, receiver: str) -> str:
+        """Describe the corosync setting that prevents ``receiver`` from receiving messages from ``sender``.
+
+        The text is meant to follow the receiver's name, as in "runs corosync on port ...". Return an empty
+        string if the two nodes' settings are compatible.
+        """
+        here, there = self.on(receiver), self.on(sender)
+        if here.port != there.port:
+            return f"runs corosync on port {here.port}, but {sender} sends to port {there.port}"
+        if here.destination and there.destination and here.destination != there.destination:
+            return (
+                f"runs corosync with the group {here.destination}, but {sender} sends to {there.destination}"
+            )
+        if there.transport is not here.transport:
+            return (
+                f"runs corosync with the {here.transport.value} transport, but {sender} uses "
+                f"{there.transport.value}"
+            )
+        return ""
+
+    @property
+    def token_s(self) -> float:
+        """The shortest token timeout of any node."""
+        return min(self._token_s(self.on(host).times) for host in self.hosts)
+
+    @staticmethod
+    def hop_s(speed: float) -> float:
+        """Return how long each node of the built-in corosync model holds the token, in scenario seconds."""
+        return max(_HOP_REAL_S * speed, _MIN_HOP_S)
+
+    def _token_s(self, times: Times) -> float:
+        token_s = TOKEN_S if times.token_s is None else times.token_s
+        coefficient_s = times.token_coefficient_s
+        return TotemConfig.for_cluster(
+            len(self.hosts),
+            token_s=token_s,
+            token_coefficient_s=TOKEN_COEFFICIENT_S if coefficient_s is None else coefficient_s,
+        ).token_s
+
+    @property
+    def period_s(self) -> float:
+        """The interval between a node's messages."""
+        return self.message_s
+
+    @property
+    def uneven_s(self) -> float:
+        """The maximum jitter in the send times of messages, in seconds.
+
+        A node must wait for the token before sending, and the token rotates several times per second.
+        """
+        return _ROTATION_S
+
+    @property
+    def asks_until_s(self) -> float:
+        """The time at which corosync stops sending messages.
+
+        The value is infinity, because corosync runs until it is stopped.
+        """
+        return math.inf
+
+    @property
+    def waits_s(self) -> float:
+        """The time that corosync waits before exiting.
+
+        This is zero, because a stopped node announces that it is leaving and exits immediately.
+        """
+        return 0.0
+
+    @property
+    def heard_group(self) -> Address:
+        """The cluster's multicast group, which is derived from the cluster name unless it is configured."""
+        return self.group
+
+    @property
+    def casts(self) -> tuple[Cast, ...]:
+        """The addressing mode of corosync's messages.
+
+        The udp transport uses multicast or broadcast. The other transports send a unicast copy to each node.
+        """
+        if self.broadcast:
+            return (Cast.BROADCAST,)
+        return (Cast.MULTICAST if self.transport.needs_multicast else Cast.UNICAST,)
+
+    @property
+    def destination(self) -> Address | None:
+        """The multicast or broadcast address of messages for all nodes, or None if they are unicast."""
+        if self.broadcast:
+            return _BROADCAST
+        return self.group if self.transport.needs_multicast else None
+
+    def answers(self) -> tuple[PlanStream, ...]:
+        """Return the streams of messages between the nodes.
+
+        Broadcasts are represented as a multicast stream whose group is the broadcast address.
+        """
+        size = self.size + MULTICAST_HEADER + _PACKING
+        tool = replace(self, broadcast=False, group=_BROADCAST) if self.broadcast else self
+        return build_reply_streams(tool, senders=self.hosts, port=self.port, size=size, hops=self.hops)
+
+    def settings(self) -> tuple[str, ...]:
+        """Return a short description of each corosync setting, for the text form of a plan."""
+        to = (f"group {self.destination}",) if self.destination else ()
+        return (
+            f"cluster {self.cluster_name}",
+            self.transport.value,
+            *to,
+            f"port {self.port}",
+            f"netmtu {self.net_mtu}",
+            *(() if self.times.token_s is None else (f"token {seconds(self.times.token_s)}",)),
+            f"a message of {self.size} bytes every {seconds(self.message_s)}",
+            *(f"{host}: {_differences(self, config)}" for host, config in self.differing),
+            *(f"{host} starts at {seconds(at_s)}" for host, at_s in self.starts),
+        )
+
+
+def _differences(common: PlanCorosync, own: PlanCorosync) -> str:
+    """Describe how a node's configuration differs from the common configuration."""
+    pairs = {
+        own.transport.value: common.transport.value,
+        f"group {own.group}": f"group {common.group}",
+        f"cipher {own.knet.cipher}": f"cipher {common.knet.cipher}",
+        f"hash {own.knet.hash}": f"hash {common.knet.hash}",
+        f"port {own.port}": f"port {common.port}",
+        f"ttl {own.hops}": f"ttl {common.hops}",
+        f"netmtu {own.net_mtu}": f"netmtu {common.net_mtu}",
+    }
+    return " ".join(here for here, there in pairs.items() if here != there) or "different timers"

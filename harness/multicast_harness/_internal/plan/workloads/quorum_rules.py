@@ -1,0 +1,148 @@
+"""The quorum rules of each node in a planned cluster, and firewall checks for connections to qnetd."""
+
+from __future__ import annotations
+
+import re
+from dataclasses import dataclass
+from ipaddress import IPv6Interface
+
+from multicast_harness._internal.net.protocols.firewall.host import HostFirewall
+from multicast_harness._internal.net.protocols.firewall.names import PROTOCOLS
+from multicast_harness._internal.net.protocols.firewall.packet import Direction, OwnAddress, Packet, State
+from multicast_harness._internal.net.protocols.firewall.rules import UnsupportedRuleError
+from multicast_harness._internal.net.protocols.quorum.config import DeviceConfig, QuorumConfig
+from multicast_harness._internal.plan.topology.next_hops import Routes
+from multicast_harness._internal.plan.types.model import Plan, PlanHost
+from multicast_harness._internal.plan.workloads.corosync import PlanCorosync
+
+_CLIENT_PORT = 40001
+_PACKET_BYTES = 60
+_TCP_FLAGS = re.compile(r"--(?:tcp-flags|tcp-option|syn)\b")
+"""Matches the iptables options that are ignored when firewall rules are evaluated."""
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class FirewallBlock:
+    """A firewall on ``host`` that drops a connection to qnetd. ``rule`` is empty if that is uncertain."""
+
+    host: str
+    rule: str
+
+
+def quorum_config(cluster: PlanCorosync, node: str) -> QuorumConfig:
+    """Return the quorum settings of one node."""
+    own = cluster.on(node)
+    options = own.quorum
+    return QuorumConfig(
+        node_ids=cluster.node_ids,
+        votes=own.votes,
+        expected_votes=options.expected_votes,
+        two_node=own.two_node,
+        wait_for_all=options.wait_for_all,
+        last_man_standing=options.last_man_standing,
+        last_man_standing_window_s=options.last_man_standing_window_s,
+        auto_tie_breaker=options.auto_tie_breaker_node if options.auto_tie_breaker else None,
+        allow_downscale=options.allow_downscale,
+        device=device_config(own) if cluster.qnetd_host else None,
+        config_version=own.config_version,
+    )
+
+
+def device_config(cluster: PlanCorosync) -> DeviceConfig | None:
+    """Return the settings of the quorum device, or None if there is none."""
+    device = cluster.quorum.device
+    if device is None:
+        return None
+    return DeviceConfig(
+        algorithm=device.algorithm,
+        tie_breaker=device.tie_breaker,
+        votes=device.votes,
+        timeout_s=device.timeout_s,
+        sync_timeout_s=device.sync_timeout_s,
+        connect_timeout_s=device.connect_timeout_s,
+        keeps_active_partition=device.keep_active_partition_tie_breaker,
+    )
+
+
+def device_users(cluster: PlanCorosync) -> tuple[str, ...]:
+    """Return the nodes that connect to qnetd."""
+    return tuple(node for node in cluster.hosts if cluster.qnetd_host and cluster.on(node).quorum.device)
+
+
+def device_interface(plan: Plan, cluster: PlanCorosync, node: str) -> PlanHost:
+    """Return the interface through which a node reaches qnetd."""
+    host = plan.host(node)
+    if len(plan.interfaces_of(host.owner)) == 1:
+        return host
+    server = plan.host(cluster.qnetd_host).unicast_for(cluster.group)
+    return plan.host(Routes(plan.hosts, plan.switches, plan.links).interface(host, server))
+
+
+def device_port(plan: Plan, cluster: PlanCorosync) -> int:
+    """Return the UDP port of the built-in qnetd. Clusters that share a qnetd host use consecutive ports."""
+    earlier = plan.tools[: [tool.number for tool in plan.tools].index(cluster.number)]
+    shared = [
+        tool for tool in earlier if isinstance(tool, PlanCorosync) and tool.qnetd_host == cluster.qnetd_host
+    ]
+    return _port(cluster) + len(shared)
+
+
+def find_block(
+    plan: Plan, cluster: PlanCorosync, node: str, *, protocol: str = "tcp"
+) -> FirewallBlock | None:
+    """Return the host firewall that drops a node's connection to qnetd, or None if it passes.
+
+    If ``protocol`` is "udp", check the datagrams that the built-in quorum device sends instead of TCP.
+    """
+    if not any(host.firewall for host in plan.hosts):
+        return None
+    client, server = device_interface(plan, cluster, node), plan.host(cluster.qnetd_host)
+    ends = (
+        (client, _CLIENT_PORT),
+        (server, _port(cluster) if protocol == "tcp" else device_port(plan, cluster)),
+    )
+    uncertain = None
+    for ((sender, source_port), (receiver, port)), state in (
+        (ends, State.NEW),
+        (ends[::-1], State.ESTABLISHED),
+    ):
+        for host, direction in ((sender, Direction.OUT), (receiver, Direction.IN)):
+            packet = Packet(
+                protocol=PROTOCOLS[protocol],
+                source=sender.unicast_for(cluster.group),
+                destination=receiver.unicast_for(cluster.group),
+                source_port=source_port,
+                destination_port=port,
+                hops=64,
+                size=_PACKET_BYTES,
+                interface="lo" if sender.owner == receiver.owner else host.interface,
+                state=state,
+            )
+            rule = _dropping_rule(plan, host, direction, packet)
+            if rule:
+                return FirewallBlock(host=host.owner, rule=rule)
+            if rule is None:
+                uncertain = FirewallBlock(host=host.owner, rule="")
+    return uncertain
+
+
+def _port(cluster: PlanCorosync) -> int:
+    assert cluster.quorum.device is not None
+    return cluster.quorum.device.port
+
+
+def _dropping_rule(plan: Plan, host: PlanHost, direction: Direction, packet: Packet) -> str | None:
+    """Return the rule that drops a packet, an empty string if it passes, or None if that is uncertain."""
+    addresses: list[OwnAddress] = [plan.address_of(host)]
+    if host.address6 is not None:
+        addresses.append(IPv6Interface((host.address6, plan.prefix_length6)))
+    try:
+        firewall = HostFirewall.of(host.firewall, addresses)
+    except UnsupportedRuleError:
+        return None
+    if firewall is None:
+        return ""
+    verdict = firewall.evaluate(direction, packet)
+    if _TCP_FLAGS.search(verdict.by):
+        return None
+    return "" if verdict.passes else verdict.by

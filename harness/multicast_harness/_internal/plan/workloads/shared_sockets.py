@@ -1,0 +1,72 @@
+"""Socket sharing on hosts that limit the number of group memberships per socket.
+
+On such a host, a single socket joins all multicast groups of a stream. The socket is not bound to a group
+address, so it needs exclusive use of its UDP port. This module has no side effects.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Collection, Iterable, Iterator
+from typing import TYPE_CHECKING
+
+from multicast_harness._internal.plan.types.model import Cast, PlanHost, PlanStream
+from multicast_harness._internal.plan.types.tools import PlanTool
+
+if TYPE_CHECKING:
+    from multicast_harness._internal.plan.resolve.names import ErrorCollector
+
+
+def find_socket_sharing_streams(streams: Iterable[PlanStream]) -> dict[int, frozenset[int]]:
+    """Return the sets of streams that share a socket, keyed by stream number.
+
+    An IPv4 stream with several groups is planned as several numbered streams with the same name. Each of
+    these numbers maps to the whole set.
+    """
+    by_name: dict[str, list[PlanStream]] = {}
+    for stream in streams:
+        if stream.cast is Cast.MULTICAST and stream.group.version == 4:
+            by_name.setdefault(stream.name, []).append(stream)
+    several = (alike for alike in by_name.values() if len({member.group for member in alike}) > 1)
+    return {
+        member.number: frozenset(sibling.number for sibling in alike) for alike in several for member in alike
+    }
+
+
+def check_ports(
+    hosts: Iterable[PlanHost],
+    streams: Collection[PlanStream],
+    tools: Collection[PlanTool],
+    joiners: Collection[tuple[str, int]],
+    mistakes: ErrorCollector,
+) -> None:
+    """Check that no other program on a host needs the UDP port of a socket that joins several groups."""
+    limited = {host.name: host.node or host.name for host in hosts if host.most_memberships}
+    if not limited:
+        return
+    shared = find_socket_sharing_streams(streams)
+    taken = {
+        (limited[host], stream.port): stream.name
+        for stream in streams
+        if stream.number in shared
+        for host in limited
+        if host in stream.receivers or (host, stream.number) in joiners
+    }
+    reported: set[str] = set()
+    for name, needs, port in _needed(streams, tools):
+        host = limited.get(needs, needs)  # a node's interfaces share one port space
+        if (host, port) in taken and name not in reported:
+            reported.add(name)
+            message = (
+                f"port {port} on {host} is already used by the socket that the groups of "
+                f"{taken[host, port]} share; choose a different port"
+            )
+            mistakes.add(("traffic", name), message)
+
+
+def _needed(streams: Iterable[PlanStream], tools: Iterable[PlanTool]) -> Iterator[tuple[str, str, int]]:
+    """Yield (traffic name, host, port) for each port that a tool or stream needs exclusively."""
+    for tool in tools:
+        yield from ((tool.name, host, port) for host, port in tool.ports)
+    for stream in streams:
+        if stream.cast is Cast.UNICAST:
+            yield from ((stream.name, host, stream.port) for host in stream.receivers)

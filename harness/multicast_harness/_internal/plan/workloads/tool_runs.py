@@ -1,0 +1,111 @@
+"""Plan the probe tools of a scenario: their hosts, start times and maximum durations.
+
+Like streams, tools are first planned without an end time. :func:`finish_tools` sets the end time once the
+duration of the scenario is known.
+"""
+
+from __future__ import annotations
+
+import math
+from collections.abc import Iterable
+from dataclasses import replace
+from itertools import combinations
+
+from multicast_harness._internal.plan.resolve.names import ErrorCollector, Loc, Names
+from multicast_harness._internal.plan.resolve.times import TimeResolver
+from multicast_harness._internal.plan.types.devices import PlanHost
+from multicast_harness._internal.plan.types.tool_use import Common, Use
+from multicast_harness._internal.plan.types.tools import STREAMS_PER_TOOL, Made, PlanTool
+from multicast_harness._internal.scenario.model import Scenario
+from multicast_harness._internal.scenario.source.duration import text as seconds
+from multicast_harness._internal.scenario.tools import ToolUse
+from multicast_harness._internal.scenario.traffic import version_of
+
+_MARGIN_S, _MARGIN_REAL_S = 3.0, 0.1
+"""The extra time allowed for a probe tool to finish.
+
+The first value covers the initial handshake, in scenario seconds. The second covers delays on a busy host, in
+real seconds.
+"""
+
+
+def plan_tools(
+    scenario: Scenario,
+    names: Names,
+    moments: TimeResolver,
+    mistakes: ErrorCollector,
+    first_number: int,
+    hosts: tuple[PlanHost, ...] = (),
+) -> tuple[PlanTool, ...]:
+    """Plan all probe tools of a scenario, numbering them from ``first_number``.
+
+    A tool has no stop time yet unless the scenario file sets one.
+    """
+    found: list[PlanTool] = []
+    for name, written in scenario.traffic.items():
+        if not isinstance(written, ToolUse):
+            continue
+        from multicast_harness._internal.plan.workloads.tool_kinds import PLAN_CLASSES  # noqa: PLC0415  most scenarios have no tools
+
+        loc: Loc = ("traffic", name)
+        start_s, stop_s = _times(written, loc, moments, mistakes)
+        if written.tool == Made.SYSTEM.value and scenario.speed != 1:
+            message = f"an installed program runs in real time, so speed must be 1, not {scenario.speed:g}"
+            mistakes.add((*loc, "tool"), message)
+        common = Common(
+            name=name,
+            number=first_number + STREAMS_PER_TOOL * len(found),
+            made=Made(written.tool),
+            version=version_of(written),
+            start_s=start_s,
+            stop_s=stop_s,
+        )
+        use = Use(written=written, common=common, names=names, mistakes=mistakes, devices=hosts)
+        found.append(PLAN_CLASSES[type(written)].planned(use))
+    _check_ports(found, scenario.speed, mistakes)
+    return tuple(found)
+
+
+def ended_by_s(tool: PlanTool, speed: float) -> float:
+    """Return the latest time at which a tool ends, or infinity if it runs until the scenario ends."""
+    return min(tool.asks_until_s + tool.waits_s, tool.stop_s) + _margin_s(speed)
+
+
+def _margin_s(speed: float) -> float:
+    """Return how much later than scheduled a tool may end, in scenario seconds."""
+    return _MARGIN_S + _MARGIN_REAL_S * speed
+
+
+def finish_tools(tools: Iterable[PlanTool], duration_s: float) -> tuple[PlanTool, ...]:
+    """Return the tools with their stop times limited to the end of the scenario."""
+    return tuple(replace(tool, stop_s=min(tool.stop_s, duration_s)) for tool in tools)
+
+
+def _times(
+    written: ToolUse, loc: Loc, moments: TimeResolver, mistakes: ErrorCollector
+) -> tuple[float, float]:
+    start_s = moments.at_s(written.start, (*loc, "start"))
+    stop_s = math.inf if written.stop is None else moments.at_s(written.stop, (*loc, "stop"))
+    if start_s is None or stop_s is None:
+        return 0.0, math.inf
+    if stop_s <= start_s:
+        mistakes.add(
+            (*loc, "stop"),
+            f"the stop time ({seconds(stop_s)}) must be after the start time ({seconds(start_s)})",
+        )
+    timeout_s = getattr(written, "timeout", None)
+    return start_s, stop_s if timeout_s is None else min(stop_s, start_s + timeout_s)
+
+
+def _check_ports(tools: Iterable[PlanTool], speed: float, mistakes: ErrorCollector) -> None:
+    """Check that no two programs on a host use the same port at the same time."""
+    for tool, other in combinations(tools, 2):
+        apart = ended_by_s(tool, speed) <= other.start_s or ended_by_s(other, speed) <= tool.start_s
+        installed = Made.SYSTEM in {tool.made, other.made}
+        if tool.shares_ports_with(other) or apart or (tool.version != other.version and not installed):
+            continue
+        both = sorted(set(tool.ports) & set(other.ports))
+        if both:
+            host, port = both[0]
+            message = f'port {port} on {host} is already used by "{tool.name}", which may still be running'
+            mistakes.add(("traffic", other.name), message)

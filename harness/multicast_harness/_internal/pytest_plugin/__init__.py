@@ -1,0 +1,326 @@
+"""The pytest plugin, which collects ``*.scenario.yaml`` files and provides the ``mcast_lab`` fixture.
+
+The labs run concurrently, and start before pytest reaches the corresponding test items.
+
+The plugin is loaded into every pytest run in its environment, so at first it imports only pytest. Everything
+else is imported when a scenario file or a test with the fixture is collected. Other tests, and
+``*.scenario.yaml`` files that belong to other tools, are not affected.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Generator, Iterator
+from pathlib import Path
+from typing import TYPE_CHECKING, Any
+
+import pytest
+
+from multicast_harness._internal.pytest_plugin.shared import (
+    ASSUMPTIONS,
+    FIXTURE,
+    REMARK,
+    RETRIES,
+    RUNNER_KEY,
+    START_KEY,
+    SUFFIX,
+    TOLD_KEY,
+    tell,
+)
+from multicast_harness._internal.pytest_plugin.shared import PART_KEY as PART_KEY
+
+if TYPE_CHECKING:
+    from multicast_harness._internal.workflows.testing import Lab
+
+MARKERS = (
+    f"{FIXTURE}(scenario, backend, seeds, delays, shared, output_limit): the lab of the fixture",
+    "scenario: a variant of a scenario file",
+    "fault: a scenario variant that reproduces a fault",
+    "fix: a scenario variant that fixes a fault",
+    "control: a scenario variant that serves as a baseline for comparison",
+)
+LEFT_OUT_KEY: pytest.StashKey[dict[Path, None]] = pytest.StashKey()
+"""Config stash key for files that are named like scenarios but belong to another tool."""
+_WORKER_MESSAGES = "harness_told"
+_NOTHING_TO_RUN = (pytest.ExitCode.USAGE_ERROR, pytest.ExitCode.NO_TESTS_COLLECTED)
+
+
+def pytest_addoption(parser: pytest.Parser) -> None:
+    """Register the command-line options."""
+    group = parser.getgroup("harness", "multicast scenarios")
+    group.addoption(
+        "--harness-backend",
+        action="append",
+        metavar="NAME",
+        help="backend that runs the scenarios (default: netns; virtual:6.12 selects a specific kernel); "
+        "repeat the option to run each variant on several backends",
+    )
+    group.addoption(
+        "--harness-compare",
+        nargs="?",
+        const="model",
+        metavar="NAME",
+        help="also run each variant on this backend (default: model), and fail if the results differ",
+    )
+    allow = "run the programs that scenario files list, with your permissions"
+    group.addoption("--harness-allow-programs", action="store_true", help=allow)
+    parser.addini("harness_allow_programs", allow, type="bool", default=False)
+    group.addoption(
+        "--harness-allow-host-control",
+        action="store_true",
+        help="let programs in labs set this host's clock, reboot it, load modules and use its watchdog",
+    )
+    group.addoption(
+        "--harness-no-retry",
+        action="store_true",
+        help="do not retry a scenario run that delays on this host have disturbed",
+    )
+    group.addoption("--harness-jobs", type=int, metavar="N", help="run at most N labs in parallel")
+    group.addoption(
+        "--harness-folder",
+        type=Path,
+        metavar="DIR",
+        help="where to create the run folders (default: .harness)",
+    )
+    group.addoption(
+        "--harness-require",
+        action="store_true",
+        help="fail scenarios that this host cannot run, instead of skipping them",
+    )
+    group.addoption(
+        "--harness-strict", action="store_true", help="fail a scenario that passes but depends on assumptions"
+    )
+    group.addoption(
+        "--harness-assumptions",
+        action="store_true",
+        help="list every assumption of every scenario instead of a summary",
+    )
+    group.addoption(
+        "--harness-hold",
+        action="store_true",
+        help="leave the first failed lab running after pytest exits; the report shows how to access it",
+    )
+    group.addoption(
+        "--harness-html",
+        type=Path,
+        metavar="FILE",
+        help="write the results as a single HTML file; see mcast report",
+    )
+    group.addoption(
+        "--harness-shard",
+        metavar="NUMBER/TOTAL",
+        help="split the selected scenarios into TOTAL shards of similar duration, one per CI job, and run "
+        "shard NUMBER (for example, 3/10); see mcast report merge",
+    )
+    group.addoption(
+        "--harness-durations",
+        type=Path,
+        metavar="FILE",
+        help="file of previous run durations; it is read with --harness-shard, and written without it",
+    )
+    group.addoption(
+        "--harness-seed", type=int, metavar="SEED", help="override the random seeds in the scenario files"
+    )
+
+
+def pytest_configure(config: pytest.Config) -> None:
+    """Register the markers and optional plugins, and reject unknown backends."""
+    for marker in MARKERS:
+        config.addinivalue_line("markers", marker)
+    wanted = config.getoption("--harness-backend") or []
+    compare = config.getoption("--harness-compare")
+    if compare and config.getoption("--harness-hold"):
+        raise pytest.UsageError(
+            "--harness-hold cannot be combined with --harness-compare, "
+            "because a comparison needs a finished run"
+        )
+    if wanted or compare:
+        _check_backends(wanted, compare)
+    if (shard := config.getoption("--harness-shard")) is not None:
+        from multicast_harness._internal.pytest_plugin.shard import ShardPlugin  # noqa: PLC0415  needed only with this option
+
+        config.pluginmanager.register(ShardPlugin(config, shard), "harness-shard")
+    if (html := config.getoption("--harness-html")) is not None:
+        from multicast_harness._internal.pytest_plugin.html import HtmlReportPlugin  # noqa: PLC0415  needed only with this option
+
+        config.pluginmanager.register(HtmlReportPlugin(config.invocation_params.dir / html), "harness-html")
+
+
+def _check_backends(wanted: list[str], compare: str | None) -> None:
+    """Raise UsageError if a backend does not exist or two backends cannot be compared."""
+    from multicast_harness._internal.engine.runner import backends, session  # noqa: PLC0415  needed only with this option
+
+    for name in wanted:
+        if not backends.is_known(name):
+            raise pytest.UsageError(f"--harness-backend: {backends.UnknownBackendError(name)}")
+    if compare is None:
+        return
+    if not backends.is_known(compare):
+        hint = (
+            ""
+            if "/" not in compare
+            else "; put file paths before this option, or use --harness-compare=model"
+        )
+        raise pytest.UsageError(f"--harness-compare: {backends.UnknownBackendError(compare)}{hint}")
+    for name in wanted or [backends.DEFAULT]:
+        try:
+            session.order_backends(name, compare)
+        except ValueError as error:
+            raise pytest.UsageError(f"--harness-compare: {error}") from None
+
+
+def pytest_collect_file(file_path: Path, parent: pytest.Collector) -> pytest.Collector | None:
+    """Return a collector for a file if it is a multicast-harness scenario file. Otherwise, return None."""
+    if not file_path.name.endswith(SUFFIX):
+        return None
+    from multicast_harness._internal.scenario.ownership import is_scenario_file  # noqa: PLC0415  needed only for scenario files
+
+    if not is_scenario_file(file_path):
+        parent.config.stash.setdefault(LEFT_OUT_KEY, {})[file_path] = None
+        return None
+    from multicast_harness._internal.pytest_plugin.items import ScenarioFile  # noqa: PLC0415  needed only for scenario files
+
+    collector: pytest.Collector = ScenarioFile.from_parent(parent, path=file_path)
+    return collector
+
+
+def pytest_generate_tests(metafunc: pytest.Metafunc) -> None:
+    """Repeat a test that uses the ``mcast_lab`` fixture for each of its seeds and backends."""
+    if FIXTURE in metafunc.fixturenames:
+        from multicast_harness._internal.pytest_plugin.lab_fixture import parametrize  # noqa: PLC0415  needed only for such tests
+
+        parametrize(metafunc)
+
+
+@pytest.fixture
+def mcast_lab(request: pytest.FixtureRequest) -> Iterator[Lab]:
+    """Provide a lab in which the test can run programs. The ``mcast_lab`` marker selects the scenario."""
+    from multicast_harness._internal.pytest_plugin.lab_fixture import provide  # noqa: PLC0415  needed only for such tests
+
+    yield from provide(request)
+
+
+@pytest.hookimpl(tryfirst=True)
+def pytest_runtestloop(session: pytest.Session) -> None:
+    """Start the labs of the selected test items before pytest's own test loop runs."""
+    if session.config.option.collectonly or _collection_failed(session) or _is_worker(session.config):
+        return
+    for item in session.items:
+        start = item.stash.get(START_KEY, None)
+        if start is not None:
+            start()
+
+
+@pytest.hookimpl(tryfirst=True)
+def pytest_runtest_protocol(item: pytest.Item, nextitem: pytest.Item | None) -> None:
+    """In an xdist worker, start the labs of the current and the next test item.
+
+    A worker receives its items one at a time, so it cannot start all labs in advance.
+    """
+    if not _is_worker(item.config):
+        return
+    for near in (item, nextitem):
+        start = near.stash.get(START_KEY, None) if near is not None else None
+        if start is not None:
+            start()
+
+
+@pytest.hookimpl(wrapper=True)
+def pytest_runtest_makereport(
+    item: pytest.Item, call: pytest.CallInfo[None]
+) -> Generator[None, pytest.TestReport, pytest.TestReport]:
+    """Attach the assumptions of a scenario to its pytest report."""
+    report = yield
+    outcome = getattr(item, "outcome", None) if START_KEY in item.stash else None
+    if outcome is not None and outcome.status is not None and call.when == "call":
+        setattr(report, ASSUMPTIONS, [assumption.as_data() for assumption in outcome.assumptions])
+    return report
+
+
+def pytest_sessionfinish(session: pytest.Session) -> None:
+    """Cancel the labs that are still queued or running, and wait for their processes to exit.
+
+    Labs remain after ``-x`` or Ctrl-C, for example.
+    """
+    runner = session.config.stash.get(RUNNER_KEY, None)
+    if runner is not None:
+        runner.close()
+        tell(session.config, runner.problem)
+    if hasattr(session.config, "workeroutput"):
+        session.config.workeroutput[_WORKER_MESSAGES] = list(session.config.stash.get(TOLD_KEY, ()))
+
+
+@pytest.hookimpl(optionalhook=True)
+def pytest_testnodedown(node: Any) -> None:
+    """Collect the terminal summary messages of an xdist worker that has exited.
+
+    A worker that crashed provides no messages.
+    """
+    tell(node.config, *getattr(node, "workeroutput", {}).get(_WORKER_MESSAGES, ()))
+
+
+def pytest_terminal_summary(
+    terminalreporter: pytest.TerminalReporter, exitstatus: int, config: pytest.Config
+) -> None:
+    """Print the notes about scenario runs, such as retries, in pytest's terminal summary.
+
+    Notes about passing runs are included, so that a retry is never hidden.
+    """
+    found = {
+        f"{report.nodeid}: {value}": None
+        for reports in terminalreporter.stats.values()
+        for report in reports
+        for name, value in getattr(report, "user_properties", ())
+        if name == REMARK
+    }
+    found |= config.stash.get(TOLD_KEY, {})
+    others = config.stash.get(LEFT_OUT_KEY, {})
+    if others and (RUNNER_KEY in config.stash or exitstatus in _NOTHING_TO_RUN):
+        from multicast_harness._internal.engine.runner.paths import relative_path  # noqa: PLC0415  needed only for scenario files
+        from multicast_harness._internal.scenario.ownership import describe_skipped_files  # noqa: PLC0415  needed only for scenario files
+
+        here = config.invocation_params.dir
+        found[describe_skipped_files(relative_path(file, here) for file in others)] = None
+    if retries := _count_retries(terminalreporter):
+        found[f"{retries} {'retry' if retries == 1 else 'retries'} in total"] = None
+    if found:
+        terminalreporter.section("scenarios")
+        for text in found:
+            terminalreporter.line(text)
+    _summarize_assumptions(terminalreporter, show_all=config.getoption("--harness-assumptions"))
+
+
+def _count_retries(terminalreporter: pytest.TerminalReporter) -> int:
+    """Return the number of retries in a session, including those in xdist workers."""
+    retries = 0
+    for reports in terminalreporter.stats.values():
+        for report in reports:
+            if getattr(report, "when", "") == "call":  # the teardown report repeats the properties
+                retries += dict(report.user_properties).get(RETRIES, 0)
+    return retries
+
+
+def _summarize_assumptions(terminalreporter: pytest.TerminalReporter, *, show_all: bool) -> None:
+    reports = (report for reports in terminalreporter.stats.values() for report in reports)
+    found = {
+        report.nodeid: getattr(report, ASSUMPTIONS) for report in reports if hasattr(report, ASSUMPTIONS)
+    }
+    if not any(found.values()):
+        return
+    from multicast_harness._internal.reporting.text.assumptions import from_data, overview  # noqa: PLC0415  needed only after scenarios ran
+
+    terminalreporter.section("assumptions")
+    for line in overview({name: from_data(found[name]) for name in sorted(found)}, show_all=show_all):
+        terminalreporter.line(line)
+    if not show_all:
+        terminalreporter.line(
+            "use --harness-assumptions to list the assumptions of each scenario, "
+            "or --harness-strict to treat them as failures"
+        )
+
+
+def _collection_failed(session: pytest.Session) -> bool:
+    return bool(session.testsfailed) and not session.config.option.continue_on_collection_errors
+
+
+def _is_worker(config: pytest.Config) -> bool:
+    return hasattr(config, "workerinput")

@@ -1,0 +1,102 @@
+"""The ``--harness-html FILE`` option, which writes the session's scenario results as one HTML page.
+
+This plugin is registered only if the option is given. Each result is attached to its test report as plain
+data, so that results from xdist workers also reach the main process.
+"""
+
+from __future__ import annotations
+
+import json
+from collections.abc import Generator
+from dataclasses import asdict
+from pathlib import Path
+from typing import Any
+
+import pytest
+
+from multicast_harness._internal.engine.runner.outcome import Outcome
+from multicast_harness._internal.errors import HostError
+from multicast_harness._internal.pytest_plugin.items import ScenarioItem
+from multicast_harness._internal.reporting.html import target
+from multicast_harness._internal.reporting.html.grid import Result, result_from_data, result_of
+from multicast_harness._internal.reporting.html.report import Run, report
+from multicast_harness._internal.workflows.advice import _declared_advice
+
+_ATTRIBUTE = "harness_run"
+"""The test report attribute that holds the scenario's result and run folder."""
+
+
+class HtmlReportPlugin:
+    """Collects the scenario results of a pytest session and writes the HTML report.
+
+    The report is written even if the session ends early.
+    """
+
+    def __init__(self, file: Path) -> None:
+        """Check the path of the HTML report before any test runs.
+
+        Raises UsageError if the path refers to a file that must not be overwritten.
+        """
+        try:
+            target.check(file, option="--harness-html")
+        except HostError as error:
+            raise pytest.UsageError(f"--harness-html: {error}") from None
+        self._file = file
+        self._runs: dict[str, Run] = {}
+        self._summary = ""
+
+    @pytest.hookimpl(wrapper=True)
+    def pytest_runtest_makereport(
+        self, item: pytest.Item, call: pytest.CallInfo[None]
+    ) -> Generator[None, pytest.TestReport, pytest.TestReport]:
+        """Attach a scenario's result to its test report."""
+        test_report = yield
+        if isinstance(item, ScenarioItem) and item.outcome is not None and call.when == "call":
+            result = result_of(item.outcome, skipped=test_report.skipped)
+            # xdist can send only built-in types, and JSON turns enumerations into strings.
+            data = {
+                "result": json.loads(json.dumps(asdict(result))),
+                "folder": str(item.outcome.folder or ""),
+            }
+            setattr(test_report, _ATTRIBUTE, data)
+        return test_report
+
+    def pytest_runtest_logreport(self, report: pytest.TestReport) -> None:
+        """Collect a scenario's result from a pytest test report.
+
+        If the test item was rerun, the last result is kept.
+        """
+        data: dict[str, Any] | None = getattr(report, _ATTRIBUTE, None)
+        if data is not None:
+            folder = Path(data["folder"]) if data["folder"] else None
+            self._runs[report.nodeid] = Run(result=result_from_data(data["result"]), folder=folder)
+
+    @pytest.hookimpl(trylast=True)
+    def pytest_sessionfinish(self, session: pytest.Session) -> None:
+        """Write the HTML report at the end of the pytest session, including the test items that never ran."""
+        if hasattr(session.config, "workerinput") or session.config.option.collectonly:
+            return
+        items = [item for item in getattr(session, "items", ()) if isinstance(item, ScenarioItem)]
+        for item in items:
+            if item.nodeid not in self._runs:
+                self._runs[item.nodeid] = Run(result=_not_run(item), folder=None)
+        if not self._runs:
+            self._summary = f"no scenarios ran, so {self._file} was not written"
+            return
+        try:
+            page = report(tuple(self._runs.values()), None, _declared_advice)
+            target.write(page, self._file, option="--harness-html")
+            self._summary = f"report: {self._file}"
+        except HostError as error:
+            self._summary = f"the report was not written: {error}"
+
+    def pytest_terminal_summary(self, terminalreporter: pytest.TerminalReporter) -> None:
+        """Print the path of the HTML report, or the reason why the report was not written."""
+        if self._summary:
+            terminalreporter.line(self._summary)
+
+
+def _not_run(item: ScenarioItem) -> Result:
+    outcome = Outcome(plan=item.request.plan, backend=item.request.backend, interrupted=True)
+    is_skipped = item.get_closest_marker("skip") is not None
+    return result_of(outcome, skipped=is_skipped)

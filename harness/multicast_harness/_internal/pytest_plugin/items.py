@@ -1,0 +1,233 @@
+"""Pytest collectors for scenario files, with one item per variant and backend.
+
+Collection reads files and resolves plans but builds no labs. An item's ID is ``variant[backend]``. A failed
+item prints the terminal report instead of a traceback.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Iterator
+from dataclasses import replace
+from pathlib import Path
+from typing import Any
+
+import pytest
+
+from multicast_harness._internal.analysis.comparison.model import Agreement
+from multicast_harness._internal.analysis.verdicts.judge import Status
+from multicast_harness._internal.engine.runner import backends
+from multicast_harness._internal.engine.runner.outcome import Outcome
+from multicast_harness._internal.engine.runner.paths import relative_path
+from multicast_harness._internal.engine.runner.session import RunRequest, order_backends
+from multicast_harness._internal.errors import ExitCode, HarnessError, HostError, LabError, ScenarioError
+from multicast_harness._internal.plan.build import build_all
+from multicast_harness._internal.plan.types.model import Plan
+from multicast_harness._internal.pytest_plugin.runner import Runner
+from multicast_harness._internal.pytest_plugin.shared import REMARK, RETRIES, RUNNER_KEY, START_KEY
+from multicast_harness._internal.reporting.text import comparison, outcomes
+from multicast_harness._internal.reporting.text.assumptions import counted
+from multicast_harness._internal.scenario import source
+
+
+class DeliveryFailedError(Exception):
+    """Raised when a scenario fails its expectations.
+
+    This is the only exception that should be passed to ``xfail`` as an expected failure.
+    """
+
+    def __init__(self, outcome: Outcome) -> None:
+        self.outcome = outcome
+        failed = sum(verdict.status is Status.FAILED for verdict in outcome.verdicts)
+        super().__init__(f"{failed} of {len(outcome.verdicts)} expectations failed")
+
+
+class InconclusiveError(Exception):
+    """Raised when there is no verdict, because a tool crashed or host load invalidated every attempt."""
+
+    def __init__(self, outcome: Outcome) -> None:
+        self.outcome = outcome
+        reason = outcome.fault or outcome.impairments or "the run produced too few observations"
+        super().__init__(f"inconclusive: {reason}")
+
+
+class BackendMismatchError(Exception):
+    """Raised when two backends disagree and the scenario declares no quirk that explains the difference."""
+
+    def __init__(self, outcome: Outcome) -> None:
+        self.outcome = outcome
+        super().__init__(
+            "" if outcome.comparison is None else "; ".join(comparison.lines(outcome.comparison))
+        )
+
+
+class _UnverifiedError(Exception):
+    """Raised in strict mode when a scenario passes but depends on assumptions."""
+
+
+class ScenarioFile(pytest.File):
+    """The collector for one ``*.scenario.yaml`` file."""
+
+    def collect(self) -> Iterable[pytest.Item]:
+        """Return the pytest items for all variants in the scenario file.
+
+        If the file is invalid, raises a CollectError that lists all errors.
+        """
+        names = self.config.getoption("--harness-backend") or [backends.DEFAULT]
+        file = _shown(self.path)
+        try:
+            plans = self._plans(file)
+            tree = source.read(file)
+        except ScenarioError as error:
+            raise self.CollectError("\n".join(str(problem) for problem in error.problems)) from None
+        runner = _runner(self.config)
+        items = []
+        for plan in plans:
+            line = source.find(tree, ("variants", plan.variant), key=True).line
+            for name in names:
+                request = self._request(plan, name, runner.parent)
+                items.append(
+                    ScenarioItem.from_parent(
+                        self,
+                        name=f"{plan.variant}[{name}]",
+                        # Set the node ID explicitly: pytest 9.2 does not split the name, and --lf would not
+                        # find the item.
+                        nodeid=f"{self.nodeid}::{plan.variant}[{name}]",
+                        request=request,
+                        runner=runner,
+                        line=line,
+                    )
+                )
+        return items
+
+    def _request(self, plan: Plan, backend: str, parent: Path) -> RunRequest:
+        compare = self.config.getoption("--harness-compare")
+        lab, other, leads = order_backends(backend, compare) if compare else (backend, "", False)
+        return RunRequest(
+            plan=plan,
+            backend=lab,
+            parent=parent,
+            hold_failed=self.config.getoption("--harness-hold"),
+            allow_host_control=self.config.getoption("--harness-allow-host-control"),
+            retry=not self.config.getoption("--harness-no-retry"),
+            compare=other,
+            compare_leads=leads,
+            allow_programs=self.config.getoption("--harness-allow-programs")
+            or self.config.getini("harness_allow_programs"),
+        )
+
+    def _plans(self, file: Path) -> tuple[Plan, ...]:
+        """Return the plans of all variants in the file.
+
+        Raises ScenarioError listing the errors of every variant.
+        """
+        seed = self.config.getoption("--harness-seed")
+        return tuple(plan if seed is None else replace(plan, seed=seed) for plan in build_all(file))
+
+
+_PROPERTIES = ("backend", "seed", "kernel", "run_folder", REMARK, RETRIES, "compared", "assumption")
+"""The names of the user properties that an item sets."""
+
+
+class ScenarioItem(pytest.Item):
+    """A pytest item that runs one scenario variant on one backend."""
+
+    def __init__(self, *, request: RunRequest, runner: Runner, line: int, **rest: Any) -> None:
+        super().__init__(**rest)
+        self.request = request
+        self.outcome: Outcome | None = None
+        self._runner = runner
+        self._line = line
+        self.stash[START_KEY] = self.start
+        self.add_marker("scenario")
+        if request.plan.role is not None:
+            self.add_marker(request.plan.role)
+
+    def start(self) -> None:
+        """Queue this item's lab, unless it is already queued or the item is marked as skipped."""
+        if self.get_closest_marker("skip") is None:
+            self._runner.enqueue(self.nodeid, self.request)
+
+    def runtest(self) -> None:
+        """Wait for the scenario run to finish, and raise an exception unless the scenario passed."""
+        self.start()
+        strict = self.config.getoption("--harness-strict")
+        outcome = self.outcome = replace(self._runner.wait(self.nodeid), strict=strict)
+        self.user_properties[:] = [  # drop the properties of an earlier attempt if the item is rerun
+            *(entry for entry in self.user_properties if entry[0] not in _PROPERTIES),
+            ("backend", outcome.backend),
+            ("seed", outcome.plan.seed),
+            ("kernel", outcome.kernel),
+            ("run_folder", str(outcome.folder or "")),
+            *((REMARK, remark) for remark in outcome.remarks),
+            *([(RETRIES, outcome.retries)] if outcome.retries else []),
+            *self._compared(outcome),
+            *(("assumption", str(assumption)) for assumption in outcome.assumptions),
+        ]
+        if isinstance(outcome.error, HostError) and not self.config.getoption("--harness-require"):
+            pytest.skip(f"{outcome.error}; to run without a lab, use --harness-backend model")
+        if outcome.error is not None:
+            raise outcome.error
+        if outcome.interrupted:
+            raise LabError("the lab was interrupted")
+        if outcome.status is Status.INCONCLUSIVE:
+            raise InconclusiveError(outcome)
+        if outcome.status is not Status.PASSED:
+            raise DeliveryFailedError(outcome)
+        self._raise_if_diverged(outcome)
+        if outcome.exit_code is ExitCode.UNVERIFIED:
+            raise _UnverifiedError(f"the scenario passed but depends on {counted(outcome.assumptions)}")
+
+    def _compared(self, outcome: Outcome) -> Iterator[tuple[str, object]]:
+        """Yield the pytest user properties that record a comparison between two backends.
+
+        If the comparison passed, its details are also yielded as a remark.
+        """
+        if outcome.comparison is not None:
+            yield "compared", f"{outcome.comparison.right}: {outcome.comparison.agreement.value}"
+            if outcome.comparison.passes and (lines := comparison.lines(outcome.comparison)):
+                yield REMARK, f"{lines[0]}; {lines[-1]}" if len(lines) > 1 else lines[0]
+
+    def _raise_if_diverged(self, outcome: Outcome) -> None:
+        other = outcome.other
+        if other is not None and other.error is not None:
+            if isinstance(other.error, HostError) and not self.config.getoption("--harness-require"):
+                pytest.skip(str(other.error))
+            raise other.error
+        if other is not None and other.interrupted:
+            raise LabError("the comparison run was interrupted")
+        if outcome.comparison is None or outcome.comparison.passes:
+            return
+        if outcome.comparison.agreement is Agreement.INCONCLUSIVE:
+            raise InconclusiveError(outcome)
+        raise BackendMismatchError(outcome)
+
+    def repr_failure(self, excinfo: pytest.ExceptionInfo[BaseException], style: Any = None) -> Any:
+        """Return the terminal report if the run failed, and pytest's default for any other exception."""
+        if self.outcome is not None and isinstance(
+            excinfo.value,
+            DeliveryFailedError | InconclusiveError | BackendMismatchError | _UnverifiedError | HarnessError,
+        ):
+            colour = self.config.get_terminal_writer().hasmarkup
+            return outcomes.text(
+                self.outcome,
+                colour=colour,
+                all_assumptions=self.config.getoption("--harness-assumptions"),
+            )
+        return super().repr_failure(excinfo, style)
+
+    def reportinfo(self) -> tuple[Path, int, str]:
+        """Return the file, the variant's zero-based line number, and the item's ID."""
+        return self.path, self._line - 1, f"{self.request.plan.name}[{self.request.backend}]"
+
+
+def _runner(config: pytest.Config) -> Runner:
+    runner = config.stash.get(RUNNER_KEY, None)
+    if runner is None:
+        runner = config.stash[RUNNER_KEY] = Runner(config)
+    return runner
+
+
+def _shown(path: Path) -> Path:
+    """Return a path for display, made relative if it is inside the current directory."""
+    shown = relative_path(path)
+    return path if ".." in shown.parts else shown

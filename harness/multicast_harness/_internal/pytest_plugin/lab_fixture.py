@@ -1,0 +1,185 @@
+"""The implementation of the ``mcast_lab`` fixture, which is imported only if a test uses it."""
+
+from __future__ import annotations
+
+import hashlib
+import re
+import shlex
+from collections.abc import Generator, Iterator
+from contextlib import ExitStack, suppress
+from dataclasses import dataclass
+from itertools import product
+from pathlib import Path
+
+import pytest
+
+from multicast_harness._internal.engine.common.programs import DATE_VARIABLE
+from multicast_harness._internal.engine.runner import backends
+from multicast_harness._internal.engine.runner.paths import relative_path
+from multicast_harness._internal.errors import HarnessError, HostError, ScenarioError
+from multicast_harness._internal.pytest_plugin.runner import runs_folder
+from multicast_harness._internal.pytest_plugin.shared import ASSUMPTIONS, FIXTURE, START_KEY
+from multicast_harness._internal.scenario.variant_path import split
+from multicast_harness._internal.workflows.testing.lab import Lab, open_lab
+
+_LAB_KEY: pytest.StashKey[Lab] = pytest.StashKey()
+_LAB_OPTIONS = ("delays", "shared", "output_limit")
+_OPTIONS = ("backend", "seeds", *_LAB_OPTIONS)
+_USAGE = f'@pytest.mark.{FIXTURE}("FILE::VARIANT")'
+_HOST_CONTROL = "--harness-allow-host-control"
+_MAX_NAME_LENGTH = 100
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class _Case:
+    """The backend and seed for one run of a parametrized test. None selects the default."""
+
+    backend: str | None
+    seed: int | None
+
+
+def parametrize(metafunc: pytest.Metafunc) -> None:
+    """Repeat a test for each of its seeds, and for each backend if the command line selects several."""
+    config = metafunc.config
+    if not config.pluginmanager.has_plugin(FIXTURE):
+        config.pluginmanager.register(_LabPlugin(), FIXTURE)
+    marker = metafunc.definition.get_closest_marker(FIXTURE)
+    options = {} if marker is None else marker.kwargs
+    names = (
+        [options["backend"]] if options.get("backend") else config.getoption("--harness-backend") or [None]
+    )
+    seeds = options.get("seeds")
+    if seeds is not None and (not isinstance(seeds, range | list | tuple) or not seeds):
+        pytest.fail(f"{metafunc.definition.nodeid}: seeds must be a non-empty list or range", pytrace=False)
+    if seeds is not None or len(names) > 1:
+        cases = [_Case(backend=name, seed=seed) for name, seed in product(names, seeds or [None])]
+        parts = [
+            (case.backend if len(names) > 1 else "", f"seed{case.seed}" if seeds else "") for case in cases
+        ]
+        metafunc.parametrize(
+            FIXTURE, cases, ids=["-".join(filter(None, part)) for part in parts], indirect=True
+        )
+
+
+def provide(request: pytest.FixtureRequest) -> Iterator[Lab]:
+    """Build the lab that a test's marker describes, and tear it down after the test."""
+    item, config = request.node, request.config
+    marker = item.get_closest_marker(FIXTURE)
+    if marker is None or len(marker.args) != 1:
+        pytest.fail(f"the {FIXTURE} fixture needs a scenario; add {_USAGE} to the test", pytrace=False)
+    if unknown := sorted(marker.kwargs.keys() - set(_OPTIONS)):
+        pytest.fail(
+            f"unknown {FIXTURE} option {unknown[0]!r}; use one of: {', '.join(_OPTIONS)}", pytrace=False
+        )
+    only = marker.kwargs.get("backend") or next(iter(config.getoption("--harness-backend") or ()), None)
+    case = getattr(request, "param", _Case(backend=only, seed=None))
+    override = config.getoption("--harness-seed")
+    options = {name: marker.kwargs[name] for name in _LAB_OPTIONS if name in marker.kwargs}
+    temporary = request.getfixturevalue("tmp_path_factory").getbasetemp()
+    shared = options.get("shared", ())
+    options["shared"] = (
+        config.rootpath,
+        temporary,
+        *((shared,) if isinstance(shared, str | Path) else shared),
+    )
+    with ExitStack() as stack:
+        try:
+            lab = stack.enter_context(
+                open_lab(
+                    marker.args[0],
+                    backend=case.backend,
+                    seed=case.seed if override is None else override,
+                    directory=item.path.parent,
+                    folder=runs_folder(config),
+                    name=_folder_name(item),
+                    allow_host_control=config.getoption(_HOST_CONTROL),
+                    **options,
+                )
+            )
+        except HostError as error:
+            if not config.getoption("--harness-require"):
+                pytest.skip(str(error))
+            raise pytest.fail.Exception(str(error), pytrace=False) from None
+        except (ScenarioError, backends.UnknownBackendError) as error:
+            raise pytest.fail.Exception(str(error), pytrace=False) from None
+        item.stash[_LAB_KEY] = lab
+        stack.callback(item.stash.__delitem__, _LAB_KEY)
+        item.user_properties += [
+            ("backend", lab.backend),
+            ("seed", lab.seed),
+            ("run_folder", str(lab.folder)),
+        ]
+        yield lab
+
+
+class _LabPlugin:
+    """The hooks that only sessions with ``mcast_lab`` tests need."""
+
+    @pytest.hookimpl(tryfirst=True)
+    def pytest_collection_modifyitems(self, items: list[pytest.Item]) -> None:
+        """Remove scenario items that have no expectations and only define the network for a test."""
+        networks = {
+            (item.path.parent / split(str(marker.args[0]), item.path.parent)[0]).resolve()
+            for item in items
+            for marker in item.iter_markers(FIXTURE)
+            if marker.args and isinstance(marker.args[0], str | Path)
+        }
+
+        def is_only_a_network(item: pytest.Item) -> bool:
+            request = getattr(item, "request", None) if START_KEY in item.stash else None
+            return request is not None and not request.plan.expectations and item.path.resolve() in networks
+
+        items[:] = [item for item in items if not is_only_a_network(item)]
+
+    @pytest.hookimpl(wrapper=True)
+    def pytest_runtest_call(self, item: pytest.Item) -> Generator[None, None, None]:
+        """Fail an otherwise passing test if one of its programs has exited unexpectedly."""
+        __tracebackhide__ = True
+        yield
+        if (lab := item.stash.get(_LAB_KEY, None)) is not None:
+            lab.check()
+            if item.config.getoption("--harness-strict") and lab.assumptions:
+                listed = "\n".join(map(str, lab.assumptions))
+                pytest.fail(f"the test passed but depends on assumptions:\n{listed}", pytrace=False)
+
+    @pytest.hookimpl(wrapper=True)
+    def pytest_runtest_makereport(
+        self, item: pytest.Item, call: pytest.CallInfo[None]
+    ) -> Generator[None, pytest.TestReport, pytest.TestReport]:
+        """Attach the lab's assumptions to a test's report, and the lab's state if the test has failed."""
+        report = yield
+        lab = item.stash.get(_LAB_KEY, None)
+        if lab is None or call.when == "teardown":
+            return report
+        if call.when == "call":
+            setattr(report, ASSUMPTIONS, [assumption.as_data() for assumption in lab.assumptions])
+        if call.excinfo is not None:
+            with suppress(AssertionError, HarnessError):  # avoid a second failure; the report lists exits
+                lab.check()
+        if report.failed and hasattr(report.longrepr, "addsection"):
+            state = f"{lab.describe()}\nreplay: {_replay(item, lab)}"
+            report.longrepr.addsection(FIXTURE, state)  # type: ignore[union-attr]
+        return report
+
+
+def _test_id(item: pytest.Item) -> str:
+    """Return a test's ID without the group that xdist appends to it."""
+    return re.sub(r"@[^\]:]*$", "", item.nodeid)
+
+
+def _folder_name(item: pytest.Item) -> str:
+    """Return a portable folder name that no other test has."""
+    digest = hashlib.sha256(f"{item.path}::{_test_id(item)}".encode()).hexdigest()[:8]
+    return f"{re.sub(r'[^A-Za-z0-9_]+', '-', item.name).strip('-')[:_MAX_NAME_LENGTH]}-{digest}"
+
+
+def _replay(item: pytest.Item, lab: Lab) -> str:
+    """Return the shell command that repeats a test with the same backend, seed and date."""
+    config = item.config
+    names = config.getoption("--harness-backend") or [lab.backend]
+    date = [f"{DATE_VARIABLE}={lab.start_date}"] if lab.backend.startswith(backends.VIRTUAL) else []
+    options = [*(f"--harness-backend={name}" for name in names), f"--harness-seed={lab.seed}"]
+    if config.getoption(_HOST_CONTROL):
+        options.append(_HOST_CONTROL)
+    test = f"{relative_path(item.path, config.invocation_params.dir)}::{_test_id(item).partition('::')[2]}"
+    return shlex.join((*date, "pytest", test, *options))

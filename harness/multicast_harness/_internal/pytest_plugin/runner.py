@@ -1,0 +1,89 @@
+"""Manage the scenario runs of a pytest session.
+
+Runs are queued in advance, and each test item waits for the result of its run. The runner is independent of
+collection and reporting. It is closed when the session ends for any reason.
+"""
+
+from __future__ import annotations
+
+from pathlib import Path
+from typing import TYPE_CHECKING, Any
+
+import pytest
+
+from multicast_harness._internal.engine.runner.dispatch import Runs
+from multicast_harness._internal.engine.runner.folder import DEFAULT_PARENT
+from multicast_harness._internal.engine.runner.load import slot_count
+from multicast_harness._internal.engine.runner.outcome import Outcome
+from multicast_harness._internal.engine.runner.session import RunRequest
+from multicast_harness._internal.pytest_plugin.shared import PART_KEY
+
+if TYPE_CHECKING:
+    from multicast_harness._internal.workflows.sharding.durations import DurationRecorder
+
+
+def runs_folder(config: pytest.Config) -> Path:
+    """Return the directory in which this session creates its run folders."""
+    given: Path | None = config.getoption("--harness-folder")
+    return given or config.invocation_params.dir / DEFAULT_PARENT
+
+
+class Runner:
+    """Tracks the scenario runs of a pytest session by item ID.
+
+    If pytest reruns an item that has already received its outcome, a new run is started.
+    """
+
+    def __init__(self, config: pytest.Config) -> None:
+        part = config.stash.get(PART_KEY, None)
+        self.parent = runs_folder(config) if part is None else part.folder
+        self._measured = None if part is not None else _measured(config)
+        """The run durations measured in this session, or None in a sharded session.
+
+        A shard reads stored durations but never updates them, so that all shards compute the same partition.
+        """
+        self.problem = ""
+        """The reason why the measured run durations could not be saved, or an empty string."""
+        self._jobs: int | None = config.getoption("--harness-jobs")
+        worker: dict[str, Any] | None = getattr(config, "workerinput", None)
+        if worker is not None:
+            # The xdist workers share this host, and each has a separate pool.
+            self._jobs = max(1, (self._jobs or slot_count()) // int(worker["workercount"]))
+        self._runs = Runs(jobs=self._jobs)
+        self._keys: dict[str, str] = {}
+        """Maps each pytest item ID to the key under which its run was submitted."""
+        self._count = 0
+
+    def enqueue(self, key: str, request: RunRequest) -> None:
+        """Queue a run, unless it is queued already."""
+        if key not in self._keys:
+            self._count += 1
+            self._keys[key] = f"{key} {self._count}"
+            self._runs.submit(self._keys[key], request)
+
+    def wait(self, key: str) -> Outcome:
+        """Wait for a queued run and return its outcome.
+
+        Raises KeyboardInterrupt if the user interrupts the wait.
+        """
+        outcome = self._runs.wait(self._keys.pop(key))
+        if self._measured is not None:
+            self._measured.add(key, outcome)
+        return outcome
+
+    def close(self) -> None:
+        """Cancel the remaining scenario runs, wait for their teardown, and save the measured run
+        durations.
+        """
+        self._runs.close()
+        if self._measured is not None:
+            self.problem = self._measured.close()
+
+
+def _measured(config: pytest.Config) -> DurationRecorder | None:
+    file: Path | None = config.getoption("--harness-durations")
+    if file is None:
+        return None
+    from multicast_harness._internal.workflows.sharding.durations import DurationRecorder  # noqa: PLC0415  needed only with this option
+
+    return DurationRecorder(file)

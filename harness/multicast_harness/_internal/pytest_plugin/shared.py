@@ -1,0 +1,44 @@
+"""Definitions that the plugin's modules share.
+
+This module is loaded into every pytest run, so it imports only pytest.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Callable
+from typing import TYPE_CHECKING
+
+import pytest
+
+if TYPE_CHECKING:
+    from multicast_harness._internal.pytest_plugin.runner import Runner
+    from multicast_harness._internal.workflows.sharding.local_shard import LocalShard
+
+SUFFIX = ".scenario.yaml"
+REMARK = "remark"
+"""The name of the pytest user property that holds a remark about a run, shown in the terminal summary."""
+RETRIES = "retries"
+"""The name of the pytest user property that holds the number of retries of a run, if it was retried."""
+FIXTURE = "mcast_lab"
+"""The name of the fixture that provides a lab, and of the marker that describes the lab."""
+ASSUMPTIONS = "harness_assumptions"
+"""The name of the test report attribute that holds a scenario's assumptions.
+
+The assumptions are stored as plain data so that xdist can send them between processes.
+"""
+RUNNER_KEY: pytest.StashKey[Runner] = pytest.StashKey()
+"""Config stash key for the session's runner."""
+PART_KEY: pytest.StashKey[LocalShard] = pytest.StashKey()
+"""Config stash key for the shard of the selected scenarios that this machine runs.
+
+The key is set only in a sharded session.
+"""
+TOLD_KEY: pytest.StashKey[dict[str, None]] = pytest.StashKey()
+"""Config stash key for the messages in the terminal summary, including those from xdist workers."""
+START_KEY: pytest.StashKey[Callable[[], None]] = pytest.StashKey()
+"""The item stash key for the callable that starts a test item's lab before pytest runs the item."""
+
+
+def tell(config: pytest.Config, *sentences: str) -> None:
+    """Add messages to the terminal summary, ignoring duplicates and empty strings."""
+    config.stash.setdefault(TOLD_KEY, {}).update(dict.fromkeys(filter(None, sentences)))

@@ -1,0 +1,199 @@
+"""The result of ``mcast diagnose`` as plain data, from which the text, JSON and HTML reports are rendered.
+
+All text is free of secrets and control characters, but is not escaped. Times are in seconds since the epoch,
+or on an arbitrary common scale if the logs contain no year or time zone.
+"""
+
+from __future__ import annotations
+
+from dataclasses import dataclass
+from enum import StrEnum
+from typing import TYPE_CHECKING
+
+from multicast_harness._internal.assumptions import Assumption
+from multicast_harness._internal.errors import ExitCode
+
+if TYPE_CHECKING:
+    from multicast_harness._internal.plan.types.model import Plan
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class Summary:
+    """The opening sentences of a report: the impact, the cause and the action."""
+
+    impact: str
+    cause: str
+    action: str
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class Quote:
+    """An input line. ``location`` is ``file:line``, and ``text`` is empty if the line cannot be quoted."""
+
+    location: str
+    text: str = ""
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class CaseEvidence:
+    """A finding for or against a cause. ``omitted`` counts the input lines that are not in ``quotes``."""
+
+    text: str
+    quotes: tuple[Quote, ...] = ()
+    omitted: int = 0
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class Check:
+    """A command that confirms a cause or distinguishes several causes.
+
+    ``at`` specifies where to run the command, and ``tells`` explains how to interpret its output.
+    """
+
+    command: str
+    at: str = ""
+    tells: str = ""
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class CaseCause:
+    """A cause that matches the evidence.
+
+    ``certainty`` is "probable", "possible" or "note". ``location`` describes the affected part of the
+    network, and ``devices`` lists the hosts and switches that a diagram marks.
+    """
+
+    key: str
+    title: str
+    certainty: str
+    location: str = ""
+    devices: tuple[str, ...] = ()
+    supports: tuple[CaseEvidence, ...] = ()
+    against: tuple[CaseEvidence, ...] = ()
+    check: Check | None = None
+    remedy: str = ""
+    is_effect: bool = False
+    """Whether this cause is a consequence of another cause in the report."""
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class CaseEvent:
+    """An entry in the incident timeline.
+
+    ``time`` is the formatted timestamp. ``severity`` is "fault", "recovery", "planned" or "info".
+    """
+
+    time_s: float | None
+    time: str
+    hosts: tuple[str, ...]
+    text: str
+    severity: str = "info"
+    location: str = ""
+    is_current: bool = False
+    """Whether the event occurred during the incidents that were diagnosed."""
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class MembershipSpan:
+    """A period in which one node's view of the membership and of quorum did not change.
+
+    ``members`` is empty and ``is_quorate`` is None if the logs do not show them.
+    """
+
+    host: str
+    start_s: float
+    end_s: float
+    members: tuple[str, ...] = ()
+    is_quorate: bool | None = None
+    is_running: bool = True
+
+
+class ReproductionStatus(StrEnum):
+    """The result of comparing the model's prediction with the observed symptom."""
+
+    REPRODUCED = "reproduced"
+    PARTLY_REPRODUCED = "partly-reproduced"
+    NOT_REPRODUCED = "not-reproduced"
+    NOT_ATTEMPTED = "not-attempted"
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class Reproduction:
+    """The comparison of the model with the observations.
+
+    ``text`` states the result, with the difference or the reason. ``replayed`` lists the observed events that
+    were injected into the model. The model does not explain these events.
+    """
+
+    status: ReproductionStatus
+    text: str
+    observed: str = ""
+    predicted: str = ""
+    explanation: tuple[str, ...] = ()
+    replayed: tuple[str, ...] = ()
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class FixStep:
+    """One step of a fix. ``persist`` holds the configuration lines that make the step survive a reboot."""
+
+    device: str
+    text: str
+    commands: tuple[str, ...] = ()
+    undo: tuple[str, ...] = ()
+    persist: tuple[str, ...] = ()
+    verify: str = ""
+    notes: tuple[str, ...] = ()
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class CaseFix:
+    """The recommended fix.
+
+    ``is_verified`` is True only if the model reproduces the symptom without the fix and passes with it.
+    ``remaining`` names the diagnosed faults that the fix does not cover.
+    """
+
+    text: str
+    is_verified: bool
+    steps: tuple[FixStep, ...] = ()
+    notes: tuple[str, ...] = ()
+    remaining: tuple[str, ...] = ()
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class CaseSource:
+    """The input for one host or switch. ``collected_at`` is empty if the collection time is unknown."""
+
+    name: str
+    files: int
+    collected_at: str = ""
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class CaseReport:
+    """A support case.
+
+    ``causes`` lists the faults, best match first, and ``notes`` lists the findings that are not faults.
+    ``distinguish`` is set if the evidence fits several causes. ``plan`` is the imported network, if any.
+    """
+
+    title: str
+    exit_code: ExitCode
+    summary: Summary
+    reproduction: Reproduction
+    traffic: str = ""
+    causes: tuple[CaseCause, ...] = ()
+    notes: tuple[CaseCause, ...] = ()
+    distinguish: Check | None = None
+    events: tuple[CaseEvent, ...] = ()
+    omitted_events: int = 0
+    membership: tuple[MembershipSpan, ...] = ()
+    fix: CaseFix | None = None
+    assumptions: tuple[Assumption, ...] = ()
+    checked: tuple[str, ...] = ()
+    not_checked: tuple[str, ...] = ()
+    sources: tuple[CaseSource, ...] = ()
+    plan: Plan | None = None
+    utc_offset_s: int = 0
+    """The UTC offset that is used to format event times."""

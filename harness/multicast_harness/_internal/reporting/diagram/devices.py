@@ -1,0 +1,288 @@
+"""Extract from a plan the devices and links that a diagram shows, without positions.
+
+A switch with all its VLANs is one device, as is a node with all its interfaces and its bond. A trunk with all
+its VLANs is one link. If there are too many nodes, similar nodes are merged into one device.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Iterator
+from dataclasses import dataclass, replace
+from itertools import groupby
+
+from multicast_harness._internal.plan.resolve.device_names import owner_of
+from multicast_harness._internal.plan.types.model import PeerKind, Plan, PlanHost, PlanLink, PlanSwitch
+from multicast_harness._internal.reporting.diagram.model import BADGE_SLOT, STATUS_SLOT, BoxKind
+
+MAX_NODES = 400
+"""The maximum number of nodes that a diagram draws individually.
+
+In larger networks, similar nodes share a box.
+"""
+_SHOWN = 4
+"""The maximum number of VLAN IDs listed in a label. If there are more, only their count is shown."""
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class Device:
+    """A device that is drawn as a box in the diagram.
+
+    ``names`` lists the names of the planned devices that the box represents.
+    """
+
+    name: str
+    kind: BoxKind
+    lines: tuple[str, ...]
+    names: tuple[str, ...]
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class Link:
+    """A link to be drawn between the devices named ``a`` and ``b``.
+
+    ``ends`` contains the plan's (device, port) pairs at both ends, for all VLANs. ``ports`` holds the port
+    names at ``a`` and ``b``. A port name is empty if it is a node's only interface. ``notes`` are additional
+    lines for the label. ``badges`` names the devices whose ports need space for a badge.
+    """
+
+    a: str
+    b: str
+    ports: tuple[str, str]
+    notes: tuple[str, ...]
+    ends: tuple[tuple[str, str], ...]
+    up: bool
+    badges: frozenset[str] = frozenset()
+
+    def label(self, first: str) -> str:
+        """Return the label of a link, ordered so that the port of the device ``first`` comes first.
+
+        ``first`` is the device at the upper or left end of the link.
+        """
+        ports = self.ports if first == self.a else self.ports[::-1]
+        ends = (first, self.b if first == self.a else self.a)
+        before, after = (BADGE_SLOT if end in self.badges else "" for end in ends)
+        return "\n".join((before + " - ".join(filter(None, ports)) + after, *self.notes))
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class Network:
+    """All devices and links to draw. Every device has at least one link."""
+
+    devices: tuple[Device, ...]
+    cables: tuple[Link, ...]
+
+
+def devices_of(plan: Plan, most_nodes: int = MAX_NODES, *, badges: bool = False) -> Network:
+    """Return the devices and links to draw for a plan.
+
+    If the plan has more than ``most_nodes`` nodes, similar nodes are merged. ``badges`` reserves space for
+    the badges of the run report.
+    """
+    owners = {switch.name: _owner(switch) for switch in plan.switches}
+    switches = _switches(plan)
+    hosts = tuple(_hosts(plan))
+    cables = (*_trunks(plan, owners), *_host_links(plan, owners))
+    network = Network(devices=(*switches, *hosts), cables=(*cables, *_inactive_links(plan, cables)))
+    if len(hosts) > most_nodes:
+        network = _merge_similar(network)
+    return _with_badge_slots(network) if badges else network
+
+
+def _with_badge_slots(network: Network) -> Network:
+    """Reserve space for the querier badge of each switch and for the badge of each switch port."""
+    switches = {device.name for device in network.devices if device.kind is BoxKind.SWITCH}
+    return Network(
+        devices=tuple(
+            replace(device, lines=(*device.lines, STATUS_SLOT)) if device.name in switches else device
+            for device in network.devices
+        ),
+        cables=tuple(
+            replace(link, badges=frozenset({link.a, link.b} & switches)) if link.ends else link
+            for link in network.cables
+        ),
+    )
+
+
+def _owner(switch: PlanSwitch) -> str:
+    return owner_of(switch.name) if switch.is_bond else switch.chassis
+
+
+def _switches(plan: Plan) -> Iterator[Device]:
+    chassis: dict[str, list[PlanSwitch]] = {}
+    bonds: dict[str, list[PlanSwitch]] = {}
+    for switch in plan.switches:
+        (bonds if switch.is_bond else chassis).setdefault(_owner(switch), []).append(switch)
+    overlays = {vxlan.name: vxlan for vxlan in plan.vxlans}
+    for name, vlans in chassis.items():
+        overlay = overlays.get(name)
+        detail = f"VXLAN {overlay.vni}, {overlay.group}" if overlay else vlans[0].profile
+        names = tuple(vlan.name for vlan in vlans)
+        yield Device(
+            name=name,
+            kind=BoxKind.SWITCH,
+            lines=(name, detail, *_querier_of(vlans)),
+            names=(*names, *(bond.name for bond in bonds.get(name, ()))),
+        )
+
+
+def _querier_of(vlans: list[PlanSwitch]) -> Iterator[str]:
+    """Yield a "querier" label if a switch initially runs a querier in at least one of its VLANs."""
+    queriers = [
+        switch for switch in vlans if any(behaviour.querier for behaviour in switch.behaviour.values())
+    ]
+    if queriers and len(queriers) == len(vlans):
+        yield "querier"
+    elif queriers:
+        yield f"querier in {_vlans([switch.vlan for switch in queriers])}"
+
+
+def _vlans(numbers: Iterable[int | None]) -> str:
+    """Format VLAN IDs as ``VLAN 10``, ``VLANs 10, 20`` or ``12 VLANs``.
+
+    Return an empty string if there are no VLANs.
+    """
+    found = [number for number in numbers if number is not None]
+    if len(found) > _SHOWN:
+        return f"{len(found)} VLANs"
+    word = "VLAN" if len(found) == 1 else "VLANs"
+    return f"{word} {', '.join(map(str, found))}" if found else ""
+
+
+def _hosts(plan: Plan) -> Iterator[Device]:
+    """Yield the nodes and routers, each as one device that includes its interfaces and its bond."""
+    interfaces: dict[str, list[PlanHost]] = {}
+    for host in plan.hosts:
+        interfaces.setdefault(host.node or host.name, []).append(host)
+    for name, hosts in interfaces.items():
+        is_querier = any(querier.on for host in hosts for querier in host.querier.values())
+        bonds = tuple(plan.switch(host.switch).name for host in hosts if plan.switch(host.switch).is_bond)
+        yield Device(
+            name=name,
+            kind=BoxKind.ROUTER if hosts[0].kind is PeerKind.ROUTER else BoxKind.NODE,
+            lines=(name, str(hosts[0].address), *(("querier",) if is_querier else ())),
+            names=(*(host.name for host in hosts), *bonds),
+        )
+
+
+def _trunks(plan: Plan, owners: dict[str, str]) -> Iterator[Link]:
+    """Yield the links between switches and the member links of bonds, each with all its VLANs."""
+    cables: dict[tuple[tuple[str, str], tuple[str, str]], list[PlanLink]] = {}
+    for link in plan.links:
+        a, b = ((owners[name], port) for name, port in (link.a, link.b))
+        if a[0] != b[0] or not (plan.switch(link.a[0]).is_bond or plan.switch(link.b[0]).is_bond):
+            cables.setdefault((a, b), []).append(link)
+    for (a, b), links in cables.items():
+        pairs = [(plan.switch(link.a[0]).vlan, plan.switch(link.b[0]).vlan) for link in links]
+        carried = [_vlans(near or other for near, other in pairs if not _joins_vlans(near, other))]
+        carried += (
+            f"connects {link.a[0]} and {link.b[0]}"
+            for link, (near, other) in zip(links, pairs, strict=True)
+            if _joins_vlans(near, other)
+        )
+        a_port, b_port = (plan.port_label(*end) for end in (links[0].a, links[0].b))
+        yield Link(
+            a=a[0],
+            b=b[0],
+            ports=("" if plan.switch(links[0].a[0]).is_bond else a_port, b_port),
+            notes=tuple(filter(None, (*carried, _state(links)))),
+            ends=tuple(end for link in links for end in (link.a, link.b)),
+            up=any(link.carries for link in links),
+        )
+
+
+def _joins_vlans(near: int | None, other: int | None) -> bool:
+    """Return whether a link connects two different VLANs. A switch without VLANs has the VLAN None."""
+    return near is not None and other is not None and near != other
+
+
+def _inactive_links(plan: Plan, drawn: Iterable[Link]) -> Iterator[Link]:
+    """Yield the links between switches that carry no VLANs and are therefore missing from the
+    plan's links.
+    """
+    switches = {switch.chassis for switch in plan.switches}
+    joined = {frozenset((cable.a, cable.b)) for cable in drawn}
+    for fault in plan.disconnections:
+        ends = (plan.switch(fault.domain).chassis, fault.peer)
+        if fault.peer in switches and frozenset(ends) not in joined:
+            joined.add(frozenset(ends))
+            a_port, b_port = (fault.port if end == fault.chassis else "" for end in ends)
+            yield Link(a=ends[0], b=ends[1], ports=(a_port, b_port), notes=("inactive",), ends=(), up=False)
+
+
+def _state(links: list[PlanLink]) -> str:
+    """Return the reason why a link initially carries no frames. Return an empty string for an active link."""
+    if any(link.carries for link in links):
+        return ""
+    if any(link.up for link in links):
+        return "standby"
+    return "blocked" if any(link.blocked for link in links) else "down"
+
+
+def _host_links(plan: Plan, owners: dict[str, str]) -> Iterator[Link]:
+    with_several = {host.node for host in plan.hosts if host.node}
+    for host in plan.hosts:
+        if plan.switch(host.switch).is_bond:
+            continue
+        interface = host.interface if (host.node or host.name) in with_several else ""
+        yield Link(
+            a=owners[host.switch],
+            b=host.node or host.name,
+            ports=(plan.port_label(host.switch, host.port), interface),
+            notes=() if host.up else ("down",),
+            ends=((host.switch, host.port), (host.name, "eth0")),
+            up=host.up,
+        )
+
+
+def _merge_similar(network: Network) -> Network:
+    """Merge nodes that are attached to the same switches into one device, and merge their links."""
+    cables: dict[str, list[Link]] = {}
+    switches = {device.name for device in network.devices if device.kind is BoxKind.SWITCH}
+    for cable in network.cables:
+        for end in {cable.a, cable.b} - switches:
+            cables.setdefault(end, []).append(cable)
+
+    def alike(device: Device) -> tuple[object, ...]:
+        own = cables.get(device.name, ())
+        places = tuple(({cable.a, cable.b} - {device.name}, cable.up) for cable in own)
+        return (device.kind, device.lines[2:], places)
+
+    devices: list[Device] = []
+    leaders: dict[str, str] = {}
+    for kind, run in groupby(network.devices, alike):
+        members = list(run)
+        if kind[0] is BoxKind.SWITCH or len(members) == 1:
+            devices.extend(members)
+            continue
+        first, last = members[0], members[-1]
+        leaders |= {member.name: first.name for member in members}
+        devices.append(
+            replace(
+                first,
+                lines=(f"{first.name} to {last.name}", f"{len(members)} similar", *first.lines[2:]),
+                names=tuple(name for member in members for name in member.names),
+            )
+        )
+    merged: dict[tuple[str, str, int], list[Link]] = {}
+    seen: dict[tuple[str, str], int] = {}
+    for cable in network.cables:
+        pair = (cable.a, cable.b)
+        seen[pair] = seen.get(pair, 0) + 1  # parallel links of a node stay separate
+        key = (leaders.get(cable.a, cable.a), leaders.get(cable.b, cable.b), seen[pair])
+        merged.setdefault(key, []).append(cable)
+    return Network(
+        devices=tuple(devices),
+        cables=tuple(
+            own[0]
+            if len(own) == 1
+            else Link(
+                a=a,
+                b=b,
+                ports=(f"{len(own)} links", ""),
+                notes=(),
+                ends=tuple(e for link in own for e in link.ends),
+                up=own[0].up,
+            )
+            for (a, b, _), own in merged.items()
+        ),
+    )

@@ -1,0 +1,56 @@
+"""The static network diagram of the customer and case reports, in which the fault is marked."""
+
+from __future__ import annotations
+
+from collections.abc import Collection
+from dataclasses import dataclass, replace
+
+from markupsafe import Markup
+
+from multicast_harness._internal.plan.types.model import Plan
+from multicast_harness._internal.reporting.diagram.layout import lay_out
+from multicast_harness._internal.reporting.diagram.model import GUESSED_PROFILE, Diagram, Highlight
+from multicast_harness._internal.reporting.diagram.svg import svg
+from multicast_harness._internal.reporting.timeline.summary import format_names
+from multicast_harness._internal.scenario.profiles.loader import load, names
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class MarkedPicture:
+    """A diagram as SVG, with the style and the text of each entry in its legend."""
+
+    svg: Markup
+    legend: tuple[tuple[Highlight, str], ...]
+
+
+def lay_out_for_customer(plan: Plan) -> Diagram:
+    """Lay out a network whose switches are labelled with their vendors instead of their profiles."""
+    vendors = {profile: _vendor(profile) for profile in {switch.profile for switch in plan.switches}}
+    switches = tuple(replace(switch, profile=vendors[switch.profile]) for switch in plan.switches)
+    return lay_out(replace(plan, switches=switches))
+
+
+def _vendor(profile: str) -> str:
+    if profile == GUESSED_PROFILE:
+        return profile
+    vendor = load(profile).vendor if profile in names() else "none"
+    return "switch" if vendor == "none" else vendor
+
+
+def boxes_of(picture: Diagram, devices: Collection[str]) -> tuple[int, ...]:
+    """Return the indices of the boxes that show the given hosts and switches."""
+    wanted = set(devices)
+    return tuple(number for number, box in enumerate(picture.boxes) if wanted & {box.name, *box.devices})
+
+
+def mark_picture(picture: Diagram, *highlights: tuple[Highlight, str]) -> MarkedPicture:
+    """Draw a diagram with highlights. Each legend entry is a caption followed by the highlighted devices."""
+    legend = []
+    for highlight, caption in highlights:
+        places = [f"the link from {picture.lines[n].a} to {picture.lines[n].b}" for n in highlight.lines]
+        if highlight.boxes:
+            places.insert(0, format_names({picture.boxes[number].name for number in highlight.boxes}))
+        if places:
+            legend.append((highlight, f"{caption} {', and '.join(places)}"))
+    drawn = svg(picture, [highlight for highlight, _ in legend])
+    return MarkedPicture(svg=Markup(drawn), legend=tuple(legend))  # noqa: S704  svg() escapes all text

@@ -1,0 +1,175 @@
+"""Build an HTML report from one or more runs.
+
+A single run gets a detailed page, a fault and its fix are shown side by side, and any other set of runs is
+shown as a grid. The functions in this module take results and run folders and return text, which the caller
+writes to a file.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Iterable, Sequence
+from dataclasses import dataclass, replace
+from pathlib import Path
+
+from multicast_harness._internal.analysis.verdicts.model import Status
+from multicast_harness._internal.engine.runner.outcome import Outcome
+from multicast_harness._internal.engine.runner.predict import predict
+from multicast_harness._internal.engine.runner.stored_runs import StoredRun, load
+from multicast_harness._internal.errors import ScenarioError
+from multicast_harness._internal.plan.types.model import Plan
+from multicast_harness._internal.reporting.diagram.layout import lay_out
+from multicast_harness._internal.reporting.diagram.model import Diagram
+from multicast_harness._internal.reporting.html.assumptions import anonymized, for_customer
+from multicast_harness._internal.reporting.html.customer import Advice, customer_page
+from multicast_harness._internal.reporting.html.grid import Result, masked, render_grid, result_of
+from multicast_harness._internal.reporting.html.masking import Mask
+from multicast_harness._internal.reporting.html.picture import lay_out_for_customer
+from multicast_harness._internal.reporting.html.render import render_run_page
+from multicast_harness._internal.reporting.timeline.builder import build_timeline
+from multicast_harness._internal.reporting.timeline.model import RunTimeline
+from multicast_harness._internal.reporting.timeline.opening import FIND_FIX
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class Run:
+    """A run to include in an HTML report: its result for the overview grid, and its run folder, if any.
+
+    ``finished`` holds the contents of the folder if they have already been loaded.
+    """
+
+    result: Result
+    folder: Path | None
+    finished: StoredRun | None = None
+
+
+def report_for_outcomes(outcomes: Iterable[Outcome], suggest: Advise | None = None) -> str:
+    """Return the HTML report for runs that have just finished."""
+    return report(
+        [Run(result=result_of(outcome), folder=outcome.folder) for outcome in outcomes], None, suggest
+    )
+
+
+def report(runs: Sequence[Run], mask: Mask | None = None, suggest: Advise | None = None) -> str:
+    """Return the HTML report for the given runs.
+
+    If ``mask`` is given, the report is anonymised. ``Mask.learn`` must already have been called for the plan
+    of each run. ``suggest`` supplies the action that the page of a faulty run recommends.
+    """
+    pages = _detailed_runs(runs, mask, suggest)
+    if pages is not None:
+        (story, picture), before = pages
+        return render_run_page(story, picture, before=before)
+    results = [run.result if mask is None else masked(run.result, mask) for run in runs]
+    return render_grid(results, title=_title(results))
+
+
+def customer_report(runs: Sequence[Run], advise: Advise, mask: Mask | None = None) -> str | None:
+    """Return the customer report for one run, or for a fault and its fix.
+
+    ``advise`` is called to find the fix. Return None for any other set of runs.
+    """
+    found = [run.finished or _read(run.folder) for run in runs]
+    loaded = [finished for finished in found if finished is not None and finished.records]
+    pair = _before_and_after(loaded)
+    if pair is None and len(loaded) != 1:
+        return None
+    broken = pair[0] if pair is not None else loaded[0]
+    advised = advise(broken.outcome) if broken.outcome.status is not None else None
+    advice = None
+    assumptions = broken.outcome.assumptions
+    if advised is not None:
+        advice, fixed = advised
+        assumptions += predict(fixed).outcome.assumptions
+        if mask is not None:
+            mask.learn(fixed)
+            advice = mask.data(advice)
+    story, plan = _timeline_and_plan(broken, (), mask)
+    picture = lay_out_for_customer(plan)
+    assumptions = for_customer(assumptions)
+    return customer_page(
+        replace(story, assumptions=assumptions if mask is None else anonymized(assumptions)), picture, advice
+    )
+
+
+TimelineAndDiagram = tuple[RunTimeline, Diagram]
+Advise = Callable[[Outcome], tuple[Advice, Plan] | None]
+"""A callback that finds a fix for a run, and returns the advice and the plan of the fixed network."""
+
+
+def _detailed_runs(
+    runs: Sequence[Run], mask: Mask | None, suggest: Advise | None
+) -> tuple[TimelineAndDiagram, TimelineAndDiagram | None] | None:
+    """Return the timeline and diagram for a detailed report on one run, or on a fault and its fix.
+
+    Return None if the runs must be shown as a grid instead.
+    """
+    if len(runs) not in {1, 2}:
+        return None
+    found = [run.finished or _read(run.folder) for run in runs]
+    loaded = [finished for finished in found if finished is not None and finished.records]
+    if len(loaded) < len(runs):
+        return None
+    notes = {id(finished): run.result.notes for finished, run in zip(loaded, runs, strict=True)}
+    if len(loaded) == 1:
+        return _timeline_and_diagram(loaded[0], runs[0].result.notes, mask, suggest), None
+    pair = _before_and_after(loaded)
+    if pair is None:
+        return None
+    before, after = (_timeline_and_diagram(finished, notes[id(finished)], mask, suggest) for finished in pair)
+    return after, before
+
+
+def _read(folder: Path | None) -> StoredRun | None:
+    try:
+        return None if folder is None else load(folder)
+    except ScenarioError:  # the run failed before its plan was fully written
+        return None
+
+
+def _timeline_and_diagram(
+    run: StoredRun, notes: tuple[str, ...], mask: Mask | None, suggest: Advise | None
+) -> TimelineAndDiagram:
+    story, plan = _timeline_and_plan(run, notes, mask, suggest)
+    return story, lay_out(plan, badges=True)
+
+
+def _timeline_and_plan(
+    run: StoredRun, notes: tuple[str, ...], mask: Mask | None, suggest: Advise | None = None
+) -> tuple[RunTimeline, Plan]:
+    """Return the timeline and the plan of a run, both anonymised if there is a mask."""
+    outcome = run.outcome
+    error = str(outcome.error) if outcome.error else "the run was interrupted" if outcome.interrupted else ""
+    story = build_timeline(outcome.plan, run.records, outcome.verdicts, remarks=notes, error=error)
+    summary = story.summary
+    if summary and summary.action == FIND_FIX and suggest and (advised := suggest(outcome)):
+        advice, fixed = advised
+        if mask is not None:
+            mask.learn(fixed)
+        story = replace(story, summary=replace(summary, action=advice.action))
+    if mask is None:
+        return story, outcome.plan
+    masked_story = replace(mask.data(story), assumptions=anonymized(story.assumptions))
+    return masked_story, mask.data(outcome.plan)
+
+
+def _before_and_after(runs: Sequence[StoredRun]) -> tuple[StoredRun, StoredRun] | None:
+    """Order two runs of one scenario file as a (faulty run, fixed run) pair.
+
+    The runs are identified by the roles of their variants if possible, and otherwise by their results. Return
+    None if the runs do not form such a pair.
+    """
+    if len(runs) != 2:
+        return None
+    first, second = (run.outcome for run in runs)
+    if first.plan.file != second.plan.file or first.backend != second.backend:
+        return None
+    for before, after in (runs, runs[::-1]):
+        roles = before.outcome.plan.role, after.outcome.plan.role
+        ended = before.outcome.status, after.outcome.status
+        if roles == ("fault", "fix") or (None in roles and ended == (Status.FAILED, Status.PASSED)):
+            return before, after
+    return None
+
+
+def _title(results: Sequence[Result]) -> str:
+    return f"{len(results)} runs" if len(results) != 1 else results[0].title

@@ -1,0 +1,147 @@
+"""Lay out the timeline of a run, with one track per device, bands for intervals and marks for events.
+
+Positions are percentages of the run's duration, so the tracks scale to the available width. This module has
+no side effects.
+"""
+
+from __future__ import annotations
+
+from collections import defaultdict
+from collections.abc import Iterable, Iterator
+from dataclasses import dataclass
+from itertools import pairwise
+
+from multicast_harness._internal.analysis.verdicts.model import Reception
+from multicast_harness._internal.reporting.diagram.model import Diagram
+from multicast_harness._internal.reporting.html.chart import (
+    Axis,
+    Band,
+    Mark,
+    Section,
+    Track,
+    membership_section,
+    merge_similar,
+)
+from multicast_harness._internal.reporting.timeline.model import (
+    Lane,
+    LaneKind,
+    Pair,
+    ReceptionInterval,
+    RunTimeline,
+    StateInterval,
+    SwitchStateKind,
+)
+
+_NAMES = {Reception.ALL: "all", Reception.SOME: "some", Reception.NOTHING: "nothing"}
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class Timeline:
+    """The layout of the HTML timeline: a track for each device, and a section for each cluster."""
+
+    axis: Axis
+    tracks: tuple[Track, ...]
+    clusters: tuple[Section, ...]
+
+    def track_for(self, node: str) -> Track | None:
+        """Return the timeline track (row) that shows a node. The track may be shared with other nodes."""
+        return next((track for track in self.tracks if node == track.lane or node in track.others), None)
+
+
+def timeline_of(story: RunTimeline, picture: Diagram) -> Timeline:
+    """Lay out the HTML timeline of a run.
+
+    The network diagram ``picture`` is used to determine which planned devices are VLANs of the same switch.
+    """
+    axis = Axis(duration_s=story.duration_s)
+    drawn = _TrackBuilder(story, picture, axis)
+    tracks = [drawn.track(lane) for lane in story.lanes]
+    if any(not event.lane for event in story.events):
+        tracks.insert(0, drawn.track(Lane(name="", title="whole network", kind=LaneKind.SWITCH)))
+    clusters = tuple(
+        membership_section(
+            f'Membership and quorum of "{cluster.name}"', cluster.spans, cluster.size, axis, cluster.pauses
+        )
+        for cluster in story.clusters
+    )
+    return Timeline(axis=axis, tracks=tuple(merge_similar(tracks)), clusters=clusters)
+
+
+def by_stream(story: RunTimeline) -> dict[tuple[str, str], list[Pair]]:
+    """Return the sender-receiver pairs, grouped by stream and group address."""
+    found: dict[tuple[str, str], list[Pair]] = defaultdict(list)
+    for pair in story.pairs:
+        found[pair.stream, pair.group].append(pair)
+    return found
+
+
+class _TrackBuilder:
+    def __init__(self, story: RunTimeline, picture: Diagram, axis: Axis) -> None:
+        self._axis = axis
+        self._groups = {pair.group for pair in story.pairs}
+        self._marks: dict[str, list[Mark]] = defaultdict(list)
+        for number, event in enumerate(story.events):
+            name = event.kind.value.replace(" ", "-")
+            self._marks[event.lane].append(axis.mark(number, name, event.at_s, event.last_s))
+        lane_of = {device: box.name for box in picture.boxes for device in box.devices}
+        self._known: dict[str, list[StateInterval]] = defaultdict(list)
+        for known in story.known:
+            self._known[lane_of.get(known.switch, known.switch)].append(known)
+        self._receptions: dict[str, dict[tuple[ReceptionInterval, ...], None]] = defaultdict(dict)
+        for pair in story.pairs:
+            self._receptions[pair.receiver][pair.spans] = None
+
+    def track(self, lane: Lane) -> Track:
+        return Track(
+            lane=lane.name,
+            title=lane.title,
+            kind=lane.kind.value,
+            bands=tuple(self._bands(lane.name)),
+            marks=tuple(self._marks[lane.name]),
+        )
+
+    def _bands(self, lane: str) -> Iterator[Band]:
+        for name, fact in (("members", SwitchStateKind.MEMBER), ("querier", SwitchStateKind.QUERIER)):
+            spans = (
+                (known.from_s, known.until_s)
+                for known in self._known.get(lane, ())
+                if known.fact is fact
+                and (fact is SwitchStateKind.QUERIER or not self._groups or known.what in self._groups)
+            )
+            yield from (self._axis.band(name, *span) for span in _merge_intervals(spans))
+        for from_s, until_s, reception in _combined_reception(tuple(self._receptions.get(lane, ()))):
+            yield self._axis.band(_NAMES[reception], from_s, until_s)
+
+
+def _merge_intervals(spans: Iterable[tuple[float, float]]) -> list[tuple[float, float]]:
+    """Merge overlapping time intervals."""
+    found: list[tuple[float, float]] = []
+    for from_s, until_s in sorted(spans):
+        if found and from_s <= found[-1][1]:
+            found[-1] = (found[-1][0], max(found[-1][1], until_s))
+        else:
+            found.append((from_s, until_s))
+    return found
+
+
+def _combined_reception(
+    patterns: tuple[tuple[ReceptionInterval, ...], ...],
+) -> Iterator[tuple[float, float, Reception]]:
+    """Yield the intervals of a receiver's overall reception, combining its reception from all senders."""
+    moments = sorted({at_s for spans in patterns for span in spans for at_s in (span.from_s, span.until_s)})
+    last: tuple[float, float, Reception] | None = None
+    for from_s, until_s in pairwise(moments):
+        receptions = {
+            span.reception for spans in patterns for span in spans if span.from_s <= from_s < span.until_s
+        } - {Reception.NOT_JUDGED}
+        if not receptions:
+            continue
+        reception = receptions.pop() if len(receptions) == 1 else Reception.SOME
+        if last is not None and last[1:] == (from_s, reception):
+            last = (last[0], until_s, reception)
+            continue
+        if last is not None:
+            yield last
+        last = (from_s, until_s, reception)
+    if last is not None:
+        yield last

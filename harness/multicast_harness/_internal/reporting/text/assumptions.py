@@ -1,0 +1,55 @@
+"""Formats a scenario's assumptions (input that was ignored, guessed or approximated) for terminal reports."""
+
+from __future__ import annotations
+
+from collections import Counter
+from collections.abc import Iterable, Iterator, Mapping, Sequence
+from typing import Any
+
+from multicast_harness._internal.assumptions import MAX_SHOWN, Assumption, AssumptionKind, summarize
+
+_INDENT = "    "
+
+
+def counted(assumptions: Sequence[Assumption]) -> str:
+    """Format the number of assumptions, for example as ``1 assumption`` or ``3 assumptions``."""
+    return f"{len(assumptions)} assumption{'' if len(assumptions) == 1 else 's'}"
+
+
+def block(assumptions: Sequence[Assumption], *, show_all: bool = False, heading: str = "") -> list[str]:
+    """Return the report lines for a list of assumptions: a heading followed by an indented summary.
+
+    Return an empty list if there are no assumptions.
+    """
+    if not assumptions:
+        return []
+    lines = map(_one_line, summarize(assumptions, limit=None if show_all else MAX_SHOWN))
+    return [heading or f"this result depends on {counted(assumptions)}:", *(f"  {line}" for line in lines)]
+
+
+def overview(results: Mapping[str, Sequence[Assumption]], *, show_all: bool = False) -> Iterator[str]:
+    """Yield the lines of a summary of the assumptions behind several results.
+
+    ``results`` maps the name of each result to its assumptions. The summary has a fixed maximum length,
+    unless ``show_all`` is true, in which case every assumption of every result is listed.
+    """
+    affected = {name: found for name, found in results.items() if found}
+    if len(affected) == 1 or show_all:
+        for name, found in affected.items():
+            yield f"{name} depends on {counted(found)}:"
+            lines = summarize(found, limit=None if show_all else MAX_SHOWN)
+            yield from (_INDENT + _one_line(line) for line in lines)
+    elif affected:
+        yield f"{len(affected)} of {len(results)} results depend on assumptions:"
+        frequency = Counter(assumption for found in affected.values() for assumption in found)
+        most_frequent_first = (assumption for assumption, _ in frequency.most_common())
+        yield from (_INDENT + _one_line(line) for line in summarize(most_frequent_first))
+
+
+def from_data(data: Iterable[Mapping[str, Any]]) -> tuple[Assumption, ...]:
+    """Restore assumptions from their plain-data form, which may come from another process."""
+    return tuple(Assumption(**{**item, "kind": AssumptionKind(item["kind"])}) for item in data)
+
+
+def _one_line(text: str) -> str:
+    return " ".join(text.split())

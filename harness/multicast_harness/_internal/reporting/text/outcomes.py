@@ -1,0 +1,125 @@
+"""Format the outcome of a run, with its verdicts or its error, as text or JSON data.
+
+The command line and the pytest plugin both use this module, so that their output is the same.
+"""
+
+from __future__ import annotations
+
+import shlex
+from typing import Any
+
+from multicast_harness._internal.engine.runner.outcome import Outcome
+from multicast_harness._internal.errors import ExitCode, HostError
+from multicast_harness._internal.reporting.text.assumptions import block, counted
+from multicast_harness._internal.reporting.text.data import as_json
+from multicast_harness._internal.reporting.text.terminal import NOT_COMPARED, Compared, render, summary_line
+
+
+def text(outcome: Outcome, *, colour: bool, all_assumptions: bool = False) -> str:
+    """Return the text report of a run.
+
+    If the run did not pass, the last line is the command that replays the run.
+    """
+    if outcome.error is not None or outcome.interrupted:
+        return _without_verdicts(outcome)
+    return render(
+        outcome.plan,
+        outcome.verdicts,
+        run_folder=outcome.folder,
+        replay=outcome.replay,
+        colour=colour,
+        real_s=outcome.real_s,
+        backend=outcome.backend,
+        impairments=outcome.impairments,
+        remarks=outcome.remarks,
+        compared=_compared(outcome),
+        assumptions=block(outcome.assumptions, show_all=all_assumptions),
+        unverified=outcome.exit_code is ExitCode.UNVERIFIED,
+    ).rstrip("\n")
+
+
+def line(outcome: Outcome, *, colour: bool, all_assumptions: bool = False, same_as: str = "") -> str:
+    """Return the summary line of a passing run, followed by the run's assumptions and remarks.
+
+    If an earlier result has the same assumptions, ``same_as`` names that result and the assumptions are not
+    repeated.
+    """
+    summary = summary_line(
+        outcome.plan, outcome.verdicts, colour=colour, real_s=outcome.real_s, backend=outcome.backend
+    )
+    compared = _compared(outcome)
+    assumptions = block(outcome.assumptions, show_all=all_assumptions)
+    if same_as:
+        assumptions = [f"this result depends on the same {counted(outcome.assumptions)} as {same_as}"]
+    notes = dict.fromkeys(note for verdict in outcome.verdicts for note in verdict.notes)
+    below = (*notes, *assumptions, *outcome.remarks, *compared.lines)
+    return "\n".join((summary + compared.phrase, *(f"    {remark}" for remark in below)))
+
+
+def _compared(outcome: Outcome) -> Compared:
+    """Summarise how a run compares with the run of the same scenario on another backend, if there was such a
+    run.
+    """
+    other = outcome.other
+    if other is None:
+        return NOT_COMPARED
+    if outcome.comparison is not None:
+        from multicast_harness._internal.reporting.text import comparison  # noqa: PLC0415  most runs have no comparison
+
+        phrase, lines = comparison.phrase(outcome.comparison), comparison.lines(outcome.comparison)
+        passes = outcome.comparison.passes
+    else:
+        why = str(other.error) if other.error is not None else "the run was interrupted"
+        phrase, lines, passes = f"not compared with {other.backend}", (f"{other.backend}: {why}",), False
+    return Compared(phrase=f"; {phrase}", lines=lines, passes=passes, folder=other.folder)
+
+
+def data(outcome: Outcome) -> dict[str, Any]:
+    """Return the verdicts and metadata of a run as JSON-compatible data."""
+    return {
+        **as_json(outcome.plan, outcome.verdicts),
+        "status": outcome.status.value if outcome.status else _state(outcome),
+        "backend": outcome.backend,
+        "kernel": outcome.kernel,
+        "real_s": round(outcome.real_s, 3),
+        "folder": str(outcome.folder) if outcome.folder else None,
+        "error": str(outcome.error) if outcome.error else None,
+        "impairments": outcome.impairments,
+        "remarks": list(outcome.remarks),
+        "retries": outcome.retries,
+        "assumptions": [assumption.as_data() for assumption in outcome.assumptions],
+        "unverified": outcome.is_unverified,
+        "replay": outcome.replay,
+        **({} if outcome.other is None else _compared_data(outcome, outcome.other)),
+    }
+
+
+def _compared_data(outcome: Outcome, other: Outcome) -> dict[str, Any]:
+    """Return the JSON data for a cross-backend comparison: the second backend's run and the comparison
+    result.
+
+    The comparison result is None if either run has no verdicts.
+    """
+    from multicast_harness._internal.reporting.text import comparison  # noqa: PLC0415
+
+    held = outcome.comparison
+    return {"comparison": None if held is None else comparison.as_data(held), "other": data(other)}
+
+
+def _without_verdicts(outcome: Outcome) -> str:
+    plan = outcome.plan
+    words = [f"{plan.name} [{outcome.backend} seed={plan.seed}]  {_state(outcome).upper()}"]
+    if outcome.error is not None:
+        words.append(str(outcome.error))
+    words.extend(outcome.remarks)
+    if outcome.folder is not None:
+        words.append(f"    run: {outcome.folder}")
+    if isinstance(outcome.error, HostError):
+        target = shlex.quote(f"{plan.file}::{plan.variant}")
+        words.append(f"    to simulate it without a lab: mcast predict {target}")
+    words.append(f"    replay: {outcome.replay}")
+    return "\n".join(words)
+
+
+def _state(outcome: Outcome) -> str:
+    return "interrupted" if outcome.error is None else "error"

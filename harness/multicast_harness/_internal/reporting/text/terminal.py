@@ -1,0 +1,158 @@
+"""Format a run's verdicts as plain text for a terminal or a log.
+
+A passing run gets one line. Otherwise each unmet expectation gets a block with its source line, the problem,
+the cause and the evidence. The evidence consists of the expected and observed results, the reception matrix,
+and the path of the first datagram that was unexpectedly lost or delivered. The assumptions, the run folder
+and the replay command follow. This module performs no I/O.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from dataclasses import dataclass
+from pathlib import Path
+
+from multicast_harness._internal.analysis.explanation.text import hop_lines
+from multicast_harness._internal.analysis.observations.phrases import format_time
+from multicast_harness._internal.analysis.verdicts.judge import overall
+from multicast_harness._internal.analysis.verdicts.model import Status, Verdict
+from multicast_harness._internal.plan.types.model import ExpectTables, Plan
+from multicast_harness._internal.reporting.text import grid
+from multicast_harness._internal.reporting.text.colour import Painter
+from multicast_harness._internal.scenario.source.duration import format_elapsed
+
+_INDENT = "    "
+_LEGEND = "(rows are senders, columns are receivers; # all arrived, + some arrived, . none arrived)"
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class Compared:
+    """The text for a comparison with another backend: a suffix for the first line, and detail lines."""
+
+    phrase: str = ""
+    lines: tuple[str, ...] = ()
+    passes: bool = True
+    folder: Path | None = None
+
+
+NOT_COMPARED = Compared()
+
+
+def render(  # noqa: PLR0913  one parameter for each part of the report
+    plan: Plan,
+    verdicts: tuple[Verdict, ...],
+    *,
+    run_folder: Path | None,
+    replay: str,
+    colour: bool,
+    real_s: float,
+    backend: str = "",
+    impairments: str = "",
+    remarks: tuple[str, ...] = (),
+    compared: Compared = NOT_COMPARED,
+    assumptions: Sequence[str] = (),
+    unverified: bool = False,
+) -> str:
+    """Return the terminal report of a run, without a trailing newline.
+
+    ``impairments`` describes the drops and delays that the host machine caused. ``remarks`` are sentences
+    about the whole run that must always be shown. ``compared`` is the comparison with another backend.
+    ``assumptions`` contains the formatted list of assumptions. If ``unverified`` is true, a passing run is
+    shown as unverified instead of PASSED.
+    """
+    painter = Painter(on=colour)
+    summary = summary_line(
+        plan, verdicts, colour=colour, real_s=real_s, backend=backend, unverified=unverified
+    )
+    lines = [summary + compared.phrase]
+    for verdict in verdicts:
+        if verdict.status is not Status.PASSED:
+            lines += _block(verdict, painter)
+    lines += [f"{_INDENT}{line}" for line in assumptions]
+    notes = dict.fromkeys(note for verdict in verdicts for note in verdict.notes)
+    lines += [f"{_INDENT}note: {_one_line(note)}" for note in (*notes, impairments, *remarks) if note]
+    lines += [f"{_INDENT}{line}" for line in compared.lines]
+    if overall(verdicts) is not Status.PASSED or not compared.passes or unverified:
+        folders = tuple(folder for folder in (run_folder, compared.folder) if folder is not None)
+        lines += _footer(plan, folders, replay)
+    return "\n".join(line.rstrip() for line in lines)
+
+
+def summary_line(
+    plan: Plan,
+    verdicts: tuple[Verdict, ...],
+    *,
+    colour: bool,
+    real_s: float,
+    backend: str = "",
+    unverified: bool = False,
+) -> str:
+    """Return one line for a run: ``lost::as-shipped [netns seed=7]  PASSED  3 expectations in 0.4 s``."""
+    status = overall(verdicts)
+    how = " ".join((*((backend,) if backend else ()), f"seed={plan.seed}"))
+    painter = Painter(on=colour)
+    word = painter.unverified() if unverified else painter.status(status)
+    return f"{plan.name} [{how}]  {word}  {_count(verdicts, status)} in {format_elapsed(real_s)}"
+
+
+def _count(verdicts: tuple[Verdict, ...], status: Status) -> str:
+    total = f"{len(verdicts)} expectation{'' if len(verdicts) == 1 else 's'}"
+    if status is Status.PASSED or not verdicts:
+        return total
+    counts = {outcome: sum(verdict.status is outcome for verdict in verdicts) for outcome in Status}
+    text = f"{counts[status]} of {total}"
+    if status is Status.FAILED and counts[Status.INCONCLUSIVE]:
+        text += f", {counts[Status.INCONCLUSIVE]} inconclusive"
+    return text
+
+
+def _block(verdict: Verdict, painter: Painter) -> list[str]:
+    where = verdict.expectation.where
+    head = f"{where.file}:{where.line}  {_one_line(where.text)}"
+    if verdict.status is Status.INCONCLUSIVE:
+        head = f"{head}  {painter.status(verdict.status)}"
+    is_cause = verdict.status is Status.FAILED and not isinstance(verdict.expectation, ExpectTables)
+    cause = verdict.cause if is_cause else ""
+    fields = {
+        "problem:": verdict.conclusion or verdict.machine,
+        "cause:": cause,
+        "expected:": verdict.expected,
+        "got:": verdict.got,
+        "why it matters:": _one_line(where.why),
+    }
+    lines = [f"{label:9} {text}" for label, text in fields.items() if text]
+    lines += [line for line in _evidence(verdict, painter) if line.strip() != cause]
+    return [head, *(f"{_INDENT}{line}" for line in lines)]
+
+
+def _evidence(verdict: Verdict, painter: Painter) -> list[str]:
+    """Return the report lines that show the evidence for an unmet expectation.
+
+    The reception matrix comes first. It is followed either by the path of the first datagram that was
+    unexpectedly lost or delivered, or by the last change to the switch table.
+    """
+    lines: list[str] = []
+    if verdict.matrix is not None and verdict.matrix.wrong:
+        lines += [*grid.lines(verdict.matrix, painter.wrong), _LEGEND]
+    if (first := verdict.first_wrong) is not None:
+        where = f"{first.sender} -> {first.receiver} at {format_time(first.at_s)}"
+        lines.append(f"first wrong datagram: {where}, {first.what}")
+    if verdict.explanation is not None:
+        lines += [f"  {line}" for line in hop_lines(verdict.explanation)]
+    elif verdict.cause and isinstance(verdict.expectation, ExpectTables):
+        lines.append(f"last table change: {verdict.cause}")
+    return lines
+
+
+def _footer(plan: Plan, folders: tuple[Path, ...], replay: str) -> list[str]:
+    lines = []
+    if plan.speed != 1:
+        lines.append(f"{_INDENT}all times are in scenario time; the run used speed {plan.speed:g}")
+    lines += [f"{_INDENT}run: {folder}/" for folder in folders]
+    if replay:
+        lines.append(f"{_INDENT}replay: {replay}")
+    return lines
+
+
+def _one_line(text: str) -> str:
+    return " ".join(line.strip() for line in text.splitlines())

@@ -1,0 +1,188 @@
+"""Build a run's timeline from its plan and records. This module uses no I/O, clock or randomness."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Iterator, Sequence
+from dataclasses import replace
+
+from multicast_harness._internal.analysis.explanation import explain
+from multicast_harness._internal.analysis.explanation.model import Explanation
+from multicast_harness._internal.analysis.explanation.network_state import NetworkState
+from multicast_harness._internal.analysis.observations.history import History
+from multicast_harness._internal.analysis.observations.model import (
+    ClusterFormed,
+    ClusterLost,
+    HostDisturbance,
+    Record,
+)
+from multicast_harness._internal.analysis.observations.phrases import count, format_time, names
+from multicast_harness._internal.analysis.verdicts.host_load import _describe_aborts
+from multicast_harness._internal.analysis.verdicts.judge import overall
+from multicast_harness._internal.analysis.verdicts.model import Status, Verdict, _assumptions_of
+from multicast_harness._internal.net.protocols.totem.effects import GatherReason
+from multicast_harness._internal.plan.types.model import Plan
+from multicast_harness._internal.reporting.timeline.condensing import merge_repetitions, most_informative
+from multicast_harness._internal.reporting.timeline.device_events import DeviceLogs
+from multicast_harness._internal.reporting.timeline.knet_events import knet_events
+from multicast_harness._internal.reporting.timeline.lanes import lane_names, lanes_of
+from multicast_harness._internal.reporting.timeline.model import Event, EventKind, RunTimeline
+from multicast_harness._internal.reporting.timeline.opening import with_opening
+from multicast_harness._internal.reporting.timeline.program_events import program_events
+from multicast_harness._internal.reporting.timeline.quorum_events import quorum_events
+from multicast_harness._internal.reporting.timeline.receptions import pairs_of, stream_of
+from multicast_harness._internal.reporting.timeline.summary import Loss, headline, loss_of
+from multicast_harness._internal.reporting.timeline.transitions import event_of, reception_changes
+
+MAX_EVENTS = 3000
+"""The maximum number of events in a timeline. If there are more events, the least informative are omitted."""
+_RING_LOSS_REASONS = {
+    GatherReason.STARTED.value: "the node has just started",
+    GatherReason.CONSENSUS_EXPIRED.value: "the consensus timeout expired",
+    GatherReason.TOKEN_LOST.value: "the token was lost",
+    GatherReason.TOKEN_LOST_WHILE_FORMING.value: "the token was lost while a new ring was forming",
+    GatherReason.FAILED_TO_RECEIVE.value: "it failed to receive messages that other nodes received",
+    GatherReason.FOREIGN_MESSAGE.value: "it received a message from another ring",
+    GatherReason.MERGE.value: "it detected another ring to merge with",
+    GatherReason.JOIN.value: "it received a join message from another node",
+}
+"""The display text for each reason why a corosync node left its ring, keyed by the value in run.jsonl."""
+
+
+def build_timeline(
+    plan: Plan,
+    records: Iterable[Record],
+    verdicts: Sequence[Verdict],
+    *,
+    remarks: tuple[str, ...] = (),
+    error: str = "",
+) -> RunTimeline:
+    """Build the timeline of a run. ``error`` is the reason why an aborted run has no verdicts."""
+    history = History(records, plan)
+    return with_opening(timeline_from_history(history, verdicts, remarks=remarks, error=error), history)
+
+
+def timeline_from_history(
+    history: History, verdicts: Sequence[Verdict], *, remarks: tuple[str, ...] = (), error: str = ""
+) -> RunTimeline:
+    """Build the timeline of a run from a ``History``, which holds the run's records in indexed form."""
+    plan, started = history.plan, history.started
+    lanes = lane_names(plan)
+    log = DeviceLogs(NetworkState(history), lanes)
+    pairs = pairs_of(history)
+    turns = reception_changes(pairs)
+    happened = [
+        *_steps(history, lanes),
+        *log.events(),
+        *knet_events(history, lanes),
+        *_clusters(history, lanes),
+        *quorum_events(history, lanes),
+        *program_events(history, lanes),
+        *_host_impairments(history, lanes),
+    ]
+    happened += (event_of(turn, lanes) for turn in turns)
+    events, left_out = most_informative(merge_repetitions(happened), MAX_EVENTS)
+    known = tuple(
+        replace(state, label=plan.port_label(state.switch, state.port))
+        for state in log.state_intervals(history.known_until_s)
+    )
+    loss = loss_of(pairs, turns)
+    wrong = _first_wrong(history, verdicts, loss)
+    broke = error or _incomplete(history)
+    status = None if error or (broke and not verdicts) else overall(verdicts)
+    return RunTimeline(
+        title=plan.title,
+        variant=plan.variant,
+        role=plan.role or "",
+        backend=started.backend if started else "",
+        kernel=started.kernel if started else "",
+        speed=plan.speed,
+        seed=plan.seed,
+        duration_s=plan.duration_s,
+        status=status,
+        answer=broke if status is None else headline(verdicts, loss, wrong),
+        lanes=lanes_of(plan),
+        events=events,
+        left_out=left_out,
+        known=known,
+        pairs=pairs,
+        verdicts=tuple(verdicts),
+        wrong=wrong,
+        remarks=remarks,
+        assumptions=_assumptions_of(plan, verdicts),
+        loss="" if loss is None else loss.text,
+    )
+
+
+def _incomplete(history: History) -> str:
+    """Return the reason why a run's records are incomplete, or an empty string if they are complete."""
+    if history.complete:
+        return ""
+    if history.ended is None:
+        return f"the run was killed at {format_time(history.last_at_s)}"
+    detail = f": {history.ended.detail}" if history.ended.detail else ""
+    return f"the run was {history.ended.status} at {format_time(history.ended.at_s)}{detail}"
+
+
+def _first_wrong(history: History, verdicts: Sequence[Verdict], loss: Loss | None) -> Explanation | None:
+    """Explain the delivery of the first datagram that violates an expectation.
+
+    If no datagram violates an expectation, explain a datagram from the run's first period of packet loss.
+    """
+    failed = [
+        verdict.explanation
+        for verdict in verdicts
+        if verdict.status is not Status.PASSED and verdict.explanation
+    ]
+    if failed:
+        return min(failed, key=lambda explanation: explanation.at_s)
+    if loss is None:
+        return None
+    pair, span = loss.pair, loss.span
+    stream = stream_of(history.plan, pair)
+    middle_s = (span.from_s + span.until_s) / 2
+    found: Explanation | None = None
+    for at_s in (span.from_s, span.from_s + stream.period_s, middle_s):
+        found = explain(history, stream, pair.sender, pair.receiver, at_s)
+        if found.delivered is False and not found.passes:
+            break
+    return None if found is None or found.delivered is None else found
+
+
+def _steps(history: History, lanes: dict[str, str]) -> Iterator[Event]:
+    """Yield a timeline event for each scenario step that was applied.
+
+    Older run records do not name the affected devices, so the names are then taken from the plan.
+    """
+    planned = {action.text: action.devices for action in history.plan.actions}
+    for step in history.steps:
+        devices = step.devices or planned.get(step.text, ())
+        lane = lanes.get(devices[0], "") if devices else ""
+        yield Event(at_s=step.at_s, lane=lane, kind=EventKind.STEP, text=step.text)
+
+
+def _clusters(history: History, lanes: dict[str, str]) -> Iterator[Event]:
+    for record in history.clusters.records:
+        lane = lanes.get(record.host, record.host)
+        yield Event(at_s=record.at_s, lane=lane, kind=EventKind.CLUSTER, text=_ring_text(record))
+
+
+def _ring_text(record: ClusterFormed | ClusterLost) -> str:
+    if isinstance(record, ClusterLost):
+        return f"lost its ring: {_RING_LOSS_REASONS.get(record.why, record.why)}"
+    others = tuple(member for member in record.members if member != record.host)
+    return f"formed a ring with {names(others)}" if others else "formed a single-node ring"
+
+
+def _host_impairments(history: History, lanes: dict[str, str]) -> Iterator[Event]:
+    for record in history.impairments:
+        yield Event(
+            at_s=record.at_s, lane=lanes.get(record.host, ""), kind=EventKind.MACHINE, text=_impaired(record)
+        )
+
+
+def _impaired(record: HostDisturbance) -> str:
+    if abort := _describe_aborts((record,)):
+        return abort
+    if record.count:
+        return f"this host dropped {count(record.count, 'frame')} ({record.what})"
+    return f"this host fell {format_time(record.late_s)} behind schedule (in scenario time)"

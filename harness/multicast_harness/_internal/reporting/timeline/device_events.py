@@ -1,0 +1,132 @@
+"""Convert device logs to timeline events and to intervals of switch state."""
+
+from __future__ import annotations
+
+import math
+from collections.abc import Iterator
+from dataclasses import replace
+
+from multicast_harness._internal.analysis.explanation.network_state import NetworkState
+from multicast_harness._internal.analysis.observations.model import Igmp, Mode
+from multicast_harness._internal.analysis.observations.phrases import describe_change
+from multicast_harness._internal.analysis.observations.switch_log import Event as Logged
+from multicast_harness._internal.reporting.timeline.model import (
+    Event,
+    EventKind,
+    StateInterval,
+    SwitchStateKind,
+)
+
+_TABLES = {
+    "member": (SwitchStateKind.MEMBER, EventKind.JOINED, EventKind.FORGOTTEN),
+    "router-port": (SwitchStateKind.ROUTER_PORT, EventKind.ROUTER_PORT, EventKind.ROUTER_PORT),
+    "querier": (SwitchStateKind.QUERIER, EventKind.QUERIER, EventKind.QUERIER),
+}
+_FLOOD = "flood"
+
+
+class DeviceLogs:
+    """The logs of all switches and routers. ``lanes`` maps each device to its row in the timeline."""
+
+    def __init__(self, scene: NetworkState, lanes: dict[str, str]) -> None:
+        self._scene = scene
+        self._lanes = lanes
+        devices = (*scene.switches, *scene.hosts)
+        switches = scene.history.switches
+        self._logs = {name: log for name in devices if (log := switches.until(name, math.inf))}
+
+    def events(self) -> Iterator[Event]:
+        """Yield the messages and state changes of each device, one device after another."""
+        for device, log in self._logs.items():
+            vlan = self._vlan(device)
+            for entry in log:
+                event = self._event(device, entry)
+                yield replace(event, text=f"{vlan}{event.text}") if vlan else event
+
+    def state_intervals(self, until_s: float) -> Iterator[StateInterval]:
+        """Yield the intervals during which each device was in a given state, such as having a member port.
+
+        A state that still holds at the end of the log lasts until ``until_s``.
+        """
+        for device, log in self._logs.items():
+            since: dict[tuple[SwitchStateKind, str, str, str], float] = {}
+            for entry in log:
+                if isinstance(entry, Igmp):
+                    continue
+                if isinstance(entry, Mode):
+                    key, present = (SwitchStateKind.FLOODS, "", "", entry.protocol), _floods(entry)
+                else:
+                    fact, _, _ = _TABLES[entry.table]
+                    key, present = (
+                        (fact, entry.port, entry.group or entry.address, entry.protocol),
+                        entry.present,
+                    )
+                if present:
+                    since.setdefault(key, entry.at_s)
+                elif key in since:
+                    yield _known(device, key, since.pop(key), entry.at_s)
+            for key, from_s in since.items():
+                yield _known(device, key, from_s, until_s)
+
+    def _event(self, device: str, entry: Logged) -> Event:
+        lane = self._lanes.get(device, device)
+        if isinstance(entry, Igmp):
+            return Event(
+                at_s=entry.at_s,
+                lane=lane,
+                kind=_message_kind(entry),
+                text=self._message(device, entry),
+                port=entry.port,
+            )
+        if isinstance(entry, Mode):
+            return Event(at_s=entry.at_s, lane=lane, kind=EventKind.FLOODS, text=describe_change(entry))
+        _, came, went = _TABLES[entry.table]
+        line = replace(entry, port=self._towards(device, entry.port)) if entry.port else entry
+        return Event(
+            at_s=entry.at_s,
+            lane=lane,
+            kind=came if entry.present else went,
+            text=describe_change(line),
+            port=entry.port,
+        )
+
+    def _message(self, device: str, entry: Igmp) -> str:
+        sender = device if entry.sent else self._named(entry.source)
+        group = entry.group or "several groups"
+        match entry.what:
+            case "query":
+                return f"query from {sender}"
+            case "group query":
+                return f"group-specific query for {group} from {sender}"
+            case "leave":
+                return f"{sender} leaves {group}"
+            case _:
+                return f"{sender} reports {group}"
+
+    def _named(self, address: str) -> str:
+        return self._scene.device_with(address) or address
+
+    def _towards(self, device: str, port: str) -> str:
+        peer, label = self._scene.peer(device, port), self._scene.label(device, port)
+        return f"{label} (to {peer})" if peer else label
+
+    def _vlan(self, device: str) -> str:
+        switch = self._scene.switches.get(device)
+        return "" if switch is None or switch.vlan is None else f"VLAN {switch.vlan}: "
+
+
+def _message_kind(entry: Igmp) -> EventKind:
+    if "query" in entry.what:
+        return EventKind.QUERY
+    return EventKind.LEAVE if entry.what == "leave" else EventKind.REPORT
+
+
+def _floods(mode: Mode) -> bool:
+    return not mode.snooping or mode.unregistered == _FLOOD
+
+
+def _known(
+    device: str, key: tuple[SwitchStateKind, str, str, str], from_s: float, until_s: float
+) -> StateInterval:
+    fact, port, subject, _ = key
+    return StateInterval(switch=device, fact=fact, from_s=from_s, until_s=until_s, port=port, what=subject)

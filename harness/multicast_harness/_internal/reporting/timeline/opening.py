@@ -1,0 +1,88 @@
+"""The three sentences that open the report on a run: the impact, the cause and the action."""
+
+from __future__ import annotations
+
+from dataclasses import replace
+
+from multicast_harness._internal.analysis.observations.history import History
+from multicast_harness._internal.analysis.verdicts.model import Status, Verdict
+from multicast_harness._internal.engine.model.limits import refusals
+from multicast_harness._internal.plan.types.model import Plan
+from multicast_harness._internal.reporting.case import Summary
+from multicast_harness._internal.reporting.timeline.model import RunTimeline
+from multicast_harness._internal.reporting.timeline.sentences import as_sentence, join_sentences
+from multicast_harness._internal.reporting.timeline.summary import proven_cause
+
+FIND_FIX = "Correct the cause and repeat the run, or use `mcast fix` to search for a change."
+"""The action for a fault whose fix is not known."""
+_UNKNOWN = "The run does not show the cause."
+
+
+def with_opening(story: RunTimeline, history: History) -> RunTimeline:
+    """Add the membership of the clusters and the opening sentences to the timeline of a run."""
+    outages: list[tuple[str, Verdict | None]] = []
+    if any(tool.program == "corosync" for tool in history.plan.tools):
+        from multicast_harness._internal.reporting.timeline.clusters import cluster_timelines  # noqa: PLC0415  most plans have no cluster
+
+        found = list(cluster_timelines(history))
+        story = replace(story, clusters=tuple(cluster for cluster, _ in found))
+        outages = [(cluster.impact, verdict) for cluster, verdict in found if cluster.impact]
+    if story.status is None:
+        return story
+    failed = next((verdict for verdict in story.verdicts if verdict.status is Status.FAILED), None)
+    outage = " ".join(impact for impact, _ in outages)
+    explained = outages[0][1] if outages else None
+    if failed is None and explained is not None and explained.explanation is not None:
+        story = replace(story, wrong=explained.explanation)
+    impact, cause = _impact_and_cause(story, failed, outage, explained)
+    names = {lane.name for lane in story.lanes}
+    summary = Summary(
+        impact=join_sentences(impact, names),
+        cause=join_sentences(cause, names),
+        action=_action(story, history.plan, is_faulty=bool(outage or story.loss)),
+    )
+    return replace(story, summary=summary)
+
+
+def summary_of(story: RunTimeline) -> Summary:
+    """Return the opening sentences of a run, including a run that ended without a result."""
+    if story.status is not None and story.summary is not None:
+        return story.summary
+    return Summary(
+        impact="The run has no result.",
+        cause=as_sentence(story.answer, {lane.name for lane in story.lanes}),
+        action="Repeat the run when this problem is resolved.",
+    )
+
+
+def _impact_and_cause(
+    story: RunTimeline, failed: Verdict | None, outage: str, explained: Verdict | None
+) -> tuple[str, str]:
+    traced = story.wrong.summary if story.wrong is not None else ""
+    if failed is not None:
+        conclusion = failed.conclusion or f"Expected {failed.expected}, got {failed.got}."
+        return conclusion, proven_cause(failed) or _UNKNOWN
+    if story.status is not Status.PASSED:
+        doubtful = next((verdict for verdict in story.verdicts if verdict.status is not Status.PASSED), None)
+        reason = "the run has no expectations" if doubtful is None else doubtful.machine or doubtful.got
+        return "The run is inconclusive.", f"The reason is: {reason}."
+    if outage:
+        return outage, (explained.cause if explained is not None else "") or traced or _UNKNOWN
+    if story.loss:
+        return f"{story.loss}.", traced or _UNKNOWN
+    if story.role == "fault":
+        return "The run shows the fault that the scenario expects, but no stream was interrupted.", _UNKNOWN
+    return story.answer, "The run met all of its expectations."
+
+
+def _action(story: RunTimeline, plan: Plan, *, is_faulty: bool) -> str:
+    if story.status is Status.INCONCLUSIVE:
+        return "Remove the reason, and repeat the run."
+    if story.status is Status.FAILED or story.role == "fault":
+        # The search for a fix needs the model, which cannot run programs, for example.
+        return "Correct the cause and repeat the run." if refusals(plan) else FIND_FIX
+    return (
+        "The scenario expects this interruption, so no change is needed."
+        if is_faulty
+        else "No change is needed."
+    )

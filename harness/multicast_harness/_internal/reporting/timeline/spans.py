@@ -1,0 +1,23 @@
+"""Merge the periods in which a node's membership and quorum do not change."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable
+from dataclasses import replace
+
+from multicast_harness._internal.reporting.case import MembershipSpan
+
+
+def merge_spans(spans: Iterable[MembershipSpan]) -> list[MembershipSpan]:
+    """Merge a node's consecutive time spans that have the same membership and quorum state."""
+    merged: list[MembershipSpan] = []
+    for span in spans:
+        if merged and merged[-1].end_s == span.start_s and _state(merged[-1]) == _state(span):
+            merged[-1] = replace(merged[-1], end_s=span.end_s)
+        else:
+            merged.append(span)
+    return merged
+
+
+def _state(span: MembershipSpan) -> object:
+    return set(span.members), span.is_quorate, span.is_running

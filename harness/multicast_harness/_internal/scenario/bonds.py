@@ -1,0 +1,150 @@
+"""Scenario models for bonds, which combine several links of a node into one interface.
+
+Option names and defaults follow the Linux kernel (Documentation/networking/bonding.rst). The exception is
+``miimon``: the kernel's default of 0 disables link monitoring, and its documentation recommends 100 ms.
+"""
+
+from __future__ import annotations
+
+import re
+from enum import StrEnum
+from typing import Self
+
+from pydantic import Field, model_validator
+
+from multicast_harness._internal.net.protocols.link_aggregation import HashPolicy
+from multicast_harness._internal.scenario.fields import Duration, Names
+from multicast_harness._internal.scenario.strict import Strict
+
+MAX_MEMBER_LINKS = 8
+MAX_RESEND_IGMP = 255
+"""The maximum value of the bonding option resend_igmp."""
+
+
+class BondMode(StrEnum):
+    """The bonding mode, which determines how traffic is distributed over the member links."""
+
+    ACTIVE_BACKUP = "active-backup"
+    LACP = "802.3ad"
+    BALANCE_XOR = "balance-xor"
+    BALANCE_TLB = "balance-tlb"
+    BALANCE_ALB = "balance-alb"
+
+
+class LacpRate(StrEnum):
+    """The interval between LACPDUs: 30 s (slow) or 1 s (fast)."""
+
+    SLOW = "slow"
+    FAST = "fast"
+
+
+_ACTIVE_STANDBY_MODES = (BondMode.ACTIVE_BACKUP, BondMode.BALANCE_TLB, BondMode.BALANCE_ALB)
+"""The modes in which only one link at a time receives multicast and sends membership reports."""
+_MODES_BY_OPTION = {
+    "primary": _ACTIVE_STANDBY_MODES,
+    "resend_igmp": _ACTIVE_STANDBY_MODES,
+    "lacp_rate": (BondMode.LACP,),
+    "xmit_hash_policy": (BondMode.LACP, BondMode.BALANCE_XOR),
+}
+
+
+class Bond(Strict):
+    """Two or more member links that form one interface. The links are named eno1, eno2 and so on."""
+
+    mode: BondMode = Field(
+        description=(
+            "The bonding mode. With active-backup, balance-tlb and balance-alb, one link receives "
+            "multicast and the others are on standby. With 802.3ad (LACP) and balance-xor (no LACP), a "
+            "hash selects the link for each frame."
+        )
+    )
+    on: Names = Field(
+        min_length=2,
+        max_length=MAX_MEMBER_LINKS,
+        description=(
+            "The far end of each member link, starting with eno1: a switch (sw1) or a switch port (sw1:p7)."
+        ),
+    )
+    primary: str | None = Field(
+        None,
+        description=(
+            "The member link that is active whenever it is up, identified by its name (eno2) or its switch."
+        ),
+    )
+    miimon: Duration = Field(
+        0.1, description="The link monitoring interval. 0 disables monitoring, so the bond never fails over."
+    )
+    lacp_rate: LacpRate = Field(
+        LacpRate.SLOW,
+        description=(
+            "The LACPDU rate of both ends. A link that receives no LACPDUs is removed from the bond after "
+            "90 s (slow) or 3 s (fast)."
+        ),
+    )
+    xmit_hash_policy: HashPolicy = Field(
+        HashPolicy.LAYER2, description="The transmit hash policy of both ends."
+    )
+    resend_igmp: int = Field(
+        1,
+        ge=0,
+        le=MAX_RESEND_IGMP,
+        description="The number of times that memberships are reported after a failover.",
+    )
+    port: str | None = Field(
+        None,
+        description='For a bridge, the entry under "ports" that configures the bond. Defaults to bond0.',
+    )
+
+    @property
+    def interfaces(self) -> tuple[str, ...]:
+        """The node's interface names for the member links."""
+        return tuple(f"eno{number}" for number in range(1, len(self.on) + 1))
+
+    @property
+    def is_aggregate(self) -> bool:
+        """Whether the switch treats all member links as one port."""
+        return self.mode not in _ACTIVE_STANDBY_MODES
+
+    @property
+    def first(self) -> str:
+        """The member link that is initially active."""
+        return self.interfaces[0] if self.primary is None else self.interfaces[self._link_index(self.primary)]
+
+    def _link_index(self, primary: str) -> int:
+        """Return the index of the bond's member link that ``primary`` identifies.
+
+        ``primary`` is an interface name, or the switch or port at the far end. Return -1 unless exactly one
+        link matches.
+        """
+        named = [
+            number
+            for number, (interface, end) in enumerate(zip(self.interfaces, self.on, strict=True))
+            if primary in {interface, end, end.partition(":")[0]}
+        ]
+        return named[0] if len(named) == 1 else -1
+
+    @model_validator(mode="after")
+    def _check_mode_options(self) -> Self:
+        for key, modes in _MODES_BY_OPTION.items():
+            if key in self.model_fields_set and self.mode not in modes:
+                raise ValueError(
+                    f"{key} does not apply to bond mode {self.mode}; it is only valid for {', '.join(modes)}"
+                )
+        switches = dict.fromkeys(text.partition(":")[0] for text in self.on)
+        has_named_ports = not all(re.fullmatch(r"[^:]*(:p[0-9]+)?", text) for text in self.on)
+        if self.is_aggregate and len(switches) > 1 and not has_named_ports:  # they may form an MLAG pair
+            named = " and ".join(switches)
+            raise ValueError(
+                f"a bond in mode {self.mode} cannot connect to {named}: all member links must connect to "
+                "the same switch (a stack counts as one switch)"
+            )
+        return self
+
+    @model_validator(mode="after")
+    def _check_primary(self) -> Self:
+        if self.primary is not None and self._link_index(self.primary) < 0:
+            raise ValueError(
+                "primary does not identify exactly one member link of the bond; use one of: "
+                f"{', '.join(self.interfaces)}"
+            )
+        return self

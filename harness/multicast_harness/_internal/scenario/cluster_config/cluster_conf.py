@@ -1,0 +1,235 @@
+"""Parser for cman's cluster.conf (cman(5)), the XML counterpart of corosync.conf.
+
+Document type declarations are rejected, because they can define entities and include other files. All other
+XML is passed to the Expat parser unchanged.
+"""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Iterator
+from dataclasses import dataclass, field
+from ipaddress import ip_address
+from pathlib import Path
+from xml.parsers import expat
+
+from multicast_harness._internal.errors import Problem, ScenarioError
+from multicast_harness._internal.net.protocols.totem.group import PORT
+from multicast_harness._internal.net.wire.membership import Address
+from multicast_harness._internal.scenario.cluster_config import keys
+from multicast_harness._internal.scenario.cluster_config.model import (
+    ClusterConfig,
+    ClusterNode,
+    Program,
+    QuorumOptions,
+    Times,
+    Transport,
+)
+from multicast_harness._internal.scenario.source.suggestions import closest
+
+_YES = frozenset({"yes", "on", "1", "true"})
+_MAX_DEPTH = 50
+"""The maximum nesting depth of XML elements.
+
+The limit is at least five times the depth of a real cluster.conf.
+"""
+_TOKEN_S = 10.0
+_RETRANSMITS = 20
+"""cman's default token timeout and number of token retransmissions.
+
+Both are larger than corosync's own defaults.
+"""
+
+
+@dataclass(slots=True, kw_only=True)
+class Element:
+    """An XML element with its source position."""
+
+    name: str
+    attributes: dict[str, str]
+    line: int
+    column: int
+    children: list[Element] = field(default_factory=list)
+
+    def find(self, name: str) -> Iterator[Element]:
+        """Yield all descendant elements with the given name."""
+        for child in self.children:
+            if child.name == name:
+                yield child
+            yield from child.find(name)
+
+
+def read(text: str, file: Path) -> ClusterConfig:
+    """Parse a cluster.conf. Raises ScenarioError listing all errors."""
+    problems: list[Problem] = []
+    found = examine(elements(text, file), file, problems)
+    if problems:
+        raise ScenarioError(tuple(problems))
+    return found
+
+
+def examine(root: Element, file: Path, problems: list[Problem]) -> ClusterConfig:
+    """Extract as much of the configuration as possible, and append any errors to ``problems``."""
+    reader = _Reader(file)
+    found = reader.config(root)
+    problems.extend(reader.problems)
+    return found
+
+
+def elements(text: str, file: Path) -> Element:
+    """Parse XML and return the root element. Raises ScenarioError for malformed XML or a DOCTYPE."""
+    parser = expat.ParserCreate()
+    top = Element(name="", attributes={}, line=1, column=1)
+    opened = [top]
+
+    def start(name: str, attributes: dict[str, str]) -> None:
+        column = parser.CurrentColumnNumber + 1
+        element = Element(name=name, attributes=attributes, line=parser.CurrentLineNumber, column=column)
+        if len(opened) > _MAX_DEPTH:
+            message = (
+                f"elements are nested more than {_MAX_DEPTH} levels deep; this is not a valid cluster.conf"
+            )
+            raise ScenarioError((Problem(file=file, line=element.line, column=column, message=message),))
+        opened[-1].children.append(element)
+        opened.append(element)
+
+    def document_type(*_: object) -> None:
+        place = (parser.CurrentLineNumber, parser.CurrentColumnNumber + 1)
+        message = (
+            "document type declarations are not supported because they can include other content; remove "
+            "the DOCTYPE, which cluster.conf does not need"
+        )
+        raise ScenarioError((Problem(file=file, line=place[0], column=place[1], message=message),))
+
+    parser.StartElementHandler = start
+    parser.EndElementHandler = lambda _: opened.pop()
+    parser.StartDoctypeDeclHandler = document_type
+    try:
+        parser.Parse(text, True)
+    except expat.ExpatError as error:
+        why = expat.errors.messages[error.code]
+        problem = Problem(
+            file=file, line=error.lineno, column=error.offset + 1, message=f"invalid XML: {why}"
+        )
+        raise ScenarioError((problem,)) from None
+    return top.children[0]
+
+
+class _Reader:
+    """Converts the XML elements of one cluster.conf file to configuration values."""
+
+    def __init__(self, file: Path) -> None:
+        self.problems: list[Problem] = []
+        self._file = file
+        self._remarks: list[Problem] = []
+
+    def config(self, root: Element) -> ClusterConfig:
+        if root.name != "cluster":
+            self._add_error(root, f"expected the root element <cluster>, got <{root.name}>")
+        self._look_for_unknown_attributes(root)
+        nothing = Element(name="", attributes={}, line=root.line, column=root.column)
+        cman = next(root.find("cman"), nothing)
+        totem = next(root.find("totem"), nothing)
+        multicast = next(cman.find("multicast"), nothing)
+        is_broadcast = cman.attributes.get("broadcast", "").lower() in _YES
+        return ClusterConfig(
+            program=Program.CMAN,
+            name=root.attributes.get("name", ""),
+            transport=self._transport(cman),
+            nodes=tuple(self._node(element) for element in root.find("clusternode")),
+            group=self._group(multicast),
+            broadcast=is_broadcast or cman.attributes.get("transport") == "udpb",
+            port=self._integer(cman, "port", 2, 65535) or PORT,
+            ttl=_or_default(self._integer(multicast, "ttl", 0, 255), 1),
+            net_mtu=self._integer(totem, "netmtu", 1, 65536),
+            times=self._times(totem),
+            expected_votes=self._integer(cman, "expected_votes", 1, 1 << 16),
+            two_node=cman.attributes.get("two_node", "").lower() in _YES,
+            version=self._integer(root, "config_version", 0, 1 << 31),
+            remarks=tuple(self._remarks),
+            quorum=QuorumOptions(wait_for_all=False),  # cman has no such option, even with two_node
+        )
+
+    def _transport(self, cman: Element) -> Transport:
+        written = cman.attributes.get("transport", "udp")
+        known = {"udp": Transport.UDP, "udpb": Transport.UDP, "udpu": Transport.UDPU}
+        if written.lower() not in known:
+            self._add_error(cman, f"transport: cman does not support {written!r}{closest(written, known)}")
+        return known.get(written.lower(), Transport.UDP)
+
+    def _node(self, element: Element) -> ClusterNode:
+        name = element.attributes.get("name", "")
+        if not name:
+            self._add_error(element, "this clusternode element has no name attribute")
+        return ClusterNode(
+            address=name,
+            name=name,
+            node_id=self._integer(element, "nodeid", 1, (1 << 31) - 1),
+            votes=_or_default(self._integer(element, "votes", 0, 1 << 16), 1),
+        )
+
+    def _group(self, multicast: Element) -> Address | None:
+        written = multicast.attributes.get("addr")
+        if written is None:
+            return None
+        try:
+            group = ip_address(written)
+        except ValueError:
+            self._add_error(multicast, f"addr: {written!r} is not an IP address")
+            return None
+        if not group.is_multicast:
+            self._add_error(multicast, f"addr: {group} is not a multicast address")
+        return group
+
+    def _times(self, totem: Element) -> Times:
+        def seconds(key: str) -> float | None:
+            value = self._integer(totem, key, 1, 1 << 31)
+            return None if value is None else value / 1000
+
+        def count(key: str) -> int | None:
+            return self._integer(totem, key, 1, 1 << 31)
+
+        return Times(
+            token_s=seconds("token") or _TOKEN_S,
+            token_coefficient_s=0.0,
+            retransmits_before_loss=count("token_retransmits_before_loss_const") or _RETRANSMITS,
+            retransmit_s=seconds("token_retransmit"),
+            hold_s=seconds("hold"),
+            consensus_s=seconds("consensus"),
+            join_s=seconds("join"),
+            merge_s=seconds("merge"),
+            fail_recv_const=count("fail_recv_const"),
+            seqno_unchanged_const=count("seqno_unchanged_const"),
+            miss_count_const=count("miss_count_const"),
+            window_size=count("window_size"),
+            max_messages=count("max_messages"),
+        )
+
+    def _look_for_unknown_attributes(self, element: Element) -> None:
+        known = keys.CMAN.get(element.name)
+        for key in element.attributes if known is not None else ():
+            if known is not None and key not in known:
+                message = (
+                    f"cman does not recognise the attribute {key} in <{element.name}>{closest(key, known)}"
+                )
+                self._remarks.append(
+                    Problem(file=self._file, line=element.line, column=element.column, message=message)
+                )
+        for child in element.children:
+            self._look_for_unknown_attributes(child)
+
+    def _integer(self, element: Element, key: str, least: int, most: int) -> int | None:
+        written = element.attributes.get(key)
+        if written is None:
+            return None
+        if re.fullmatch(r"[0-9]{1,20}", written) and least <= int(written) <= most:
+            return int(written)
+        self._add_error(element, f"{key}: expected a number from {least} to {most}, got {written!r}")
+        return None
+
+    def _add_error(self, at: Element, message: str) -> None:
+        self.problems.append(Problem(file=self._file, line=at.line, column=at.column, message=message))
+
+
+def _or_default(value: int | None, default: int) -> int:
+    return default if value is None else value

@@ -1,0 +1,200 @@
+"""Flatten a corosync.conf into the dotted keys that corosync uses internally (cmap), and read values from it.
+
+The functions in this module accept any input. An invalid value is replaced with the default, and
+``corosync_rejections`` reports it.
+"""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Iterator, Mapping
+from ipaddress import IPv4Address, IPv6Address, ip_address
+from typing import Any
+
+from multicast_harness._internal.scenario.cluster_config import keys
+from multicast_harness._internal.scenario.cluster_config.model import (
+    ClusterConfig,
+    ClusterNode,
+    KnetLink,
+    KnetSettings,
+    LinkMode,
+    QuorumDevice,
+    QuorumOptions,
+)
+from multicast_harness._internal.scenario.cluster_config.sections import Entry, Section
+
+Cmap = Mapping[str, Entry]
+"""The entries of a corosync.conf by key, such as ``totem.interface.1.mcastport``."""
+
+_INTEGER = re.compile(r"[+-]?[0-9]{1,20}")
+_INDEX = re.compile(r"\.[0-9]+(?=\.)")
+_PRIVATE = frozenset({"totem.key", "totem.keyfile"})
+_PLAIN_VALUE = re.compile(r"[\w.: +-]{1,255}")
+
+
+def flatten(root: Section) -> dict[str, Entry]:
+    """Return the entries of a parsed file by key. If a key is repeated, the last entry applies."""
+    return dict(entries(root))
+
+
+def entries(section: Section, path: str = "") -> Iterator[tuple[str, Entry]]:
+    """Yield (key, entry) for every entry in a section and its subsections, including overridden entries."""
+    for entry in section.entries:
+        yield path + entry.key, entry
+    nodes = 0
+    for child in section.sections:
+        child_path = f"{path}{child.name}."
+        if child_path == "totem.interface.":
+            child_path += f"{link_number(child)}."
+        elif child_path == "nodelist.node.":
+            child_path += f"{nodes}."
+            nodes += 1
+        yield from entries(child, child_path)
+
+
+def link_number(interface: Section) -> int:
+    """Return the number of the link that an ``interface`` section configures."""
+    entry = interface.last("linknumber") or interface.last("ringnumber")
+    return max(0, integer(entry) or 0)
+
+
+def split_key(key: str) -> tuple[str, str]:
+    """Split a key into its section, without link or node numbers, and its name."""
+    section, _, name = _INDEX.sub("", key).rpartition(".")
+    return section, name
+
+
+def integer(entry: Entry | None) -> int | None:
+    """Return the value of an entry as an integer, or None if the entry is missing or is not a number."""
+    return int(entry.value) if entry is not None and _INTEGER.fullmatch(entry.value) else None
+
+
+def literal_address(value: str) -> IPv4Address | IPv6Address | None:
+    """Return the IP address that a value specifies, or None if the value is a host name."""
+    try:
+        return ip_address(value)
+    except ValueError:
+        return None
+
+
+def effective_node_id(config: ClusterConfig, node: ClusterNode) -> int | None:
+    """Return a node's ID, which corosync derives from the IPv4 address if the node list has no ID.
+
+    Return None if the ID cannot be derived, because the address is a host name.
+    """
+    address = literal_address(node.address)
+    if node.node_id or not isinstance(address, IPv4Address):
+        return node.node_id
+    clears_high_bit = ("totem.clear_node_high_bit", "yes") in config.settings
+    return int(address) & 0x7FFFFFFF if clears_high_bit else int(address)
+
+
+def text(cmap: Cmap, key: str) -> str:
+    """Return the value of a key, or an empty string if the key is not set."""
+    return cmap[key].value if key in cmap else ""
+
+
+def public_settings(cmap: Cmap) -> tuple[tuple[str, str], ...]:
+    """Return the recognised totem and quorum settings, without secrets, paths or commands."""
+    return tuple(
+        (key, entry.value)
+        for key, entry in cmap.items()
+        for section, name in (split_key(key),)
+        if section != "nodelist.node" and name in keys.COROSYNC.get(section, ())
+        if key not in _PRIVATE and _PLAIN_VALUE.fullmatch(entry.value)
+    )
+
+
+def encryption(cmap: Cmap) -> tuple[str, str]:
+    """Return the cipher and the hash algorithm. ``secauth: on`` sets their defaults to aes256 and sha256."""
+    cipher, digest = ("aes256", "sha256") if text(cmap, "totem.secauth") == "on" else ("none", "none")
+    return text(cmap, "totem.crypto_cipher") or cipher, text(cmap, "totem.crypto_hash") or digest
+
+
+def knet_settings(cmap: Cmap, nodes: tuple[ClusterNode, ...]) -> KnetSettings:
+    """Return the kronosnet settings, with one link for each link number in the node list."""
+    numbers = sorted({number for node in nodes for number, _ in node.links}) or [0]
+    cipher, digest = encryption(cmap)
+    modes = {mode.value: mode for mode in LinkMode}
+    return KnetSettings(
+        links=tuple(_link(cmap, number) for number in numbers),
+        cipher=cipher,
+        hash=digest,
+        **_given(
+            link_mode=modes.get(text(cmap, "totem.link_mode")),
+            pmtud_interval_s=_positive(cmap, "totem.knet_pmtud_interval"),
+            mtu=_positive(cmap, "totem.knet_mtu"),
+        ),
+    )
+
+
+def _link(cmap: Cmap, number: int) -> KnetLink:
+    prefix = f"totem.interface.{number}."
+    return KnetLink(
+        number=number,
+        **_given(
+            port=_positive(cmap, f"{prefix}mcastport"),
+            priority=_positive(cmap, f"{prefix}knet_link_priority"),  # corosync replaces 0 with the default
+            ping_interval_s=_seconds(cmap, f"{prefix}knet_ping_interval"),
+            ping_timeout_s=_seconds(cmap, f"{prefix}knet_ping_timeout"),
+            ping_precision=_positive(cmap, f"{prefix}knet_ping_precision"),
+            pong_count=_positive(cmap, f"{prefix}knet_pong_count"),
+            transport=text(cmap, f"{prefix}knet_transport") or None,
+        ),
+    )
+
+
+def quorum_options(cmap: Cmap) -> QuorumOptions:
+    """Return the votequorum options."""
+    wait_for_all = integer(cmap.get("quorum.wait_for_all"))
+    preferred = _tie_breaker_nodes(text(cmap, "quorum.auto_tie_breaker_node") or "lowest")
+    return QuorumOptions(
+        expected_votes=_positive(cmap, "quorum.expected_votes"),
+        wait_for_all=None if wait_for_all is None else bool(wait_for_all),
+        last_man_standing=bool(_positive(cmap, "quorum.last_man_standing")),
+        # Corosync disables the tie breaker if it cannot read the preferred nodes.
+        auto_tie_breaker=bool(_positive(cmap, "quorum.auto_tie_breaker") and preferred),
+        auto_tie_breaker_node=preferred or "lowest",
+        allow_downscale=bool(_positive(cmap, "quorum.allow_downscale")),
+        device=_device(cmap) if text(cmap, "quorum.device.model") else None,
+        **_given(last_man_standing_window_s=_seconds(cmap, "quorum.last_man_standing_window")),
+    )
+
+
+def _tie_breaker_nodes(value: str) -> str | tuple[int, ...]:
+    if value in {"lowest", "highest"}:
+        return value
+    listed = re.match(r"(?:\s*0*[1-9][0-9]*)*", value)
+    return tuple(map(int, listed[0].split())) if listed else ()
+
+
+def _device(cmap: Cmap) -> QuorumDevice:
+    net = "quorum.device.net."
+    return QuorumDevice(
+        host=text(cmap, f"{net}host"),
+        votes=integer(cmap.get("quorum.device.votes")),
+        keep_active_partition_tie_breaker=text(cmap, f"{net}keep_active_partition_tie_breaker").lower()
+        not in {"off", "no", "0"},
+        **_given(
+            port=_positive(cmap, f"{net}port"),
+            algorithm=text(cmap, f"{net}algorithm") or None,
+            tie_breaker=_positive(cmap, f"{net}tie_breaker") or text(cmap, f"{net}tie_breaker") or None,
+            timeout_s=_seconds(cmap, "quorum.device.timeout"),
+            sync_timeout_s=_seconds(cmap, "quorum.device.sync_timeout"),
+            connect_timeout_s=_seconds(cmap, f"{net}connect_timeout"),
+        ),
+    )
+
+
+def _positive(cmap: Cmap, key: str) -> int | None:
+    value = integer(cmap.get(key))
+    return value if value is not None and value > 0 else None
+
+
+def _seconds(cmap: Cmap, key: str) -> float | None:
+    milliseconds = _positive(cmap, key)
+    return None if milliseconds is None else milliseconds / 1000
+
+
+def _given(**values: object) -> dict[str, Any]:
+    return {key: value for key, value in values.items() if value is not None}

@@ -1,0 +1,275 @@
+"""Read the ring, node and quorum settings from a corosync.conf(5) for corosync 1 to 3."""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Iterator
+from ipaddress import ip_address
+from pathlib import Path
+
+from multicast_harness._internal.errors import Problem, ScenarioError
+from multicast_harness._internal.net.protocols.totem.group import PORT
+from multicast_harness._internal.net.wire.membership import Address
+from multicast_harness._internal.scenario.cluster_config import keys
+from multicast_harness._internal.scenario.cluster_config.cmap import (
+    flatten,
+    integer,
+    knet_settings,
+    link_number,
+    public_settings,
+    quorum_options,
+)
+from multicast_harness._internal.scenario.cluster_config.corosync_rejections import REJECTED, rejections
+from multicast_harness._internal.scenario.cluster_config.model import (
+    MAX_LINKS,
+    ClusterConfig,
+    ClusterNode,
+    Program,
+    Times,
+    Transport,
+)
+from multicast_harness._internal.scenario.cluster_config.sections import Entry, Section, parse
+from multicast_harness._internal.scenario.source.suggestions import closest
+
+_RING_ADDRESS = re.compile(r"ring[0-7]_addr")
+
+
+def read(text: str, file: Path) -> ClusterConfig:
+    """Parse a corosync.conf. Raises ScenarioError listing everything that corosync would reject."""
+    problems: list[Problem] = []
+    root = parse(text, file, problems)
+    found = examine(root, file, problems)
+    problems = problems or [
+        Problem(file=file, line=at.line, column=at.column, message=REJECTED + rule)
+        for at, rule in rejections(root, flatten(root), found)
+    ]
+    if problems:
+        raise ScenarioError(tuple(problems))
+    return found
+
+
+def examine(root: Section, file: Path, problems: list[Problem]) -> ClusterConfig:
+    """Extract as much of the configuration as possible, and append unreadable values to ``problems``.
+
+    This function accepts excerpts. ``read`` also checks whether corosync would start.
+    """
+    return _Reader(root, file, problems).config()
+
+
+class _Reader:
+    """Converts the sections of one corosync.conf file to configuration values."""
+
+    def __init__(self, root: Section, file: Path, problems: list[Problem]) -> None:
+        self._root = root
+        self._file = file
+        self._problems = problems
+        self._remarks: list[Problem] = []
+
+    def config(self) -> ClusterConfig:
+        totem = self._merged("totem")
+        quorum = self._merged("quorum")
+        interface = self._first_interface(totem)
+        self._look_for_unknown_keys()
+        transport = self._transport(totem)
+        nodes = tuple(self._nodes(totem))
+        times = self._times(totem)
+        group = self._group(interface, transport)
+        broadcast = _text(interface, "broadcast") == "yes"
+        name = _text(totem, "cluster_name")
+        if transport is Transport.UDP and group is None and not name and not broadcast:
+            self._add_error(
+                totem,
+                "the udp transport has no multicast group; set mcastaddr, or set cluster_name so that "
+                "corosync can derive the group from it",
+            )
+        if broadcast and (entry := interface.last("mcastaddr")) is not None:
+            self._add_warning(entry, "mcastaddr has no effect because broadcast is enabled")
+        cmap = flatten(self._root)
+        return ClusterConfig(
+            program=Program.COROSYNC,
+            name=name,
+            transport=transport,
+            nodes=nodes,
+            group=group,
+            broadcast=broadcast,
+            port=self._integer(interface, "mcastport", 0, 65535) or PORT,
+            ttl=_or_default(self._integer(interface, "ttl", 0, 255), 1),
+            net_mtu=self._integer(totem, "netmtu") or None,
+            times=times,
+            expected_votes=self._integer(quorum, "expected_votes") or None,
+            two_node=bool(integer(quorum.last("two_node"))),
+            version=self._integer(totem, "config_version", most=(1 << 64) - 1),
+            remarks=tuple(self._remarks),
+            knet=knet_settings(cmap, nodes),
+            quorum=quorum_options(cmap),
+            settings=public_settings(cmap),
+        )
+
+    # --- sections -----------------------------------------------------------------------------------------
+
+    def _merged(self, name: str) -> Section:
+        """Merge all sections with the given name, as corosync does."""
+        found = list(self._root.named(name))
+        merged = Section(
+            name=name, line=found[0].line if found else 1, column=found[0].column if found else 1
+        )
+        for section in found:
+            merged.entries += section.entries
+            merged.sections += section.sections
+        if name == "totem" and not found:
+            self._add_error(merged, "the totem section is missing; this is not a valid corosync.conf")
+        return merged
+
+    def _first_interface(self, totem: Section) -> Section:
+        """Return the ``interface`` section for ring 0.
+
+        In a cluster with a single ring, only this interface sends multicast.
+        """
+        interfaces = list(totem.named("interface"))
+        for interface in interfaces:
+            if link_number(interface) == 0:
+                return interface
+        return Section(name="interface", line=totem.line, column=totem.column)
+
+    def _look_for_unknown_keys(self) -> None:
+        for entry in self._root.entries:
+            self._add_warning(entry, f"{entry.key} is outside any section, so corosync ignores it")
+        for path, section in _walk(self._root):
+            known = keys.COROSYNC.get(path)
+            if known is None:
+                continue
+            for entry in section.entries:
+                if entry.key in known or (path == "nodelist.node" and _RING_ADDRESS.fullmatch(entry.key)):
+                    continue
+                candidates = known | {"ring0_addr"} if path == "nodelist.node" else known
+                hint = closest(entry.key, candidates)
+                self._add_warning(entry, f"corosync ignores the unknown key {entry.key} in {path}{hint}")
+
+    # --- values -------------------------------------------------------------------------------------------
+
+    def _transport(self, totem: Section) -> Transport:
+        entry = totem.last("transport")
+        if entry is None:
+            old = any(
+                interface.last("ringnumber") or interface.last("mcastaddr")
+                for interface in totem.named("interface")
+            )
+            written = {
+                entry.key for section in (totem, *totem.named("interface")) for entry in section.entries
+            }
+            return Transport.UDP if old and not written & keys.ONLY_KNET else Transport.KNET
+        try:
+            return Transport(entry.value)
+        except ValueError:
+            known = [transport.value for transport in Transport]
+            listed = ", ".join(known)
+            hint = closest(entry.value, known)
+            self._add_error(entry, f"unsupported transport {entry.value!r} (supported: {listed}){hint}")
+            return Transport.KNET
+
+    def _group(self, interface: Section, transport: Transport) -> Address | None:
+        entry = interface.last("mcastaddr")
+        if entry is None:
+            return None
+        try:
+            group = ip_address(entry.value)
+        except ValueError:
+            self._add_error(entry, f"mcastaddr: {entry.value!r} is not an IP address")
+            return None
+        if not transport.needs_multicast:
+            self._add_warning(
+                entry,
+                f"mcastaddr has no effect because the {transport.value} transport does not use multicast",
+            )
+        elif not group.is_multicast and _text(interface, "broadcast") != "yes":
+            self._add_error(entry, f"mcastaddr: {group} is not a multicast address")
+        return group if group.is_multicast else None
+
+    def _nodes(self, totem: Section) -> Iterator[ClusterNode]:
+        seen: dict[int, Entry] = {}
+        for section in (node for nodelist in self._root.named("nodelist") for node in nodelist.named("node")):
+            links = tuple(
+                (link, entry.value)
+                for link in range(MAX_LINKS)
+                if (entry := section.last(f"ring{link}_addr"))
+            )
+            if not links:
+                self._add_error(section, "this node has no ring0_addr")
+                continue
+            number = self._integer(section, "nodeid") or None
+            entry = section.last("nodeid")
+            if number is not None and entry is not None:
+                if number in seen:
+                    self._add_error(
+                        entry, f"nodeid {number} is already used by the node on line {seen[number].line}"
+                    )
+                seen.setdefault(number, entry)
+            yield ClusterNode(
+                address=links[0][1],
+                links=links,
+                name=_text(section, "name"),
+                node_id=number,
+                votes=_or_default(self._integer(section, "quorum_votes"), 1),
+            )
+        for interface in totem.named("interface"):  # corosync 1.4 lists udpu nodes here
+            for member in interface.named("member"):
+                if (address := member.last("memberaddr")) is not None:
+                    yield ClusterNode(address=address.value)
+
+    def _times(self, totem: Section) -> Times:
+        """Read the timers. Corosync replaces 0 with the default, except for the token coefficient."""
+
+        def count(key: str) -> int | None:
+            return self._integer(totem, key) or None
+
+        def seconds(key: str) -> float | None:
+            value = count(key)
+            return None if value is None else value / 1000
+
+        coefficient = self._integer(totem, "token_coefficient")
+        return Times(
+            token_s=seconds("token"),
+            token_coefficient_s=None if coefficient is None else coefficient / 1000,
+            retransmits_before_loss=count("token_retransmits_before_loss_const"),
+            retransmit_s=seconds("token_retransmit"),
+            hold_s=seconds("hold"),
+            consensus_s=seconds("consensus"),
+            join_s=seconds("join"),
+            merge_s=seconds("merge"),
+            fail_recv_const=count("fail_recv_const"),
+            seqno_unchanged_const=count("seqno_unchanged_const"),
+            miss_count_const=count("miss_count_const"),
+            window_size=count("window_size"),
+            max_messages=count("max_messages"),
+        )
+
+    def _integer(self, section: Section, key: str, least: int = 0, most: int = (1 << 32) - 1) -> int | None:
+        entry = section.last(key)
+        if entry is None:
+            return None
+        if (value := integer(entry)) is not None and least <= value <= most:
+            return value
+        self._add_error(entry, f"{key}: expected a number from {least} to {most}, got {entry.value!r}")
+        return None
+
+    def _add_error(self, at: Entry | Section, message: str) -> None:
+        self._problems.append(Problem(file=self._file, line=at.line, column=at.column, message=message))
+
+    def _add_warning(self, at: Entry, message: str) -> None:
+        self._remarks.append(Problem(file=self._file, line=at.line, column=at.column, message=message))
+
+
+def _walk(section: Section, path: str = "") -> Iterator[tuple[str, Section]]:
+    for child in section.sections:
+        name = f"{path}.{child.name}" if path else child.name
+        yield name, child
+        yield from _walk(child, name)
+
+
+def _text(section: Section, key: str) -> str:
+    entry = section.last(key)
+    return "" if entry is None else entry.value
+
+
+def _or_default(value: int | None, default: int) -> int:
+    return default if value is None else value

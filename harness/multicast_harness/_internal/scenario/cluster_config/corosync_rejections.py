@@ -1,0 +1,270 @@
+"""Find the settings that prevent corosync from starting.
+
+The rules are those of corosync 3.1 (exec/coroparse.c, totemconfig.c and votequorum.c).
+``benchmarks/config_acceptance.py`` compares them with the installed corosync.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+
+from multicast_harness._internal.net.protocols.totem.config import TOKEN_COEFFICIENT_S, TOKEN_S
+from multicast_harness._internal.scenario.cluster_config import keys
+from multicast_harness._internal.scenario.cluster_config.cmap import (
+    Cmap,
+    entries,
+    integer,
+    link_number,
+    literal_address,
+    split_key,
+    text,
+)
+from multicast_harness._internal.scenario.cluster_config.keys import _words
+from multicast_harness._internal.scenario.cluster_config.model import (
+    MAX_LINKS,
+    ClusterConfig,
+    QuorumOptions,
+    Transport,
+)
+from multicast_harness._internal.scenario.cluster_config.sections import Entry, Section
+from multicast_harness._internal.scenario.source.suggestions import closest
+
+REJECTED = "corosync would not start, because "
+
+_COROSYNC_2_HINT = 'if this file is for corosync 2, add "rrp_mode: none" to the totem section'
+_YES_NO = ("yes", "no")
+_CHOICES = {
+    "totem.link_mode": ("active", "passive", "rr"),
+    "totem.ip_version": ("ipv4", "ipv6", "ipv4-6", "ipv6-4"),
+    "totem.crypto_model": ("nss", "openssl", "gcrypt"),
+    "totem.crypto_cipher": ("none", "aes128", "aes192", "aes256"),
+    "totem.crypto_hash": ("none", "md5", "sha1", "sha256", "sha384", "sha512"),
+    "totem.knet_compression_model": ("zlib", "lz4", "lz4hc", "lzo2", "lzma", "bzip2", "zstd"),
+    "totem.interface.knet_transport": ("udp", "sctp"),
+    "quorum.provider": ("corosync_votequorum", "corosync_ykd", "quorum_cman"),
+    "system.qb_ipc_type": ("native", "shm", "socket"),
+    "system.sched_rr": _YES_NO,
+    "system.move_to_root_cgroup": (*_YES_NO, "auto"),
+    "system.allow_knet_handle_fallback": _YES_NO,
+}
+_BITS = {
+    f"{section}.{name}": bits
+    for section, bits, names in (
+        (
+            "totem",
+            32,
+            """
+            version nodeid threads token token_coefficient token_retransmit token_warning hold
+            token_retransmits_before_loss_const join send_join consensus merge downcheck fail_recv_const
+            seqno_unchanged_const rrp_token_expired_timeout rrp_problem_count_timeout
+            rrp_problem_count_threshold rrp_problem_count_mcast_threshold rrp_autorecovery_check_timeout
+            heartbeat_failures_allowed max_network_delay window_size max_messages miss_count_const
+            knet_pmtud_interval knet_mtu knet_compression_threshold netmtu
+            """,
+        ),
+        ("totem", 64, "config_version"),
+        ("totem.interface", 8, "linknumber ttl knet_link_priority"),
+        ("totem.interface", 16, "mcastport"),
+        ("totem.interface", 32, "knet_ping_interval knet_ping_timeout knet_ping_precision knet_pong_count"),
+        ("nodelist.node", 32, "nodeid quorum_votes"),
+        ("quorum", 8, "two_node wait_for_all last_man_standing auto_tie_breaker"),
+        ("quorum", 8, "allow_downscale expected_votes_tracking"),
+        ("quorum", 32, "expected_votes votes last_man_standing_window leaving_timeout"),
+        ("quorum.device", 8, "master_wins"),
+        ("quorum.device", 32, "timeout sync_timeout votes"),
+    )
+    for name in _words(names)
+}
+"""The width in bits of each setting that corosync reads as an unsigned integer."""
+_MIN_TIMEOUT_MS = 30
+_MIN_HOLD_MS = 14
+_JOIN_MS = 50
+_RETRANSMITS = 4
+_MAX_KNET_NODE_ID = 65535
+
+_Rejection = tuple[Entry | Section, str]
+"""An entry or section of the file, and the rule that it violates."""
+
+
+def rejections(root: Section, cmap: Cmap, config: ClusterConfig) -> Iterator[_Rejection]:
+    """Yield each reason why corosync would not start with this configuration.
+
+    A file without a node list is treated as an excerpt, so the settings that it lacks are not errors.
+    """
+    invalid = list(_invalid_values(root))
+    yield from invalid
+    if invalid:
+        return
+    totem = next(root.named("totem"), root)
+    conflicts = quorum_conflicts(
+        config.quorum, two_node=config.two_node, votes=tuple(node.votes for node in config.nodes)
+    )
+    by_key = (
+        *_invalid_version(cmap, config),
+        *_invalid_timers(cmap, len(config.nodes)),
+        *_invalid_transport(cmap, config),
+        *_invalid_interfaces(cmap, config),
+        *((f"quorum.{key}", rule) for key, rule in conflicts if is_votequorum(cmap)),
+    )
+    for key, rule in by_key:
+        yield cmap.get(key) or totem, rule
+    yield from _invalid_nodes(root, config)
+    yield from _unused_interfaces(root, config)
+
+
+def is_votequorum(cmap: Cmap) -> bool:
+    """Return whether the configuration loads votequorum, which reads the other quorum options."""
+    return text(cmap, "quorum.provider") == "corosync_votequorum"
+
+
+def is_for_corosync_2(cmap: Cmap) -> bool:
+    """Return whether a corosync.conf relies on keys or defaults that corosync 3 replaced."""
+    return "totem.transport" not in cmap or any(
+        split_key(key)[1] in {"ringnumber", "rrp_mode", "compatibility"} for key in cmap
+    )
+
+
+def quorum_conflicts(
+    options: QuorumOptions, *, two_node: bool, votes: tuple[int, ...]
+) -> Iterator[tuple[str, str]]:
+    """Yield (key, violated rule) for each combination of quorum options that votequorum rejects."""
+    has_tie_breaker = options.auto_tie_breaker
+    waits = two_node if options.wait_for_all is None else options.wait_for_all
+    if has_tie_breaker and sum(votes) % 2 and not waits:
+        has_tie_breaker = False  # Corosync disables the tie breaker in this case.
+        if options.last_man_standing:
+            rule = "auto_tie_breaker and last_man_standing require wait_for_all if the number of votes is odd"
+            yield "auto_tie_breaker", rule
+    device = options.device
+    if device is None:
+        return
+    excluded = {
+        "two_node": two_node,
+        "last_man_standing": options.last_man_standing,
+        "auto_tie_breaker": has_tie_breaker,
+        "allow_downscale": options.allow_downscale,
+    }
+    yield from ((key, f"{key} cannot be combined with a quorum device") for key, on in excluded.items() if on)
+    if device.votes is None and options.expected_votes:
+        yield "expected_votes", "the quorum device needs a votes setting if expected_votes is set"
+    elif device.votes is None and sum(votes) != len(votes):
+        yield "device.model", "the quorum device needs a votes setting unless every node has one vote"
+    elif device.votes and options.expected_votes and options.expected_votes - device.votes < 2:
+        yield "expected_votes", "expected_votes must exceed the votes of the quorum device by at least 2"
+
+
+def _invalid_values(root: Section) -> Iterator[_Rejection]:
+    for key, entry in entries(root):
+        section, name = split_key(key)
+        plain = f"{section}.{name}"
+        if plain in _CHOICES and entry.value not in _CHOICES[plain]:
+            choices = _CHOICES[plain]
+            yield entry, f"{name} must be one of {', '.join(choices)}{closest(entry.value, choices)}"
+        elif (
+            plain in _BITS
+            and not 0 <= (-1 if (value := integer(entry)) is None else value) < 1 << _BITS[plain]
+        ):
+            is_flag = section == "quorum" and _BITS[plain] == 8
+            yield (
+                entry,
+                f"{name} must be {'0 or 1' if is_flag else f'a number from 0 to {(1 << _BITS[plain]) - 1}'}",
+            )
+        elif section == "uidgid" and name not in {"uid", "gid"}:
+            yield entry, "uidgid may contain only uid and gid"
+        elif section == "totem.interface.member" and name != "memberaddr":
+            yield entry, "member may contain only memberaddr"
+
+
+def _invalid_version(cmap: Cmap, config: ClusterConfig) -> Iterator[tuple[str, str]]:
+    if integer(cmap.get("totem.version")) != 2 and ("totem.version" in cmap or config.nodes):
+        yield "totem.version", 'the totem section must contain "version: 2"'
+
+
+def _invalid_timers(cmap: Cmap, nodes: int) -> Iterator[tuple[str, str]]:
+    def setting(name: str, default: float) -> int:
+        return integer(cmap.get(f"totem.{name}")) or int(default)
+
+    coefficient = integer(cmap.get("totem.token_coefficient"))
+    added = max(0, nodes - 2) * (round(TOKEN_COEFFICIENT_S * 1000) if coefficient is None else coefficient)
+    token = setting("token", TOKEN_S * 1000) + added
+    divisor = setting("token_retransmits_before_loss_const", _RETRANSMITS) + 0.2
+    retransmit = setting("token_retransmit", token / divisor)
+    join, consensus = setting("join", _JOIN_MS), setting("consensus", 1.2 * token)
+    timers = {"token": token, "join": join, "consensus": consensus}
+    timers |= {name: setting(name, _MIN_TIMEOUT_MS) for name in ("merge", "downcheck", "max_network_delay")}
+    if retransmit < _MIN_TIMEOUT_MS and not setting("token_retransmit", 0):
+        least = _MIN_TIMEOUT_MS * divisor - added
+        rule = f"the token timeout is too short for the number of retransmits; use at least {least:.0f} ms"
+        yield "totem.token", rule
+        return
+    for name, value in (timers | {"token_retransmit": retransmit}).items():
+        if value < _MIN_TIMEOUT_MS:
+            yield f"totem.{name}", f"{name} must be at least {_MIN_TIMEOUT_MS} ms"
+    if setting("hold", _MIN_HOLD_MS) < _MIN_HOLD_MS:
+        yield "totem.hold", f"hold must be at least {_MIN_HOLD_MS} ms"
+    if consensus < join:
+        key = "consensus" if "totem.consensus" in cmap else "join"
+        yield f"totem.{key}", "the consensus timeout is shorter than the join timeout"
+    if setting("token_warning", 0) > 100:
+        yield "totem.token_warning", "token_warning must be a percentage from 0 to 100"
+
+
+def _invalid_transport(cmap: Cmap, config: ClusterConfig) -> Iterator[tuple[str, str]]:
+    cipher, digest = config.knet.cipher, config.knet.hash
+    crypto = (f"totem.{name}" for name in ("crypto_cipher", "crypto_hash", "secauth"))
+    crypto_key = next((key for key in crypto if key in cmap), "")
+    if cipher != "none" and digest == "none":
+        yield crypto_key, "encryption with crypto_cipher also requires crypto_hash"
+    if config.transport is Transport.KNET or is_for_corosync_2(cmap):
+        return
+    if len(config.knet.links) > 1:
+        yield "totem.transport", "corosync 3 supports a second link only with the knet transport"
+    if (cipher, digest) != ("none", "none"):
+        yield crypto_key, f"corosync 3 supports encryption only with the knet transport; {_COROSYNC_2_HINT}"
+
+
+def _invalid_interfaces(cmap: Cmap, config: ClusterConfig) -> Iterator[tuple[str, str]]:
+    for key, entry in cmap.items():
+        section, name = split_key(key)
+        if section != "totem.interface" or name not in keys.COROSYNC[section]:
+            continue
+        value = integer(entry)
+        if name == "ttl" and value != 1 and config.transport is not Transport.UDP:
+            yield key, "ttl can only be set for the udp transport"
+        elif name == "knet_link_priority" and (value or 1) != 1 and config.transport is not Transport.KNET:
+            yield key, "a link priority can only be set for knet"
+
+
+def _unused_interfaces(root: Section, config: ClusterConfig) -> Iterator[_Rejection]:
+    """Yield each ``interface`` section that configures a link for which the nodes have no addresses."""
+    numbers = {link.number for link in config.knet.links}
+    if config.transport is Transport.UDP or not any(node.links for node in config.nodes):
+        return
+    for interface in (section for totem in root.named("totem") for section in totem.named("interface")):
+        number = link_number(interface)
+        is_stored = any(entry.key != "linknumber" for entry in interface.entries)
+        if is_stored and number not in numbers and interface.last("ringnumber") is None:
+            yield interface, f"link {number} is configured here, but the nodes have no ring{number}_addr"
+
+
+def _invalid_nodes(root: Section, config: ClusterConfig) -> Iterator[_Rejection]:
+    sections = [node for nodelist in root.named("nodelist") for node in nodelist.named("node")]
+    numbers = {link.number for link in config.knet.links}
+    versions: dict[int, int] = {}
+    for section, node in zip(sections, config.nodes, strict=False):
+        for entry in section.entries:
+            number = entry.key.removeprefix("ring").removesuffix("_addr")
+            if entry.key == f"ring{number}_addr" and number.isdecimal() and int(number) >= MAX_LINKS:
+                yield entry, f"link numbers must be below {MAX_LINKS}"
+        for link, address in node.links:
+            parsed = literal_address(address)
+            if parsed is not None and versions.setdefault(link, parsed.version) != parsed.version:
+                yield section, f"the addresses of link {link} must all have the same IP version"
+        if {link for link, _ in node.links} != numbers:
+            yield section, "all nodes must have the same links"
+        if config.transport is not Transport.KNET:
+            continue
+        if not 0 < (node.node_id or 0) <= _MAX_KNET_NODE_ID:
+            yield section, f"knet requires a nodeid from 1 to {_MAX_KNET_NODE_ID} for every node"
+        if len(numbers) > 1 and not node.name:
+            yield section, "every node must have a name if the cluster has several links"

@@ -1,0 +1,67 @@
+"""Read a saved or pasted cluster configuration in either format."""
+
+from __future__ import annotations
+
+import re
+from pathlib import Path
+
+from multicast_harness._internal.errors import Problem, ScenarioError
+from multicast_harness._internal.scenario.cluster_config import cluster_conf, corosync_conf
+from multicast_harness._internal.scenario.cluster_config.model import ClusterConfig
+from multicast_harness._internal.scenario.source.decoding import decode, normalise_pasted_text
+
+MAX_BYTES = 1_000_000
+"""The maximum size of a cluster configuration file, in bytes.
+
+The configuration of a 384-node cluster is about a tenth of this size.
+"""
+_XML = re.compile(r"<\?xml\b[^>]*>|<!DOCTYPE\b|<cluster\b")
+_TYPOGRAPHIC = str.maketrans({**dict.fromkeys("\u201c\u201d\u201e\u201f\u2033", '"'), "\u2013": "-"})
+
+
+def read_file(file: Path) -> ClusterConfig:
+    """Read a configuration from a file. Raises ScenarioError."""
+    try:
+        data = file.read_bytes()
+    except OSError as error:
+        message = f"cannot read the file: {error.strerror}"
+        raise ScenarioError((Problem(file=file, line=1, column=1, message=message),)) from error
+    return read(data, file)
+
+
+def read(data: bytes | str, file: Path) -> ClusterConfig:
+    """Parse a configuration. ``file`` is only used in error locations. Raises ScenarioError."""
+    if len(data) > MAX_BYTES:
+        message = (
+            f"the file is larger than {MAX_BYTES:,} bytes, which is too large for a cluster configuration"
+        )
+        raise ScenarioError((Problem(file=file, line=1, column=1, message=message),))
+    try:
+        text = data if isinstance(data, str) else decode(data)
+    except UnicodeDecodeError as error:
+        message = "the file is not encoded in UTF-8 or UTF-16; save it as UTF-8"
+        raise ScenarioError((Problem(file=file, line=1, column=1, message=message),)) from error
+    text, is_xml = _normalize(text)
+    return cluster_conf.read(text, file) if is_xml else corosync_conf.read(text, file)
+
+
+def _normalize(text: str) -> tuple[str, bool]:
+    """Remove copy-and-paste artefacts from a cluster configuration, preserving line numbers.
+
+    Return the cleaned text and whether the text is XML.
+    """
+    text = normalise_pasted_text(text.replace("\r\n", "\n").replace("\r", "\n"))
+    xml = _from_first_element(text.translate(_TYPOGRAPHIC))
+    return xml or text, bool(xml)
+
+
+def _from_first_element(text: str) -> str:
+    """Blank out the XML declaration of a cluster.conf, and any shell prompt or title that precedes it.
+
+    The removed characters are replaced with spaces. Return "" if the text is not XML.
+    """
+    start = _XML.search(text)
+    if start is None:
+        return ""
+    end = start.end() if start[0].startswith("<?") else start.start()
+    return re.sub(r"[^\n]", " ", text[:end]) + text[end:]

@@ -1,0 +1,200 @@
+"""Generate the fault catalogue, ``docs/guides/faults.md``, from the descriptions in the scenario files.
+
+Run ``python -m multicast_harness._internal.scenario.faults [PAGE]`` to write the page. Each scenario folder
+represents one cause of faults. The index is built from the symptoms listed in the files, and each file gets
+an entry that lists its variants. No scenarios are run or evaluated.
+"""
+
+from __future__ import annotations
+
+import re
+import sys
+import textwrap
+from collections import Counter
+from collections.abc import Iterable, Iterator
+from dataclasses import dataclass
+from pathlib import Path
+
+from multicast_harness import shipped
+from multicast_harness._internal.scenario.flow_style import flow
+from multicast_harness._internal.scenario.source import Mapping, Node, Scalar, Sequence, read
+
+CAUSES = {
+    "querier-missing": "Missing querier",
+    "querier-lost": "Querier failures, elections and timers",
+    "two-switches": "Snooping across two switches",
+    "switch-settings": "Switch configuration",
+    "vlans": "VLANs",
+    "linux-bridge": "Linux bridges",
+    "open-vswitch": "Open vSwitch",
+    "host-firewall": "Host firewalls",
+    "hosts": "Host configuration and behaviour",
+    "nodes-and-links": "Membership changes and link failures",
+    "spanning-tree": "Spanning tree changes",
+    "cables": "Faulty or filtered links",
+    "size": "Packet size and MTU",
+    "addressing": "Group addressing",
+    "snooping-off": "Snooping disabled",
+    "scale": "Many nodes or groups",
+    "probe-tools": "Testing with omping, asmping and mcfirst",
+    "customers": "Example customer cases",
+    "cluster": "Corosync and Hazelcast clusters",
+    "quorum": "Quorum rules and quorum devices",
+    "fencing": "Stalled rings and fencing",
+}
+"""The headings for the folders of ``scenarios/``, in page order. Other folders follow alphabetically."""
+
+_SUFFIX = ".scenario.yaml"
+_WIDTH = 108
+_SPACE_PLACEHOLDER = "\0"
+_NO_CHANGE = frozenset({"role", "about", "expect", "speed", "duration", "quirk"})
+"""The variant keys that do not change the network."""
+_INTRODUCTION = """\
+# Fault catalogue
+
+This page is generated from the files in `scenarios/`. To change it, edit those files and run `make faults`.
+
+Look up your symptom in the table, then run the scenario that most closely matches your network. `mcast run`
+runs the scenario in a lab, and `mcast predict` simulates it without a lab. Both commands accept the paths on
+this page from any working directory. All times are given in [scenario time](../reference/glossary.md).
+
+Each scenario has several variants. A *fault* variant reproduces the problem, a *fix* variant resolves it,
+and a *control* variant provides a baseline for comparison. If a variant overrides settings of the base
+scenario, the overrides follow its description. To run a single variant, pass `FILE::VARIANT`. To run all
+fault variants, use `pytest scenarios/ -m fault`.
+
+The behaviour of each vendor's switch is defined by its [profile](../reference/platforms.md).
+`mcast check FILE` lists the profile values that have not been confirmed by a source.
+"""
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class _Entry:
+    """A scenario file in the catalogue. ``path`` is relative to ``scenarios/``."""
+
+    path: Path
+    tree: Mapping
+
+    @property
+    def folder(self) -> str:
+        """The top-level folder of the scenario file. Each folder represents one cause of faults."""
+        return self.path.parts[0]
+
+    @property
+    def name(self) -> str:
+        """The file name without its suffix."""
+        return self.path.name.removesuffix(_SUFFIX)
+
+    def texts(self, key: str) -> tuple[str, ...]:
+        """Return the strings under a key whose value is a string or a list of strings."""
+        return _texts(self.tree.get(key))
+
+    @property
+    def cause(self) -> str:
+        """The heading of the fault catalogue section that lists this scenario file."""
+        return CAUSES.get(self.folder, self.folder.replace("-", " ").capitalize())
+
+
+def render_catalogue(folder: Path) -> str:
+    """Render the catalogue of all scenario files under ``folder``, whose subfolders are the causes."""
+    entries = sorted((_entry(path, folder) for path in folder.glob(f"*/**/*{_SUFFIX}")), key=_order)
+    return "\n".join((_INTRODUCTION, *_index(entries), *_sections(entries)))
+
+
+def _entry(path: Path, folder: Path) -> _Entry:
+    tree = read(path)
+    assert isinstance(tree, Mapping), path
+    return _Entry(path=path.relative_to(folder), tree=tree)
+
+
+def _order(entry: _Entry) -> tuple[int, str, str]:
+    known = list(CAUSES)
+    return known.index(entry.folder) if entry.folder in known else len(known), entry.folder, entry.name
+
+
+def _index(entries: list[_Entry]) -> Iterator[str]:
+    """Yield the index table, with a row per symptom and cause. The most common symptoms come first."""
+    yield "| Symptom | Category | Scenarios |"
+    yield "|---|---|---|"
+    for symptom, _ in Counter(text for entry in entries for text in entry.texts("symptom")).most_common():
+        label = symptom
+        matching = [entry for entry in entries if symptom in entry.texts("symptom")]
+        for cause in dict.fromkeys(entry.cause for entry in matching):
+            links = ", ".join(f"[{entry.name}](#{entry.name})" for entry in matching if entry.cause == cause)
+            yield f"| {label} | {cause} | {links} |"
+            label = ""
+    yield ""
+
+
+def _sections(entries: list[_Entry]) -> Iterator[str]:
+    for cause in dict.fromkeys(entry.cause for entry in entries):
+        yield f"## {cause}\n"
+        for entry in entries:
+            if entry.cause == cause:
+                yield from _lines(entry)
+
+
+def _lines(entry: _Entry) -> Iterator[str]:
+    """Yield the Markdown lines for one scenario in the fault catalogue.
+
+    The lines give the title, description, symptoms, run command, variants and sources.
+    """
+    yield f"### {entry.name}\n"
+    yield _wrapped(" ".join((f"**{entry.texts('scenario')[0]}.**", *entry.texts("about")))) + "\n"
+    if symptoms := entry.texts("symptom"):
+        yield _wrapped(f"{'Symptoms' if len(symptoms) > 1 else 'Symptom'}: {'; '.join(symptoms)}.") + "\n"
+    yield f"    mcast run scenarios/{entry.path}\n"
+    variants = entry.tree.get("variants")
+    if isinstance(variants, Mapping):
+        yield from _bullet_list("Variants", (_variant(key.text, body) for key, body in variants.entries))
+    yield from _bullet_list("Sources", entry.texts("source"))
+
+
+def _bullet_list(heading: str, items: Iterable[str]) -> Iterator[str]:
+    yield f"{heading}:\n"
+    for item in items:
+        yield _wrapped(item, "- ")
+    yield ""
+
+
+def _variant(name: str, body: Node) -> str:
+    """Format a variant's name, role and description, and its changes to the base scenario."""
+    assert isinstance(body, Mapping), name
+    role, about = (" ".join(_texts(body.get(key))) for key in ("role", "about"))
+    sentences = [f"{about.removesuffix('.')}."] if about else []
+    if changes := flow(body, leave_out=_NO_CHANGE):
+        sentences.append(f"Overrides: `{changes}`")
+    return f"`{name}` ({role}): {' '.join(sentences) or 'Runs the base scenario unchanged.'}"
+
+
+def _texts(node: Node | None) -> tuple[str, ...]:
+    match node:
+        case Scalar():
+            return (" ".join(node.text.split()),)
+        case Sequence():
+            return tuple(text for item in node.items for text in _texts(item))
+        case _:
+            return ()
+
+
+def _wrapped(text: str, bullet: str = "") -> str:
+    """Wrap text without breaking inline code spans."""
+    protected = re.sub("`[^`]*`", lambda code: code[0].replace(" ", _SPACE_PLACEHOLDER), text)
+    filled = textwrap.fill(
+        protected,
+        width=_WIDTH,
+        initial_indent=bullet,
+        subsequent_indent=" " * len(bullet),
+        break_long_words=False,
+        break_on_hyphens=False,
+    )
+    return filled.replace(_SPACE_PLACEHOLDER, " ")
+
+
+def main(file: Path) -> None:
+    """Write the catalogue of the bundled scenarios."""
+    file.write_text(render_catalogue(shipped.folder("scenarios")), encoding="utf-8")
+
+
+if __name__ == "__main__":
+    main(Path(sys.argv[1]) if len(sys.argv) > 1 else Path("docs/guides/faults.md"))

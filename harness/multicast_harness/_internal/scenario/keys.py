@@ -1,0 +1,53 @@
+"""Look up the valid keys at a location in a scenario, using the pydantic models.
+
+The functions serve code that refers to a scenario's values from outside the scenario file. A location is a
+path of the file's keys, without the union tags that pydantic inserts into its error locations.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Sequence
+from types import UnionType
+from typing import Annotated, Any, Union, get_args, get_origin
+
+from pydantic import BaseModel
+
+from multicast_harness._internal.scenario.model import Scenario
+
+
+def known_keys(loc: Sequence[str | int]) -> tuple[str, ...]:
+    """Return the valid keys at a location in a scenario file.
+
+    The result is empty if the keys at that location are user-defined names, or if the location holds a scalar
+    value.
+    """
+    found = (
+        field.alias or name
+        for annotation in _annotations(Scenario, tuple(loc))
+        if isinstance(annotation, type) and issubclass(annotation, BaseModel)
+        for name, field in annotation.model_fields.items()
+    )
+    return tuple(dict.fromkeys(found))
+
+
+def has_user_defined_keys(loc: Sequence[str | int]) -> bool:
+    """Return whether the keys at a location are user-defined, such as device, stream or VLAN names."""
+    return any(get_origin(annotation) is dict for annotation in _annotations(Scenario, tuple(loc)))
+
+
+def _annotations(annotation: Any, loc: tuple[str | int, ...]) -> Iterator[Any]:
+    """Yield the types at ``loc``, following every member of a union."""
+    origin = get_origin(annotation)
+    if origin is Annotated:
+        yield from _annotations(get_args(annotation)[0], loc)
+    elif origin in {Union, UnionType}:
+        for arm in get_args(annotation):
+            yield from _annotations(arm, loc)
+    elif not loc:
+        yield annotation
+    elif origin in {dict, tuple}:
+        yield from _annotations(get_args(annotation)[1 if origin is dict else 0], loc[1:])
+    elif isinstance(annotation, type) and issubclass(annotation, BaseModel):
+        for name, field in annotation.model_fields.items():
+            if loc[0] == (field.alias or name):
+                yield from _annotations(field.annotation, loc[1:])

@@ -1,0 +1,185 @@
+"""Scenario models for link impairments: loss, delay, duplication and rate limits.
+
+An impairment can be limited to one kind of frame or one direction. An impairment under the ``impair`` key of
+a node, router or link applies from the start of the scenario. Timeline steps use the same keys. Sizes are IP
+packet sizes in bytes, and durations are in scenario time. This module also has the models for the spanning
+tree and for flapping links.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Mapping
+from enum import StrEnum
+from typing import Annotated, Any, ClassVar, Self
+
+from pydantic import Discriminator, Field, Tag, model_validator
+
+from multicast_harness._internal.scenario.fields import (
+    Bandwidth,
+    DeviceName,
+    Duration,
+    Length,
+    LinkName,
+    Pair,
+    Share,
+)
+from multicast_harness._internal.scenario.strict import Strict
+
+MAX_FLAPS = 1000
+
+
+class Only(StrEnum):
+    """The kind of frame that is affected. By default, all frames are affected."""
+
+    MULTICAST = "multicast"
+    UNICAST = "unicast"
+    IGMP = "igmp"
+    MLD = "mld"
+    LAST_HOP = "last-hop"
+
+
+class Frames(Strict):
+    """A filter that selects frames. Broadcasts, such as ARP requests, are neither multicast nor unicast."""
+
+    only: Only | None = Field(
+        None,
+        description=(
+            'Affect only this kind of frame. "multicast" includes IGMP and MLD. "last-hop" selects '
+            "packets with a TTL of 1, which routers do not forward."
+        ),
+    )
+    larger_than: int | None = Field(
+        None, ge=0, le=65535, description="Affect only IP packets that are larger than this number of bytes."
+    )
+
+
+class Impairment(Frames):
+    """A link impairment. If it has several effects, all of them apply, starting with loss."""
+
+    loss: Share | None = Field(
+        None, description="The percentage of frames that are dropped at random. 100% drops all frames."
+    )
+    delay: Length | None = Field(None, description="The delay that is added to every frame.")
+    jitter: Length | None = Field(
+        None, description="The maximum variation of the delay. Jitter can reorder frames."
+    )
+    duplicate: Share | None = Field(
+        None, description="The percentage of frames that are duplicated at random."
+    )
+    rate: Bandwidth | None = Field(
+        None, description="The bandwidth limit. Traffic above the limit is queued."
+    )
+    queue: int | None = Field(
+        None, ge=64, le=1 << 30, description="The queue size in bytes. Frames that do not fit are dropped."
+    )
+
+    @model_validator(mode="after")
+    def _check_effects(self) -> Self:
+        if not any((self.loss, self.delay, self.jitter, self.duplicate, self.rate)):
+            raise ValueError("this impairment has no effect; add loss, delay, jitter, duplicate or rate")
+        if self.jitter is not None and (self.delay is None or self.jitter > self.delay):
+            raise ValueError("jitter requires a delay that is at least as long as the jitter")
+        if self.queue is not None and self.rate is None:
+            raise ValueError('"queue" requires "rate"')
+        return self
+
+
+class CableImpairment(Impairment):
+    """An impairment that applies to a link from the start of the scenario.
+
+    The link may belong to a node or router, or connect two switches.
+    """
+
+    from_: str | None = Field(
+        None, alias="from", description="Impair only the direction in which this end is the sender."
+    )
+
+
+def _impairments_kind(value: Any) -> str:
+    return "one" if isinstance(value, dict | CableImpairment) else "several"
+
+
+CableImpairments = Annotated[
+    Annotated[CableImpairment, Tag("one")] | Annotated[tuple[CableImpairment, ...], Tag("several")],
+    Discriminator(_impairments_kind),
+]
+
+
+class CableDirection(Strict):
+    """One direction of a link (``from`` and ``to``), or both directions (``between``).
+
+    The ends must be directly connected: a node and its switch, or two switches.
+    """
+
+    elsewhere: ClassVar[Mapping[str, str]] = dict.fromkeys(
+        ("link", "node", "switch", "port"),
+        'identify the link by both of its ends, such as "between: [n1, sw1]"',
+    )
+
+    between: Pair | None = Field(None, description="The two ends of the link. Selects both directions.")
+    from_: str | None = Field(
+        None, alias="from", description="The sending end, to select a single direction."
+    )
+    to: str | None = Field(None, description="The receiving end, to select a single direction.")
+
+    @model_validator(mode="before")
+    @classmethod
+    def _require_mapping(cls, value: Any) -> Any:
+        if isinstance(value, str | list):
+            raise ValueError(
+                'expected a mapping: use "{between: [n1, sw1]}" for both directions, or "{from: n1, to: '
+                'sw1}" for one direction'
+            )
+        return value
+
+    @model_validator(mode="after")
+    def _check_direction(self) -> Self:
+        ends = (self.from_, self.to)
+        if (self.between is None) == (ends == (None, None)) or (self.between is None and None in ends):
+            raise ValueError(
+                'the link direction is missing or ambiguous; use either "between: [a, b]" for both '
+                'directions, or "from: a" and "to: b" for one direction'
+            )
+        return self
+
+
+class Silence(CableDirection, Frames):
+    """A link, or one direction of a link, that silently drops all matching frames."""
+
+
+class Impair(CableDirection, Impairment):
+    """A timeline step that adds an impairment to a link.
+
+    Existing impairments of the link remain in effect.
+    """
+
+
+class Flap(Strict):
+    """A link that repeatedly goes down and comes back up.
+
+    ``down`` and ``up`` are the durations of the two phases, and ``times`` is the number of cycles.
+    """
+
+    elsewhere: ClassVar[Mapping[str, str]] = {
+        "between": 'a flap always affects both directions, so use "link: [n1, sw1]"'
+    }
+
+    link: LinkName = Field(description="The link, given as a node, a port (sw1:p3) or two switches.")
+    down: Length = Field(description="How long the link stays down in each cycle.")
+    up: Length = Field(description="How long the link stays up in each cycle.")
+    times: int = Field(ge=1, le=MAX_FLAPS, description="The number of times that the link goes down.")
+
+
+class SpanningTree(Strict):
+    """Spanning tree settings. Redundant links are blocked until a link in the tree goes down."""
+
+    root: DeviceName | None = Field(
+        None, description="The root switch. Defaults to the first switch in the file."
+    )
+    change_over: Duration = Field(
+        30.0,
+        description=(
+            "The convergence time, from a link change until another link starts forwarding. This is twice "
+            "the IEEE 802.1D forward delay."
+        ),
+    )

@@ -1,0 +1,410 @@
+"""Load scenario files: merge variants over the base, expand topologies and locate all errors.
+
+This is the package's entry point for reading files. It validates only the structure. Names are resolved
+during planning, which uses the positions in ``LoadedVariant.tree`` to report errors.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Iterable, Sequence
+from dataclasses import dataclass, field, replace
+from pathlib import Path
+
+from pydantic import TypeAdapter, ValidationError
+
+from multicast_harness._internal.errors import Problem, ScenarioError
+from multicast_harness._internal.scenario import topology, validation_errors
+from multicast_harness._internal.scenario.error_recovery import (
+    NO_NETWORK,
+    ValidationGaps,
+    find_validation_gaps,
+    gaps_from_removal,
+    salvage,
+)
+from multicast_harness._internal.scenario.flow_style import flow
+from multicast_harness._internal.scenario.missing_files import describe_missing
+from multicast_harness._internal.scenario.model import Scenario, Variant, VariantRole
+from multicast_harness._internal.scenario.profiles import Profile, is_file, read_profile
+from multicast_harness._internal.scenario.roles import find_indistinguishable_fixes
+from multicast_harness._internal.scenario.source import (
+    APPENDED,
+    FilePosition,
+    Mapping,
+    Node,
+    Scalar,
+    find,
+    merge,
+    path_of,
+    read,
+    to_data,
+)
+from multicast_harness._internal.scenario.vlans import with_vlans_as_mappings
+
+SUFFIX = ".scenario.yaml"
+BASE = "base"
+"""The name of the implicit variant in a file that defines no variants."""
+
+
+_VARIANTS: TypeAdapter[Variant] = TypeAdapter(Variant)
+Change = Callable[[Mapping], Mapping]
+"""A function that transforms a scenario's tree."""
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class LoadedVariant:
+    """A scenario variant merged over the base scenario.
+
+    ``tree`` is the YAML tree, which holds the file position of each value.
+    """
+
+    file: Path
+    name: str
+    role: VariantRole | None
+    about: str
+    scenario: Scenario
+    tree: Mapping
+    written: Mapping
+    """The variant's YAML tree before the topology reference was expanded."""
+    profiles: dict[str, Profile] = field(default_factory=dict)
+    """The user's custom profiles, keyed by their paths as written. Unreadable profiles are omitted."""
+    warnings: tuple[Problem, ...] = ()
+    """Warnings that result from comparing the variants with each other."""
+    doubts: ValidationGaps | None = None
+    """The checks that are unreliable for this variant, or None if the variant is structurally valid.
+
+    If the variant is invalid, the invalid parts were removed so that the rest could be checked. Such a
+    variant is never run.
+    """
+
+    def where(self, loc: Sequence[str | int], *, key: bool = False) -> FilePosition:
+        """Return the file position of the value at ``loc``, or of its key if ``key`` is true.
+
+        If the value does not exist, return the position of its nearest existing ancestor.
+        """
+        return find(self.tree, loc, key=key)
+
+    def text(self, loc: Sequence[str | int], *, leave_out: frozenset[str] = frozenset()) -> str:
+        """Return the source text of the value at ``loc`` on one line. Raises KeyError if it is missing."""
+        node: Node | None = self.tree
+        for part in loc:
+            match node:
+                case Mapping():
+                    node = node.get(str(part))
+                case Scalar() | None:
+                    node = None
+                case _:
+                    node = node.items[part] if isinstance(part, int) and part < len(node.items) else None
+        if node is None:
+            raise KeyError(tuple(loc))
+        return flow(node, leave_out=leave_out)
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class LoadedFile:
+    """A scenario file with all of its variants, in file order."""
+
+    file: Path
+    title: str
+    variants: tuple[LoadedVariant, ...]
+
+    def variant(self, name: str) -> LoadedVariant:
+        """Return a variant by name. Raises KeyError if it does not exist."""
+        for variant in self.variants:
+            if variant.name == name:
+                return variant
+        raise KeyError(name)
+
+
+def load(path: Path) -> LoadedFile:
+    """Load all variants of a file. Raises ScenarioError listing each structural error once."""
+    loaded, problems = examine(path)
+    if problems:
+        raise ScenarioError(problems)
+    return loaded
+
+
+def examine(path: Path) -> tuple[LoadedFile, tuple[Problem, ...]]:
+    """Load all variants of a file, and return them with any structural errors.
+
+    Invalid parts are removed from the variants. Raises ScenarioError if nothing usable remains.
+    """
+    tree = read(path)
+    if not isinstance(tree, Mapping):
+        raise ScenarioError(
+            (tree.where.problem('a scenario file must be a mapping with keys such as "scenario: title"'),)
+        )
+    problems: list[Problem] = []
+    variants: list[LoadedVariant] = []
+    for name, merged, doubts in _merged(tree, problems):
+        variant = _variant(path, name, merged, doubts, problems)
+        if variant is not None:
+            variants.append(variant)
+    if not variants:
+        raise ScenarioError(tuple(problems))
+    if problems:  # a variant can mask an error in its base, but cannot restore what the error removed
+        hidden = find_validation_gaps(_without(tree, frozenset({"variants"})))
+        if hidden != ValidationGaps():
+            variants = [
+                replace(variant, doubts=(variant.doubts or ValidationGaps()) | hidden) for variant in variants
+            ]
+    else:
+        variants = _with_warnings(tree, variants)
+    loaded = LoadedFile(file=path, title=variants[0].scenario.scenario, variants=tuple(variants))
+    return loaded, tuple(problems)
+
+
+def _with_warnings(tree: Mapping, variants: list[LoadedVariant]) -> list[LoadedVariant]:
+    found = dict(find_indistinguishable_fixes([(variant.name, variant.scenario) for variant in variants]))
+    return [
+        replace(
+            variant, warnings=(find(tree, ("variants", variant.name), key=True).problem(found[variant.name]),)
+        )
+        if variant.name in found
+        else variant
+        for variant in variants
+    ]
+
+
+def revise_variant(variant: LoadedVariant, *, early: Change, late: Change) -> LoadedVariant:
+    """Return the variant with programmatic changes applied and validated as if they were in the file.
+
+    ``early`` transforms the YAML tree before the topology is expanded, and ``late`` transforms the tree
+    afterwards. Raises ScenarioError listing all structural errors, at the positions stored in the new tree
+    nodes.
+    """
+    problems: list[Problem] = []
+    result = _variant(variant.file, variant.name, early(variant.written), None, problems, late)
+    if problems or result is None:
+        raise ScenarioError(tuple(problems))
+    return result
+
+
+def files(paths: Iterable[Path]) -> tuple[Path, ...]:
+    """Return the scenario files in ``paths``, searching folders, sorted and without duplicates.
+
+    An explicitly listed file is included regardless of its name. Raises ScenarioError if a path does not
+    exist.
+    """
+    found: dict[Path, Path] = {}
+    problems: list[Problem] = []
+    for path in paths:
+        if path.is_dir():
+            found.update((file.absolute(), file) for file in path.rglob(f"*{SUFFIX}"))
+        elif path.exists():
+            found[path.absolute()] = path
+        else:
+            problems.append(Problem(file=path, line=1, column=1, message=describe_missing(path)))
+    if problems:
+        raise ScenarioError(tuple(problems))
+    return tuple(sorted(found.values()))
+
+
+def _merged(tree: Mapping, problems: list[Problem]) -> list[tuple[str, Mapping, ValidationGaps | None]]:
+    """Merge each variant over the base scenario.
+
+    For each variant, return its name, its YAML tree before topology expansion, and a record of any checks
+    that errors have made unreliable.
+    """
+    base = _without(tree, frozenset({"variants"}))
+    variants = tree.get("variants")
+    if variants is None or (isinstance(variants, Scalar) and variants.value is None):
+        return [(BASE, base, None)]
+    if not isinstance(variants, Mapping):
+        problems.append(
+            variants.where.problem('"variants" must be a mapping from each variant\'s name to its changes')
+        )
+        return [(BASE, base, _all_section_gaps(base))]
+    if not variants.entries:
+        return [(BASE, base, None)]
+    merged: list[tuple[str, Mapping, ValidationGaps | None]] = []
+    for key, change in variants.entries:
+        problems.extend(_name_errors(key))
+        sound, wrong = _validate_change(change, problems)
+        result = _merge_over(base, sound)
+        doubts = None if wrong is None else _variant_gaps(base, change, wrong)
+        merged.append((key.text, result, doubts))
+    return merged
+
+
+def _merge_over(base: Mapping, change: Node) -> Mapping:
+    result = merge(base, _normalise(change), append=APPENDED)
+    if not isinstance(result, Mapping):
+        raise AssertionError("expected the result of merging two mappings to be a mapping")
+    return result
+
+
+def _variant_gaps(base: Mapping, change: Node, wrong: tuple[str, ...]) -> ValidationGaps:
+    """Return the checks that become unreliable when a variant's invalid keys are removed."""
+    if not isinstance(change, Mapping):
+        return _all_section_gaps(base)
+    doubts = ValidationGaps()
+    for name in wrong:
+        doubts |= gaps_from_removal(_merge_over(base, change), (name,))
+    return doubts
+
+
+def _all_section_gaps(tree: Mapping) -> ValidationGaps:
+    """Mark the validation checks of all scenario sections as unreliable.
+
+    This is needed for an invalid variant, which may have been meant to change any section.
+    """
+    doubts = ValidationGaps()
+    for section in ("network", "traffic", "timeline"):
+        doubts |= gaps_from_removal(tree, (section,))
+    return doubts
+
+
+def _name_errors(key: Scalar) -> tuple[Problem, ...]:
+    bare = key.text.replace("-", "").replace("_", "")
+    if key.text.isascii() and key.text[:1].isalpha() and bare.isalnum():
+        return ()
+    return (
+        key.where.problem(
+            f'"{key.text}" is not a valid name; start with a letter and use only letters, digits, "-" and "_"'
+        ),
+    )
+
+
+def _validate_change(change: Node, problems: list[Problem]) -> tuple[Node, tuple[str, ...] | None]:
+    """Validate a variant before it is merged over the base scenario.
+
+    Return the variant without its invalid keys, and the names of those keys. A key is invalid if it is
+    unknown or its value has the wrong type. For a valid variant, None is returned in place of the names.
+    """
+    if isinstance(change, Scalar) and change.value is None:
+        return change, None
+    present = change
+    if isinstance(change, Mapping):  # a null deletes the base's value, whatever its type
+        nulls = {k.text for k, v in change.entries if isinstance(v, Scalar) and v.value is None}
+        present = _without(change, frozenset(nulls & set(Variant.model_fields)))
+    try:
+        _VARIANTS.validate_python(to_data(present))
+    except ValidationError as error:
+        problems.extend(validation_errors.problems(error, change, Variant))
+        if not isinstance(change, Mapping):
+            return Mapping(entries=(), where=change.where), ()
+        keys = (str(part) for detail in error.errors() for part in path_of(change, detail["loc"])[:1])
+        wrong = tuple(dict.fromkeys(keys))
+        return _without(change, frozenset(wrong)), wrong
+    return change, None
+
+
+def _identity(tree: Mapping) -> Mapping:
+    return tree
+
+
+def _variant(
+    path: Path,
+    name: str,
+    merged: Mapping,
+    doubts: ValidationGaps | None,
+    problems: list[Problem],
+    change: Change = _identity,
+) -> LoadedVariant | None:
+    """Load a variant, or its valid parts, and append structural errors to ``problems``.
+
+    Return None if nothing usable remains.
+    """
+    tree = merged
+    use = merged.get("topology")
+    if use is not None:
+        try:
+            tree = _with_network(merged, with_vlans_as_mappings(topology.network(use, path)))
+        except ScenarioError as error:
+            problems.extend(error.problems)
+            tree = _without(merged, frozenset({"topology"}))
+            doubts = (doubts or ValidationGaps()) | NO_NETWORK
+    tree = change(tree)
+    scenario = _check(tree, problems)
+    if scenario is None:
+        rest = salvage(tree, doubts or ValidationGaps())
+        if rest is None:
+            return None
+        scenario, tree, doubts = rest.scenario, rest.tree, rest.doubts
+    return LoadedVariant(
+        file=path,
+        name=name,
+        role=scenario.role,
+        about=scenario.about,
+        scenario=scenario,
+        tree=tree,
+        written=merged,
+        profiles=_custom_profiles(path, scenario, tree, problems),
+        doubts=doubts,
+    )
+
+
+def _custom_profiles(
+    path: Path, scenario: Scenario, tree: Mapping, problems: list[Problem]
+) -> dict[str, Profile]:
+    """Read the custom profiles, whose paths are relative to the scenario. Errors go to ``problems``."""
+    found: dict[str, Profile] = {}
+    sections = (("switches", scenario.network.switches), ("bridges", scenario.network.bridges))
+    for section, switches in sections:
+        for name, switch in switches.items():
+            written = switch.profile
+            if not is_file(written) or written in found:
+                continue
+            file = path.parent / written
+            if "\0" in written or not file.is_file():
+                place = find(tree, ("network", section, name, "profile"))
+                problems.append(place.problem(f'the profile file "{written}" does not exist'))
+                continue
+            try:
+                found[written] = read_profile(topology.display_path(file))
+            except ScenarioError as error:
+                problems.extend(error.problems)
+    return found
+
+
+def _check(tree: Mapping, problems: list[Problem]) -> Scenario | None:
+    try:
+        return Scenario.model_validate(to_data(tree))
+    except ValidationError as error:
+        problems.extend(validation_errors.problems(error, tree, Scenario))
+        return None
+
+
+def _with_network(tree: Mapping, base: Node) -> Mapping:
+    """Merge a scenario's ``network`` section over the network from its topology file.
+
+    The ``topology`` key is kept for display.
+    """
+    own = tree.get("network")
+    if own is not None and not isinstance(own, Mapping):
+        return tree
+    joined = base if own is None else merge(base, own, append=frozenset())
+    key = tree.key("network") or Scalar(value="network", text="network", where=base.where)
+    rest = tuple((k, v) for k, v in tree.entries if k.text != "network")
+    return Mapping(entries=(*rest, (key, joined)), where=tree.where)
+
+
+def _normalise(node: Node) -> Node:
+    """Expand the shorthand for the topology and for VLAN lists to mappings, in a scenario or variant."""
+    if not isinstance(node, Mapping):
+        return node
+    entries = tuple((key, _long_form(key.text, value)) for key, value in node.entries)
+    return Mapping(entries=entries, where=node.where)
+
+
+def _long_form(key: str, value: Node) -> Node:
+    match key:
+        case "topology" if not _is_null(value):
+            return topology.use_as_mapping(value)
+        case "network":
+            return with_vlans_as_mappings(value)
+        case _:
+            return value
+
+
+def _is_null(node: Node) -> bool:
+    return isinstance(node, Scalar) and node.value is None
+
+
+def _without(tree: Mapping, names: frozenset[str]) -> Mapping:
+    """Return the YAML tree without the given top-level keys, and with topology shorthand expanded."""
+    normal = _normalise(tree)
+    if not isinstance(normal, Mapping):
+        raise AssertionError("expected the transformed tree to be a mapping")
+    entries = tuple((key, value) for key, value in normal.entries if key.text not in names)
+    return Mapping(entries=entries, where=tree.where)

@@ -1,0 +1,62 @@
+"""Decide which ``*.scenario.yaml`` files belong to this harness, since other tools use that suffix too.
+
+A file belongs to the harness if it has at least three of ``KEYS`` at its top level. Every scenario with a
+network has three of those keys and most have five, so a file that lacks one or two is usually still
+recognised and its errors are reported. Keys that other scenario languages also use (name, description, seed,
+timeline, steps) are not counted.
+
+The check applies to files discovered by ``pytest`` or by a command that is given a folder. A file passed
+explicitly to a command is always treated as a scenario.
+"""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Iterable
+from pathlib import Path
+
+from multicast_harness._internal.errors import ScenarioError
+from multicast_harness._internal.scenario.source import Mapping, parse
+from multicast_harness._internal.scenario.source.decoding import decode
+from multicast_harness._internal.scenario.source.reader import MAX_BYTES
+
+KEYS = frozenset({"scenario", "source", "network", "topology", "traffic", "expect", "variants"})
+MIN_KEYS = 3
+_MAX_SHOWN = 4
+"""The maximum number of file names to list. The remaining files are only counted."""
+
+_KEY_AT_MARGIN = re.compile(r"""^["']?(\w+)["']?[ \t]*:(?=\s|$)""", re.MULTILINE)
+
+
+def is_scenario_file(path: Path) -> bool:
+    """Return whether a file is a scenario for this harness. Return False if it cannot be read."""
+    try:
+        with path.open("rb") as stream:
+            text = decode(stream.read(MAX_BYTES), "replace")
+    except OSError:
+        return False
+    # Scan for unindented keys first, because an error can make the file invalid YAML.
+    return _has_enough_keys(_KEY_AT_MARGIN.findall(text)) or _has_enough_keys(_keys(text, path))
+
+
+def describe_skipped_files(files: Iterable[Path]) -> str:
+    """Return the message about files that were skipped because they belong to other tools."""
+    names = [str(file) for file in files]
+    more = f" and {len(names) - _MAX_SHOWN} more" if len(names) > _MAX_SHOWN else ""
+    return f"skipped files that are not multicast-harness scenarios: {', '.join(names[:_MAX_SHOWN])}{more}"
+
+
+def _has_enough_keys(keys: list[str]) -> bool:
+    return len(KEYS.intersection(keys)) >= MIN_KEYS
+
+
+def _keys(text: str, path: Path) -> list[str]:
+    """Return a file's top-level keys by parsing it as YAML.
+
+    Parsing is needed for files that use flow style or in which every line is indented.
+    """
+    try:
+        tree = parse(text, path)
+    except ScenarioError:
+        return []
+    return [key.text for key, _ in tree.entries] if isinstance(tree, Mapping) else []

@@ -1,0 +1,56 @@
+"""Vendor profiles, which describe the default behaviour of each switch platform and how well it is verified.
+
+Each platform has a data file in this package, which :func:`load` reads. A file specifies the values that were
+looked up in a source or recalled without verification, and inherits all other values from another profile,
+usually ``rfc``. This package depends on the settings of ``SnoopingConfig``, but not on scenarios or labs. Do
+not subclass a profile. If the existing settings cannot describe a platform, add a setting.
+"""
+
+from __future__ import annotations
+
+from typing import TYPE_CHECKING
+
+from multicast_harness._internal.scenario.profiles.kernels import renamed
+from multicast_harness._internal.scenario.profiles.model import (
+    BehaviourClass,
+    DataPlane,
+    PlatformQuirks,
+    Profile,
+    Provenance,
+    QuerierDefaults,
+)
+
+if TYPE_CHECKING:
+    from multicast_harness._internal.scenario.profiles.loader import (
+        SUFFIX,
+        is_file,
+        load,
+        names,
+        read_profile,
+    )
+
+__all__ = [
+    "SUFFIX",
+    "BehaviourClass",
+    "DataPlane",
+    "PlatformQuirks",
+    "Profile",
+    "Provenance",
+    "QuerierDefaults",
+    "is_file",
+    "load",
+    "names",
+    "read_profile",
+    "renamed",
+]
+
+_LAZY_NAMES = frozenset({"SUFFIX", "is_file", "load", "names", "read_profile"})
+
+
+def __getattr__(name: str) -> object:
+    """Import the loader lazily, because a lab process uses the platform types but does not read profiles."""
+    if name not in _LAZY_NAMES:
+        raise AttributeError(f"module {__name__!r} has no attribute {name!r}")
+    from multicast_harness._internal.scenario.profiles import loader  # noqa: PLC0415
+
+    return getattr(loader, name)

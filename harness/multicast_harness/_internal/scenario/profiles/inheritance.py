@@ -1,0 +1,47 @@
+"""Profile inheritance: a profile takes every value that its file omits from its base.
+
+Values that the RFCs derive from other settings are recomputed when the derived profile changes those
+settings, just as when a scenario changes them (see ``update_derived``).
+"""
+
+from __future__ import annotations
+
+from collections.abc import Mapping, Sequence
+from dataclasses import replace
+from ipaddress import IPv4Address
+from typing import Any
+
+from multicast_harness._internal.net.protocols.querier_times import update_derived
+from multicast_harness._internal.scenario.profiles.model import DERIVED, Profile, Provenance
+
+_NO_ADDRESS = IPv4Address(0)
+
+
+def derive_profile(
+    base: Profile, own: Mapping[str, Any], querier: Mapping[str, Any], provenance: Sequence[Provenance]
+) -> Profile:
+    """Return ``base`` with the fields in ``own`` and the querier fields in ``querier`` overridden.
+
+    Raises ValueError if the resulting querier configuration is invalid.
+    """
+    written = {origin.setting: origin for origin in provenance}
+    origins = {origin.setting: _inherited(origin, base.name) for origin in base.provenance} | written
+    defaults = replace(base.querier_defaults, **querier)
+    profile = replace(base, **own, querier_defaults=defaults, provenance=tuple(origins.values()))
+    fixed = profile.fixed | {DERIVED[setting] for setting in written if setting in DERIVED}
+    before, after = (source.querier_config(address=_NO_ADDRESS, mac=b"") for source in (base, profile))
+    followed = update_derived(before, after, fixed)
+    return replace(
+        profile,
+        last_member_count=followed.last_member_count,
+        querier_defaults=replace(
+            defaults,
+            startup_interval_s=followed.startup_query_interval_s,
+            startup_count=followed.startup_query_count,
+            other_querier_interval_s=followed.other_querier_present_interval_s,
+        ),
+    )
+
+
+def _inherited(origin: Provenance, base: str) -> Provenance:
+    return replace(origin, verified=False, inherited_from=origin.inherited_from or base)

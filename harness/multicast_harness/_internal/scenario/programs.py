@@ -1,0 +1,81 @@
+"""Scenario models for the user's own programs and for the timeline steps that control them."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping
+from typing import Annotated, Any, ClassVar
+
+from pydantic import BeforeValidator, Field, GetJsonSchemaHandler, WithJsonSchema, field_validator
+from pydantic.json_schema import JsonSchemaValue
+from pydantic_core import CoreSchema
+
+from multicast_harness._internal.scenario.fields import HostSelection, Name, Texts
+from multicast_harness._internal.scenario.strict import Strict
+
+PROGRAM_ACTIONS = ("start_program", "stop_program", "kill_program", "pause_program", "resume_program")
+
+
+def _as_text(value: Any) -> Any:
+    """Convert a YAML number or boolean to a string. The planner later restores the original source text."""
+    return str(value) if isinstance(value, int | float) else value
+
+
+_Word = Annotated[str, BeforeValidator(_as_text), WithJsonSchema({"type": ["string", "number", "boolean"]})]
+
+
+class Program(Strict):
+    """A program that runs on some of the nodes.
+
+    In ``run``, ``env`` and the source paths of ``files``, {node} and {address} stand for the node's name and
+    IPv4 address.
+    """
+
+    elsewhere: ClassVar[Mapping[str, str]] = {
+        "command": 'use "run" instead',
+        "start": 'use "autostart: false" and a start_program step',
+    }
+
+    run: tuple[_Word, ...] = Field(
+        min_length=1, description="The program and its arguments. Paths are relative to the scenario file."
+    )
+    on: HostSelection = Field(("all",), description="The hosts that run the program. Defaults to all nodes.")
+    env: dict[Annotated[str, Field(pattern=r"^[A-Za-z_]\w*$")], _Word] = Field(
+        default_factory=dict, description="Additional environment variables."
+    )
+    files: dict[str, str] = Field(
+        default_factory=dict,
+        description="Files that only the node sees. Maps an absolute path on the node to a source file.",
+    )
+    private: Texts = Field((), description="Additional directories that start empty on each node.")
+    autostart: bool = Field(True, description="Whether the program starts whenever its node starts.")
+    may_exit: bool = Field(False, description="Whether the program may exit at any time, with any status.")
+
+    @field_validator("run", mode="before")
+    @classmethod
+    def _reject_command_line(cls, value: Any) -> Any:
+        if isinstance(value, str):
+            raise ValueError("expected a list with the program and each argument, such as [./app, --verbose]")
+        return value
+
+
+class ProgramTarget(Strict):
+    """The program that a timeline step controls. A plain name selects the program on all of its hosts."""
+
+    program: Name = Field(description="The name of the program, as defined under programs.")
+    on: HostSelection = Field(("all",), description="The hosts. Defaults to all that run the program.")
+
+
+class _OrName:
+    """An annotation that makes the JSON Schema also accept a plain name."""
+
+    def __get_pydantic_json_schema__(
+        self, core_schema: CoreSchema, handler: GetJsonSchemaHandler
+    ) -> JsonSchemaValue:
+        return {"anyOf": [{"type": "string"}, handler(core_schema)]}
+
+
+ProgramSelection = Annotated[
+    ProgramTarget,
+    BeforeValidator(lambda value: {"program": value} if isinstance(value, str) else value),
+    _OrName(),
+]

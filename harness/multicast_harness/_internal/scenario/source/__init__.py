@@ -1,0 +1,59 @@
+"""YAML files as trees of values with source positions.
+
+This is the lowest layer for all user-written files. It handles YAML 1.2, files and positions, and has no
+knowledge of networks. Code that finds an invalid value calls :func:`find` to locate it. The only dependency
+is PyYAML.
+"""
+
+from __future__ import annotations
+
+from typing import TYPE_CHECKING
+
+from multicast_harness._internal.scenario.source.node import (
+    Data,
+    FilePosition,
+    Mapping,
+    Node,
+    Scalar,
+    ScalarValue,
+    Sequence,
+    find,
+    path_of,
+    to_data,
+    without,
+)
+from multicast_harness._internal.scenario.source.suggestions import closest
+from multicast_harness._internal.scenario.source.transform import APPENDED, merge, put, substitute
+
+if TYPE_CHECKING:
+    from multicast_harness._internal.scenario.source.reader import parse, read
+
+__all__ = [
+    "APPENDED",
+    "Data",
+    "FilePosition",
+    "Mapping",
+    "Node",
+    "Scalar",
+    "ScalarValue",
+    "Sequence",
+    "closest",
+    "find",
+    "merge",
+    "parse",
+    "path_of",
+    "put",
+    "read",
+    "substitute",
+    "to_data",
+    "without",
+]
+
+
+def __getattr__(name: str) -> object:
+    """Import the reader lazily, because a lab process does not read YAML."""
+    if name not in {"parse", "read"}:
+        raise AttributeError(f"module {__name__!r} has no attribute {name!r}")
+    from multicast_harness._internal.scenario.source import reader  # noqa: PLC0415
+
+    return getattr(reader, name)

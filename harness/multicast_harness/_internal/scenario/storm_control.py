@@ -1,0 +1,36 @@
+"""The storm control setting: ``500/s``, ``{p3: 500/s}`` or off. A rate of ``0/s`` blocks all multicast."""
+
+from __future__ import annotations
+
+import re
+from typing import Annotated, Any
+
+from pydantic import BeforeValidator, TypeAdapter, WithJsonSchema
+
+from multicast_harness._internal.scenario.fields import Rate
+from multicast_harness._internal.scenario.values import parse_rate
+
+EVERY_PORT = "all"
+_RATE = TypeAdapter(Rate).json_schema()
+
+
+def parse_storm_control(value: Any) -> Any:
+    """Normalise a storm control setting to a mapping from port name to rate.
+
+    A single rate applies to all ports.
+    """
+    if isinstance(value, dict):
+        return value
+    return {} if value in ("off", False) else {EVERY_PORT: value}
+
+
+def _parse_limit(value: Any) -> float:
+    return 0.0 if re.fullmatch(r"0+(\.0+)?\s*/\s*(ms|s|m|h)", str(value)) else parse_rate(value)
+
+
+StormControl = Annotated[
+    dict[str, Annotated[float, BeforeValidator(_parse_limit)]],
+    BeforeValidator(parse_storm_control),
+    WithJsonSchema({"anyOf": [_RATE, {"enum": ["off"]}, {"type": "object", "additionalProperties": _RATE}]}),
+]
+"""The storm control limits in multicast packets per second, keyed by port name or ``all``."""

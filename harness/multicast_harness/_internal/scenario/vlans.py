@@ -1,0 +1,47 @@
+"""Expand the short form of a switch's VLANs, ``vlans: [10, 20]``, to a mapping before variants are merged.
+
+Merging combines mappings key by key but replaces lists. With the mapping form, a variant can therefore change
+one VLAN without affecting the others. Every tree node keeps its source position. An invalid VLAN list is left
+unchanged, so that model validation reports the error.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Callable
+
+from multicast_harness._internal.scenario.source import Mapping, Node, Scalar, Sequence, to_data
+from multicast_harness._internal.scenario.values import parse_vlans
+
+_SECTIONS = frozenset({"switches", "bridges"})
+
+
+def with_vlans_as_mappings(network: Node) -> Node:
+    """Return the network with the VLAN list of every switch and bridge expanded to a mapping."""
+    return _map_values(network, lambda key, section: _section(section) if key in _SECTIONS else section)
+
+
+def _section(section: Node) -> Node:
+    return _map_values(section, lambda _, switch: _map_values(switch, _expand_vlans))
+
+
+def _expand_vlans(key: str, value: Node) -> Node:
+    if key != "vlans" or not isinstance(value, Sequence):
+        return value
+    try:
+        parse_vlans(to_data(value))
+    except ValueError:
+        return value
+    entries = tuple(
+        (Scalar(value=item.text, text=item.text, where=item.where), Mapping(entries=(), where=item.where))
+        for item in value.items
+        if isinstance(item, Scalar)
+    )
+    return Mapping(entries=entries, where=value.where)
+
+
+def _map_values(node: Node, change: Callable[[str, Node], Node]) -> Node:
+    """Apply ``change`` to each value of a mapping. Other nodes are returned unchanged."""
+    if not isinstance(node, Mapping):
+        return node
+    entries = tuple((key, change(key.text, value)) for key, value in node.entries)
+    return Mapping(entries=entries, where=node.where)

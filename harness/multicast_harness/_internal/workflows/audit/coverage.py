@@ -1,0 +1,109 @@
+"""Decide which assumptions can hide a harmful failure.
+
+Every assumption makes a passing result unverified, unless it is known not to make a harmful failure look
+harmless. A new kind of assumption therefore cannot cause a false pass.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Iterator
+
+from multicast_harness._internal.assumptions import Assumption, AssumptionKind
+from multicast_harness._internal.plan.cluster_assumptions import _MULTICAST_LOST
+from multicast_harness._internal.plan.fencing_assumptions import DERIVED
+from multicast_harness._internal.plan.resolve.device_names import chassis_of
+from multicast_harness._internal.plan.stand_ins import _BOND_HASH, _PREDICTED
+from multicast_harness._internal.plan.topology.port_channels import MLAG_STAND_IN
+from multicast_harness._internal.scenario.bonds import BondMode, LacpRate
+from multicast_harness._internal.scenario.loader import LoadedVariant
+from multicast_harness._internal.workflows.audit.failures import Inventory
+from multicast_harness._internal.workflows.audit.site import Site
+
+_TIMELINE = "the timeline is ignored, so the network is audited in its initial state"
+_TRAFFIC = "other traffic is ignored"
+_CONGESTION = "other traffic is ignored, although it could use up a rate limit after a failure"
+_SILENT_TREE = (
+    "the spanning tree reacts only to a lost carrier, but a real one also replaces a silent link when its "
+    "BPDUs time out"
+)
+_HARMLESS = frozenset({_SILENT_TREE, _BOND_HASH, _MULTICAST_LOST, _PREDICTED, DERIVED, _TIMELINE, _TRAFFIC})
+"""The assumptions that cannot make a harmful failure look harmless.
+
+The audit fails each bond member in turn, so at least one trial affects the traffic regardless of the hash. A
+loss of multicast pauses delivery at once, however long corosync takes to react to it.
+"""
+
+
+def can_hide_failure(assumption: Assumption, site: Site) -> bool:
+    """Return whether a failure may be more harmful in the real network because of an assumption."""
+    if assumption.reason.startswith(MLAG_STAND_IN):
+        # The model fails a port over to the other MLAG peer, but does not model the pair's snooping state.
+        return site.uses_multicast
+    return assumption.reason not in _HARMLESS
+
+
+def audit_assumptions(original: LoadedVariant, site: Site, inventory: Inventory) -> Iterator[Assumption]:
+    """Yield the assumptions that matter only when components fail, or that the audit itself makes."""
+    if original.scenario.timeline:
+        yield _assume(original, ("timeline",), AssumptionKind.NOT_MODELLED, _TIMELINE)
+    if len(original.scenario.traffic) > 1:
+        reason = _CONGESTION if _has_rate_limit(site) else _TRAFFIC
+        yield _assume(original, ("traffic",), AssumptionKind.NOT_MODELLED, reason)
+    if site.network.tree is not None:
+        yield _assume(original, ("network", "spanning_tree"), AssumptionKind.STAND_IN, _SILENT_TREE)
+    yield from _unknown_lacp_rates(site, inventory)
+    yield from _possibly_shared_cables(site, inventory)
+
+
+def _has_rate_limit(site: Site) -> bool:
+    configs = (config for switch in site.plan.switches for _, config in switch.behaviour.items())
+    impairments = (impairment for end in site.plan.impaired for impairment in end.impairments)
+    return any(config.storm_control for config in configs) or any(item.rate_bit_s for item in impairments)
+
+
+def _unknown_lacp_rates(site: Site, inventory: Inventory) -> Iterator[Assumption]:
+    """Yield an assumption for each port-channel that sets no LACP rate and whose partner uses the fast rate.
+
+    The LACP timeout at each end depends on that end's rate, so a switch with the slow rate keeps using a
+    silent member.
+    """
+    labels, switches = site.network.labels(), site.variant.scenario.network.switches
+    for aggregate in site.network.aggregates:
+        if aggregate.written.mode is not BondMode.LACP or aggregate.written.lacp_rate is not LacpRate.FAST:
+            continue
+        for end in aggregate.ends[:2]:
+            name, label = chassis_of(end.device), labels.get(end, "")
+            port = (
+                switches[name].ports.get(label) if name in switches and name in inventory.switches else None
+            )
+            if port is not None and port.members and port.lacp_rate is None:
+                reason = (
+                    "the switch is assumed to use the fast LACP rate like the other end; check this, then "
+                    'set "lacp_rate" on the port-channel'
+                )
+                loc = ("network", "switches", name, "ports", label)
+                yield _assume(site.variant, loc, AssumptionKind.GUESS, reason, f"{name}:{label}")
+
+
+def _possibly_shared_cables(site: Site, inventory: Inventory) -> Iterator[Assumption]:
+    """Yield an assumption for each node whose tagged interfaces may be VLANs of one physical interface."""
+    ports: dict[tuple[str, str], set[str]] = {}
+    for switch in site.network.switches:
+        for port in switch.ports:
+            if port.tagged and not port.label and switch.chassis in inventory.switches:
+                ports.setdefault((inventory.device_of(port.peer), switch.chassis), set()).add(port.peer)
+    for (node, switch_name), peers in ports.items():
+        if node in inventory.nodes and len({chassis_of(peer) for peer in peers}) > 1:
+            reason = (
+                "tagged interfaces are assumed to have separate cables; if they share a cable or a bond, "
+                "connect them to the same named port"
+            )
+            loc = ("network", "nodes", node)
+            yield _assume(site.variant, loc, AssumptionKind.GUESS, reason, f"{node} on {switch_name}")
+
+
+def _assume(
+    variant: LoadedVariant, loc: Iterable[str], kind: AssumptionKind, reason: str, text: str = ""
+) -> Assumption:
+    where = variant.where(tuple(loc), key=True)
+    return Assumption(kind=kind, file=str(where.file), line=where.line, text=text, reason=reason)

@@ -1,0 +1,219 @@
+"""Data types for the failures that an audit simulates and for its results."""
+
+from __future__ import annotations
+
+from dataclasses import dataclass
+from enum import IntEnum, StrEnum
+
+from multicast_harness._internal.analysis.verdicts.model import Status
+from multicast_harness._internal.assumptions import Assumption
+from multicast_harness._internal.errors import ExitCode
+from multicast_harness._internal.scenario.source import Data
+
+StepData = dict[str, Data]
+"""A timeline step in the syntax of a scenario file, without its time."""
+
+
+class FailureKind(StrEnum):
+    """The kinds of failure. A silent link keeps its carrier and drops all frames."""
+
+    SWITCH = "switch"
+    LINK_DOWN = "link-down"
+    LINK_SILENT = "link-silent"
+    MEMBER_DOWN = "member-down"
+    MEMBER_SILENT = "member-silent"
+    QUERIER = "querier"
+    ROUTER = "router"
+    NODE = "node"
+    QUORUM_DEVICE = "quorum-device"
+
+
+class Severity(IntEnum):
+    """The worst effect of a failure on the nodes that are still running, in ascending order of harm."""
+
+    NONE = 0
+    STALL = 1
+    SPLIT = 2
+    FENCED = 3
+    OUTAGE = 4
+    SPLIT_BRAIN = 5
+
+    @property
+    def label(self) -> str:
+        """The name that reports use, such as ``split-brain``."""
+        return self.name.lower().replace("_", "-")
+
+
+class AuditStatus(StrEnum):
+    """The overall result of an audit."""
+
+    PASSED = "passed"
+    FAILED = "failed"
+    UNHEALTHY = "unhealthy"
+    UNVERIFIED = "unverified"
+    INTERRUPTED = "interrupted"
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class Failure:
+    """One failure, or two simultaneous failures, and the timeline steps that cause it.
+
+    ``components`` identifies the failed components. A link has the same identifier whether it is down or
+    silent. ``devices`` lists the devices that fail or are at the ends of the failed link. ``doubt`` explains
+    why the simulation of this failure can hide damage, and is normally empty.
+    """
+
+    name: str
+    text: str
+    kinds: tuple[FailureKind, ...]
+    components: frozenset[str]
+    devices: tuple[str, ...]
+    steps: tuple[StepData, ...]
+    doubt: str = ""
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class Impact:
+    """The effect of a failure on the surviving nodes. Times are measured from the failure.
+
+    ``separated`` lists the nodes that were outside the largest ring at some time, and ``at_risk`` lists the
+    nodes that may be fenced, depending on the phase of their timers. ``split_s`` is the longest period in
+    which one ring lacked a survivor, and ``settled_s`` is the time by which all of the damage is visible.
+    """
+
+    survivors: tuple[str, ...]
+    pause_s: float = 0.0
+    recovers: bool = True
+    separated: tuple[str, ...] = ()
+    without_quorum: tuple[str, ...] = ()
+    fenced: tuple[str, ...] = ()
+    at_risk: tuple[str, ...] = ()
+    fencing: str = ""
+    """A sentence that gives the margin of the node that is closest to being fenced."""
+    split_brain: bool = False
+    failed_links: tuple[int, ...] = ()
+    """The kronosnet links that went down between two survivors."""
+    dead_links: tuple[int, ...] = ()
+    """The kronosnet links that were already down between two nodes at the time of the failure."""
+    dead_link_notes: tuple[str, ...] = ()
+    """A description of each link in ``dead_links``, including the affected nodes."""
+    split_s: tuple[float, float] | None = None
+    began_s: float = 0.0
+    """The start of the longest delivery pause."""
+    settled_s: float = 0.0
+
+    def severity(self, max_pause_s: float) -> Severity:
+        """Classify the impact. A delivery pause is harmless if it lasts at most ``max_pause_s``."""
+        lost = {*self.without_quorum, *self.fenced}
+        if self.split_brain:
+            return Severity.SPLIT_BRAIN
+        if lost and lost >= set(self.survivors):
+            return Severity.OUTAGE
+        if self.fenced or self.at_risk:
+            return Severity.FENCED
+        if self.separated or self.without_quorum:
+            return Severity.SPLIT
+        return Severity.STALL if self.pause_s > max_pause_s else Severity.NONE
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class Trial:
+    """The predicted result of one failure.
+
+    ``impact`` is None if the failure could not be simulated. ``doubt`` explains why a harmless result cannot
+    be trusted.
+    """
+
+    failure: Failure
+    impact: Impact | None
+    severity: Severity = Severity.NONE
+    doubt: str = ""
+
+    @property
+    def status(self) -> Status:
+        """Whether the cluster survived the failure without harm."""
+        if self.severity:
+            return Status.FAILED
+        return Status.INCONCLUSIVE if self.doubt else Status.PASSED
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class Remedy:
+    """A recommended change.
+
+    ``is_simulated`` is true if the change is a verified fix for the finding's first failure. ``remaining``
+    then lists the finding's other failures for which the change is not verified.
+    """
+
+    text: str
+    is_simulated: bool = False
+    remaining: tuple[Failure, ...] = ()
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class Finding:
+    """Harmful failures that have the same kind, severity and remedy, with the most harmful one first.
+
+    ``scenario`` is the text of a scenario file that reproduces the first failure.
+    """
+
+    trials: tuple[Trial, ...]
+    effect: str
+    remedy: Remedy
+    scenario: str
+
+    @property
+    def failure(self) -> Failure:
+        """The most harmful failure."""
+        return self.trials[0].failure
+
+    @property
+    def severity(self) -> Severity:
+        """The severity that all of the failures share."""
+        return self.trials[0].severity
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class AuditResult:
+    """The result of an audit. ``findings`` is ranked, with the most harmful finding first.
+
+    ``unhealthy`` lists the problems that the cluster has before any failure. If there are any, no failures
+    are simulated. ``doubts`` holds the assumptions that can hide a harmful failure, and ``assumptions`` holds
+    the others. ``planned`` exceeds the number of trials if the audit was interrupted.
+    """
+
+    cluster: str
+    nodes: tuple[str, ...]
+    fencing: str
+    max_pause_s: float
+    observed_s: float
+    planned: int
+    unhealthy: tuple[str, ...] = ()
+    dead_links: tuple[int, ...] = ()
+    dead_link_notes: tuple[str, ...] = ()
+    trials: tuple[Trial, ...] = ()
+    findings: tuple[Finding, ...] = ()
+    doubts: tuple[Assumption, ...] = ()
+    assumptions: tuple[Assumption, ...] = ()
+    is_interrupted: bool = False
+
+    @property
+    def unverified(self) -> tuple[Trial, ...]:
+        """The trials that showed no harm, but whose simulation was incomplete or impossible."""
+        return tuple(trial for trial in self.trials if trial.doubt and not trial.severity)
+
+    @property
+    def status(self) -> AuditStatus:
+        """The overall result."""
+        if self.is_interrupted:
+            return AuditStatus.INTERRUPTED
+        if self.unhealthy:
+            return AuditStatus.UNHEALTHY
+        if self.findings:
+            return AuditStatus.FAILED
+        return AuditStatus.UNVERIFIED if self.doubts or self.unverified else AuditStatus.PASSED
+
+    @property
+    def exit_code(self) -> ExitCode:
+        """The exit code of ``mcast audit`` for this result."""
+        return ExitCode.FAILED if self.status is AuditStatus.UNHEALTHY else ExitCode[self.status.name]

@@ -1,0 +1,211 @@
+"""Reduce a scenario to its network and one cluster, and derive a scenario for each failure."""
+
+from __future__ import annotations
+
+import json
+import math
+from collections.abc import Iterable, Sequence
+from dataclasses import dataclass, replace
+from pathlib import Path
+
+from multicast_harness._internal.errors import ExitCode, HarnessError
+from multicast_harness._internal.ingest.draft.fencing import GUESSED_POLICY
+from multicast_harness._internal.net.protocols.dialect import Dialect
+from multicast_harness._internal.net.protocols.link_aggregation import SLOW_TIMEOUT_S
+from multicast_harness._internal.net.protocols.querier_config import QuerierConfig
+from multicast_harness._internal.plan.build import build, build_network
+from multicast_harness._internal.plan.topology.network import PlannedNetwork
+from multicast_harness._internal.plan.types.fencing import FencingKind, FencingPolicy
+from multicast_harness._internal.plan.types.model import Plan
+from multicast_harness._internal.plan.workloads.corosync import PlanCorosync
+from multicast_harness._internal.scenario.loader import LoadedVariant, revise_variant
+from multicast_harness._internal.scenario.source import Data, Mapping, closest, parse, put
+from multicast_harness._internal.scenario.tools import CorosyncUse
+from multicast_harness._internal.workflows.audit.model import Failure
+
+Edit = tuple[tuple[str | int, ...], Data]
+"""A location in a scenario and its new value. None removes the key."""
+
+GENERATED = Path("mcast audit")
+"""The placeholder file name that is reported as the source of audit-generated values."""
+
+_CONSENSUS_FACTOR = 1.2
+_FORMATION_S = 15.0
+"""The time allowed for healthy nodes to find each other, form a ring and connect to the quorum device."""
+_PAUSE_MARGIN_S = 3.0
+_ROUNDS = 3
+"""The number of consecutive ring changes that the observation period allows for."""
+
+
+class AuditError(HarnessError):
+    """Raised when a scenario does not identify one cluster to audit."""
+
+    exit_code = ExitCode.BAD_INPUT
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class Site:
+    """A network with one cluster and no other traffic, timeline or expectations."""
+
+    variant: LoadedVariant
+    plan: Plan
+    network: PlannedNetwork
+    cluster: PlanCorosync
+
+    @property
+    def node_loss_s(self) -> float:
+        """The duration of the pause after a node crash: the token timeout plus the consensus timeout."""
+        configs = [self.cluster.on(host) for host in self.cluster.hosts]
+        tokens_s = [replace(config, differing=()).token_s for config in configs]
+        return max(
+            token_s + (config.times.consensus_s or _CONSENSUS_FACTOR * token_s)
+            for config, token_s in zip(configs, tokens_s, strict=True)
+        )
+
+    @property
+    def default_max_pause_s(self) -> float:
+        """The longest harmless pause. It allows for a node crash, but is capped to rule out fencing."""
+        safe_s = FencingPolicy(kind=FencingKind.PROXMOX).safe_s
+        return min(float(math.ceil(self.node_loss_s + _PAUSE_MARGIN_S)), safe_s)
+
+    @property
+    def fails_at_s(self) -> float:
+        """The time at which each failure is injected. A healthy cluster has formed by then.
+
+        In a multicast cluster, the failure follows a periodic query and its reports. Damage that only the
+        next query repairs then lasts for nearly the whole query interval.
+        """
+        started_s = max(host.starts_s for host in self.plan.hosts)
+        formed_s = started_s + _FORMATION_S + self.node_loss_s
+        queriers = self._queriers() if self.uses_multicast else []
+        if not queriers:
+            return float(math.ceil(formed_s))
+        querier = min(queriers, key=lambda config: int(config.address) or math.inf)
+        answered_s = querier.start_delay_s + querier.max_response_s + 1
+        answered_s += (querier.startup_query_count - 1) * querier.startup_query_interval_s
+        rounds = max(0, math.ceil((formed_s - answered_s) / querier.query_interval_s))
+        return float(math.ceil(answered_s + rounds * querier.query_interval_s))
+
+    def _queriers(self) -> list[QuerierConfig]:
+        """Return the configurations of the initially enabled queriers for the cluster's IP version."""
+        dialect = Dialect.of(self.cluster.group)
+        switches = (switch.behaviour.get(dialect) for switch in self.plan.switches)
+        hosts = (host.querier.get(dialect) for host in self.plan.hosts)
+        found = [config.querier for config in switches if config is not None and config.querier is not None]
+        return found + [own.config for own in hosts if own is not None and own.on]
+
+    @property
+    def uses_multicast(self) -> bool:
+        """Whether snooping can affect the cluster's traffic, directly or through an overlay."""
+        configs = map(self.cluster.on, self.cluster.hosts)
+        return bool(self.plan.vxlans) or any(config.transport.needs_multicast for config in configs)
+
+    @property
+    def observed_s(self) -> float:
+        """The length of the observation period after each failure.
+
+        The network needs time to react, the ring then needs time to change, and a watchdog needs time to
+        expire. Each phase can start only when the previous phase has finished. A short watchdog timeout does
+        not shorten the period, because a stall must still have time to exceed its limit.
+        """
+        tree, device = self.network.tree, self.cluster.quorum.device
+        network_s = SLOW_TIMEOUT_S if self.network.aggregates else 0.0
+        network_s += 0.0 if tree is None else tree.change_over_s
+        network_s += self._snooping_s() if self.uses_multicast else 0.0
+        cluster_s = _ROUNDS * self.node_loss_s + (0.0 if device is None else device.sync_timeout_s)
+        policies = (self.cluster.fencing, FencingPolicy(kind=FencingKind.PROXMOX))
+        watchdog_s = max(policy.expiry_s[1] for policy in policies if policy is not None)
+        return float(math.ceil(network_s + cluster_s + watchdog_s))
+
+    def _snooping_s(self) -> float:
+        """Return the time needed for the querier state and all memberships to expire on the switches."""
+        configs = [config for switch in self.plan.switches for _, config in switch.behaviour.items()]
+        querier_s = [
+            max(config.router_port_interval_s, config.other_querier_interval_s) for config in configs
+        ]
+        return max(querier_s, default=0.0) + max((c.membership_interval_s for c in configs), default=0.0)
+
+    def revised(self, edits: Iterable[Edit]) -> Site:
+        """Return a copy of the site with the edits applied. Raises ScenarioError if they are invalid."""
+        return _site(edited(self.variant, edits), self.cluster.name)
+
+    def timeline(self, failure: Failure) -> list[Data]:
+        """Return the timeline steps that inject a failure."""
+        return [{"at": duration(self.fails_at_s), **step} for step in failure.steps]
+
+    def plan_for(self, failure: Failure | None) -> Plan:
+        """Return the plan that simulates a failure, or the baseline plan if ``failure`` is None.
+
+        The first expectation checks the cluster at the time of the failure. Raises ScenarioError if the
+        failure cannot be simulated.
+        """
+        start, end = duration(self.fails_at_s), duration(self.fails_at_s + self.observed_s)
+        healthy: dict[str, Data] = {"cluster": self.cluster.name, "ring": "whole", "quorate": "all"}
+        last: dict[str, Data] = {"cluster": self.cluster.name, "at": end, "since": start}
+        # Tracing the cause of a failed expectation is slow, so only the baseline has a strict final check.
+        last |= {**healthy, "new_rings": 0} if failure is None else {"new_rings": {"at_least": 0}}
+        last |= {"fenced": "none"} if failure is None and self.cluster.fencing else {}
+        edits: list[Edit] = [
+            (("duration",), duration(self.fails_at_s + self.observed_s + 1)),
+            (("timeline",), [] if failure is None else self.timeline(failure)),
+            (("expect",), [{**healthy, "at": duration(self.fails_at_s - 1)}, last]),
+        ]
+        return build(edited(self.variant, edits))
+
+
+def read_site(variant: LoadedVariant, cluster: str | None = None, fencing: str | None = None) -> Site:
+    """Reduce a scenario to its network and the named cluster, which defaults to the only cluster.
+
+    ``fencing`` replaces the cluster's fencing policy. Raises AuditError or ScenarioError.
+    """
+    traffic = variant.scenario.traffic
+    name = _choose([name for name, use in traffic.items() if isinstance(use, CorosyncUse)], cluster, variant)
+    edits: list[Edit] = [((key,), None) for key in ("timeline", "expect", "duration", "role", "quirk")]
+    edits += [(("traffic", other), None) for other in traffic if other != name]
+    edits += [(("traffic", name, key), None) for key in ("start", "stop", "starts")]
+    policy = getattr(traffic[name], "fencing", None)
+    if fencing and (policy is None or policy.policy != fencing):
+        edits.append((("traffic", name, "fencing"), fencing))
+    written = variant.scenario.assumptions or ()
+    kept = [entry for entry in written if not (fencing and entry.reason.startswith(GUESSED_POLICY))]
+    if len(kept) < len(written):
+        edits.append((("assumptions",), [dict[str, Data](entry.as_assumption().as_data()) for entry in kept]))
+    return _site(edited(variant, edits), name)
+
+
+def duration(time_s: float) -> str:
+    """Format a time in the syntax of a scenario file."""
+    return f"{time_s:.3f}".rstrip("0").rstrip(".") + "s"
+
+
+def edited(variant: LoadedVariant, edits: Iterable[Edit]) -> LoadedVariant:
+    """Return a variant with new values and an expanded topology. Raises ScenarioError if it is invalid."""
+    tree = variant.tree
+    for loc, value in ((("topology",), None), *edits):
+        changed = put(tree, loc, parse(f"value: {json.dumps(value)}", GENERATED).get("value"))  # type: ignore[union-attr, arg-type]
+        assert isinstance(changed, Mapping)
+        tree = changed
+    return revise_variant(variant, early=lambda _: tree, late=lambda same: same)
+
+
+def _site(variant: LoadedVariant, name: str) -> Site:
+    plan = build(variant)
+    cluster = next(tool for tool in plan.tools if tool.name == name)
+    assert isinstance(cluster, PlanCorosync)
+    return Site(variant=variant, plan=plan, network=build_network(variant), cluster=cluster)
+
+
+def _choose(clusters: Sequence[str], wanted: str | None, variant: LoadedVariant) -> str:
+    if not clusters:
+        raise AuditError(
+            "there is no corosync cluster to audit; pass a corosync.conf with the configurations, or add an "
+            'entry such as "ring: {corosync: all}" to the traffic of the scenario'
+        )
+    if wanted is None and len(clusters) > 1:
+        raise AuditError(
+            f"{variant.file} has several clusters; select one with --cluster: {', '.join(clusters)}"
+        )
+    if wanted is not None and wanted not in clusters:
+        hint = closest(wanted, clusters) or f"; available: {', '.join(clusters)}"
+        raise AuditError(f'unknown cluster "{wanted}"{hint}')
+    return wanted or clusters[0]

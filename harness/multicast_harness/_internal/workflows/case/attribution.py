@@ -1,0 +1,160 @@
+"""Map the changes that ``mcast fix`` proposes to the causes that they remove."""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Iterator, Sequence
+
+from multicast_harness._internal.diagnostics.diagnosis.cause_types import Site
+from multicast_harness._internal.diagnostics.diagnosis.model_rules import QUERIER_CAUSES, UNCLASSIFIED
+from multicast_harness._internal.plan.types.disconnections import DisconnectionKind
+from multicast_harness._internal.plan.types.model import Plan
+from multicast_harness._internal.scenario.profiles import DataPlane
+from multicast_harness._internal.workflows.fix.model import CandidateChange, Place, Risk
+
+Keys = tuple[str, ...]
+"""The keys of the causes that one change can fix.
+
+The first key is the default if no rule suggests another.
+"""
+
+_VLANS = ("vlan-mismatch", "trunk-lacks-vlan", "native-vlan-mismatch", "port-disabled")
+_DIFFERENT_VLANS = re.compile(r"sender is in VLAN (\d+) and the receiver is in VLAN (\d+)")
+_SIZES = ("mtu-mismatch", "size-limit")
+_PORT_SETTINGS: dict[str, Keys] = {
+    "state": ("port-disabled",),
+    "vlan": _VLANS,
+    "mode": _VLANS,
+    "vlans": ("trunk-lacks-vlan", "vlan-mismatch"),
+    "native": ("native-vlan-mismatch", "vlan-mismatch"),
+    "lacp": ("lag-mode-mismatch",),
+    "protected": ("ports-isolated",),
+    "mtu": _SIZES,
+}
+_SETTINGS: dict[str, Keys] = {
+    "mtu": _SIZES,
+    "port_mtu": _SIZES,
+    "netmtu": _SIZES,
+    "vlan": _VLANS,
+    "forward_firewall": ("bridged-forward-drop",),
+    "storm_control": ("rate-limit",),
+    "state": ("vlan-inactive",),
+    "svi": QUERIER_CAUSES,
+    "query_interval": ("querier-too-slow",),
+    "membership_interval": ("querier-too-slow",),
+    "address": ("querier-zero-source", *QUERIER_CAUSES),
+    "igmp_version": ("reports-not-understood",),
+    "vlan_snooping": ("bridge-shares-querier", "bridge-querier-untagged"),
+    "querier": QUERIER_CAUSES,
+    "snooping": QUERIER_CAUSES,
+}
+_DISCONNECTIONS: dict[DisconnectionKind, Keys] = {
+    DisconnectionKind.PORT_SHUT: ("port-disabled",),
+    DisconnectionKind.PORT_ROUTED: ("port-disabled",),
+    DisconnectionKind.PORT_MONITOR: ("port-disabled",),
+    DisconnectionKind.VLAN_MISSING: ("vlan-inactive",),
+    DisconnectionKind.VLAN_SUSPENDED: ("vlan-inactive",),
+    DisconnectionKind.VLAN_NOT_ALLOWED: _PORT_SETTINGS["vlans"],
+    DisconnectionKind.TAG_MISMATCH: _VLANS,
+    DisconnectionKind.NATIVE_MISMATCH: _PORT_SETTINGS["native"],
+    DisconnectionKind.LAG_MISMATCH: _PORT_SETTINGS["lacp"],
+}
+
+
+def removed_causes(change: CandidateChange, plan: Plan) -> Keys:
+    """Return the causes that a change fixes. Workarounds, such as switching the transport, fix no cause."""
+    place, value = change.changes[-1 if change.changes[0][0][-1] == "snooping" else 0]
+    if change.risk is Risk.MUCH or change.tunes_cluster:
+        return ()
+    if "acls" in place:
+        return _filters(change, "port-filters-igmp", "port-filters-multicast", "port-filters-cluster")
+    if "firewall" in place:
+        return _filters(change, "host-firewall-igmp", "host-firewall-multicast", "host-firewall-cluster-port")
+    if "ports" in place:
+        keys = _PORT_SETTINGS.get(str(place[-1]), ())
+        return ("bridge-port-blocked", *keys) if keys and _is_bridge(place, plan) else keys
+    return _setting_causes(place, value)
+
+
+def _setting_causes(place: Place, value: str) -> Keys:
+    if place[1] == "links":
+        return _PORT_SETTINGS["vlans"]
+    if "vlans" in place[-2:]:
+        return ("vlan-inactive",)
+    if "query_interval" in value:
+        return _SETTINGS["query_interval"]
+    if place[1] == "nodes" and place[-1] == "address":
+        return ()
+    return next((_SETTINGS[key] for key in map(str, reversed(place[3:] or place)) if key in _SETTINGS), ())
+
+
+def _filters(change: CandidateChange, igmp: str, multicast: str, port: str) -> Keys:
+    if " IGMP " in change.text:
+        return (igmp,)
+    return (multicast, igmp, port) if " multicast " in change.text else (port, multicast)
+
+
+def _is_bridge(place: Place, plan: Plan) -> bool:
+    """Return whether a setting belongs to the Linux bridge of a host."""
+    switches = (switch for switch in plan.switches if switch.chassis == place[2])
+    return any(switch.platform is DataPlane.LINUX_BRIDGE for switch in switches)
+
+
+def is_host_bridge(chassis: str, plan: Plan) -> bool:
+    """Return whether a device is the bridge of a node, which the importer names ``HOST-BRIDGE``."""
+    is_named = any(chassis.startswith(f"{host.node or host.name}-") for host in plan.hosts)
+    return is_named and _is_bridge(("network", "bridges", chassis), plan)
+
+
+def changed_sites(change: CandidateChange) -> Iterator[Site]:
+    """Yield the hosts, switches and ports that a change affects."""
+    for place, value in change.changes:
+        if place[:2] == ("network", "nodes") and value != "null":
+            yield Site(host=str(place[2]))
+        elif place[1] in {"switches", "bridges"} and place[-1] != "mtu":
+            settings = dict(zip(place[3::2], map(str, place[4::2]), strict=False))
+            yield Site(switch=str(place[2]), port=settings.get("ports", ""), vlan=settings.get("vlans", ""))
+
+
+def explained_causes(explanation: str, plan: Plan) -> list[tuple[Keys, tuple[Site, ...]]]:
+    """Return the cause keys and sites for the fault that the model's explanation cites.
+
+    The result is used when no fix was found. The explanation covers only the first lost packet, so if it
+    names different VLANs, the result also includes the ports that do not carry the VLAN of their node.
+    """
+    for fault in plan.disconnections:
+        if fault.kind in _DISCONNECTIONS and fault.line in explanation:
+            return [(_DISCONNECTIONS[fault.kind], (Site(switch=fault.chassis, port=fault.port),))]
+    vlans = _DIFFERENT_VLANS.search(explanation)
+    if vlans is None:
+        return [((UNCLASSIFIED,), ())]
+    causes: list[tuple[Keys, tuple[Site, ...]]] = [(("vlan-mismatch",), _odd_hosts(plan, vlans.groups()))]
+    ports = (Site(switch=fault.chassis, port=fault.port) for fault in plan.disconnections)
+    if blocked := tuple(site for site in dict.fromkeys(ports) if blocked_node(site, plan)):
+        causes.append((_PORT_SETTINGS["vlans"], blocked))
+    return causes
+
+
+def _odd_hosts(plan: Plan, vlans: Sequence[str]) -> tuple[Site, ...]:
+    """Return the hosts in the VLAN that has fewer hosts, or those in both VLANs if the counts are equal."""
+    groups = [
+        [
+            Site(host=host.node or host.name, vlan=vlan)
+            for host in plan.hosts
+            if str(plan.switch(host.switch).vlan) == vlan
+        ]
+        for vlan in vlans
+    ]
+    fewest = min(map(len, groups))
+    return tuple(site for group in groups if len(group) == fewest for site in group)
+
+
+def blocked_node(site: Site, plan: Plan) -> str:
+    """Return the node whose VLAN is missing from a port between it and its switch, or an empty string."""
+    for fault in plan.disconnections:
+        is_here = (fault.chassis, fault.port) == (site.switch, site.port)
+        for host in plan.hosts if is_here and fault.kind is DisconnectionKind.VLAN_NOT_ALLOWED else ():
+            is_behind = host.switch == fault.domain and is_host_bridge(plan.switch(host.switch).chassis, plan)
+            if host.name == fault.peer or is_behind:
+                return host.node or host.name
+    return ""

@@ -1,0 +1,264 @@
+"""Predict the state of an imported network within a time limit, and compare it with the observed symptom."""
+
+from __future__ import annotations
+
+import re
+import tempfile
+import time
+from collections.abc import Callable, Generator, Iterator, Mapping
+from contextlib import ExitStack, contextmanager
+from dataclasses import dataclass, replace
+from pathlib import Path
+
+from multicast_harness._internal.analysis.observations.history import History
+from multicast_harness._internal.analysis.verdicts.availability import Availability
+from multicast_harness._internal.analysis.verdicts.model import Status, Verdict
+from multicast_harness._internal.analysis.verdicts.phrases import listed
+from multicast_harness._internal.analysis.verdicts.redundancy import DownLink, down_links, has_link_records
+from multicast_harness._internal.assumptions import Assumption
+from multicast_harness._internal.diagnostics.diagnosis.traffic import Traffic
+from multicast_harness._internal.engine.batch.coordinator import Batch, PlanFactory
+from multicast_harness._internal.engine.batch.questions import Extractor, Wanted
+from multicast_harness._internal.engine.runner.predict import Prediction, predict
+from multicast_harness._internal.errors import HarnessError, write_error
+from multicast_harness._internal.ingest.draft.fencing import GUESSED_POLICY
+from multicast_harness._internal.ingest.draft.model import DraftNode
+from multicast_harness._internal.ingest.draft.text import scenario_text
+from multicast_harness._internal.plan.build import build
+from multicast_harness._internal.plan.types.model import Plan
+from multicast_harness._internal.plan.workloads.corosync import PlanCorosync
+from multicast_harness._internal.scenario.cluster_config.model import Transport
+from multicast_harness._internal.scenario.loader import BASE, LoadedVariant, load
+from multicast_harness._internal.scenario.source import Data
+from multicast_harness._internal.workflows.audit.site import Edit, duration, edited
+from multicast_harness._internal.workflows.case.symptom import Symptom, View
+from multicast_harness._internal.workflows.valid_draft import ValidDraft
+
+SETTLED_S = 45.0
+"""The time by which a healthy cluster has formed."""
+SHORT_S = 75.0
+"""A simulated duration long enough to show any fault that does not depend on snooping timers."""
+EXPIRED_S = 300.0
+"""A simulated duration long enough for memberships with the default timeout of 260 s to expire."""
+LONG_S = 600.0
+"""A simulated duration long enough for all memberships and router ports to expire."""
+PROBE = "probe"
+_PROBE_GROUP = "239.192.3.20"
+_MAX_PAUSE = "10s"
+
+OnProgress = Callable[[str], None]
+
+
+class TimeLimitError(Exception):
+    """Raised when the time for the simulations has run out."""
+
+
+class TimedBatch(Batch):
+    """Runs predictions in this process, and aborts the current prediction when the time limit expires.
+
+    The limit applies to CPU time, so that the result does not depend on the host's load.
+    """
+
+    def __init__(self, within_s: float, on_progress: OnProgress) -> None:
+        super().__init__(jobs=1)
+        self.within_s = within_s
+        self.activity = "simulating the network"
+        self._deadline_s = time.process_time() + within_s
+        self._on_progress = on_progress
+
+    @property
+    def left_s(self) -> float:
+        """The remaining CPU time, in seconds."""
+        return self._deadline_s - time.process_time()
+
+    def predict(self, plan: Plan) -> Prediction:
+        """Predict a plan. Raises TimeLimitError, HarnessError or KeyboardInterrupt."""
+        self._check()
+        found = predict(plan, listen=lambda _: self._check())
+        if found.outcome.interrupted:
+            raise KeyboardInterrupt
+        if found.outcome.error is not None:
+            raise found.outcome.error
+        return found
+
+    def answers(
+        self, ask: Extractor[Wanted], plan_of: PlanFactory, size: int
+    ) -> Generator[Wanted | HarnessError]:
+        """Yield the result or the error for each plan. Raises TimeLimitError."""
+        for number in range(size):
+            try:
+                yield ask(self.predict(plan_of(number)))
+            except HarnessError as error:
+                yield error
+
+    def _check(self) -> None:
+        if self.left_s <= 0:
+            raise TimeLimitError
+        self._on_progress(self.activity)
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class Forecast:
+    """The model's prediction for a variant that expects a healthy network.
+
+    ``seen`` lists each node's views of membership and quorum after the cluster had time to form. ``symptom``
+    contains each node's worst view. ``failure`` is the first expectation that failed.
+    """
+
+    variant: LoadedVariant
+    plan: Plan
+    symptom: Symptom
+    seen: Mapping[str, frozenset[View]]
+    failure: Verdict | None
+    assumptions: tuple[Assumption, ...]
+
+    def describe(self) -> str:
+        """Describe the predicted state, without a final full stop."""
+        if self.failure is None or self.symptom.is_faulty:
+            return self.symptom.describe() or "multicast reaches every host"
+        return re.sub(r"^\S+ at [\d.]+ s: ", "", self.failure.got)
+
+    def differences(self, observed: Symptom) -> Iterator[str]:
+        """Yield the differences between an observed symptom and this prediction."""
+        views = observed.views.items()
+        if nodes := [node for node, view in views if not any(map(view.fits, self.seen.get(node, ())))]:
+            yield f"the membership or quorum of {listed(nodes)}"
+        links = self.symptom.links
+        if nodes := [node for node, down in observed.links.items() if down != links.get(node, down)]:
+            yield f"the link states of {listed(nodes)}"
+        probes = self.symptom.probes if not all(observed.probes.values()) else observed.probes
+        if paths := [path for path, arrived in observed.probes.items() if probes.get(path) is not arrived]:
+            yield f"the multicast that reaches {listed(receiver for _, receiver in paths)}"
+
+
+@contextmanager
+def load_draft(valid: ValidDraft, *, replays: bool = False) -> Iterator[LoadedVariant]:
+    """Load a draft scenario without the failover test and the guessed fencing policy that the importer adds.
+
+    Unless ``replays`` is true, interfaces that were observed to be down are brought up. The scenario then
+    contains no injected fault, so any failure results from the configuration.
+    """
+    draft = valid.draft
+    kept = tuple(entry for entry in draft.assumptions if not entry.reason.startswith(GUESSED_POLICY))
+    nodes = draft.nodes if replays else tuple(map(_brought_up, draft.nodes))
+    draft = replace(draft, nodes=nodes, tests_failover=False, fencing="", assumptions=kept)
+    with ExitStack() as stack:
+        try:
+            folder = stack.enter_context(tempfile.TemporaryDirectory(prefix="mcast-case-"))
+            file = Path(folder, "case.scenario.yaml")
+            file.write_text(scenario_text(draft, (), max_speed=valid.speed), encoding="utf-8")
+        except OSError as error:
+            raise write_error("a temporary file", error) from error
+        yield load(file).variant(BASE)
+
+
+def _brought_up(node: DraftNode) -> DraftNode:
+    return replace(node, is_down=False, nics=tuple(map(_brought_up, node.nics)))
+
+
+def with_probe(variant: LoadedVariant) -> LoadedVariant:
+    """Add a multicast stream that represents omping, and remove all other traffic except the cluster's."""
+    cluster = cluster_of(build(variant))
+    others = [name for name in variant.scenario.traffic if cluster is None or name != cluster.name]
+    removed = [(("traffic", name), None) for name in others]
+    stream: Data = {"group": _PROBE_GROUP, "rate": "1/s"}
+    return edited(variant, [(("traffic", PROBE), stream), *removed, (("expect",), [_delivery()])])
+
+
+def cluster_of(plan: Plan) -> PlanCorosync | None:
+    """Return the cluster of an imported network, or None if the input had no cluster configuration."""
+    return next((tool for tool in plan.tools if isinstance(tool, PlanCorosync)), None)
+
+
+def depends_on_snooping(plan: Plan) -> bool:
+    """Return whether a network can fail minutes after its start, when snooping state expires."""
+    cluster = cluster_of(plan)
+    return cluster is None or cluster.transport.needs_multicast or bool(plan.vxlans or plan.streams)
+
+
+def healthy_expectations(plan: Plan, end_s: float) -> list[Data]:
+    """Return the expectations that a healthy network meets until ``end_s``."""
+    expectations: list[Data] = [_delivery()] if any(stream.name == PROBE for stream in plan.streams) else []
+    if (cluster := cluster_of(plan)) is not None:
+        check: dict[str, Data] = {"cluster": cluster.name, "at": duration(end_s), "ring": "whole"}
+        check |= {"quorate": "all", "since": duration(SETTLED_S), "new_rings": 0, "longest_pause": _MAX_PAUSE}
+        expectations.append(check | ({"links": "up"} if cluster.transport is Transport.KNET else {}))
+    return expectations
+
+
+def _delivery() -> Data:
+    return {"deliver": PROBE, "from": duration(SETTLED_S), "result": "all"}
+
+
+def until(variant: LoadedVariant, plan: Plan, end_s: float) -> LoadedVariant:
+    """Return a variant that runs until ``end_s`` and expects a healthy network."""
+    edits: list[Edit] = [
+        (("duration",), duration(end_s + 1)),
+        (("expect",), healthy_expectations(plan, end_s)),
+    ]
+    return edited(variant, edits)
+
+
+def forecast(variant: LoadedVariant, batch: TimedBatch, traffic: Traffic) -> Forecast:
+    """Predict a variant created by ``until``. The result uses the same node names as the diagnosis."""
+    plan = build(variant)
+    prediction = batch.predict(plan)
+    verdicts = prediction.outcome.verdicts
+    names = {host.name: _name(traffic, host.name, str(host.address)) for host in plan.hosts}
+    symptom, seen = Symptom(), {}
+    if (cluster := cluster_of(plan)) is not None:
+        history = History(prediction.records, plan)
+        seen = {names[node]: frozenset(_views(history, cluster, node, names)) for node in cluster.hosts}
+        worst = {node: min(views, key=_health) for node, views in seen.items() if views}
+        symptom = Symptom(size=len(seen), views=worst, links=_links(history, cluster, names))
+    return Forecast(
+        variant=variant,
+        plan=plan,
+        symptom=replace(symptom, probes=_probes(verdicts[0], names) if plan.streams else {}),
+        seen=seen,
+        failure=next((verdict for verdict in verdicts if verdict.status is Status.FAILED), None),
+        assumptions=prediction.outcome.assumptions,
+    )
+
+
+def _name(traffic: Traffic, name: str, address: str) -> str:
+    return traffic.name_of(address if traffic.node(name) is None and traffic.node(address) else name)
+
+
+def _health(view: View) -> tuple[int, bool, list[str]]:
+    return view.count or 0, bool(view.is_quorate), sorted(view.members or ())
+
+
+def _views(history: History, cluster: PlanCorosync, node: str, names: Mapping[str, str]) -> Iterator[View]:
+    """Yield a node's membership and quorum at the end of each ring that lasted beyond ``SETTLED_S``."""
+    log = history.clusters
+    rings = Availability(history, cluster).rings(node) or [((0.0, history.plan.duration_s), (node,))]
+    for (from_s, until_s), members in rings:
+        if until_s > SETTLED_S:
+            is_quorate = log.is_quorate(cluster, node, max(from_s, until_s - 0.001))
+            yield View(
+                members=frozenset(map(names.__getitem__, members)), count=len(members), is_quorate=is_quorate
+            )
+
+
+def _links(
+    history: History, cluster: PlanCorosync, names: Mapping[str, str]
+) -> dict[str, frozenset[DownLink]]:
+    if not has_link_records(history, cluster):
+        return {}
+    down = down_links(history, cluster, history.plan.duration_s - 1)
+    return {
+        names[node]: frozenset(
+            replace(link, node=names[node], peer=names[link.peer]) for link in down if link.node == node
+        )
+        for node in cluster.hosts
+    }
+
+
+def _probes(verdict: Verdict, names: Mapping[str, str]) -> dict[tuple[str, str], bool]:
+    matrix = verdict.matrix
+    if matrix is None:
+        return {}
+    wrong = set(matrix.wrong)
+    paths = ((sender, receiver) for sender in matrix.senders for receiver in matrix.receivers)
+    return {(names[path[0]], names[path[1]]): path not in wrong for path in paths if path[0] != path[1]}

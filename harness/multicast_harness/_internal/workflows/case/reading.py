@@ -1,0 +1,231 @@
+"""Apply the diagnosis rules to the parsed inputs, which produces the result of ``mcast read``."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping, Sequence
+from dataclasses import dataclass, replace
+from typing import Any
+
+from multicast_harness._internal.assumptions import Assumption, AssumptionKind
+from multicast_harness._internal.diagnostics.diagnosis import Cause, diagnose, verdict
+from multicast_harness._internal.diagnostics.diagnosis.assessment import Assessment, NextStep, assess
+from multicast_harness._internal.diagnostics.diagnosis.fact_index import FactIndex
+from multicast_harness._internal.diagnostics.diagnosis.facts import Fact
+from multicast_harness._internal.diagnostics.diagnosis.formatting import cause_data, fact_data
+from multicast_harness._internal.diagnostics.diagnosis.gaps import Gap, GapKind
+from multicast_harness._internal.diagnostics.diagnosis.health import shows_health
+from multicast_harness._internal.diagnostics.diagnosis.leads import find_leads
+from multicast_harness._internal.diagnostics.diagnosis.review import review
+from multicast_harness._internal.errors import ExitCode
+from multicast_harness._internal.ingest.bundles import STDIN, Unread
+from multicast_harness._internal.ingest.outputs.read import ParsedOutput
+from multicast_harness._internal.terminal import replace_unprintable
+from multicast_harness._internal.workflows.case.inputs import LineKey, Material
+from multicast_harness._internal.workflows.case.missing import empty_files, missing_bundles, unseen_nodes
+from multicast_harness._internal.workflows.case.symptom import observe
+
+_ESSENTIAL_COMMANDS = (
+    "ip ",
+    "bridge ",
+    "iptables",
+    "nft ",
+    "journalctl",
+    "corosync-cfgtool -s",
+    "pvecm status",
+    "corosync-quorumtool",
+)
+"""The commands whose output is required before a node can be reported as healthy."""
+_CLUSTER_COMMANDS = ("corosync-", "pvecm", "ha-manager", "pcs", "crm", "cman_tool", "cat /etc/pve/")
+"""The commands that hang if the cluster's services are blocked."""
+_NO_STATUS = "the input does not show whether the cluster works"
+_ASK_STATUS = NextStep(
+    command="corosync-quorumtool -s; corosync-cfgtool -s",
+    at="on every node",
+    tells="in a healthy cluster, the total votes equal the expected votes and all links are connected",
+)
+_ASK_VRRP_STATUS = NextStep(
+    command="ip -br address; cat /etc/keepalived/keepalived.conf",
+    at="on every router",
+    tells="exactly one router must have each virtual address",
+)
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class Reading:
+    """The causes that fit the input, and the topics that were and were not checked.
+
+    Any entry in ``unexplained`` makes a result without a fault unverified. ``assumptions`` lists the other
+    input that is missing or was guessed.
+    """
+
+    material: Material
+    facts: FactIndex
+    causes: tuple[Cause, ...]
+    assessment: Assessment
+    verdict: str
+    checked: tuple[str, ...]
+    not_checked: tuple[str, ...]
+    unexplained: tuple[Assumption, ...]
+    assumptions: tuple[Assumption, ...]
+
+    @property
+    def faults(self) -> tuple[Cause, ...]:
+        """The causes that are not merely notes, best match first."""
+        return tuple(cause for cause in self.causes if cause.kind.fault)
+
+    @property
+    def exit_code(self) -> ExitCode:
+        """The exit code of ``mcast read`` and ``mcast diagnose``."""
+        if not self.material.is_recognised:
+            return ExitCode.BAD_INPUT
+        if self.faults:
+            return ExitCode.FAILED
+        return ExitCode.UNVERIFIED if self.unexplained else ExitCode.PASSED
+
+    def as_data(self) -> dict[str, Any]:
+        """Return the result as JSON-compatible data."""
+        readings = self.material.readings
+        quotes = self.material.quote((file.source, line.number) for file in readings for line in file.unknown)
+        return {
+            "verdict": self.verdict,
+            "exit_code": int(self.exit_code),
+            "causes": [_cause_data(cause) for cause in self.causes],
+            **self.assessment.as_data(),
+            "checked": list(self.checked),
+            "not_checked": list(self.not_checked),
+            "unexplained": [entry.as_data() for entry in self.unexplained],
+            "assumptions": [entry.as_data() for entry in self.assumptions],
+            "files": [_file_data(reading, quotes) for reading in readings],
+        }
+
+
+def apply_rules(
+    material: Material, *, predicted: Sequence[Fact] = (), doubts: Sequence[Assumption] = ()
+) -> Reading:
+    """Diagnose the parsed inputs.
+
+    ``predicted`` holds the model's findings. ``doubts`` holds the model's reasons for marking the result as
+    unverified.
+    """
+    facts = FactIndex((*material.facts, *predicted))
+    gaps = tuple(gap for reading in material.readings for gap in reading.gaps)
+    causes = diagnose(facts)
+    scope = review(facts, causes, gaps)
+    assessment = assess(facts, causes)
+    recognised = material.is_recognised
+    lines = _quoted(
+        material, [gap for gap in scope.unexplained if recognised or gap.kind is GapKind.UNEXPLAINED]
+    )
+    unread = [*material.problems, *(gap.assumption for gap in material.inputs.unread if _is_essential(gap))]
+    unread += empty_files(material)
+    sentence = verdict(facts, causes, recognised=recognised, gaps=gaps)
+    if recognised and not any(cause.kind.fault for cause in causes):
+        if not lines and (degraded := _degraded_state(facts)) is not None:
+            lines, sentence = [degraded], "no known cause matches, but the cluster is degraded"
+        sentence = _qualified(sentence, has_lines=bool(lines), unread=len(unread), has_doubts=bool(doubts))
+        if leads := find_leads(facts, scope.unexplained):
+            assessment = replace(assessment, next_step=leads[0].step)
+    others = (*material.inputs.assumptions, *missing_bundles(material.inputs, facts))
+    others += tuple(_quoted(material, scope.assumed))
+    essential = set(unread)
+    return Reading(
+        material=material,
+        facts=facts,
+        causes=causes,
+        assessment=assessment,
+        verdict=sentence,
+        checked=(*scope.checked, "warnings and errors in the text") if recognised else (),
+        not_checked=(*scope.not_checked, *unseen_nodes(material.inputs, facts)) if recognised else (),
+        unexplained=(*doubts, *sorted((*lines, *unread), key=_importance)),
+        assumptions=tuple(entry for entry in others if entry not in essential),
+    )
+
+
+def require_health(reading: Reading) -> Reading:
+    """Mark a fault-free result as unverified unless the input shows that the cluster works."""
+    if reading.exit_code is not ExitCode.PASSED or shows_health(reading.facts):
+        return reading
+    traffic = reading.assessment.traffic
+    step = _ASK_VRRP_STATUS if traffic.vrrp and not traffic.has_cluster else _ASK_STATUS
+    return replace(
+        reading,
+        verdict=f"unverified: no known cause matches, but {_NO_STATUS}",
+        assessment=replace(reading.assessment, next_step=step),
+        unexplained=(Assumption(kind=AssumptionKind.NOT_MODELLED, file="cluster", reason=_NO_STATUS),),
+    )
+
+
+def _degraded_state(facts: FactIndex) -> Assumption | None:
+    """Return the current state as an unexplained entry if it is degraded, so that the result cannot pass."""
+    observed = observe(facts)
+    if not observed.stopped and (observed.is_past or not observed.has_cluster_fault):
+        return None
+    reason = replace_unprintable(f"no known cause explains this state: {observed.describe()}")
+    return Assumption(kind=AssumptionKind.NOT_MODELLED, file="cluster", reason=reason)
+
+
+def _qualified(sentence: str, *, has_lines: bool, unread: int, has_doubts: bool) -> str:
+    """Mark a verdict without a fault as unverified if some input was not evaluated."""
+    if has_lines:
+        return f"unverified: {sentence}"
+    if has_doubts:
+        return "unverified: no known cause matches, but the model predicts a failure"
+    if unread:
+        return f"unverified: no known cause matches, but {unread} input{'s' * (unread > 1)} could not be read"
+    return sentence
+
+
+def _is_essential(gap: Unread) -> bool:
+    """Return whether missing data in a bundle could hide a fault.
+
+    Collectors routinely truncate long logs, and many optional commands fail on healthy nodes.
+    """
+    if gap.detail.startswith("timed out") and gap.command.startswith(_CLUSTER_COMMANDS):
+        return True
+    if gap.status == "truncated":
+        return "/logs/" not in gap.name and gap.command.startswith(_ESSENTIAL_COMMANDS)
+    return gap.status != "failed" or gap.command.startswith(_ESSENTIAL_COMMANDS)
+
+
+def _quoted(material: Material, gaps: Sequence[Gap]) -> list[Assumption]:
+    quotes = material.quote((gap.at.source, gap.at.line) for gap in gaps if gap.at is not None)
+    return [_quote(gap, quotes) for gap in gaps]
+
+
+def _quote(gap: Gap, quotes: Mapping[LineKey, str]) -> Assumption:
+    assert gap.at is not None, "a fact parsed from text must have a line number"
+    return Assumption(
+        kind=AssumptionKind.NOT_PARSED if gap.kind is GapKind.NOT_UNDERSTOOD else AssumptionKind.NOT_MODELLED,
+        file=gap.at.source or STDIN,
+        line=gap.at.line,
+        reason=replace_unprintable(gap.reason),
+        text=quotes[gap.at.source, gap.at.line].strip(),
+    )
+
+
+def _importance(entry: Assumption) -> tuple[bool, str, int]:
+    """Return a sort key that lists input lines that report a problem first, and unparsed lines last."""
+    return entry.kind is AssumptionKind.NOT_PARSED, entry.file, entry.line
+
+
+def _cause_data(cause: Cause) -> dict[str, object]:
+    return {"key": cause.key, **cause_data(cause), "location": cause.location, "devices": list(cause.devices)}
+
+
+def _file_data(reading: ParsedOutput, quotes: Mapping[LineKey, str]) -> dict[str, object]:
+    return {
+        "file": reading.source or STDIN,
+        "sections": [
+            {
+                "what": section.name,
+                "host": section.host,
+                "lines": [section.first, section.last],
+                "verified": section.verified,
+                "facts": [fact_data(fact) for fact in section.facts],
+            }
+            for section in reading.sections
+        ],
+        "not_understood": [
+            {"line": line.number, "text": quotes[reading.source, line.number]} for line in reading.unknown
+        ],
+    }

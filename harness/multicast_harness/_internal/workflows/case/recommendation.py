@@ -1,0 +1,82 @@
+"""Combine the model's fix and the remedies of the diagnosed causes into the fix that a case recommends."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Sequence
+from dataclasses import replace
+
+from multicast_harness._internal.diagnostics.diagnosis.cause_types import Cause
+from multicast_harness._internal.diagnostics.diagnosis.findings import join_names
+from multicast_harness._internal.reporting.case import CaseFix, FixStep, ReproductionStatus
+from multicast_harness._internal.workflows.case.reading import Reading
+from multicast_harness._internal.workflows.case.repair import Repair
+from multicast_harness._internal.workflows.case.simulation import Simulation
+
+_NOT_REPRODUCED = "the model predicts a failure that this fix removes, but it reproduced no observed symptom"
+
+
+def recommend_fix(reading: Reading, simulation: Simulation) -> CaseFix | None:
+    """Return the fix for the first cause and the other probable faults, or None if there is no fault.
+
+    A verified fix contains only the changes that the model ran. Any other fix also includes the commands for
+    each further fault. In both cases, ``remaining`` names the faults that the fix does not cover.
+    """
+    if not reading.faults:
+        return None
+    first, repair = reading.faults[0], simulation.repair
+    faults = [first, *(cause for cause in reading.assessment.faults if cause.key != first.key)]
+    repaired = [cause for cause in faults if repair is not None and _removes(repair, cause)]
+    others = [cause for cause in faults if cause not in repaired]
+    parts: list[CaseFix] = []
+    if repair is not None and repaired:
+        modelled = replace(repair.fix, remaining=tuple(_unrepaired_hosts(repair, repaired)))
+        if simulation.reproduction.status is not ReproductionStatus.REPRODUCED:
+            modelled = replace(modelled, is_verified=False, notes=(_NOT_REPRODUCED, *modelled.notes))
+        parts.append(modelled)
+    is_verified = first in repaired and parts[0].is_verified
+    remaining: list[str] = []
+    for cause in others:
+        if cause is first:
+            parts.insert(0, _remedy(cause))
+        elif cause.commands and not is_verified:
+            parts.append(_remedy(cause))
+        else:
+            remaining.append(f"{cause.title}; to fix it, {cause.kind.remedy}")
+    return CaseFix(
+        text="; also ".join(part.text for part in parts),
+        is_verified=is_verified,
+        steps=tuple(step for part in parts for step in part.steps),
+        notes=tuple(note for part in parts for note in part.notes),
+        remaining=(*(fault for part in parts for fault in part.remaining), *remaining),
+    )
+
+
+def _removes(repair: Repair, cause: Cause) -> bool:
+    return any(cause.key in keys for keys, _ in repair.causes)
+
+
+def _unrepaired_hosts(repair: Repair, causes: Sequence[Cause]) -> Iterator[str]:
+    """Name the hosts that have a fault which the model's fix removes only on other hosts."""
+    for cause in causes:
+        changed = {site.host for keys, sites in repair.causes if cause.key in keys for site in sites}
+        # A change on a switch can repair a fault that the evidence locates at any of its hosts.
+        if changed and "" not in changed:
+            yield from _on_other_hosts(cause, changed)
+
+
+def _remedy(cause: Cause) -> CaseFix:
+    """Return the general remedy of a cause, with the commands that its rule supplies for the first site."""
+    if not cause.commands:
+        return CaseFix(text=cause.kind.remedy, is_verified=False)
+    device = next(iter(cause.devices), "")
+    return CaseFix(
+        text=cause.kind.remedy,
+        is_verified=False,
+        steps=(FixStep(device=device, text=cause.kind.remedy, commands=cause.commands, undo=cause.undo),),
+        remaining=tuple(_on_other_hosts(cause, {device})),
+    )
+
+
+def _on_other_hosts(cause: Cause, changed: set[str]) -> Iterator[str]:
+    if hosts := [site.host for site in cause.sites if site.host and site.host not in changed]:
+        yield f"the same fault ({cause.key}) on {join_names(dict.fromkeys(hosts))}"

@@ -1,0 +1,162 @@
+"""Search the model for the change that removes a predicted failure, and list its commands."""
+
+from __future__ import annotations
+
+import math
+from collections.abc import Iterable, Iterator, Sequence
+from contextlib import suppress
+from dataclasses import dataclass, replace
+from itertools import groupby
+
+from multicast_harness._internal.analysis.verdicts.model import Status
+from multicast_harness._internal.diagnostics.diagnosis.cause_types import Site
+from multicast_harness._internal.diagnostics.diagnosis.causes import CAUSES_BY_KEY
+from multicast_harness._internal.plan.build import build
+from multicast_harness._internal.plan.types.model import Plan
+from multicast_harness._internal.reporting.case import CaseFix, FixStep
+from multicast_harness._internal.scenario.loader import LoadedVariant
+from multicast_harness._internal.workflows.case.attribution import Keys, changed_sites, removed_causes
+from multicast_harness._internal.workflows.case.forecast import (
+    LONG_S,
+    Forecast,
+    TimedBatch,
+    depends_on_snooping,
+    until,
+)
+from multicast_harness._internal.workflows.emit.hosts import commands_between
+from multicast_harness._internal.workflows.emit.network import DeviceCommands
+from multicast_harness._internal.workflows.emit.steps import Step
+from multicast_harness._internal.workflows.emit.substitution import fill_placeholders
+from multicast_harness._internal.workflows.fix.candidates import CandidateChange, candidate_changes
+from multicast_harness._internal.workflows.fix.search import Fix, apply_changes, find_fixes, is_healthy
+from multicast_harness._internal.workflows.fix.side_effects import unproven_effects
+from multicast_harness._internal.workflows.fix.verification import Verification, verify
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class Repair:
+    """A fix that works in the model, the fixed variant, and the causes that each change removes."""
+
+    fix: CaseFix
+    variant: LoadedVariant
+    causes: tuple[tuple[Keys, tuple[Site, ...]], ...]
+
+
+def find_repair(failing: Forecast, suspects: Sequence[str], batch: TimedBatch) -> Repair | None:
+    """Return the first fix that removes a cause, trying the changes for the ``suspects`` first.
+
+    Return None if no combination of changes works. Raises TimeLimitError.
+    """
+    variant, plan = failing.variant, failing.plan
+    batch.activity = "searching for a fix"
+    candidates = _candidates(failing, suspects)
+    fix = _first_fix(variant, plan, candidates, batch, _status(failing))
+    if fix is not None and depends_on_snooping(plan) and plan.duration_s < LONG_S:
+        # The failure showed early, but the repaired network must also outlast the snooping timers.
+        variant = until(variant, plan, LONG_S)
+        if not is_healthy(build(apply_changes(variant, fix.moves)), batch):
+            fix = _first_fix(variant, build(variant), candidates, batch, None)
+    if fix is None:
+        return None
+    fixed = apply_changes(variant, fix.moves)
+    causes = ((removed_causes(move, plan), tuple(dict.fromkeys(changed_sites(move)))) for move in fix.moves)
+    return Repair(fix=_instructions(failing, fixed, fix), variant=fixed, causes=tuple(causes))
+
+
+def _status(failing: Forecast) -> Status | None:
+    """Return the status of the unchanged network, or None if the forecast has no failed expectation."""
+    return None if failing.failure is None else failing.failure.status
+
+
+def _candidates(failing: Forecast, suspects: Sequence[str]) -> list[CandidateChange]:
+    """Return the candidate changes, starting with those suggested by the rules or the model's explanation."""
+    explanation = "" if failing.failure is None else failing.failure.cause
+
+    def relevance(change: CandidateChange) -> tuple[int, bool]:
+        keys = removed_causes(change, failing.plan)
+        rank = next((rank for rank, key in enumerate(suspects) if key in keys), len(suspects))
+        return rank, not any((site.switch or site.host) in explanation for site in changed_sites(change))
+
+    def may_help(change: CandidateChange) -> bool:
+        keys = removed_causes(change, failing.plan)
+        return bool(keys) and (depends_on_snooping(failing.plan) or not CAUSES_BY_KEY[keys[0]].multicast_only)
+
+    return sorted(filter(may_help, candidate_changes(failing.variant, failing.plan)), key=relevance)
+
+
+def _first_fix(
+    variant: LoadedVariant,
+    plan: Plan,
+    candidates: Sequence[CandidateChange],
+    batch: TimedBatch,
+    before: Status | None,
+) -> Fix | None:
+    found: list[Fix] = []
+
+    def stop(fix: Fix) -> None:
+        found.append(fix)
+        raise _FoundError
+
+    with suppress(_FoundError):
+        find_fixes(
+            variant, plan, by=batch, within_s=math.inf, healed=stop, candidates=candidates, before=before
+        )
+    return next(iter(found), None)
+
+
+class _FoundError(Exception):
+    """Raised to stop the search when the first fix is found."""
+
+
+def _instructions(failing: Forecast, fixed: LoadedVariant, fix: Fix) -> CaseFix:
+    parts = commands_between(failing.variant.scenario, fixed.scenario, "", (failing.plan, fix.plan))
+    notes = [move.about for move in fix.moves if move.about]
+    notes += [f"{part.device}: {reason}" for part in parts for reason in part.steps.without]
+    notes += [effect.reason for effect in unproven_effects(failing.variant, failing.plan, fix.plan)]
+    if fix.unchecked:
+        notes.append(f"the effect on the other VLANs could not be evaluated: {fix.unchecked}")
+    if depends_on_snooping(failing.plan):
+        notes.append("the change can briefly interrupt multicast; mcast fix predicts for how long")
+    return CaseFix(
+        text=", and ".join(move.text for move in fix.moves),
+        is_verified=verify(_status(failing), Status.PASSED) is Verification.VERIFIED,
+        steps=tuple(_merged(_step(part, step) for part in parts for step in part.steps.steps)),
+        notes=tuple(notes),
+    )
+
+
+def _merged(steps: Iterable[FixStep]) -> Iterator[FixStep]:
+    """Join consecutive steps that differ only in their commands, such as several firewall rules."""
+    for common, group in groupby(steps, key=lambda step: replace(step, commands=(), undo=())):
+        parts = list(group)
+        yield replace(
+            common,
+            commands=tuple(line for step in parts for line in step.commands),
+            undo=tuple(line for step in reversed(parts) for line in step.undo),
+        )
+
+
+def _step(part: DeviceCommands, step: Step) -> FixStep:
+    return FixStep(
+        device=part.device,
+        text=step.what,
+        commands=step.lines,
+        undo=step.undo,
+        persist=step.keep,
+        verify=step.proof + (f' (look for "{step.shows}")' if step.shows else ""),
+        notes=tuple(_step_notes(part, step)),
+    )
+
+
+def _step_notes(part: DeviceCommands, step: Step) -> Iterator[str]:
+    if part.platform is not None:
+        typed = fill_placeholders(part.platform.typed)
+        yield f"make this change {typed.partition(';')[0] if 'reboot' in step.watch else typed}"
+        if step.keep:
+            where = part.platform.kept_in.replace("{bridge}", part.bridge or "{bridge}")
+            yield f"the persistent setting belongs {fill_placeholders(where)}"
+    if not step.verified:
+        yield f"these commands have not been checked against the manual of {part.title}"
+    if step.watch:
+        yield step.watch
+    yield from (f"replace {name} with {meaning}" for name, meaning in step.names.items())

@@ -1,0 +1,167 @@
+"""Assemble the report of a case from the diagnosis, the timeline and the simulation."""
+
+from __future__ import annotations
+
+import math
+from collections import Counter
+from collections.abc import Iterable, Iterator
+from dataclasses import replace
+
+from multicast_harness._internal.assumptions import Assumption, AssumptionKind
+from multicast_harness._internal.diagnostics.diagnosis.cause_types import Cause, Level
+from multicast_harness._internal.diagnostics.diagnosis.facts import ClusterLink, ClusterSeen
+from multicast_harness._internal.diagnostics.diagnosis.findings import join_names
+from multicast_harness._internal.diagnostics.diagnosis.incident_text import classify_event, describe_event
+from multicast_harness._internal.diagnostics.diagnosis.incident_types import Timeline
+from multicast_harness._internal.reporting.case import (
+    CaseCause,
+    CaseEvent,
+    CaseFix,
+    CaseReport,
+    CaseSource,
+    Check,
+    MembershipSpan,
+    Reproduction,
+)
+from multicast_harness._internal.workflows.case.inputs import Material
+from multicast_harness._internal.workflows.case.quoting import Quoter
+from multicast_harness._internal.workflows.case.reading import Reading
+from multicast_harness._internal.workflows.case.summary import summarize
+from multicast_harness._internal.workflows.case.symptom import Symptom
+
+_MAX_EVENTS = 3000
+_SAME_TIME_S = 5.0
+"""Identical events on several nodes are listed once if they occur within this interval."""
+
+
+def build_report(
+    reading: Reading, timeline: Timeline, observed: Symptom, reproduction: Reproduction, fix: CaseFix | None
+) -> CaseReport:
+    """Return the report, with the recommended ``fix``."""
+    evidence = (entry for cause in reading.causes for entry in (*cause.supports, *cause.against))
+    quoter = Quoter(reading.material, evidence)
+    events = list(_events(timeline))
+    step, faults = reading.assessment.next_step, reading.faults
+    hosts = [snapshot.host for snapshot in reading.material.inputs.snapshots]
+    return CaseReport(
+        title=f"Diagnosis of the cluster of {len(hosts)} nodes" if len(hosts) > 1 else "Diagnosis",
+        exit_code=reading.exit_code,
+        summary=summarize(reading, timeline, observed, fix),
+        reproduction=reproduction,
+        traffic=reading.assessment.traffic.describe(),
+        causes=tuple(_cause(cause, quoter) for cause in faults),
+        notes=tuple(_cause(cause, quoter) for cause in reading.causes if not cause.kind.fault),
+        distinguish=None if step is None else Check(command=step.command, at=step.at, tells=step.tells),
+        events=tuple(events[-_MAX_EVENTS:]),
+        omitted_events=max(0, len(events) - _MAX_EVENTS),
+        membership=tuple(_membership(timeline)),
+        fix=fix,
+        assumptions=(*_open_questions(reading), *reading.assumptions, *_grouped(timeline)),
+        checked=reading.checked,
+        not_checked=reading.not_checked,
+        sources=tuple(_sources(reading.material)),
+        utc_offset_s=timeline.utc_offset_s or 0,
+    )
+
+
+def _cause(cause: Cause, quoter: Quoter) -> CaseCause:
+    kind = cause.kind
+    return CaseCause(
+        key=cause.key,
+        title=cause.title,
+        certainty=cause.certainty,
+        location=cause.location,
+        devices=cause.devices,
+        supports=tuple(quoter.quote(entry) for entry in sorted(cause.supports, key=lambda e: -e.weight)),
+        against=tuple(quoter.quote(entry) for entry in cause.against),
+        check=Check(command=kind.command, at=kind.at, tells=kind.tells),
+        remedy=kind.remedy,
+        is_effect=bool(cause.explained_by) and kind.level is not Level.CAUSE,
+    )
+
+
+def _open_questions(reading: Reading) -> Iterator[Assumption]:
+    """Yield the input lines and files that no diagnosis rule explains.
+
+    If a fault was found, omit the cluster status lines, which the report already shows as the symptom.
+    """
+    facts = reading.material.facts if reading.faults else ()
+    status = {str(fact.at) for fact in facts if isinstance(fact, ClusterSeen | ClusterLink)}
+    return (
+        entry
+        for entry in reading.unexplained
+        if entry.location not in status or entry.kind is AssumptionKind.NOT_PARSED
+    )
+
+
+def _grouped(timeline: Timeline) -> Iterator[Assumption]:
+    """Yield the timeline's assumptions, merging assumptions that differ only in the node name."""
+    groups: dict[str, dict[str, Assumption]] = {}
+    for entry in timeline.assumptions:
+        node = next((node for node in timeline.nodes if f" of {node} " in entry.reason), "")
+        key = entry.reason.replace(f" of {node} ", " of\0 ", 1) if node else str(entry)
+        groups.setdefault(key, {}).setdefault(node, entry)
+    for key, entries in groups.items():
+        first = next(iter(entries.values()))
+        reason = key.replace("\0", f" each of {join_names(entries)}")
+        yield replace(first, file="logs", line=0, reason=reason) if len(entries) > 1 else first
+
+
+def _events(timeline: Timeline) -> Iterable[CaseEvent]:
+    """Return the events in order. An event that several nodes log at about the same time appears once."""
+    merged: list[CaseEvent] = []
+    latest: dict[tuple[str, str], int] = {}
+    starts = (incident.start_s for incident in timeline.current if incident.start_s is not None)
+    current_s = min(starts, default=math.inf)
+    # If an excerpt has no other events, its kernel messages are the subject of the diagnosis.
+    for event in timeline.events or sorted(
+        filter(timeline.is_excerpt, timeline.unrelated), key=lambda e: e.time_s or 0
+    ):
+        key = describe_event(event), classify_event(event)
+        earlier = merged[latest[key]] if key in latest else None
+        if (
+            earlier is not None
+            and event.where not in earlier.hosts
+            and _is_near(earlier.time_s, event.time_s)
+        ):
+            merged[latest[key]] = replace(earlier, hosts=(*earlier.hosts, event.where))
+            continue
+        latest[key] = len(merged)
+        merged.append(
+            CaseEvent(
+                time_s=event.time_s,
+                time="" if event.time_s is None else timeline.format_time(event.time_s),
+                hosts=(event.where,) if event.where else (),
+                text=key[0],
+                severity=key[1],
+                location=str(event.at or ""),
+                is_current=event.time_s is not None and event.time_s >= current_s,
+            )
+        )
+    return merged
+
+
+def _is_near(first_s: float | None, second_s: float | None) -> bool:
+    return first_s is not None and second_s is not None and abs(second_s - first_s) <= _SAME_TIME_S
+
+
+def _membership(timeline: Timeline) -> Iterator[MembershipSpan]:
+    for state in timeline.states:
+        yield MembershipSpan(
+            host=state.node,
+            start_s=state.start_s,
+            end_s=state.end_s,
+            members=state.members or (),
+            is_quorate=state.quorate,
+            is_running=state.running,
+        )
+
+
+def _sources(material: Material) -> Iterator[CaseSource]:
+    counts = Counter(member.snapshot or member.name for member in material.inputs.members)
+    for origin, count in counts.items():
+        if isinstance(origin, str):
+            yield CaseSource(name=origin, files=count)
+        else:
+            time = "" if origin.collected_at is None else origin.collected_at.isoformat(" ", "seconds")
+            yield CaseSource(name=origin.host or origin.name, files=count, collected_at=time)

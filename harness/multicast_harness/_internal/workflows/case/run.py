@@ -1,0 +1,163 @@
+"""Run the stages of ``mcast diagnose``, and provide its result."""
+
+from __future__ import annotations
+
+from collections.abc import Callable
+from dataclasses import asdict, dataclass, field, replace
+from typing import Any
+
+from multicast_harness._internal.assumptions import Assumption, AssumptionKind
+from multicast_harness._internal.errors import ExitCode, HarnessError, ScenarioError
+from multicast_harness._internal.ingest.bundles import Inputs
+from multicast_harness._internal.reporting.case import CaseFix, CaseReport
+from multicast_harness._internal.reporting.diagram.model import GUESSED_PROFILE
+from multicast_harness._internal.scenario.cluster_config.corosync_rejections import REJECTED
+from multicast_harness._internal.secrets import redact
+from multicast_harness._internal.terminal import replace_unprintable
+from multicast_harness._internal.workflows.case.forecast import OnProgress, TimedBatch
+from multicast_harness._internal.workflows.case.inputs import parse_members
+from multicast_harness._internal.workflows.case.reading import Reading, apply_rules, require_health
+from multicast_harness._internal.workflows.case.recommendation import recommend_fix
+from multicast_harness._internal.workflows.case.regression import regression_text
+from multicast_harness._internal.workflows.case.report import build_report
+from multicast_harness._internal.workflows.case.simulation import MODEL, Simulation, not_attempted, simulate
+from multicast_harness._internal.workflows.case.symptom import Symptom, observe
+from multicast_harness._internal.workflows.valid_draft import ValidDraft
+
+Importer = Callable[[Inputs], ValidDraft | None]
+"""A function that drafts the network, or returns None if the inputs contain no configuration."""
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class Case:
+    """The result of ``mcast diagnose``. ``report`` holds the diagnosis as plain data."""
+
+    report: CaseReport
+    reading: Reading = field(repr=False)
+    simulation: Simulation = field(repr=False)
+
+    @property
+    def exit_code(self) -> ExitCode:
+        """The exit code of ``mcast diagnose``."""
+        return self.report.exit_code
+
+    def as_data(self) -> dict[str, Any]:
+        """Return the result as JSON-compatible data, as ``mcast diagnose --json`` prints it."""
+        report, data = self.report, self.reading.as_data()
+        for entry, cause in zip(data["causes"], (*report.causes, *report.notes), strict=True):
+            entry["quotes"] = [asdict(quote) for evidence in cause.supports for quote in evidence.quotes]
+        reproduction = _plain(asdict(report.reproduction)) | {"status": report.reproduction.status.value}
+        files = data.pop("files")
+        return data | {
+            "summary": asdict(report.summary),
+            "distinguish": None if report.distinguish is None else asdict(report.distinguish),
+            "timeline": [_plain(asdict(event)) for event in report.events],
+            "omitted_events": report.omitted_events,
+            "reproduction": reproduction,
+            "fix": None if report.fix is None else _fix_data(report.fix),
+            "assumptions": [assumption.as_data() for assumption in report.assumptions],
+            "files": files,
+        }
+
+    def as_html(self) -> str:
+        """Return the case as a self-contained HTML page."""
+        from multicast_harness._internal.reporting.html.case_page import case_page  # noqa: PLC0415  loads Jinja
+
+        return case_page(self.report)
+
+    def as_scenario(self) -> str:
+        """Return the text of a scenario with the variants ``fault`` and ``fix``.
+
+        Raises HarnessError unless the model has reproduced the fault and verified the fix.
+        """
+        return regression_text(self.simulation, self.report)
+
+
+def diagnose_inputs(inputs: Inputs, importer: Importer, *, within_s: float, on_progress: OnProgress) -> Case:
+    """Diagnose the inputs, spending at most ``within_s`` seconds on predictions. Raises HarnessError."""
+    material = parse_members(inputs, on_progress)
+    on_progress("applying the diagnosis rules")
+    reading = apply_rules(material)
+    index = reading.facts
+    observed = observe(index)
+    on_progress("importing the network")
+    simulation = _simulate(reading, observed, importer, within_s, on_progress)
+    if simulation.findings or simulation.doubts:
+        reading = apply_rules(material, predicted=simulation.findings, doubts=simulation.doubts)
+    reading = require_health(reading)
+    fix = recommend_fix(reading, simulation)
+    report = build_report(reading, index.timeline, observed, simulation.reproduction, fix)
+    assumptions = tuple(dict.fromkeys((*report.assumptions, *simulation.assumptions)))
+    return Case(
+        report=replace(report, assumptions=assumptions, plan=simulation.plan),
+        reading=reading,
+        simulation=simulation,
+    )
+
+
+def _simulate(
+    reading: Reading, observed: Symptom, importer: Importer, within_s: float, on_progress: OnProgress
+) -> Simulation:
+    if not within_s:
+        return not_attempted("the time limit for the model is zero", observed)
+    try:
+        valid = importer(reading.material.inputs)
+        if valid is None or not _describes_network(valid):
+            return not_attempted("the input contains no switch or node network configuration", observed)
+        if not valid.draft.cluster and all(observed.probes.values()):
+            return not_attempted(
+                "the input has no cluster configuration and no failed multicast probe", observed
+            )
+        return _simulate_known_devices(valid, reading, observed, TimedBatch(within_s, on_progress))
+    except HarnessError as error:
+        problem = error.problems[0].message if isinstance(error, ScenarioError) else str(error)
+        problem = replace_unprintable(redact(problem.splitlines()[0].removesuffix(".")))
+        reason = f"the model cannot use these configurations ({problem})"
+        doubt = Assumption(kind=AssumptionKind.NOT_MODELLED, file=MODEL, reason=problem)
+        return replace(
+            not_attempted(reason, observed), doubts=(doubt,) if problem.startswith(REJECTED) else ()
+        )
+
+
+def _simulate_known_devices(
+    valid: ValidDraft, reading: Reading, observed: Symptom, batch: TimedBatch
+) -> Simulation:
+    """Simulate a network whose guessed switches forward everything, and label them in the resulting plan.
+
+    The defaults of a switch that the importer invented are not evidence about the real network.
+    """
+    guessed = {switch.name for switch in valid.draft.switches if not switch.is_read}
+    switches = tuple(
+        replace(switch, settings={**switch.settings, "snooping": False}) if switch.name in guessed else switch
+        for switch in valid.draft.switches
+    )
+    result = simulate(replace(valid, draft=replace(valid.draft, switches=switches)), reading, observed, batch)
+    if result.plan is None:
+        return result
+    labelled = tuple(
+        replace(switch, profile=GUESSED_PROFILE) if switch.chassis in guessed else switch
+        for switch in result.plan.switches
+    )
+    return replace(result, plan=replace(result.plan, switches=labelled))
+
+
+def _describes_network(valid: ValidDraft) -> bool:
+    draft = valid.draft
+    return any(switch.is_read for switch in draft.switches) or any(
+        node.is_read or node.firewall for node in draft.nodes
+    )
+
+
+def _fix_data(fix: CaseFix) -> dict[str, Any]:
+    steps = [_plain(asdict(step)) for step in fix.steps]
+    return {
+        "text": fix.text,
+        "verified": fix.is_verified,
+        "steps": steps,
+        "notes": list(fix.notes),
+        "remaining": list(fix.remaining),
+    }
+
+
+def _plain(data: dict[str, Any]) -> dict[str, Any]:
+    return {key: list(value) if isinstance(value, tuple) else value for key, value in data.items()}

@@ -1,0 +1,405 @@
+"""Compare the model with the observations, and turn its explanation and its fix into evidence."""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Iterable, Iterator, Mapping, Sequence
+from contextlib import suppress
+from dataclasses import dataclass, replace
+
+from multicast_harness._internal.analysis.verdicts.phrases import listed
+from multicast_harness._internal.assumptions import Assumption, AssumptionKind
+from multicast_harness._internal.diagnostics.diagnosis.cause_types import Cause, Level, Site
+from multicast_harness._internal.diagnostics.diagnosis.model_rules import (
+    MODELLED_CAUSES,
+    QUERIER_CAUSES,
+    UNCLASSIFIED,
+    ModelFinding,
+)
+from multicast_harness._internal.errors import HarnessError
+from multicast_harness._internal.plan.build import build
+from multicast_harness._internal.plan.types.model import Plan
+from multicast_harness._internal.reporting.case import Reproduction, ReproductionStatus
+from multicast_harness._internal.scenario.loader import LoadedVariant
+from multicast_harness._internal.workflows.case.attribution import (
+    blocked_node,
+    explained_causes,
+    is_host_bridge,
+)
+from multicast_harness._internal.workflows.case.forecast import (
+    EXPIRED_S,
+    LONG_S,
+    SHORT_S,
+    Forecast,
+    TimedBatch,
+    TimeLimitError,
+    depends_on_snooping,
+    forecast,
+    load_draft,
+    until,
+    with_probe,
+)
+from multicast_harness._internal.workflows.case.reading import Reading
+from multicast_harness._internal.workflows.case.repair import Repair, find_repair
+from multicast_harness._internal.workflows.case.symptom import Symptom
+from multicast_harness._internal.workflows.valid_draft import ValidDraft
+
+MODEL = "model"
+"""The location label for assumptions about the simulation itself."""
+
+Status = ReproductionStatus
+_SELECTIVE_CAUSES = frozenset(
+    key for key in MODELLED_CAUSES if key.startswith(("host-firewall-", "port-filters-"))
+).union(QUERIER_CAUSES)
+"""The causes that drop only some of a node's traffic, so that the memberships depend on the timing."""
+_NOT_COVERED = "The model does not cover this kind of fault ({}), so it can neither confirm nor refute it."
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class Simulation:
+    """The result of the model stage. ``findings`` and ``doubts`` are input for a second diagnosis."""
+
+    reproduction: Reproduction
+    plan: Plan | None = None
+    forecast: Forecast | None = None
+    repair: Repair | None = None
+    findings: tuple[ModelFinding, ...] = ()
+    doubts: tuple[Assumption, ...] = ()
+    assumptions: tuple[Assumption, ...] = ()
+
+
+def not_attempted(reason: str, observed: Symptom) -> Simulation:
+    """Return the result for a case that the model does not simulate."""
+    text = f"The symptom was not simulated, because {reason}."
+    return Simulation(
+        reproduction=Reproduction(status=Status.NOT_ATTEMPTED, text=text, observed=observed.describe())
+    )
+
+
+def simulate(valid: ValidDraft, reading: Reading, observed: Symptom, batch: TimedBatch) -> Simulation:
+    """Predict the imported network, and search for a fix if it fails. Raises HarnessError."""
+    with load_draft(valid) as variant:
+        needs_probe = not valid.draft.cluster or not all(observed.probes.values())
+        result = _simulate(with_probe(variant) if needs_probe else variant, reading, observed, batch)
+    result = _with_host_interfaces(result, {node.name: node.renamed_interfaces for node in valid.draft.nodes})
+    is_open = observed.has_cluster_fault and result.reproduction.status is not Status.REPRODUCED
+    if is_open and result.forecast is not None and any(nic.is_down for nic in valid.draft.interfaces):
+        with suppress(TimeLimitError):
+            return replace(result, reproduction=_replay(valid, result, reading, observed, batch))
+    return _demote_transient_match(result, observed)
+
+
+def _with_host_interfaces(result: Simulation, renamed: Mapping[str, Mapping[str, str]]) -> Simulation:
+    """Restore the hosts' own interface names in the firewall rules that the model's explanation quotes."""
+
+    def restore(text: str) -> str:
+        sentences = []
+        for sentence in text.split(". "):
+            # A sentence that quotes a rule names the rule's host before any other host.
+            parts = re.split(r'([\s"(),{}]+)', sentence)
+            names = next((renamed[part] for part in parts if part in renamed), {})
+            sentences.append("".join(names.get(part, part) for part in parts))
+        return ". ".join(sentences)
+
+    explanation = tuple(map(restore, result.reproduction.explanation))
+    return replace(
+        result,
+        reproduction=replace(result.reproduction, explanation=explanation),
+        findings=tuple(replace(finding, text=restore(finding.text)) for finding in result.findings),
+    )
+
+
+def _demote_transient_match(result: Simulation, observed: Symptom) -> Simulation:
+    """Call a reproduction partial if the observed memberships are not those that the model reports."""
+    if result.forecast is None or result.reproduction.status is not Status.REPRODUCED:
+        return result
+    worst = result.forecast.symptom.views
+    if all(view.fits(worst.get(node, view)) for node, view in observed.views.items()):
+        return result
+    text = "Each observed membership occurs in the model for a time, but the cluster breaks up further there."
+    partial = replace(result.reproduction, status=Status.PARTLY_REPRODUCED, text=text)
+    return replace(result, reproduction=partial)
+
+
+def _replay(
+    valid: ValidDraft, configured: Simulation, reading: Reading, observed: Symptom, batch: TimedBatch
+) -> Reproduction:
+    """Check whether the interfaces that were observed to be down account for the whole symptom."""
+    with load_draft(valid, replays=True) as variant:
+        predicted = _predict(variant, build(variant), reading, observed, batch)
+    differences = " and in ".join(predicted.differences(observed))
+    outcome = (
+        f"differs in {differences}, so there may be a further fault"
+        if differences
+        else "is the observed symptom, so no further fault is needed to explain it"
+    )
+    lead = "The configuration works in the model, which cannot explain why an interface is unusable."
+    status = Status.NOT_ATTEMPTED
+    if configured.forecast is not None and configured.forecast.failure is not None:
+        lead = "The configuration alone causes a different failure in the model. An interface was unusable."
+        status = configured.reproduction.status
+    down = [nic.name for nic in valid.draft.interfaces if nic.is_down]
+    return Reproduction(
+        status=status,
+        text=f"{lead} When that observed state is replayed, the result {outcome}.",
+        observed=observed.describe(),
+        predicted=predicted.describe(),
+        explanation=configured.reproduction.explanation,
+        replayed=(f"a cluster interface of {listed(down)} is down, blocked or without its address",),
+    )
+
+
+def _simulate(variant: LoadedVariant, reading: Reading, observed: Symptom, batch: TimedBatch) -> Simulation:
+    plan = build(variant)
+    try:
+        predicted = _predict(variant, plan, reading, observed, batch)
+    except TimeLimitError:
+        reason = f"the prediction needs more than {batch.within_s:g} s; allow more time with --within"
+        limit = Assumption(kind=AssumptionKind.NOT_MODELLED, file=MODEL, reason=reason)
+        return replace(not_attempted(reason, observed), plan=plan, assumptions=(limit,))
+    result = Simulation(
+        reproduction=_compare(predicted, reading, observed),
+        plan=plan,
+        forecast=predicted,
+        assumptions=tuple(_relocated(predicted.assumptions, plan)),
+    )
+    is_explained = (
+        _unmodelled_cause(reading) is not None and result.reproduction.status is not Status.REPRODUCED
+    )
+    if predicted.failure is None or is_explained:
+        return result
+    is_contradicted = _is_contradicted(reading, observed)
+    if not is_contradicted or any(cause.key in MODELLED_CAUSES for cause in reading.faults):
+        result = _with_repair(result, predicted, reading, batch)
+    if is_contradicted:
+        reason = f"the cluster works, but its configuration fails in the model: {predicted.describe()}"
+        doubt = Assumption(kind=AssumptionKind.NOT_MODELLED, file=MODEL, reason=reason)
+        return result if reading.faults else replace(result, doubts=(doubt,))
+    if result.reproduction.status is Status.NOT_REPRODUCED and (
+        text := _partial_match(result, predicted, reading, observed)
+    ):
+        partial = replace(result.reproduction, status=Status.PARTLY_REPRODUCED, text=text)
+        result = replace(result, reproduction=partial)
+    has_guesses = any(map(_is_path_guess, plan.assumptions))
+    if has_guesses and not observed.is_faulty and not reading.faults:
+        reason = f"with the guesses listed here, the model predicts a failure: {predicted.describe()}"
+        return replace(result, doubts=(Assumption(kind=AssumptionKind.GUESS, file=MODEL, reason=reason),))
+    return replace(result, findings=tuple(_findings(result, predicted, reading, has_guesses=has_guesses)))
+
+
+def _partial_match(result: Simulation, predicted: Forecast, reading: Reading, observed: Symptom) -> str:
+    """Describe a prediction that fails for the probable cause and differs only as timing can explain.
+
+    Return an empty string for any other prediction.
+    """
+    best = next(iter(reading.assessment.faults), None)
+    if best is None or not result.repair or not any(best.key in keys for keys, _ in result.repair.causes):
+        return ""
+    lead = "The model also fails, and works once this cause is removed"
+    if not observed.is_faulty:
+        return f"{lead}. The real cluster is disturbed, but had lost no member when its state was recorded."
+    views = {node: replace(view, is_quorate=None) for node, view in observed.views.items()}
+    has_device = bool(reading.assessment.traffic.qnetd_host)
+    if has_device and not any(predicted.differences(replace(observed, views=views))):
+        return (
+            f"{lead}. The memberships and links match, but quorum differs: the vote of the quorum device can "
+            "depend on the order of events, and the model has the fault from the start."
+        )
+    is_totem = reading.assessment.traffic.transport in {"udp", "udpu"}
+    if is_totem and best.key in _SELECTIVE_CAUSES and _cut_off(predicted.symptom) & _cut_off(observed):
+        return (
+            f"{lead}. The result differs in {' and in '.join(predicted.differences(observed))}. When only "
+            "some traffic is dropped, the memberships depend on when the fault began and when each node was "
+            "examined; the model has the fault from the start."
+        )
+    return ""
+
+
+def _cut_off(symptom: Symptom) -> set[str]:
+    """Return the nodes that are alone, or that are missing from a membership of several other nodes."""
+    views = symptom.views
+    groups = [view.members for view in views.values() if view.members and len(view.members) > 1]
+    return {node for node in views if views[node].count == 1 or any(node not in group for group in groups)}
+
+
+def _is_path_guess(entry: Assumption) -> bool:
+    """Return whether an assumption is a guess about the network between the cluster's nodes."""
+    return entry.kind is AssumptionKind.GUESS and not entry.reason.startswith("quorum device:")
+
+
+def _predict(
+    variant: LoadedVariant, plan: Plan, reading: Reading, observed: Symptom, batch: TimedBatch
+) -> Forecast:
+    """Simulate increasing durations until the model fails, continuing to the observed failure if time allows.
+
+    A cluster that keeps forming new rings is slow to simulate, and time must be left to search for a fix.
+    """
+    durations_s = (SHORT_S, EXPIRED_S, LONG_S) if depends_on_snooping(plan) else (SHORT_S,)
+    for end_s in durations_s:
+        left_s = batch.left_s
+        predicted = forecast(until(variant, plan, end_s), batch, reading.assessment.traffic)
+        is_affordable = (left_s - batch.left_s) * LONG_S / end_s < batch.left_s / 2
+        differs = observed.is_faulty and any(predicted.differences(observed))
+        if predicted.failure is not None and not (differs and is_affordable):
+            break
+    return predicted
+
+
+def _is_contradicted(reading: Reading, observed: Symptom) -> bool:
+    """Return whether the observations show a healthy network.
+
+    A short probe run is not sufficient evidence.
+    """
+    is_short = any(cause.key in {"short-test", "middle-of-a-run"} for cause in reading.causes)
+    is_observed = bool(observed.views or observed.links or (observed.probes and not is_short))
+    return is_observed and not observed.is_faulty and not observed.is_disturbed
+
+
+def _compare(predicted: Forecast, reading: Reading, observed: Symptom) -> Reproduction:
+    status, text = (
+        _compare_symptom(predicted, reading, observed)
+        if observed.is_faulty
+        else _compare_without_symptom(predicted, reading, observed)
+    )
+    if status is Status.NOT_ATTEMPTED and predicted.failure is not None and _unmodelled_cause(reading):
+        text += " It predicts a separate failure, which the observations do not confirm."
+    return Reproduction(
+        status=status,
+        text=text,
+        observed=observed.describe(),
+        predicted=predicted.describe(),
+        explanation=tuple(filter(None, (_explanation(predicted),))),
+    )
+
+
+def _compare_symptom(predicted: Forecast, reading: Reading, observed: Symptom) -> tuple[Status, str]:
+    differences = " and in ".join(predicted.differences(observed))
+    if predicted.failure is not None and not differences:
+        return (
+            Status.REPRODUCED,
+            "The model reproduces the symptom from the configuration, with no fault injected.",
+        )
+    if (outside := _unmodelled_cause(reading)) is not None:
+        return Status.NOT_ATTEMPTED, _NOT_COVERED.format(outside.key)
+    if predicted.failure is not None:
+        return Status.NOT_REPRODUCED, f"The model also fails, but its result differs in {differences}."
+    reason = (
+        "the cluster has recovered, and the model does not replay transient failures or changes"
+        if observed.is_past
+        else "the fault lies in equipment or settings that the model does not contain"
+    )
+    return Status.NOT_REPRODUCED, f"The configuration works in the model; {reason}."
+
+
+def _compare_without_symptom(predicted: Forecast, reading: Reading, observed: Symptom) -> tuple[Status, str]:
+    if (outside := _unmodelled_cause(reading)) is not None:
+        return Status.NOT_ATTEMPTED, _NOT_COVERED.format(outside.key)
+    if observed.is_disturbed and predicted.failure is not None:
+        return Status.NOT_REPRODUCED, (
+            "The model fails, and the input shows a disturbance, but no loss of members, quorum or links "
+            "that could confirm the prediction."
+        )
+    lack = "The input shows no loss of members, quorum or links to reproduce"
+    if predicted.failure is None:
+        return Status.NOT_ATTEMPTED, f"{lack}, and the configuration works in the model."
+    if not _is_contradicted(reading, observed):
+        return Status.NOT_ATTEMPTED, f"{lack}, but the model predicts a failure."
+    other = (
+        "the failure has not begun yet" if predicted.plan.duration_s > EXPIRED_S else "an assumption is wrong"
+    )
+    return Status.NOT_REPRODUCED, (
+        "The model predicts a failure that the observations contradict, so the prediction does not count as "
+        f"evidence. Either the real network differs from the imported one, or {other}."
+    )
+
+
+def _unmodelled_cause(reading: Reading) -> Cause | None:
+    """Return the probable cause if it is a specific fault that an imported scenario cannot contain."""
+    best = next(iter(reading.assessment.faults), None)
+    is_outside = best is not None and best.kind.level is Level.CAUSE and best.key not in MODELLED_CAUSES
+    return best if is_outside else None
+
+
+def _explanation(predicted: Forecast) -> str:
+    cause = "" if predicted.failure is None else predicted.failure.cause
+    return cause.replace(str(predicted.plan.file), MODEL)
+
+
+def _with_repair(result: Simulation, predicted: Forecast, reading: Reading, batch: TimedBatch) -> Simulation:
+    try:
+        repair = find_repair(predicted, [cause.key for cause in reading.faults], batch)
+        reason = (
+            "" if repair else "none of the configuration changes that the model knows removes the failure"
+        )
+    except TimeLimitError:
+        repair = None
+        reason = (
+            f"the search for a fix was cut short after {batch.within_s:g} s; allow more time with --within"
+        )
+    except HarnessError as error:
+        repair, reason = None, f"the search for a fix failed: {str(error).splitlines()[0]}"
+    notes = (Assumption(kind=AssumptionKind.NOT_MODELLED, file=MODEL, reason=reason),) if reason else ()
+    return replace(result, repair=repair, assumptions=(*notes, *result.assumptions))
+
+
+def _findings(
+    result: Simulation, predicted: Forecast, reading: Reading, *, has_guesses: bool
+) -> Iterator[ModelFinding]:
+    """Yield one finding for each change in the fix, or for the model's explanation if there is no fix.
+
+    A finding that only the model supports is confirmed only if there is no competing cause and no cabling was
+    guessed, because a wrong guess can produce the observed symptom by chance.
+    """
+    explanation, repair = _explanation(predicted).removesuffix("."), result.repair
+    text = f"in the model, {predicted.describe()}"
+    if repair is not None:
+        text += f"; the failure disappears if you {repair.fix.text}"
+    elif explanation:
+        text += f". {explanation}"
+    known = [cause.key for cause in reading.faults]
+    has_rival = any(cause.kind.level is Level.CAUSE for cause in reading.assessment.faults)
+    for keys, sites in repair.causes if repair else explained_causes(explanation, predicted.plan):
+        key = next((key for key in known if key in keys), keys[0])
+        is_new = key not in known
+        if key == UNCLASSIFIED and any(other in MODELLED_CAUSES for other in known):
+            continue
+        nodes = [blocked_node(site, predicted.plan) for site in sites]
+        is_at_node = bool(nodes) and all(nodes)
+        is_about_vlan = is_at_node or (key == "vlan-mismatch" and any(site.host for site in sites))
+        is_guessed = has_guesses and not (is_about_vlan and _is_independent_of_guesses(sites, predicted.plan))
+        is_reliable = key != UNCLASSIFIED and not (is_new and (has_rival or is_guessed))
+        names = listed(list(dict.fromkeys(nodes))) if is_at_node and key == "trunk-lacks-vlan" else ""
+        yield ModelFinding(
+            cause=key,
+            text=text if repair else text + _uncited(sites, predicted.plan, explanation),
+            is_confirmed=result.reproduction.status is Status.REPRODUCED and is_reliable,
+            sites=sites,
+            title=f"the switch port of {names} does not carry the cluster's VLAN" if names else "",
+            remedy=repair.fix.text if repair and is_new else "",
+        )
+
+
+def _uncited(sites: Sequence[Site], plan: Plan, explanation: str) -> str:
+    """Return a sentence for each fault at the given ports that the model's explanation does not cite."""
+    ports = {(site.switch, site.port) for site in sites}
+    faults = (fault for fault in plan.disconnections if (fault.chassis, fault.port) in ports)
+    texts = (fault.text for fault in faults if fault.line not in explanation)
+    return "".join(f". In addition, {text}" for text in dict.fromkeys(texts))
+
+
+def _is_independent_of_guesses(sites: Iterable[Site], plan: Plan) -> bool:
+    """Return whether a VLAN fault at the given nodes or their ports exists even if the guesses are wrong.
+
+    A VLAN fault stops every transport, and a node's own bridge drops the frames before any switch does.
+    """
+    harmless = ["no transport is set"]
+    if all(is_host_bridge(site.switch, plan) for site in sites):
+        harmless.append("no switch configuration was given")
+    guesses = filter(_is_path_guess, plan.assumptions)
+    return all(guess.reason.startswith(tuple(harmless)) for guess in guesses)
+
+
+def _relocated(assumptions: Iterable[Assumption], plan: Plan) -> Iterator[Assumption]:
+    """Remove the references to the temporary scenario file."""
+    for entry in assumptions:
+        yield replace(entry, file=MODEL, line=0) if entry.file == str(plan.file) else entry

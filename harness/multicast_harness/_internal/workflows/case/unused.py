@@ -1,0 +1,85 @@
+"""Find corosync files on VRRP routers where corosync is installed but not in use."""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Iterator, Sequence
+
+from multicast_harness._internal.diagnostics.diagnosis.cluster_location import parse_ip_address
+from multicast_harness._internal.diagnostics.diagnosis.facts import ClusterSeen, Fact
+from multicast_harness._internal.diagnostics.diagnosis.host_facts import (
+    CorosyncUnreachable,
+    KnetLink,
+    ServiceState,
+)
+from multicast_harness._internal.diagnostics.diagnosis.log_facts import LogEvent, NodeLog
+from multicast_harness._internal.diagnostics.diagnosis.pacemaker_facts import PacemakerProblem
+from multicast_harness._internal.diagnostics.diagnosis.traffic import find_traffic
+from multicast_harness._internal.diagnostics.diagnosis.traffic_facts import ClusterLayout, CorosyncVersion
+from multicast_harness._internal.ingest.bundles import Inputs
+from multicast_harness._internal.ingest.host_inputs import CLUSTER_FILES
+from multicast_harness._internal.ingest.outputs.read import ParsedOutput
+
+UNUSED = "corosync is installed but no cluster is configured, so corosync's state was not evaluated"
+_COMMAND = re.compile(r"corosync|pcs |crm|cat /etc/corosync/")
+_CONFIGURATIONS = frozenset(f"cat {path}" for path in CLUSTER_FILES)
+
+
+def unused_corosync_files(inputs: Inputs, readings: Sequence[ParsedOutput]) -> set[str]:
+    """Return the names of the corosync files in the bundles if VRRP is in use and no cluster is configured.
+
+    Only a bundle can show that a configuration does not exist. A distribution's default configuration, which
+    has a single node on the loopback address, does not count as a cluster. Return an empty set if there is
+    any evidence of a real cluster.
+    """
+    if any(gap.command in _CONFIGURATIONS for gap in inputs.unread):
+        return set()
+    names = {gap.name for gap in inputs.unread if gap.host and _COMMAND.match(gap.command)}
+    names.update(
+        member.name
+        for member in inputs.members
+        if member.snapshot and (_COMMAND.match(member.command) or member.item.endswith("/corosync.log"))
+    )
+    own = [fact for reading in readings if reading.source in names for fact in reading.facts]
+    others = [fact for reading in readings if reading.source not in names for fact in reading.facts]
+    traffic = find_traffic(others)
+    if not traffic.vrrp or traffic.has_cluster or any(map(_concerns_cluster, others)):
+        return set()
+    layouts = {fact.at.source: fact for fact in own if isinstance(fact, ClusterLayout) and fact.at}
+    configured = {member.name: member.host for member in inputs.members if member.path in CLUSTER_FILES}
+    if not all(name in layouts and _is_placeholder(layouts[name]) for name in configured):
+        return set()
+    return (
+        names if own and all(_is_idle(fact, set(configured.values())) for fact in _flattened(own)) else set()
+    )
+
+
+def _flattened(facts: Sequence[Fact]) -> Iterator[Fact]:
+    for fact in facts:
+        yield from fact.events if isinstance(fact, NodeLog) else (fact,)
+
+
+def _concerns_cluster(fact: Fact) -> bool:
+    if isinstance(fact, ServiceState):
+        return fact.unit != "keepalived"
+    return isinstance(fact, CorosyncUnreachable | KnetLink | PacemakerProblem)
+
+
+def _is_placeholder(layout: ClusterLayout) -> bool:
+    addresses = [parse_ip_address(address) for node in layout.nodes for _, address in node.addresses]
+    return len(layout.nodes) == len(addresses) == 1 and any(found.is_loopback for found in addresses[0])
+
+
+def _is_idle(fact: Fact, with_placeholder: set[str]) -> bool:
+    """Return whether a fact is consistent with a corosync installation that has never joined a cluster."""
+    match fact:
+        case CorosyncUnreachable():
+            return not fact.is_denied and not fact.is_busy
+        case ServiceState():
+            return fact.state == "inactive"
+        case ClusterSeen() if (fact.count or 0) > 1 or not fact.is_complete:
+            return False
+        case LogEvent() if {fact.peer, *(fact.members or ()), *fact.joined, *fact.left} - {"", "1"}:
+            return False
+        case _:
+            return isinstance(fact, CorosyncVersion) or fact.where in with_placeholder

@@ -1,0 +1,222 @@
+"""Candidate changes to the firewalls of nodes: rules that accept the scenario's traffic.
+
+A packet must be accepted by every base chain in its path, so a rule is added to each chain that drops it.
+"""
+
+from __future__ import annotations
+
+import json
+from collections.abc import Iterator, Mapping, Sequence
+from dataclasses import dataclass
+from ipaddress import ip_address, ip_interface
+from itertools import product
+
+from multicast_harness._internal.net.protocols.firewall.packet import (
+    ICMPV6,
+    IGMP,
+    UDP,
+    VRRP,
+    Direction,
+    Packet,
+)
+from multicast_harness._internal.net.wire.membership import Address
+from multicast_harness._internal.plan.types.model import Plan, PlanHost
+from multicast_harness._internal.plan.workloads.corosync import PlanCorosync
+from multicast_harness._internal.scenario.firewall import Firewall
+from multicast_harness._internal.scenario.network import Nodes
+from multicast_harness._internal.workflows.emit.network import device_names
+from multicast_harness._internal.workflows.fix.firewall_chains import BaseChain, Sample, base_chains
+from multicast_harness._internal.workflows.fix.model import CandidateChange, Change, Risk
+
+_DEFAULT_PORTS = (5404, 5405)
+_PROTOCOLS = {"udp": UDP, "tcp": 6}
+_IN, _OUT = (Direction.IN,), (Direction.OUT,)
+_MAX_SAMPLED_HOSTS = 8
+_QUERIES_AND_REPORTS = {4: (0x11, 0x16, 0x22), 6: (130, 131, 143)}
+"""The IGMP and MLD message types that keep a membership alive, by IP version."""
+_ALL_HOSTS = {4: ip_address("224.0.0.1"), 6: ip_address("ff02::1")}
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class _Opening:
+    """Traffic to allow through a firewall, with its iptables and nft matches.
+
+    The remaining fields describe typical packets. A destination of None is the receiver's own address.
+    """
+
+    traffic: str
+    iptables: tuple[str, ...]
+    nft: tuple[str, ...]
+    version: int
+    directions: tuple[Direction, ...] = _IN
+    protocol: int = UDP
+    destinations: tuple[Address | None, ...]
+    ports: tuple[int | None, ...] = (None,)
+    message_types: tuple[int | None, ...] = (None,)
+
+
+def cluster_ports(plan: Plan | None) -> tuple[int, ...]:
+    """Return the UDP ports on which the clusters of a plan receive."""
+    tools = (tool for tool in (plan.tools if plan else ()) if isinstance(tool, PlanCorosync))
+    return tuple(
+        sorted({port for tool in tools for port in (tool.port, *map(tool.port_of, tool.knet.links))})
+    )
+
+
+def firewall_changes(entries: Mapping[str, Nodes], plan: Plan | None) -> Iterator[CandidateChange]:
+    """Propose firewall rules. Nodes with identical rules are changed together, as one change."""
+    alike: dict[Firewall, list[str]] = {}
+    for name, nodes in entries.items():
+        if nodes.firewall is not None:
+            alike.setdefault(nodes.firewall, []).append(name)
+    for firewall, names in alike.items():
+        nodes_text = " and ".join(part for part in (", ".join(names[:-1]), names[-1]) if part)
+        owners = {owner for name in names for owner in device_names(name, entries[name].count)}
+        chains = tuple(base_chains(firewall))
+        filters_output = any(chain.filters(version, Direction.OUT) for chain in chains for version in (4, 6))
+        for opening in _openings(plan, filters_output=filters_output):
+            samples = () if plan is None else tuple(_samples(plan, owners, opening))
+            if changes := tuple(
+                _changes(names, firewall, opening, _chains_to_open(chains, opening, samples))
+            ):
+                text = f"allow {opening.traffic} in the firewall of {nodes_text}"
+                yield CandidateChange(text=text, risk=Risk.NONE, changes=changes)
+
+
+def _openings(plan: Plan | None, *, filters_output: bool) -> Iterator[_Opening]:
+    streams, tools = (plan.streams, plan.tools) if plan else ((), ())
+    groups = tuple(
+        dict.fromkeys([*(stream.group for stream in streams), *(tool.heard_group for tool in tools)])
+    )
+    of_cluster = cluster_ports(plan)
+    others = {stream.port for stream in streams if stream.is_udp}
+    others |= {port for tool in tools if (port := getattr(tool, "port", None))}
+    ports = of_cluster or tuple(sorted(others))
+    traffic = "the cluster's UDP ports" if of_cluster else "the application's UDP ports"
+    for version in sorted({group.version for group in groups} or {4}):
+        own = tuple(group for group in groups if group.version == version)
+        yield _memberships(version, own)
+        yield _Opening(
+            traffic="multicast",
+            iptables=("-m addrtype --dst-type MULTICAST" if version == 4 else "-d ff00::/8",),
+            nft=("ip daddr 224.0.0.0/4" if version == 4 else "ip6 daddr ff00::/8",),
+            version=version,
+            destinations=own,
+            ports=ports,
+        )
+        if ports:
+            yield _ports(traffic, "udp", ports, _IN, version, own)
+        if ports and filters_output:
+            yield _ports(f"outgoing packets to {traffic}", "udp", ports, _OUT, version, own)
+        if any(stream.protocol == VRRP for stream in streams):
+            yield _Opening(
+                traffic="VRRP",
+                iptables=(f"-p {VRRP}",),
+                nft=(f"{'ip protocol' if version == 4 else 'meta l4proto'} {VRRP}",),
+                version=version,
+                protocol=VRRP,
+                destinations=(None, *own),
+            )
+    for tool in tools:
+        if isinstance(tool, PlanCorosync) and (device := tool.quorum.device) is not None:
+            yield _ports("connections to qnetd", "tcp", (device.port,), _IN, tool.version, ())
+
+
+def _memberships(version: int, groups: Sequence[Address]) -> _Opening:
+    types = _QUERIES_AND_REPORTS[version]
+    return _Opening(
+        traffic="IGMP" if version == 4 else "MLD",
+        iptables=("-p igmp",) if version == 4 else tuple(f"-p ipv6-icmp --icmpv6-type {n}" for n in types),
+        nft=("ip protocol igmp",) if version == 4 else tuple(f"icmpv6 type {n}" for n in types),
+        version=version,
+        directions=(*_IN, *_OUT),
+        protocol=IGMP if version == 4 else ICMPV6,
+        destinations=(_ALL_HOSTS[version], *groups),
+        message_types=types,
+    )
+
+
+def _ports(
+    traffic: str,
+    protocol: str,
+    ports: tuple[int, ...],
+    directions: tuple[Direction, ...],
+    version: int,
+    groups: Sequence[Address],
+) -> _Opening:
+    is_default = directions == _IN and set(ports) <= set(_DEFAULT_PORTS)
+    spans = [_DEFAULT_PORTS] if is_default else [(port,) for port in ports]
+    return _Opening(
+        traffic=traffic,
+        iptables=tuple(f"-p {protocol} --dport {':'.join(map(str, span))}" for span in spans),
+        nft=tuple(f"{protocol} dport {'-'.join(map(str, span))}" for span in spans),
+        version=version,
+        directions=directions,
+        protocol=_PROTOCOLS[protocol],
+        destinations=(None, *groups),
+        ports=ports,
+    )
+
+
+def _samples(plan: Plan, owners: set[str], opening: _Opening) -> Iterator[Sample]:
+    """Yield typical packets between the interfaces of the given nodes and the other hosts."""
+    hosts = [host for host in plan.hosts if opening.version == 4 or host.address6 is not None]
+    local = [host for host in hosts if host.owner in owners][:_MAX_SAMPLED_HOSTS]
+    for host in local:
+        peers = [peer for peer in hosts if peer.owner != host.owner and peer.interface == host.interface]
+        for peer, direction in product(peers[:_MAX_SAMPLED_HOSTS], opening.directions):
+            yield from _samples_between(host, peer, direction, opening)
+
+
+def _samples_between(
+    host: PlanHost, peer: PlanHost, direction: Direction, opening: _Opening
+) -> Iterator[Sample]:
+    own, other = (end.unicast_for(_ALL_HOSTS[opening.version]) for end in (host, peer))
+    source, receiver = (other, own) if direction is Direction.IN else (own, other)
+    for destination, port, message_type in product(
+        opening.destinations, opening.ports, opening.message_types
+    ):
+        packet = Packet(
+            protocol=opening.protocol,
+            source=source,
+            destination=destination or receiver,
+            source_port=port,
+            destination_port=port,
+            message_type=message_type,
+            interface=host.interface,
+            hop_by_hop=opening.protocol == ICMPV6,
+        )
+        yield Sample(direction=direction, packet=packet, own=ip_interface(own))
+
+
+def _chains_to_open(
+    chains: Sequence[BaseChain], opening: _Opening, samples: Sequence[Sample]
+) -> list[BaseChain]:
+    """Return the chains that drop the traffic.
+
+    A rule can depend on a property that the samples lack, such as the packet size. If no chain drops a
+    sample, all input or output chains that could do so are therefore returned.
+    """
+    dropping = [chain for chain in chains if any(map(chain.drops, samples))]
+    return dropping or [
+        chain for chain in chains if any(chain.filters(opening.version, way) for way in opening.directions)
+    ]
+
+
+def _changes(
+    names: Sequence[str], firewall: Firewall, opening: _Opening, chains: Sequence[BaseChain]
+) -> Iterator[Change]:
+    """Yield the new rule lists, with an accept rule at the top of each of the chains."""
+    for tool in dict.fromkeys(chain.tool for chain in chains):
+        before: tuple[str, ...] = getattr(firewall, tool)
+        # iptables-legacy has its own tables, which a rule for the other back end would not affect.
+        program = f"{tool}-legacy " if any(f"{tool}-legacy" in text for text in before) else ""
+        rules = list(before)
+        for base in (chain for chain in chains if chain.tool == tool):
+            if tool == "nft":
+                place = f"{base.family} {base.table} {base.chain.name}"
+                rules += [f"insert rule {place} {match} accept" for match in opening.nft]
+            else:
+                start = program + ("" if base.table == "filter" else f"-t {base.table} ")
+                rules += [f"{start}-I {base.chain.name} {match} -j ACCEPT" for match in opening.iptables]
+        yield from ((("network", "nodes", name, "firewall", tool), json.dumps(rules)) for name in names)

@@ -1,0 +1,43 @@
+"""Side effects of a fix on traffic that is not part of the scenario and is therefore not evaluated."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+
+from multicast_harness._internal.assumptions import Assumption, AssumptionKind
+from multicast_harness._internal.net.protocols.dialect import Dialect
+from multicast_harness._internal.plan.types.model import Plan, PlanSwitch
+from multicast_harness._internal.scenario.loader import LoadedVariant
+from multicast_harness._internal.scenario.profiles import DataPlane
+
+
+def unproven_effects(variant: LoadedVariant, before: Plan, after: Plan) -> Iterator[Assumption]:
+    """Yield a warning if a fix adds a querier to one VLAN of a network with snooping Linux bridges.
+
+    By default, a Linux bridge has one querier state for all VLANs. After receiving a query in any VLAN, the
+    bridge stops flooding in every VLAN, so VLANs without a querier lose their multicast traffic.
+    """
+    had_querier = {switch.name for switch in before.switches if _has_querier(switch)}
+    added = [switch for switch in after.switches if _has_querier(switch) and switch.name not in had_querier]
+    vlan = next((switch.vlan for switch in added if switch.vlan is not None), None)
+    for bridge in after.switches if vlan is not None else ():
+        if (
+            bridge.platform is DataPlane.LINUX_BRIDGE
+            and bridge.vlan is None
+            and not bridge.is_bond
+            and bridge.behaviour[Dialect.IGMP].snooping
+        ):
+            reason = (
+                f"the fix was evaluated only for VLAN {vlan}; if a snooping Linux bridge also carries "
+                f"other VLANs, they share one querier state, and the new querier can stop multicast in them"
+            )
+            section = "bridges" if bridge.chassis in variant.scenario.network.bridges else "switches"
+            place = variant.where(("network", section, bridge.chassis)).problem(reason)
+            yield Assumption(
+                kind=AssumptionKind.STAND_IN, file=str(place.file), line=place.line, reason=reason
+            )
+            return
+
+
+def _has_querier(switch: PlanSwitch) -> bool:
+    return not switch.is_bond and switch.behaviour[Dialect.IGMP].querier is not None

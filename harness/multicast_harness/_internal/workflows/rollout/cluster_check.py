@@ -1,0 +1,283 @@
+"""Check how a configuration change affects a corosync cluster's links, quorum and fencing."""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Callable, Iterator, Mapping
+from dataclasses import dataclass, field, replace
+from functools import cached_property, partial
+
+from multicast_harness._internal.analysis.verdicts import phrases
+from multicast_harness._internal.assumptions import Assumption, AssumptionKind
+from multicast_harness._internal.engine.batch.coordinator import Batch
+from multicast_harness._internal.errors import ScenarioError
+from multicast_harness._internal.ingest.draft.fencing import GUESSED_POLICY
+from multicast_harness._internal.ingest.draft.model import Draft
+from multicast_harness._internal.net.protocols.totem.config import TOKEN_S
+from multicast_harness._internal.plan.cluster_assumptions import short_consensus
+from multicast_harness._internal.scenario.cluster_config.model import ClusterConfig, Program, Transport
+from multicast_harness._internal.workflows.rollout.blame import Culprit
+from multicast_harness._internal.workflows.rollout.cluster_trials import (
+    ClusterResult,
+    Failure,
+    IdealNetwork,
+    consensus_s,
+    distinct_nodes,
+    failures,
+    imported_plan,
+    isolations,
+    link_numbers,
+    measure_cluster,
+    regression,
+    switch_failures,
+    token_s,
+)
+from multicast_harness._internal.workflows.rollout.line_diff import Change
+from multicast_harness._internal.workflows.rollout.site import Site
+
+_SETTING_KEYS = frozenset(
+    {"token", "token_coefficient", "consensus", "knet_ping_interval", "knet_ping_timeout", "knet_pong_count"}
+    | {"link_mode", "knet_link_priority", "interface", "linknumber", "ringnumber", "quorum_votes"}
+    | {"two_node", "expected_votes", "wait_for_all", "auto_tie_breaker", "auto_tie_breaker_node"}
+    | {"algorithm", "tie_breaker", "votes", "timeout", "sync_timeout"}
+)
+"""The corosync.conf keys that are evaluated by simulating single failures."""
+_SHRINKING_KEYS = frozenset({"last_man_standing", "last_man_standing_window"})
+"""The keys that can cause split brain after several failures, unless wait_for_all is set."""
+_SIZE_KEYS = frozenset({"knet_mtu", "knet_pmtud_interval"})
+_KEY = re.compile(r"\w*")
+_MIN_PING_TIMEOUT_S = 1.0
+_NOTABLE_S = 3.0
+_LOAD = "shorter timers make the cluster sensitive to load on its nodes, which is not simulated"
+_MIXED = (
+    "nodes with the old and the new settings cannot form a ring, so a node can be fenced during the rollout; "
+    "stop the HA services first"
+)
+
+IsRepaired = Callable[[Site], bool]
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class ClusterComparison:
+    """The effect of a configuration change on a corosync cluster.
+
+    ``worse`` describes the regressions, and ``remarks`` the other results. ``doubt`` explains why the changed
+    settings cannot be accepted although there is no regression. ``error`` explains why a simulation failed.
+    """
+
+    worse: tuple[str, ...] = ()
+    remarks: tuple[str, ...] = ()
+    doubt: str = ""
+    error: str = ""
+    evaluated_keys: frozenset[str] = frozenset()
+    responsible: tuple[Culprit, ...] = ()
+    assumptions: tuple[Assumption, ...] = ()
+
+    def covers(self, change: Change) -> bool:
+        """Return whether a changed line of corosync.conf is one of the simulated settings."""
+        key = _KEY.match(change.setting.clause.text)
+        return change.setting.is_used and key is not None and key[0] in self.evaluated_keys
+
+
+@dataclass(frozen=True, kw_only=True)
+class ClusterCheck:
+    """Compares a cluster before and after a change.
+
+    ``policy`` is the fencing policy, or an empty string. ``blame`` finds the changed lines whose reversal
+    satisfies a condition.
+    """
+
+    today: Site
+    planned: Site
+    vlan: int | None
+    policy: str
+    batch: Batch
+    blame: Callable[[IsRepaired], tuple[Culprit, ...]]
+    _simulated: list[Site] = field(default_factory=list, init=False)
+
+    def run(self) -> ClusterComparison | None:
+        """Return the differences, or None unless there is a corosync.conf before and after the change."""
+        old, new = self.today.cluster, self.planned.cluster
+        if old is None or new is None or {old.program, new.program} != {Program.COROSYNC}:
+            return None
+        has_new_packets = _packet_sizes(old) != _packet_sizes(new)
+        found = ClusterComparison()
+        try:
+            if has_new_packets or _has_other_paths(old) or _has_other_paths(new):
+                found = self._on_imported_network(old, new)
+            if not found.worse and _behaviour(old) != _behaviour(new):
+                found = self._with_failures(found, old, new)
+        except ScenarioError as error:
+            return ClusterComparison(error=f"the cluster cannot be simulated: {error.problems[0].message}")
+        if _behaviour(old) == _behaviour(new):
+            found = replace(found, evaluated_keys=found.evaluated_keys | _SETTING_KEYS)
+        return replace(found, assumptions=self._assumptions())
+
+    @cached_property
+    def _cabled(self) -> Draft:
+        return self.today.cluster_draft(self.vlan)
+
+    def _draft(self, site: Site) -> Draft:
+        return site.cluster_draft(self._cabled.vlan, self._cabled)
+
+    def _assumptions(self) -> tuple[Assumption, ...]:
+        """Return the assumptions of the imported network if it was simulated, except for the fencing policy.
+
+        Only the guesses are included for the network before the change.
+        """
+        if not self._simulated:
+            return ()
+        guesses = (entry for entry in self._cabled.assumptions if entry.kind is AssumptionKind.GUESS)
+        found = (*self._draft(self.planned).assumptions, *guesses)
+        return tuple(entry for entry in found if not entry.reason.startswith(GUESSED_POLICY))
+
+    def _measure_imported(self, site: Site, step: Mapping[str, object] | None = None) -> ClusterResult:
+        assert site.cluster is not None
+        self._simulated.append(site)
+        plan = imported_plan(self._draft(site), site.cluster, self.policy, step)
+        return self.batch.answer(measure_cluster, plan)
+
+    def _failures(self, network: IdealNetwork, old: ClusterConfig, new: ClusterConfig) -> Iterator[Failure]:
+        """Yield the failures to simulate.
+
+        Isolated nodes and switch failures are included only if the quorum settings have changed.
+        """
+        sides = (old, self.today.cluster_text), (new, self.planned.cluster_text)
+        nodes = distinct_nodes([network.plan(config, text, Failure(title="")) for config, text in sides])
+        yield from failures(old, new, nodes)
+        if _quorum_settings(old) != _quorum_settings(new):
+            yield from isolations(nodes if len(network.nodes) > 2 else ())
+            yield from switch_failures(self._draft(self.today), self._draft(self.planned))
+
+    def _on_imported_network(self, old: ClusterConfig, new: ClusterConfig) -> ClusterComparison:
+        """Compare the cluster's link states and votes on the imported network before and after the change."""
+        today, planned = self.today, self.planned
+        devices = [(side.devices, [host.device for host in side.hosts]) for side in (today, planned)]
+        is_same_cluster = replace(old, version=None, remarks=()) == replace(new, version=None, remarks=())
+        if is_same_cluster and devices[0] == devices[1] and today.evidence.rules == planned.evidence.rules:
+            return ClusterComparison()
+
+        measure = self._measure_imported
+
+        def is_repaired(site: Site) -> bool:
+            return site.cluster is not None and not any(_lost_paths(before, measure(site), site.cluster))
+
+        before, after = measure(today), measure(planned)
+        if worse := tuple(_lost_paths(before, after, new)):
+            return ClusterComparison(worse=worse, responsible=self.blame(is_repaired))
+        faults = tuple(f"{what} does not work for all nodes after the change" for what in _faults(after, new))
+        return ClusterComparison(
+            remarks=faults or ("all links and votes still work after the change",),
+            evaluated_keys=_SIZE_KEYS if after.is_whole and not faults else frozenset(),
+        )
+
+    def _with_failures(
+        self, found: ClusterComparison, old: ClusterConfig, new: ClusterConfig
+    ) -> ClusterComparison:
+        """Compare how the old and the new settings react to each single failure."""
+        nodes = tuple(node.name for node in self._cabled.nodes)
+        if len(nodes) < 2 or {len(old.nodes), len(new.nodes)} - {0, len(nodes)}:
+            return found
+        network = IdealNetwork(nodes=nodes, policy=self.policy)
+
+        def measure(site: Site, failure: Failure) -> ClusterResult:
+            assert site.cluster is not None
+            if failure.imported_step is not None:
+                return self._measure_imported(site, failure.imported_step)
+            return self.batch.answer(measure_cluster, network.plan(site.cluster, site.cluster_text, failure))
+
+        def is_repaired(before: ClusterResult, failure: Failure, site: Site) -> bool:
+            return site.cluster is not None and not regression(before, measure(site, failure), failure)
+
+        remarks, doubts = list(found.remarks), []
+        if warning := short_consensus(token_s(new), new.times.consensus_s, len(nodes)):
+            remarks.append(f"warning: {warning}")
+            is_new = (token_s(old), consensus_s(old)) != (token_s(new), consensus_s(new))
+            doubts += [warning] if is_new else []
+        tried = tuple(self._failures(network, old, new))
+        for failure in tried:
+            before, after = measure(self.today, failure), measure(self.planned, failure)
+            if problem := regression(before, after, failure):
+                return ClusterComparison(
+                    worse=(f"if {failure.title}, {problem}",),
+                    responsible=self.blame(partial(is_repaired, before, failure)),
+                )
+            if failure.from_start or before.has_split_brain:
+                continue
+            if len(after.fenced) + len(after.at_risk) > len(before.fenced) + len(before.at_risk):
+                doubts.append(f"if {failure.title}, a node may be fenced: {after.summary}")
+            elif abs(after.longest_pause_s - before.longest_pause_s) > _NOTABLE_S:
+                remarks.append(
+                    f"if {failure.title}, delivery pauses for {after.longest_pause_s:.0f} s "
+                    f"(today: {before.longest_pause_s:.0f} s); {after.summary}"
+                )
+        remarks.append(f"no further node loses quorum in any of {len(tried)} failure cases")
+        if link_numbers(old) == link_numbers(new) and old.transport is new.transport:
+            plan = network.mixed_plan(old, self.today.cluster_text, self.planned.cluster_text)
+            doubts += [] if self.batch.answer(measure_cluster, plan).is_whole else [_MIXED]
+        doubts += [_LOAD] if _has_tighter_timers(old, new) else []
+        keys = _SETTING_KEYS | (_SHRINKING_KEYS if new.quorum.wait_for_all else frozenset())
+        return ClusterComparison(
+            remarks=tuple(remarks), doubt=next(iter(doubts), ""), evaluated_keys=found.evaluated_keys | keys
+        )
+
+
+def _packet_sizes(config: ClusterConfig) -> object:
+    return config.knet.mtu, config.knet.pmtud_interval_s
+
+
+def _behaviour(config: ClusterConfig) -> object:
+    """Return the settings that decide how a cluster reacts to a failure."""
+    links = [replace(link, port=None) for link in config.knet.links]
+    return config.times, config.knet.link_mode, links, _quorum_settings(config)
+
+
+def _quorum_settings(config: ClusterConfig) -> object:
+    """Return the settings that decide which part of a cluster has quorum."""
+    votes = [node.votes for node in config.nodes]
+    weighted = [node.name or node.address for node in config.nodes if node.votes != 1]
+    return config.quorum, config.two_node, config.expected_votes, votes, weighted
+
+
+def _has_other_paths(config: ClusterConfig) -> bool:
+    return len(link_numbers(config)) > 1 or config.quorum.device is not None
+
+
+def _has_tighter_timers(old: ClusterConfig, new: ClusterConfig) -> bool:
+    """Return whether a timer falls below both its previous value and its usual value."""
+
+    def timers(config: ClusterConfig) -> tuple[float, ...]:
+        pings_s = (link.ping_timeout_s or token_s(config) / link.pong_count for link in config.knet.links)
+        return token_s(config), consensus_s(config), min(pings_s)
+
+    usual_s = TOKEN_S, 1.2 * token_s(new), _MIN_PING_TIMEOUT_S
+    return any(
+        now < min(was, usual) for was, now, usual in zip(timers(old), timers(new), usual_s, strict=True)
+    )
+
+
+def _lost_paths(before: ClusterResult, after: ClusterResult, new: ClusterConfig) -> Iterator[str]:
+    """Yield a message for each loss of quorum, links or quorum device votes that a change causes."""
+    if problem := regression(before, after):
+        yield problem
+        return
+    still = ", although the ring stays whole" if after.is_whole else ""
+    present = {node for key in after.links_up for node in key[:2]}
+    for number in link_numbers(new):
+        lost = (key for key in before.links_up if key[2] == number and key not in after.links_up)
+        if pairs := sorted({tuple(sorted(key[:2])) for key in lost if present.issuperset(key[:2])}):
+            more = f" and for {phrases.count(len(pairs) - 1, 'other pair')}" if len(pairs) > 1 else ""
+            yield f"link {number} would be down between {pairs[0][0]} and {pairs[0][1]}{more}{still}"
+    without = [node for node in before.with_device if node not in after.with_device]
+    if without and new.quorum.device is not None:
+        yield f"{phrases.listed(without)} would lose the vote of the quorum device{still}"
+
+
+def _faults(result: ClusterResult, config: ClusterConfig) -> Iterator[str]:
+    """Yield the name of each link or quorum device that is unavailable to at least one node."""
+    count = len(config.nodes)
+    for number in link_numbers(config) if config.transport is Transport.KNET else ():
+        if sum(key[2] == number for key in result.links_up) < count * (count - 1):
+            yield f"link {number}"
+    if config.quorum.device is not None and len(result.with_device) < count:
+        yield "the quorum device"

@@ -1,0 +1,304 @@
+"""Simulations of a corosync cluster for ``check-change``, and the comparison of their results.
+
+The cluster runs on the imported network to show whether its links and its quorum device work. Changed
+settings matter only when something fails, so they are tried on an ideal network with one failure at a time.
+Changed quorum settings are also tried against the failures of the imported switches and their links.
+"""
+
+from __future__ import annotations
+
+import json
+import re
+import tempfile
+from collections import Counter
+from collections.abc import Iterator, Mapping, Sequence
+from dataclasses import dataclass
+from pathlib import Path
+
+from multicast_harness._internal.analysis.observations.history import History
+from multicast_harness._internal.analysis.observations.model import ClusterLink
+from multicast_harness._internal.analysis.verdicts import phrases
+from multicast_harness._internal.analysis.verdicts.availability import Availability
+from multicast_harness._internal.analysis.verdicts.fencing import assess_cluster
+from multicast_harness._internal.analysis.verdicts.outages import STALL_S
+from multicast_harness._internal.engine.runner.predict import Prediction
+from multicast_harness._internal.ingest.draft.cluster_text import without_secrets
+from multicast_harness._internal.ingest.draft.model import Draft
+from multicast_harness._internal.ingest.draft.text import network_text
+from multicast_harness._internal.net.protocols.totem.config import TOKEN_COEFFICIENT_S, TOKEN_S
+from multicast_harness._internal.plan.build import build
+from multicast_harness._internal.plan.types.model import Plan
+from multicast_harness._internal.plan.workloads.corosync import PlanCorosync
+from multicast_harness._internal.scenario.cluster_config.model import ClusterConfig, Transport
+from multicast_harness._internal.scenario.loader import load
+
+_OBSERVED_S = 60
+"""The length of the observation period that follows the time allowed for failure detection."""
+_SERVER = "quorum-device"
+_CONFIG_VERSION = re.compile(r"^[ \t]*config_version[ \t]*:.*$", re.MULTILINE)
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class ClusterResult:
+    """The state of a cluster at the end of a simulation, and the outages that led to it.
+
+    ``links_up`` holds the node, the peer and the link number of each working link. ``with_device`` lists the
+    nodes that have the votes of the quorum device. ``summary`` states the margin before fencing.
+    """
+
+    is_whole: bool
+    quorate: tuple[str, ...]
+    has_split_brain: bool
+    links_up: tuple[tuple[str, str, int], ...]
+    with_device: tuple[str, ...]
+    fenced: tuple[str, ...]
+    at_risk: tuple[str, ...]
+    longest_pause_s: float
+    summary: str
+
+
+def measure_cluster(found: Prediction) -> ClusterResult:
+    """Return the state of the only cluster in a prediction."""
+    plan = found.outcome.plan
+    history, (tool,) = History(found.records, plan), plan.tools
+    assert isinstance(tool, PlanCorosync)
+    log, at_s = history.clusters, plan.duration_s - 1
+    running = [node for node in tool.hosts if log.is_running(node, at_s)]
+    rings = {node: log.members(tool.number, node, at_s) for node in running}
+    links = {
+        (record.host, record.peer, record.link): record.up
+        for record in found.records
+        if isinstance(record, ClusterLink) and record.at_s <= at_s
+    }
+    votes = dict(zip(tool.hosts, tool.votes, strict=True))
+
+    def has_device(node: str) -> bool:
+        reports = [report for report in log.quorum_reports(tool.number, node) or () if report.at_s <= at_s]
+        return bool(reports) and reports[-1].votes > sum(votes[member] for member in rings[node])
+
+    assessment = assess_cluster(history, tool)
+    return ClusterResult(
+        is_whole=all(set(members) == set(running) for members in rings.values()),
+        quorate=tuple(node for node in running if log.is_quorate(tool, node, at_s)),
+        has_split_brain=Availability(history, tool).has_split_brain(),
+        links_up=tuple(sorted(key for key, is_up in links.items() if is_up)),
+        with_device=tuple(filter(has_device, running)),
+        fenced=assessment.fenced,
+        at_risk=assessment.at_risk,
+        longest_pause_s=max((pause.length_s for pause in assessment.pauses), default=0.0),
+        summary=assessment.summary,
+    )
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class Failure:
+    """A failure case to simulate. ``title`` completes a sentence that begins with "if"."""
+
+    title: str
+    crash: str = ""
+    cut_links: tuple[int, ...] | None = ()
+    """The links that fail between the two parts of the cluster. None stands for all links."""
+    alone: str = ""
+    """The only node in the second part. By default, the parts are the two halves of the cluster."""
+    from_start: bool = False
+    imported_step: Mapping[str, object] | None = None
+    """The timeline step of a failure that occurs on the imported network instead of the ideal one."""
+
+
+def regression(before: ClusterResult, after: ClusterResult, failure: Failure | None = None) -> str:
+    """Describe the most serious way in which a result is worse than before, or return an empty string."""
+    if after.has_split_brain and not before.has_split_brain:
+        return "two parts of the cluster would have quorum at the same time"
+    if before.has_split_brain or (failure is not None and failure.from_start):
+        return ""  # it is safe to withhold quorum here
+    lost = [node for node in before.quorate if node not in after.quorate]
+    problem = ""
+    if len(after.fenced) > len(before.fenced) + len(before.at_risk):
+        problem = f"{phrases.listed(after.fenced)} would be fenced"
+    elif len(after.quorate) < len(before.quorate):
+        problem = f"{phrases.listed(lost)} would have no quorum"
+    elif before.is_whole and not after.is_whole:
+        problem = "the ring would split"
+    elif after.longest_pause_s >= STALL_S > before.longest_pause_s and failure is None:
+        problem = "the ring would stall"
+    return f"{problem}: {after.summary}" if problem else ""
+
+
+def token_s(config: ClusterConfig) -> float:
+    """Return the token timeout that results from a configuration."""
+    times = config.times
+    step_s = TOKEN_COEFFICIENT_S if times.token_coefficient_s is None else times.token_coefficient_s
+    return (times.token_s or TOKEN_S) + max(0, len(config.nodes) - 2) * step_s
+
+
+def consensus_s(config: ClusterConfig) -> float:
+    """Return the consensus timeout that results from a configuration."""
+    return config.times.consensus_s or 1.2 * token_s(config)
+
+
+def link_numbers(config: ClusterConfig) -> tuple[int, ...]:
+    """Return the numbers of the links that a configuration uses."""
+    return tuple(link.number for link in config.knet.links) if config.transport is Transport.KNET else (0,)
+
+
+def distinct_nodes(plans: Sequence[Plan]) -> tuple[str, ...]:
+    """Return the first node, the last node, and one node for each other role in the quorum.
+
+    Two nodes have the same role if, in every plan, they have equal votes and neither can break a tie.
+    """
+    clusters = [tool for plan in plans for tool in plan.tools if isinstance(tool, PlanCorosync)]
+    hosts = clusters[0].hosts
+
+    def role(cluster: PlanCorosync, node: str) -> tuple[int, int | None]:
+        index, quorum, ids = cluster.hosts.index(node), cluster.quorum, cluster.node_ids
+        choices: list[str | int] = [] if quorum.device is None else [quorum.device.tie_breaker]
+        if quorum.auto_tie_breaker or quorum.auto_tie_breaker_node != "lowest":
+            named = quorum.auto_tie_breaker_node
+            choices += [named] if isinstance(named, str) else named
+        breaks_ties = bool(choices) and ids[index] in {min(ids), max(ids), *choices}
+        return cluster.votes[index], ids[index] if breaks_ties else None
+
+    by_role: dict[object, str] = {}
+    for node in (hosts[0], hosts[-1], *hosts):
+        by_role.setdefault(tuple(role(cluster, node) for cluster in clusters), node)
+    return tuple(node for node in hosts if node in {hosts[-1], *by_role.values()})
+
+
+def failures(old: ClusterConfig, new: ClusterConfig, nodes: tuple[str, ...]) -> Iterator[Failure]:
+    """Yield the single failures used to compare two configurations, including a crash of each given node."""
+    yield from (Failure(title=f"{node} fails", crash=node) for node in nodes)
+    if len(link_numbers(old)) > 1:
+        yield from (Failure(title=f"link {n} fails", cut_links=(n,)) for n in link_numbers(old))
+    if old.quorum.device is not None or new.quorum.device is not None:
+        yield Failure(title="the quorum device fails", crash=_SERVER)
+    yield Failure(title="the cluster splits in two", cut_links=None)
+    yield Failure(title="the cluster starts in two parts", cut_links=None, from_start=True)
+
+
+def isolations(nodes: tuple[str, ...]) -> Iterator[Failure]:
+    """Yield the failures in which one of ``nodes`` keeps running but cannot reach the other nodes."""
+    for node in nodes:
+        yield Failure(title=f"{node} is cut off", cut_links=None, alone=node)
+        yield Failure(title=f"{node} starts cut off", cut_links=None, alone=node, from_start=True)
+
+
+def switch_failures(old: Draft, new: Draft) -> Iterator[Failure]:
+    """Yield a failure for each switch and each non-parallel inter-switch link that both drafts contain."""
+
+    def parts(draft: Draft) -> tuple[set[str], set[tuple[str, ...]]]:
+        names = {switch.name for switch in draft.switches if switch.settings.get("profile") != "linux-bridge"}
+        pairs = Counter(tuple(sorted(link.between)) for link in draft.links)
+        return names, {pair for pair, count in pairs.items() if count == 1 and len(names & {*pair}) == 2}
+
+    (old_names, old_links), (new_names, new_links) = parts(old), parts(new)
+    for name in sorted(old_names & new_names):
+        yield Failure(title=f"switch {name} fails", imported_step={"power_off": name})
+    for ends in sorted(old_links & new_links):
+        title = f"the link between {ends[0]} and {ends[1]} fails"
+        yield Failure(title=title, imported_step={"silence": {"between": ends}})
+
+
+def imported_plan(
+    draft: Draft, config: ClusterConfig, policy: str, step: Mapping[str, object] | None = None
+) -> Plan:
+    """Return a plan that runs the cluster on the imported network.
+
+    ``step`` is a timeline step that occurs after the cluster has started. Raises ScenarioError if the
+    generated scenario is invalid.
+    """
+    cluster: dict[str, object] = {"corosync": [node.name for node in draft.nodes]}
+    if draft.message_size is not None:
+        cluster["size"] = draft.message_size
+    at_s = 0 if step is None else _settled_s(config)
+    steps: list[object] = [] if step is None else [{"at": f"{at_s}s", **step}]
+    duration_s = at_s + _settled_s(config) + _OBSERVED_S
+    return _plan(network_text(draft), cluster, draft.cluster, policy, duration_s, steps)
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class IdealNetwork:
+    """A network with two switches for each corosync link, and half of the nodes on each switch.
+
+    Every node reaches the quorum device through an additional switch. The methods raise ScenarioError.
+    """
+
+    nodes: tuple[str, ...]
+    policy: str
+
+    def plan(self, config: ClusterConfig, text: str, failure: Failure) -> Plan:
+        """Return a plan that runs the cluster with the given configuration and injects one failure."""
+        at_s = 0 if failure.from_start else _settled_s(config)
+        cut = [n for n in link_numbers(config) if failure.cut_links is None or n in failure.cut_links]
+        steps: list[object] = [{"at": f"{at_s}s", "silence": {"between": [f"a{n}", f"b{n}"]}} for n in cut]
+        if failure.crash and (failure.crash != _SERVER or config.quorum.device is not None):
+            steps.append({"at": f"{at_s}s", "crash": failure.crash})
+        duration_s = at_s + _settled_s(config) + _OBSERVED_S
+        network = self._network(config, failure.alone)
+        return _plan(network, self._cluster(config), text, self.policy, duration_s, steps)
+
+    def mixed_plan(self, config: ClusterConfig, text: str, other_text: str) -> Plan:
+        """Return the plan of a cluster in which only the last node has the configuration ``other_text``.
+
+        The configuration versions are removed. A running node reloads the new file, whereas the simulated
+        nodes start, which makes the nodes with the older version exit.
+        """
+        text, other_text = (_CONFIG_VERSION.sub("", side) for side in (text, other_text))
+        other = {self.nodes[-1]: {"config": without_secrets(other_text)}}
+        cluster = self._cluster(config) | {"except": other}
+        return _plan(self._network(config), cluster, text, self.policy, _settled_s(config), [])
+
+    def _cluster(self, config: ClusterConfig) -> dict[str, object]:
+        links = {str(number): f"eth{number}" for number in link_numbers(config)}
+        device = {} if config.quorum.device is None else {"quorum_device": {"on": _SERVER}}
+        return {"corosync": list(self.nodes), "links": links, **device}
+
+    def _network(self, config: ClusterConfig, alone: str = "") -> str:
+        numbers, has_device = link_numbers(config), config.quorum.device is not None
+        second = (alone,) if alone else self.nodes[(len(self.nodes) + 1) // 2 :]
+
+        def interface(switch: str, network: int, index: int) -> dict[str, str]:
+            return {"on": switch, "address": f"198.18.{network}.{index + 1}/24"}
+
+        nodes: dict[str, object] = {}
+        for index, name in enumerate(self.nodes):
+            nics = {f"eth{n}": interface(f"{'b' if name in second else 'a'}{n}", n, index) for n in numbers}
+            nodes[name] = {"nics": nics | ({"eth9": interface("q0", 9, index)} if has_device else {})}
+        switches = [f"{side}{number}" for number in numbers for side in "ab"]
+        if has_device:
+            nodes[_SERVER] = interface("q0", 9, len(self.nodes))
+            switches.append("q0")
+        network = {
+            "switches": {name: {"profile": "class-d"} for name in switches},
+            "links": [{"between": [f"a{number}", f"b{number}"]} for number in numbers],
+            "nodes": nodes,
+        }
+        return f"network: {json.dumps(network)}"
+
+
+def _settled_s(config: ClusterConfig) -> int:
+    """Return the time to allow for a cluster to start, or to detect a failure and recover."""
+    return round(20 + 2 * token_s(config) + consensus_s(config))
+
+
+def _plan(
+    network: str,
+    cluster: Mapping[str, object],
+    config: str,
+    policy: str,
+    duration_s: int,
+    steps: list[object],
+) -> Plan:
+    entry = {**cluster, "config": without_secrets(config), **({"fencing": policy} if policy else {})}
+    text = f"""\
+scenario: a cluster
+source: the configurations
+duration: {duration_s}s
+{network}
+traffic:
+  ring: {json.dumps(entry)}
+timeline: {json.dumps(steps)}
+"""
+    with tempfile.TemporaryDirectory() as folder:
+        path = Path(folder) / "cluster.scenario.yaml"
+        path.write_text(text, encoding="utf-8")
+        return build(load(path).variants[0])

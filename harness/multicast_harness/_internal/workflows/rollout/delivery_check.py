@@ -1,0 +1,164 @@
+"""Predicts multicast delivery between all nodes for an hour, with and without a restart of each switch."""
+
+from __future__ import annotations
+
+import json
+import tempfile
+from collections.abc import Generator, Mapping, Sequence
+from contextlib import closing
+from dataclasses import dataclass, field, replace
+from itertools import permutations
+from pathlib import Path
+
+from multicast_harness._internal.analysis.explanation.trace import explain
+from multicast_harness._internal.analysis.observations.history import History
+from multicast_harness._internal.analysis.observations.schedule import first_due
+from multicast_harness._internal.analysis.verdicts.assumptions import Selector
+from multicast_harness._internal.assumptions import Assumption
+from multicast_harness._internal.engine.batch.coordinator import Batch
+from multicast_harness._internal.engine.runner.predict import Prediction
+from multicast_harness._internal.errors import HarnessError
+from multicast_harness._internal.ingest.draft.model import Draft
+from multicast_harness._internal.ingest.draft.text import network_text
+from multicast_harness._internal.plan.build import build
+from multicast_harness._internal.plan.types.model import ActionKind, PlanStream
+from multicast_harness._internal.scenario.loader import LoadedVariant, load
+
+HOUR_S = 3600
+RESTART_S = 1800
+_RECOVERY_S = 30
+"""The time, in seconds, that multicast delivery is allowed for recovering after a switch restart.
+
+corosync declares a node failed in less than this time.
+"""
+_TRAFFIC = "totem"
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class Loss:
+    """The multicast loss between two nodes: its start time, its total duration and its cause."""
+
+    at_s: float
+    lasts_s: float = 0.0
+    why: str = ""
+
+
+Pair = tuple[str, str]
+"""A sender and a receiver."""
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class DeliveryResult:
+    """The packet loss of each sender-receiver pair during one simulated hour.
+
+    ``restarted`` names the switch that was restarted halfway through, if any. ``losses`` covers the first
+    stream. If the traffic is a mesh, ``unicast_losses`` covers the second, unicast stream.
+    ``defaults`` lists the unverified vendor defaults that affected the traffic. ``snooping`` holds the
+    multicast settings and the log of each switch, for comparison with another run.
+    """
+
+    restarted: str = ""
+    nodes: tuple[str, ...]
+    losses: dict[Pair, Loss]
+    unicast_losses: dict[Pair, Loss] = field(default_factory=dict)
+    defaults: tuple[Assumption, ...] = ()
+    snooping: tuple[object, ...] = field(default=(), repr=False)
+
+    @property
+    def pairs(self) -> tuple[Pair, ...]:
+        """All ordered pairs of distinct nodes."""
+        return tuple(permutations(self.nodes, 2))
+
+
+def predict_delivery(drafts: Sequence[Draft], by: Batch | None = None) -> Generator[DeliveryResult]:
+    """Yield the predicted multicast delivery for each draft scenario and each switch restart.
+
+    The results do not include the causes of the losses. ``by`` is the batch executor for the predictions,
+    which run locally by default. Raises HarnessError.
+    """
+    runs = [(draft, restarted) for draft in drafts for restarted in restarts(draft)]
+    with closing(
+        (by or Batch()).answers(measure_delivery, lambda n: build(one_hour_scenario(*runs[n])), len(runs))
+    ) as found:
+        for (_, restarted), result in zip(runs, found, strict=True):
+            if isinstance(result, HarnessError):
+                raise result
+            yield replace(result, restarted=restarted)
+
+
+def restarts(draft: Draft) -> tuple[str, ...]:
+    """Return the switch to restart in each run: an empty string for no restart, then each switch name."""
+    return ("", *(switch.name for switch in draft.switches))
+
+
+def one_hour_scenario(
+    draft: Draft, restarted: str = "", traffic: Mapping[str, object] | None = None
+) -> LoadedVariant:
+    """Return a one-hour scenario in which every node sends to all other nodes.
+
+    ``traffic`` replaces the default traffic definition, which is a multicast stream. Raises ScenarioError if
+    the resulting scenario is invalid.
+    """
+    steps = f"[{{at: {RESTART_S}s, restart_switch: {restarted}}}]" if restarted else "[]"
+    text = f"""\
+scenario: an hour
+source: the configurations
+speed: 100
+duration: {HOUR_S}s
+{network_text(draft)}
+traffic:
+  {_TRAFFIC}: {json.dumps(traffic or {"group": "239.192.3.20"})}
+timeline: {steps}
+"""
+    with tempfile.TemporaryDirectory() as folder:
+        path = Path(folder) / "hour.scenario.yaml"
+        path.write_text(text, encoding="utf-8")
+        return load(path).variants[0]
+
+
+def measure_delivery(found: Prediction) -> DeliveryResult:
+    """Return the packet loss in a simulated hour, ignoring loss during the recovery time after a switch
+    restart.
+    """
+    history = History(found.records, found.outcome.plan)
+    stream, *unicast = history.plan.streams
+    return DeliveryResult(
+        nodes=history.plan.streams[-1].senders,
+        losses=_losses(history, stream),
+        unicast_losses=_losses(history, unicast[0]) if unicast else {},
+        defaults=Selector(history).defaults_of_run(),
+        snooping=tuple(
+            (switch.behaviour, tuple(history.switches.until(switch.name, HOUR_S)))
+            for switch in history.plan.switches
+        ),
+    )
+
+
+def explain_losses(found: Prediction) -> dict[Pair, str]:
+    """Return the cause of the first packet loss for each sender-receiver pair.
+
+    Finding the causes is much slower than the simulation itself.
+    """
+    history = History(found.records, found.outcome.plan)
+    causes: dict[Pair, str] = {}
+    for stream in history.plan.streams:
+        for pair, loss in _losses(history, stream).items():
+            if pair not in causes:
+                causes[pair] = explain(history, stream, *pair, loss.at_s).summary
+    return causes
+
+
+def _losses(history: History, stream: PlanStream) -> dict[Pair, Loss]:
+    restarts = any(action.kind is ActionKind.RESTART_SWITCH for action in history.plan.actions)
+    allowed = range(first_due(stream, RESTART_S), first_due(stream, RESTART_S + _RECOVERY_S))
+    losses: dict[Pair, Loss] = {}
+    for sender, receiver in permutations(stream.senders, 2):
+        flow = history.flow(stream.number, sender)
+        row = flow.heard.get(receiver, bytearray(flow.count))
+        first = row.find(0)
+        if restarts and first in allowed:
+            first = row.find(0, allowed.stop)
+        if first >= 0:
+            lasts_s = row.count(0, first, flow.count) * stream.period_s
+            losses[sender, receiver] = Loss(at_s=stream.sent_at(first), lasts_s=lasts_s)
+    return losses

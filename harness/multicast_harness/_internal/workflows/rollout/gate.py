@@ -1,0 +1,506 @@
+"""Check a configuration change before rollout.
+
+Every changed line is either evaluated, known to be irrelevant, or reported as unverified.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Iterator, Sequence
+from dataclasses import dataclass, replace
+from functools import cached_property, partial
+from itertools import chain
+
+from multicast_harness._internal.analysis.verdicts.model import FencingState
+from multicast_harness._internal.assumptions import Assumption, AssumptionKind, AssumptionTopic
+from multicast_harness._internal.engine.batch.coordinator import Batch
+from multicast_harness._internal.errors import ScenarioError
+from multicast_harness._internal.ingest.configs.base.line_coverage import MULTICAST_CONTROL_SYNTAX
+from multicast_harness._internal.ingest.draft.cabling import discover_links
+from multicast_harness._internal.ingest.draft.evidence import HostRules
+from multicast_harness._internal.ingest.draft.fencing import guess_fencing
+from multicast_harness._internal.ingest.draft.model import Draft
+from multicast_harness._internal.ingest.draft.ports import DEFAULT_VLAN
+from multicast_harness._internal.ingest.draft.uplinks import is_host
+from multicast_harness._internal.plan.fencing_assumptions import DERIVED
+from multicast_harness._internal.workflows.rollout import host_lines, switch_lines
+from multicast_harness._internal.workflows.rollout.blame import Blame, Culprit
+from multicast_harness._internal.workflows.rollout.cluster_check import (
+    ClusterCheck,
+    ClusterComparison,
+    IsRepaired,
+)
+from multicast_harness._internal.workflows.rollout.cluster_trials import token_s
+from multicast_harness._internal.workflows.rollout.comparison import Comparison, compare
+from multicast_harness._internal.workflows.rollout.config_version import StaleVersion, stale_versions
+from multicast_harness._internal.workflows.rollout.firewall_lines import unverified_rules
+from multicast_harness._internal.workflows.rollout.inventory import Inventory
+from multicast_harness._internal.workflows.rollout.line_diff import CLUSTER_ONLY, Change, Unverified
+from multicast_harness._internal.workflows.rollout.networks import Network, Networks
+from multicast_harness._internal.workflows.rollout.pairing import pair_devices
+from multicast_harness._internal.workflows.rollout.site import (
+    OtherLink,
+    Site,
+    current_site,
+    planned_site,
+    switch_pairs,
+)
+from multicast_harness._internal.workflows.rollout.snapshot import InputFile
+from multicast_harness._internal.workflows.rollout.switch_differences import (
+    Concern,
+    Coverage,
+    Topic,
+    concerns,
+)
+
+_MAX_SIMULATIONS, _MAX_PARSES = 20, 200
+"""The limits on the search for the changed lines that cause a failure.
+
+The search tries partly reverted configurations. The first value limits the trials that need a simulation, and
+the second limits the trials that only need parsing.
+"""
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class Rejection:
+    """A new cluster configuration that the cluster would not accept."""
+
+    reason: str
+    responsible: tuple[Culprit, ...]
+    consequence: str = "the cluster would not start with the new configuration"
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class Result:
+    """The outcome of checking a configuration change.
+
+    ``skipped_vlans`` lists the VLANs that also change but were not checked because the caller selected
+    another VLAN.
+    """
+
+    comparisons: tuple[Comparison, ...]
+    rejections: tuple[Rejection, ...]
+    unverified: tuple[Unverified, ...]
+    assumptions: tuple[Assumption, ...]
+    skipped_vlans: tuple[int, ...]
+    notes: tuple[str, ...]
+    cluster: ClusterComparison | None = None
+
+
+class ChangeCheck:
+    """Compares the configuration files from before and after a change.
+
+    ``vlan`` restricts the check to one VLAN. ``fencing`` names the cluster's fencing policy or is "none", and
+    is guessed by default. The methods may raise HarnessError.
+    """
+
+    def __init__(
+        self,
+        old: Sequence[InputFile],
+        new: Sequence[InputFile],
+        vlan: int | None = None,
+        fencing: str | None = None,
+    ) -> None:
+        self._old, self._new, self._vlan = old, new, vlan
+        self._pairing = pair_devices(old, new)
+        self._switches = switch_pairs(self._pairing.devices)
+        self._hosts = [pair for pair in self._pairing.devices if not pair.old.platform.profile]
+        self._today = current_site(self._pairing.devices, old, new)
+        self._blame = Blame(old, new)
+        self._policy, self._policy_guess = guess_fencing(self._today.cluster, self._today.hosts)
+        if fencing is not None:
+            self._policy, self._policy_guess = "" if fencing == "none" else fencing, ()
+        transports = [file.cluster.transport for file in (*old, *new) if file.cluster is not None]
+        is_unicast = transports and not any(transport.needs_multicast for transport in transports)
+        self._unicast_transport = transports[-1].value if is_unicast else ""
+
+    def has_vlan(self, vlan: int) -> bool:
+        """Whether any switch mentions a VLAN, before or after the change."""
+        devices = (side.device for pair in self._switches.values() for side in (pair.old, pair.new))
+        return vlan == DEFAULT_VLAN or any(vlan in device.named or vlan in device.vlans for device in devices)
+
+    @cached_property
+    def networks(self) -> tuple[Network, ...]:
+        """The networks that the configuration change affects and that must therefore be simulated."""
+        found = self._networks
+        cluster = found.cluster if self._vlan in {None, self._inventory.cluster_vlan} else None
+        groups = [group for group in found.changed_vlans if self._vlan in {None, *group[0]}]
+        links = (other.cluster for other in self._other_links.values())
+        others = (link for link in links if link is not None and self._vlan in {None, *link.vlans})
+        return (*filter(None, [cluster]), *others, *found.others(groups))
+
+    def run(self, campaign: Batch, on_progress: Callable[[int, str], None]) -> Result:
+        """Simulate the networks that a configuration change affects, and classify every changed line.
+
+        ``on_progress`` is called with the number of networks finished so far and a description of the current
+        step.
+        """
+        comparisons, unverified = [], []
+        for done, network in enumerate(self.networks):
+            where = f"VLAN {network.vlans[0]}"
+            try:
+                comparison = self._compare(network, campaign, partial(_announce, on_progress, done, where))
+            except ScenarioError as error:
+                reason = f"{where} cannot be simulated: {error.problems[0].message}"
+                unverified += self._report_unverified(reason)
+                continue
+            comparisons.append(comparison)
+            if self._simulated_lines and not comparison.worse and (limit := self._inconclusive(comparison)):
+                unverified += self._report_unverified(f"{where} {limit}")
+        cluster = None
+        if not any(found.worse and found.network.is_cluster for found in comparisons):
+            cluster = self._check_cluster(campaign)
+        findings = [
+            *self._pairing.findings,
+            *self._unverified_lines(comparisons, cluster),
+            *self._cluster_findings(comparisons, cluster),
+            *self._obstructed_changes(),
+            *(stale.finding for stale in self._stale_versions if not stale.is_refused),
+        ]
+        unverified = [*(finding for finding in findings if isinstance(finding, Unverified)), *unverified]
+        assumptions = [finding for finding in findings if isinstance(finding, Assumption)]
+        if any(found.worse for found in comparisons):
+            assumptions = [assumption for assumption in assumptions if assumption.reason != CLUSTER_ONLY]
+        for found in comparisons:
+            assumptions += found.defaults(can_fence=self._cluster_traffic(found.network) is not None)
+        rejections = tuple(self._rejections())
+        blamed = {(line.file, line.line) for found in comparisons for line in found.responsible}
+        blamed.update((line.file, line.line) for found in rejections for line in found.responsible)
+        blamed.update((line.file, line.line) for line in (cluster.responsible if cluster else ()))
+        blamed.update((str(file.path), 0) for file in self._new if file.is_rejected and rejections)
+        by_place: dict[tuple[str, int, str], Unverified] = {}
+        for item in (item for item in unverified if (item.file, item.line) not in blamed):
+            by_place.setdefault((item.file, item.line, "" if item.line else item.text or item.reason), item)
+        notes = []
+        if self._unicast_transport and self._networks.cluster:
+            notes.append(f"The cluster uses {self._unicast_transport}, so its nodes do not need multicast.")
+        return Result(
+            comparisons=tuple(comparisons),
+            rejections=rejections,
+            unverified=tuple(by_place.values()),
+            assumptions=tuple(dict.fromkeys((*assumptions, *self._assumptions(cluster)))),
+            skipped_vlans=self._skipped_vlans(),
+            notes=tuple(notes),
+            cluster=cluster if cluster is not None and (cluster.worse or cluster.remarks) else None,
+        )
+
+    def _check_cluster(self, campaign: Batch) -> ClusterComparison | None:
+        """Simulate corosync before and after the change, and find the lines that cause a regression."""
+        if self._today.cluster is None:
+            return None
+
+        def blame(is_repaired: IsRepaired) -> tuple[Culprit, ...]:
+            return self._blame.find(
+                lambda files: is_repaired(self._planned(files)), lambda _: True, _MAX_SIMULATIONS
+            )
+
+        return ClusterCheck(
+            today=self._today,
+            planned=self._planned(self._new),
+            vlan=self._inventory.cluster.vlan,
+            policy=self._policy,
+            batch=campaign,
+            blame=blame,
+        ).run()
+
+    def _cluster_findings(
+        self, comparisons: Sequence[Comparison], cluster: ClusterComparison | None
+    ) -> Iterator[Unverified | Assumption]:
+        """Yield the fencing outcomes that are uncertain, and the assumptions of all fencing outcomes."""
+        source = next((str(file.path) for file in self._new if file.cluster is not None), "")
+        if cluster is not None and cluster.error:
+            yield Unverified(file=source, reason=cluster.error)
+        risks = [found.fencing for found in comparisons if found.fencing is not None]
+        for risk in risks:
+            if risk.state in {FencingState.POSSIBLE, FencingState.UNDECIDED}:
+                yield from self._report_unverified(f"while the change is applied, {risk.text}")
+        if self._policy and (risks or (cluster is not None and (cluster.worse or cluster.remarks))):
+            yield from self._policy_guess
+            yield Assumption(kind=AssumptionKind.STAND_IN, file=source, reason=DERIVED)
+
+    def _compare(self, network: Network, campaign: Batch, on_progress: Callable[[str], None]) -> Comparison:
+        """Simulate a network before and after a configuration change.
+
+        If the change causes a regression, also find the responsible configuration lines.
+        """
+        comparison = compare(network, campaign, on_progress, self._cluster_traffic(network))
+        if not comparison.worse:
+            return comparison
+        names = {switch.name for switch in network.today.draft.switches}
+        sources = {
+            side.ledger.source
+            for name, pair in self._switches.items()
+            for side in (pair.old, pair.new)
+            if name in names
+        }
+
+        def is_repaired(files: Sequence[InputFile]) -> bool:
+            on_progress("search for the responsible lines")
+            networks, site = self._networks, self._planned(files)
+            if network.link is not None:
+                networks, site = self._other_links[network.link], site.on_link(network.link, self._today)
+            return comparison.is_repaired_by(networks.remodel(network, site), campaign)
+
+        found = self._blame.find(
+            is_repaired, lambda file: not file.is_switch or str(file.path) in sources, _MAX_SIMULATIONS
+        )
+        return replace(comparison, responsible=found)
+
+    def _cluster_traffic(self, network: Network) -> dict[str, object] | None:
+        """Return a corosync traffic entry to test whether packet loss during the rollout causes fencing."""
+        config = self._today.cluster
+        if not network.is_cluster or config is None or not self._policy:
+            return None
+        return {
+            "corosync": "all",
+            "group": network.today.workload.group,
+            "token": f"{round(token_s(config) * 1000)}ms",
+            "fencing": self._policy,
+        }
+
+    def _rejections(self) -> Iterator[Rejection]:
+        for rejected in (file for file in self._new if file.is_rejected and self._today.cluster):
+            yield Rejection(reason=rejected.problem, responsible=self._blame_rejection(rejected.name))
+        for found in (stale.finding for stale in self._stale_versions if stale.is_refused):
+            yield Rejection(
+                reason=found.reason,
+                responsible=(Culprit(file=found.file, line=found.line, change="changed", text=found.text),),
+                consequence="the new cluster configuration has a lower config_version than the current one",
+            )
+
+    @cached_property
+    def _stale_versions(self) -> tuple[StaleVersion, ...]:
+        return tuple(stale_versions(self._old, self._new))
+
+    def _blame_rejection(self, name: str) -> tuple[Culprit, ...]:
+        return self._blame.find(
+            lambda files: not any(file.is_rejected for file in files if file.name == name),
+            lambda file: file.name == name,
+            _MAX_PARSES,
+        )
+
+    # --- the networks ---------------------------------------------------------------------------------------
+
+    @cached_property
+    def _inventory(self) -> Inventory:
+        site = self._today
+        today = site.draft(None)
+        if self._vlan is not None and (not today.cluster or today.is_vlan_guessed):
+            today = self._in_selected_vlan(today)
+        addresses = {node.name: node.address for node in today.nodes}
+        return Inventory(
+            switches=site.switches,
+            hosts=site.hosts,
+            cables=discover_links(site.devices, site.evidence.neighbours, addresses),
+            cluster=today,
+            cluster_uses_multicast=not self._unicast_transport,
+            only_vlan=self._vlan,
+        )
+
+    def _in_selected_vlan(self, detected: Draft) -> Draft:
+        """Draft the cluster in the selected VLAN. If the cluster is known, record the VLAN as a guess."""
+        draft = self._today.draft(self._vlan)
+        source = next((str(file.path) for file in self._new if file.cluster is not None), "")
+        if not (detected.cluster and source):
+            return draft
+        reason = f"VLAN {self._vlan} is assumed to be the cluster VLAN because it is the VLAN being checked"
+        guess = Assumption(kind=AssumptionKind.GUESS, file=source, reason=reason)
+        return replace(draft, assumptions=(*draft.assumptions, guess.with_topic(AssumptionTopic.TOPOLOGY)))
+
+    def _planned(self, files: Sequence[InputFile]) -> Site:
+        pairing = self._pairing if files is self._new else pair_devices(self._old, files)
+        links = (link.ends for link in self._inventory.cluster.links)
+        return planned_site(pairing.devices, self._old, files, links)
+
+    @cached_property
+    def _networks(self) -> Networks:
+        changes_links = any(c.coverage is Coverage.LINK for found in self._concerns.values() for c in found)
+        ports = {end for other in self._other_links.values() for end in other.direct_node_ports}
+        return Networks(
+            self._inventory,
+            self._today,
+            self._planned(self._new),
+            with_gateways=changes_links,
+            link_ports=ports,
+            link_vlans={other.cluster_vlan for other in self._other_links.values()},
+        )
+
+    @cached_property
+    def _other_links(self) -> dict[OtherLink, Networks]:
+        """The networks of the cluster's additional links. Each link is checked in isolation."""
+        first, found = self._inventory.cluster, {}
+        for position, number in enumerate(first.cluster_links[1:], 1):
+            link = OtherLink(number=number, position=position, first_vlan=first.vlan)
+            today, planned = (
+                site.on_link(link, self._today) for site in (self._today, self._planned(self._new))
+            )
+            inventory = replace(self._inventory, cluster=today.draft(None))
+            found[link] = Networks(inventory, today, planned, with_gateways=False)
+        return found
+
+    def _skipped_vlans(self) -> tuple[int, ...]:
+        if self._vlan is None:
+            return ()
+        changed = {vlan for vlans, _ in self._networks.changed_vlans for vlan in vlans}
+        changed.update(self._networks.cluster.vlans if self._networks.cluster else ())
+        changed.update(other.cluster.vlans[0] for other in self._other_links.values() if other.cluster)
+        return tuple(sorted(changed - {self._vlan}))
+
+    def _assumptions(self, cluster: ClusterComparison | None) -> Iterator[Assumption]:
+        """Yield the assumptions that the result depends on.
+
+        Assumptions about placeholder hosts are omitted for non-cluster networks, which always use placeholder
+        hosts. An assumption that applies both before and after the change refers to the new files.
+        """
+        planned = [
+            assumption
+            for network in self.networks
+            for assumption in network.planned.draft.assumptions
+            if network.is_cluster or assumption.kind is not AssumptionKind.STAND_IN
+        ]
+        yield from planned
+        groups = [cluster.assumptions if cluster else (), *self._guesses_before_change()]
+        seen = {(assumption.reason, assumption.text) for assumption in planned}
+        for assumption in chain.from_iterable(groups):
+            if (assumption.reason, assumption.text) not in seen:
+                seen.add((assumption.reason, assumption.text))
+                yield assumption
+
+    def _guesses_before_change(self) -> Iterator[list[Assumption]]:
+        """Yield the guesses about the topology and about the simulated networks before the change.
+
+        Topology guesses are included even if no network is simulated, because the topology determines which
+        networks are selected.
+        """
+        for network in self.networks:
+            yield [entry for entry in network.today.draft.assumptions if entry.kind is AssumptionKind.GUESS]
+        pairs = (pair for pair in self._pairing.devices if pair.old.device.cluster is None)
+        if self.networks or not all(switch_lines.is_label(c) for pair in pairs for c in pair.changes):
+            links = (other.today_cluster for other in self._other_links.values())
+            for draft in (self._inventory.cluster, *links):
+                yield [entry for entry in draft.assumptions if entry.has_topic(AssumptionTopic.TOPOLOGY)]
+
+    # --- the lines ------------------------------------------------------------------------------------------
+
+    @cached_property
+    def _concerns(self) -> dict[str, list[Concern]]:
+        """The potentially harmful differences of each changed switch."""
+        return {
+            name: list(concerns(name, pair.old.device, pair.new.device, self._inventory))
+            if pair.old.device != pair.new.device
+            else []
+            for name, pair in self._switches.items()
+            if pair.old is not pair.new
+        }
+
+    def _unverified_lines(
+        self, comparisons: Sequence[Comparison], cluster: ClusterComparison | None
+    ) -> Iterator[Unverified | Assumption]:
+        inventory = self._inventory
+        has_workload = self._has_workload(comparisons)
+        simulated = {Coverage.CLUSTER} if has_workload else set()
+        if len(comparisons) == len(self.networks) and all(found.is_connected for found in comparisons):
+            simulated.add(Coverage.LINK)
+        for name, found in self._concerns.items():
+            pair = self._switches[name]
+            yield from switch_lines.unverified_lines(
+                name, pair.new, pair.changes, found, inventory, simulated=simulated
+            )
+        for pair in (pair for pair in self._hosts if pair.old is not pair.new):
+            yield from host_lines.unverified_lines(
+                pair.old, pair.new, pair.changes, inventory, has_workload=has_workload, cluster=cluster
+            )
+        for old, new in self._pairing.firewalls:
+            yield from unverified_rules(
+                old, new, inventory.node_addresses, is_simulated=has_workload and self._is_modelled(new)
+            )
+
+    def _has_workload(self, comparisons: Sequence[Comparison]) -> bool:
+        """Return whether the cluster's real traffic was simulated conclusively, both before and after the
+        change.
+        """
+        cluster = next((found for found in comparisons if found.network.is_cluster), None)
+        if cluster is None or cluster.is_blind or self._inventory.is_routed:
+            return False
+        sides = (cluster.network.today, cluster.network.planned)
+        return all(side.workload.transport for side in sides) and not any(
+            map(_interferes, cluster.network.planned.draft.assumptions)
+        )
+
+    def _is_modelled(self, tables: Sequence[HostRules]) -> bool:
+        """Return whether a host's firewall is fully modelled in the cluster's network, without any
+        assumptions.
+        """
+        sources = {table.source for table in tables}
+        return not any(
+            assumption.file in sources for assumption in self._networks.planned_cluster.assumptions
+        )
+
+    @cached_property
+    def _simulated_lines(self) -> tuple[Change, ...]:
+        """The changed multicast settings that the simulation evaluates.
+
+        These changes are accepted only if the simulation is conclusive.
+        """
+        of_switches = (change for pair in self._switches.values() for change in pair.changes)
+        of_hosts = (change for pair in self._hosts for change in pair.changes)
+        return (
+            *(c for c in of_switches if c.setting.is_used and switch_lines.topic_of(c) is Topic.MULTICAST),
+            *filter(host_lines.is_snooping_change, of_hosts),
+        )
+
+    def _inconclusive(self, comparison: Comparison) -> str:
+        """Return why a simulation without regressions is inconclusive, or "" if it is conclusive."""
+        network = comparison.network
+        if comparison.is_blind:
+            return "already loses multicast in the model before the change, which could mask a regression"
+        endpoints = self._inventory.endpoints.get(network.vlans[0], ())
+        if network.loses_querier and any(port.is_trunk for _, port in endpoints):
+            return "loses its last querier, and switches or bridges behind its trunks may depend on it"
+        return ""
+
+    def _report_unverified(self, reason: str) -> list[Unverified]:
+        """Report the changed multicast settings as unverified.
+
+        If no multicast setting has changed, report the changed files instead.
+        """
+        if self._simulated_lines:
+            return [change.unverified(reason) for change in self._simulated_lines]
+        unchanged = {(file.name, file.digest) for file in self._old}
+        changed = (file for file in self._new if (file.name, file.digest) not in unchanged)
+        return [Unverified(file=str(file.path), reason=reason) for file in changed]
+
+    def _obstructed_changes(self) -> list[Unverified]:
+        """Report the changed multicast settings as unverified if an unmodelled feature could alter their
+        effect.
+        """
+        hosts = {pair.new.ledger.source for pair in self._hosts if is_host(pair.new)}
+        obstacles = [
+            assumption
+            for assumption in self._networks.planned_cluster.assumptions
+            if assumption.kind is AssumptionKind.STAND_IN and assumption.file in hosts
+            if not self._unicast_transport or any(not network.is_cluster for network in self.networks)
+        ]
+        obstacles += (
+            assumption
+            for network in self.networks
+            if not (network.is_cluster and self._unicast_transport)
+            for assumption in network.planned.draft.assumptions
+            if _interferes(assumption)
+        )
+        if not obstacles or not self._simulated_lines:
+            return []
+        return self._report_unverified(
+            f"the effect of this change depends on {obstacles[0].location}: {obstacles[0].reason}"
+        )
+
+
+def _announce(on_progress: Callable[[int, str], None], done: int, where: str, step: str) -> None:
+    on_progress(done, f"{where}, {step}")
+
+
+def _interferes(assumption: Assumption) -> bool:
+    """Return whether an assumption could hide an outage caused by a change to snooping or querier
+    settings.
+    """
+    has_keyword = MULTICAST_CONTROL_SYNTAX.search(assumption.text) is not None  # the quoted input line
+    return has_keyword or assumption.has_topic(AssumptionTopic.MULTICAST_CONTROL)

@@ -1,0 +1,206 @@
+"""Find the settings that differ between two versions of a configuration, with their line numbers.
+
+Settings are compared in normalised form, so differences in indentation, line endings and the order of
+independent blocks are ignored. Lines that the parser classifies as irrelevant are omitted.
+"""
+
+from __future__ import annotations
+
+import re
+from collections import Counter
+from collections.abc import Collection, Hashable, Iterator, Sequence
+from dataclasses import dataclass
+from pathlib import Path
+
+from multicast_harness._internal.assumptions import Assumption, AssumptionKind
+from multicast_harness._internal.ingest.configs.base.line_coverage import Clause, LineStatus
+from multicast_harness._internal.ingest.configs.base.line_rules import Impact
+from multicast_harness._internal.ingest.configs.read import Configuration
+from multicast_harness._internal.ingest.draft.redaction import redacted_lines
+from multicast_harness._internal.ingest.draft.site import quote
+from multicast_harness._internal.ingest.outputs.base.text import Line
+from multicast_harness._internal.scenario.cluster_config.sections import Section, parse
+
+CLUSTER_ONLY = "the change was simulated only with the cluster's traffic"
+_REVISION = re.compile(r' config_version="\d+"')
+"""Matches the revision counter in cluster.conf, which is on the same line as the cluster's name."""
+_IDENTIFYING_KEYS = {"node": ("name", "nodeid", "ring0_addr"), "interface": ("linknumber", "ringnumber")}
+"""The keys that tell repeated sections of corosync.conf apart, in order of preference."""
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class Unverified:
+    """A configuration change that may affect the cluster and was not evaluated.
+
+    For a changed line, ``change`` is "added", "removed" or "moved". For a whole file, ``change`` is empty and
+    ``line`` is 0. The location of a removed line refers to the old file, and all other locations refer to the
+    new file.
+    """
+
+    file: str
+    line: int = 0
+    change: str = ""
+    text: str = ""
+    reason: str
+
+    def out_of_scope(self) -> Assumption:
+        """Convert an unverified configuration change to an assumption.
+
+        Use this method for a change that cannot affect traffic within a VLAN. The assumption appears in the
+        report but does not make the check fail.
+        """
+        kind = AssumptionKind.NOT_MODELLED
+        return Assumption(kind=kind, file=self.file, line=self.line, text=self.text, reason=self.reason)
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class Setting:
+    """One setting in a device configuration.
+
+    The object records whether the importer used the setting's line, and how the line may affect traffic.
+    """
+
+    file: str
+    line: Line
+    clause: Clause
+    is_used: bool
+    impact: Impact
+    note: str
+    subjects: tuple[str, ...]
+
+    @property
+    def key(self) -> Hashable:
+        """Return the value that is compared to decide whether the setting has changed."""
+        return self.clause, self.impact
+
+
+@dataclass(frozen=True, slots=True)
+class Change:
+    """A setting that was added, removed or moved. ``text`` quotes its line without secrets."""
+
+    kind: str
+    setting: Setting
+    text: str
+
+    def routed(self, *, affects_cluster: bool) -> Unverified | Assumption:
+        """Report a routing change, which affects the cluster only if cluster traffic crosses a router."""
+        item = self.unverified("traffic between subnets is not checked")
+        return item if affects_cluster else item.out_of_scope()
+
+    def unverified(self, reason: str = "") -> Unverified:
+        """Report this change as not evaluated.
+
+        The reason defaults to the parser's note on the changed line.
+        """
+        setting = self.setting
+        return Unverified(
+            file=setting.file,
+            line=setting.line.number,
+            change=self.kind,
+            text=self.text,
+            reason=reason or setting.note or "the line was not understood",
+        )
+
+
+def changed_settings(
+    old: Configuration,
+    new: Configuration,
+    old_outputs: Collection[int] = (),
+    new_outputs: Collection[int] = (),
+) -> list[Change]:
+    """Return the settings that were removed, added or reordered between two configurations.
+
+    Lines that belong to pasted command output are not compared.
+    """
+    before, after = list(_settings(old, old_outputs)), list(_settings(new, new_outputs))
+    removed, kept_before = _subtract(before, after)
+    added, kept_after = _subtract(after, before)
+    is_switch = bool(old.platform.profile)
+    sequences = [_ordered_groups(kept, is_switch=is_switch) for kept in (kept_before, kept_after)]
+    moved = [
+        now
+        for group, settings in sequences[1].items()
+        for was, now in zip(sequences[0].get(group, ()), settings, strict=False)
+        if was.key != now.key
+    ]
+    return [
+        *_changes("removed", removed, old),
+        *_changes("added", added, new),
+        *_changes("moved", moved, new),
+    ]
+
+
+def _changes(kind: str, settings: Sequence[Setting], configuration: Configuration) -> Iterator[Change]:
+    texts = redacted_lines(configuration.ledger) if settings else {}
+    return (Change(kind, setting, quote(texts[setting.line.number])) for setting in settings)
+
+
+def _settings(configuration: Configuration, outputs: Collection[int]) -> Iterator[Setting]:
+    ledger, is_switch = configuration.ledger, bool(configuration.platform.profile)
+    sections = _corosync_contexts(ledger.lines) if configuration.platform.name == "corosync" else {}
+    for line, fate, note in ledger:
+        impact, clauses, subjects = ledger.impact(line), ledger.clauses(line), ledger.subjects(line)
+        if line.number in outputs or (fate is LineStatus.WITHOUT_INFLUENCE and impact is Impact.NONE):
+            continue
+        if is_switch and not clauses and (fate is LineStatus.USED or ledger.is_continuation(line)):
+            continue  # the line only opens a block or continues another line, whose clauses are compared
+        context = (*subjects, *sections.get(line.number, ()))
+        for clause in clauses or (Clause(context, _REVISION.sub("", " ".join(line.text.split()))),):
+            yield Setting(
+                file=ledger.source,
+                line=line,
+                clause=clause,
+                is_used=fate is LineStatus.USED,
+                impact=impact,
+                note=note,
+                subjects=subjects,
+            )
+
+
+def _corosync_contexts(lines: Sequence[Line]) -> dict[int, tuple[str, ...]]:
+    """Map each line number of a corosync.conf to the section that contains the line.
+
+    The section distinguishes identical lines of different nodes. The line that identifies a node is mapped to
+    the node list instead, so that a change in node order is detected.
+    """
+    contexts: dict[int, tuple[str, ...]] = {}
+    root = parse("\n".join(line.text for line in lines), Path(), [])
+    waiting: list[tuple[tuple[str, ...], Section]] = [((), section) for section in root.sections]
+    for outer, section in waiting:
+        identity = next(filter(None, map(section.last, _IDENTIFYING_KEYS.get(section.name, ()))), None)
+        context = (*outer, section.name, "0" if identity is None else identity.value)
+        contexts[lines[section.line - 1].number] = context
+        for entry in section.entries:
+            names_node = section.name == "node" and entry is identity
+            contexts[lines[entry.line - 1].number] = outer if names_node else context
+        waiting.extend((context, inner) for inner in section.sections)
+    return contexts
+
+
+def _subtract(settings: Sequence[Setting], others: Sequence[Setting]) -> tuple[list[Setting], list[Setting]]:
+    """Split ``settings`` into two lists: the settings missing from ``others``, and the settings in both."""
+    available = Counter(setting.key for setting in others)
+    missing: list[Setting] = []
+    common: list[Setting] = []
+    for setting in settings:
+        available[setting.key] -= 1
+        (missing if available[setting.key] < 0 else common).append(setting)
+    return missing, common
+
+
+def _ordered_groups(settings: Sequence[Setting], *, is_switch: bool) -> dict[Hashable, list[Setting]]:
+    """Group the settings whose order may matter, such as the entries of one access list.
+
+    Switch settings that the parser understands are excluded, because the parsed result already reflects their
+    order.
+    """
+    groups: dict[Hashable, list[Setting]] = {}
+    for setting in settings:
+        clause = setting.clause
+        if not is_switch:
+            groups.setdefault(clause.context, []).append(setting)
+        elif not setting.is_used:
+            is_routeros = bool(clause.context) and clause.context[0].startswith("/")
+            group = clause.context[:1] if is_routeros else clause.context or tuple(clause.text.split()[:2])
+            groups.setdefault(group, []).append(setting)
+    return groups

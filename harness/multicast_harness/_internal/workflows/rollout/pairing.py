@@ -1,0 +1,125 @@
+"""Match the devices in the old configuration files with the devices in the new files.
+
+Changed files that cannot be compared line by line are reported as a whole.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Sequence
+from dataclasses import dataclass, field
+from functools import cached_property
+
+from multicast_harness._internal.assumptions import Assumption, AssumptionKind
+from multicast_harness._internal.ingest.configs.read import Configuration
+from multicast_harness._internal.ingest.draft.evidence import HostRules
+from multicast_harness._internal.workflows.rollout.line_diff import Change, Unverified, changed_settings
+from multicast_harness._internal.workflows.rollout.snapshot import InputFile
+
+
+@dataclass(frozen=True)
+class DevicePair:
+    """The old and new configurations of one device.
+
+    If there is no usable new configuration, the old configuration is used for both. ``outputs`` holds the
+    numbers of the lines that contain pasted command output, for the old and the new file.
+    """
+
+    old: Configuration
+    new: Configuration
+    outputs: tuple[frozenset[int], frozenset[int]] = (frozenset(), frozenset())
+    is_removed: bool = False
+
+    @cached_property
+    def changes(self) -> Sequence[Change]:
+        """The settings that differ between a device's old and new configurations."""
+        return () if self.old is self.new else changed_settings(self.old, self.new, *self.outputs)
+
+
+@dataclass(slots=True, kw_only=True)
+class Pairing:
+    """The result of matching old configuration files with new configuration files.
+
+    The result holds the old and new versions of every device and of each changed firewall, and the findings
+    that concern whole files.
+    """
+
+    devices: list[DevicePair] = field(default_factory=list)
+    firewalls: list[tuple[Sequence[HostRules], Sequence[HostRules]]] = field(default_factory=list)
+    findings: list[Unverified | Assumption] = field(default_factory=list)
+
+
+def pair_devices(old: Sequence[InputFile], new: Sequence[InputFile]) -> Pairing:
+    """Match the devices in two sets of files."""
+    pairing = Pairing()
+    about_bundles = {file.name: file for file in (*old, *new) if file.is_assumption}
+    pairing.findings += (
+        Assumption(kind=file.assumption_kind, file=str(file.path), reason=file.problem)
+        for file in about_bundles.values()
+    )
+    known = {file.name for file in old}
+    pairing.findings += (
+        Unverified(file=str(file.path), reason=f"after the change, {file.problem}")
+        for file in new
+        if file.assumption_kind is AssumptionKind.OBSERVED_FAULT and file.name not in known
+    )
+    for before, after in pair_files(old, new):
+        is_same = before is not None and after is not None and before.digest == after.digest != b""
+        problem = None if is_same else _file_problem(before, after)
+        if problem is not None:
+            pairing.findings.append(problem)
+        if before is None:
+            continue
+        if after is None or problem is not None:
+            is_removed = after is None or after.is_empty
+            pairing.devices += (
+                DevicePair(found, found, is_removed=is_removed) for found in before.configurations
+            )
+            continue
+        if after.problem:
+            reason = f"the file is unchanged and was ignored, because {after.problem}"
+            pairing.findings.append(
+                Assumption(kind=AssumptionKind.NOT_PARSED, file=str(after.path), reason=reason)
+            )
+        if not is_same:
+            pairing.firewalls.append((before.evidence.rules, after.evidence.rules))
+        outputs = before.output_lines, after.output_lines
+        for was, now in zip(before.configurations, after.configurations, strict=True):
+            pairing.devices.append(DevicePair(was, now, outputs))
+    return pairing
+
+
+def pair_files(
+    old: Sequence[InputFile], new: Sequence[InputFile]
+) -> Iterator[tuple[InputFile | None, InputFile | None]]:
+    """Yield each old file with its new version. A file without a counterpart is paired with None.
+
+    Files are matched by name. Renamed files are matched by the host names in them.
+    """
+    old = [file for file in old if not file.is_assumption]
+    unmatched = {file.name: file for file in new if not file.is_assumption}
+    by_name = {file.name: unmatched.pop(file.name) for file in old if file.name in unmatched}
+    by_hosts = {file.hosts: file for file in unmatched.values() if file.hosts}
+    for before in old:
+        after = by_name.get(before.name)
+        if after is None and (renamed := by_hosts.pop(before.hosts, None)) is not None:
+            after = unmatched.pop(renamed.name)
+        yield before, after
+    yield from ((None, after) for after in unmatched.values())
+
+
+def _file_problem(old: InputFile | None, new: InputFile | None) -> Unverified | None:
+    """Return the reason why a changed file cannot be compared line by line, or None if a comparison is
+    possible.
+    """
+    present = [file for file in (new, old) if file is not None]
+    reason = next((file.problem for file in present if file.problem), "")
+    if not reason and old is not None and new is not None:
+        kinds = [[bool(found.platform.profile) for found in file.configurations] for file in present]
+        neighbours = [{seen.name for seen in file.evidence.neighbours} for file in present]
+        if kinds[0] != kinds[1]:
+            reason = "the file no longer describes the same devices"
+        elif neighbours[0] and not neighbours[0] >= neighbours[1]:
+            reason = "a neighbour has disappeared from the table, and its new position is unknown"
+    elif not reason and not present[0].is_neighbour_table:
+        reason = "the file is missing after the change" if new is None else "new files are not evaluated"
+    return Unverified(file=str(present[0].path), reason=reason) if reason else None

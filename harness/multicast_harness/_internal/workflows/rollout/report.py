@@ -1,0 +1,306 @@
+"""The text and JSON reports of ``mcast check-change``."""
+
+from __future__ import annotations
+
+import shlex
+from collections.abc import Iterator, Sequence
+from dataclasses import asdict, dataclass
+from functools import cached_property
+
+from multicast_harness._internal.assumptions import MAX_SHOWN, summarize
+from multicast_harness._internal.errors import ExitCode
+from multicast_harness._internal.ingest.configs.base.vlan_ranges import format_ranges
+from multicast_harness._internal.reporting.text.data import fencing_data
+from multicast_harness._internal.scenario.source.duration import text as seconds
+from multicast_harness._internal.workflows.rollout.blame import Culprit
+from multicast_harness._internal.workflows.rollout.comparison import Comparison, Difference
+from multicast_harness._internal.workflows.rollout.delivery_check import Loss, Pair
+from multicast_harness._internal.workflows.rollout.formatting import format_transition
+from multicast_harness._internal.workflows.rollout.gate import Result
+from multicast_harness._internal.workflows.rollout.line_diff import Unverified
+from multicast_harness._internal.workflows.rollout.networks import Network
+
+_MAX_RESPONSIBLE = 10
+_MAX_LISTED = 20
+"""The maximum number of unverified configuration lines that the report lists without ``--all``."""
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class Section:
+    """The section of a ``mcast check-change`` report that covers one VLAN or one set of equivalent VLANs.
+
+    ``title`` never contains text from the input files.
+    """
+
+    title: str
+    lines: tuple[str, ...]
+    is_failed: bool
+    responsible: tuple[Culprit, ...]
+
+
+@dataclass(frozen=True, kw_only=True)
+class ChangeReport:
+    """The result of ``mcast check-change`` after the user's ``--accept`` options have been applied."""
+
+    result: Result
+    unverified: Sequence[Unverified]
+    accepted: Sequence[Unverified]
+    is_strict: bool
+    unmatched: tuple[str, ...] = ()
+    """The accepted locations that match no unverified change."""
+
+    @property
+    def worse(self) -> list[Pair]:
+        """The sender/receiver pairs, across all VLANs, that lose more traffic with the new configuration than
+        with the old configuration.
+
+        A pair appears only once, even if it loses traffic in several simulations.
+        """
+        return list(dict.fromkeys(pair for found in self.result.comparisons for pair in found.worse))
+
+    @cached_property
+    def sections(self) -> tuple[Section, ...]:
+        """The sections of the report: one for each invalid cluster configuration and one for each simulated
+        VLAN.
+        """
+        rejected = (
+            Section(
+                title="Cluster configuration",
+                lines=(f"invalid: {found.reason}", *_responsible_lines(found.responsible)),
+                is_failed=True,
+                responsible=found.responsible,
+            )
+            for found in self.result.rejections
+        )
+        by_vlans: dict[tuple[int, ...], list[Comparison]] = {}
+        for comparison in self.result.comparisons:
+            by_vlans.setdefault(comparison.network.vlans, []).append(comparison)
+        cluster = (
+            Section(
+                title="Cluster links and quorum",
+                lines=(
+                    *(f"worse: {problem}" for problem in found.worse),
+                    *found.remarks,
+                    *_responsible_lines(found.responsible),
+                ),
+                is_failed=bool(found.worse),
+                responsible=found.responsible,
+            )
+            for found in filter(None, [self.result.cluster])
+        )
+        return (*rejected, *map(_vlan_section, by_vlans.values()), *cluster)
+
+    @property
+    def responsible(self) -> list[Culprit]:
+        """The changed configuration lines that cause the check to fail."""
+        return list(dict.fromkeys(line for section in self.sections for line in section.responsible))
+
+    @property
+    def notes(self) -> list[str]:
+        """Notes that state the scope of the configuration comparison, such as the VLANs that were
+        excluded.
+        """
+        skipped = self.result.skipped_vlans
+        return [
+            *self.result.notes,
+            *([f"Changed, but excluded by --vlan: {_vlans(skipped)}."] if skipped else []),
+        ]
+
+    @property
+    def status(self) -> str:
+        """The result in one word: passed, failed or unverified."""
+        return self.exit_code.name.lower()
+
+    @property
+    def exit_code(self) -> ExitCode:
+        """The exit code of ``mcast check-change``.
+
+        A regression takes precedence over unverified configuration lines.
+        """
+        if any(section.is_failed for section in self.sections):
+            return ExitCode.FAILED
+        rests_on_assumptions = self.is_strict and self.result.assumptions
+        return ExitCode.UNVERIFIED if self.unverified or rests_on_assumptions else ExitCode.PASSED
+
+    def as_data(self) -> dict[str, object]:
+        """Return the report as a JSON document."""
+        cluster = self.result.cluster
+        return {
+            "status": self.status,
+            "responsible": [asdict(line) for line in self.responsible],
+            "invalid": [rejection.reason for rejection in self.result.rejections],
+            "networks": [_comparison_data(comparison) for comparison in self.result.comparisons],
+            "cluster": None
+            if cluster is None
+            else {"worse": list(cluster.worse), "remarks": list(cluster.remarks)},
+            "unverified": [asdict(item) for item in self.unverified],
+            "accepted": [asdict(item) for item in self.accepted],
+            "skipped_vlans": list(self.result.skipped_vlans),
+            "notes": list(self.result.notes),
+            "assumptions": [assumption.as_data() for assumption in self.result.assumptions],
+        }
+
+    def lines(self, *, show_all: bool) -> Iterator[str]:
+        """Yield the text report. Its last line is the verdict."""
+        for section in self.sections:
+            yield f"{section.title}:"
+            yield from (f"  {line}" for line in section.lines)
+            yield ""
+        yield from self.notes
+        if self.result.assumptions:
+            yield "Assumptions:"
+            yield from (
+                f"  {line}"
+                for line in summarize(self.result.assumptions, limit=None if show_all else MAX_SHOWN)
+            )
+        yield from _listing("Accepted without evaluation:", self.accepted, show_all=show_all)
+        yield from _listing("Not evaluated:", self.unverified, show_all=show_all)
+        yield self.verdict
+
+    @property
+    def verdict(self) -> str:  # noqa: PLR0911  one return per result
+        """The overall result of the configuration change check, as one line of text."""
+        if self.result.rejections:
+            return f"FAILED: {self.result.rejections[0].consequence}"
+        if self.worse:
+            return f"FAILED: more traffic is lost after the change: {_pairs(self.worse)}"
+        if self.result.cluster is not None and self.result.cluster.worse:
+            return f"FAILED: {self.result.cluster.worse[0]}"
+        for found in self.result.comparisons:
+            if found.fences_node and found.fencing is not None:
+                return f"FAILED: {found.fencing.node} would be fenced while the change is applied"
+        if self.unverified:
+            count = len(self.unverified)
+            changes = "1 change was" if count == 1 else f"{count} changes were"
+            example = shlex.quote(location(self.unverified[0])) if count == 1 else "FILE:LINE for each change"
+            return f"UNVERIFIED: {changes} not evaluated; review and then accept with --accept {example}"
+        if self.exit_code is ExitCode.UNVERIFIED:
+            return "UNVERIFIED: no traffic is lost, but the result depends on assumptions and --strict is set"
+        if self.result.comparisons or self.result.cluster is not None:
+            return "PASSED: no host loses traffic that it receives today"
+        qualifier = "other change" if self.accepted else "change"
+        return f"PASSED: no {qualifier} affects traffic within a VLAN"
+
+
+def location(item: Unverified | Culprit) -> str:
+    """Return ``file:line``, or the file name for a problem with a whole file."""
+    return f"{item.file}:{item.line}" if item.line else item.file
+
+
+def describe_change(item: Unverified | Culprit) -> str:
+    """Format a changed configuration line with its location, the type of change and the text of the line."""
+    return ": ".join(filter(None, (location(item), item.change, item.text)))
+
+
+def _responsible_lines(responsible: Sequence[Culprit]) -> Iterator[str]:
+    yield from (f"responsible: {describe_change(line)}" for line in responsible[:_MAX_RESPONSIBLE])
+    if len(responsible) > _MAX_RESPONSIBLE:
+        yield f"responsible: {len(responsible) - _MAX_RESPONSIBLE} more lines; use --json to list them"
+
+
+def _listing(title: str, items: Sequence[Unverified], *, show_all: bool) -> Iterator[str]:
+    if not items:
+        return
+    yield title
+    shown = items if show_all else items[:_MAX_LISTED]
+    for item, following in zip(shown, (*shown[1:], None), strict=True):
+        yield f"  {describe_change(item)}"
+        if following is None or following.reason != item.reason:
+            yield f"      {item.reason}"
+    if len(shown) < len(items):
+        yield f"  and {len(items) - len(shown)} more; use --all to list them"
+
+
+def _vlans(numbers: Sequence[int]) -> str:
+    return f"VLAN{'s' * (len(numbers) > 1)} {format_ranges(numbers)}"
+
+
+def _vlan_section(comparisons: Sequence[Comparison]) -> Section:
+    """Combine the simulations of one VLAN, which may carry several corosync links as well as other hosts."""
+    first, *others = comparisons
+    lines = list(_comparison_lines(first))
+    for other in others:
+        lines.append(f"{_subtitle(other.network, first.network)}:")
+        lines += (f"  {line}" for line in _comparison_lines(other))
+    responsible = tuple(dict.fromkeys(line for found in comparisons for line in found.responsible))
+    return Section(
+        title=f"{_vlans(first.network.vlans)}{' (cluster)' * first.network.is_cluster}",
+        lines=(*lines, *_responsible_lines(responsible)),
+        is_failed=any(found.worse or found.fences_node for found in comparisons),
+        responsible=responsible,
+    )
+
+
+def _subtitle(network: Network, cluster: Network) -> str:
+    """Return the subtitle for an additional simulation of the VLAN that carries the network ``cluster``."""
+    if network.link is not None:
+        return f"corosync link {network.link.number}"
+    nodes = {host.name for host in cluster.sample.hosts}
+    has_nodes = any(host.name in nodes for host in network.sample.hosts)
+    return f"{'the nodes together with ' * has_nodes}the other hosts in this VLAN, using generic traffic"
+
+
+def _comparison_lines(comparison: Comparison) -> Iterator[str]:
+    network = comparison.network
+    if network.planned.workload.transport:
+        yield f"traffic: {network.planned.workload}"
+    sampled = len(network.today.draft.nodes)
+    if len(network.vlans) > 1:
+        yield f"these VLANs are equivalent, so only VLAN {network.vlans[0]} was simulated"
+    if sampled < network.sample.host_count:
+        yield f"{sampled} hosts represent all {network.sample.host_count}"
+    same = []
+    for difference in comparison.differences:
+        if difference.planned.restarted and not (difference.worse or difference.better):
+            same.append(difference.planned.restarted)
+        else:
+            yield from _difference_lines(difference)
+    if same:
+        switches = same[0] if len(same) == 1 else f"any of {len(same)} switches"
+        yield f"after a restart of {switches}: no difference"
+    if not comparison.worse or any(way.gaps for way in comparison.transition):
+        yield from format_transition(comparison.transition)
+
+
+def _difference_lines(difference: Difference) -> Iterator[str]:
+    today, planned = difference.today, difference.planned
+    when = f"after a restart of {planned.restarted}" if planned.restarted else "over one hour"
+    before, after = (
+        f"{len({*side.pairs} - {*side.losses, *side.unicast_losses})} of {len(today.pairs)}"
+        for side in (today, planned)
+    )
+    yield f"{when}: {after} host pairs have no loss (today: {before})"
+    for label, losses in (("worse", difference.worse), ("better", difference.better)):
+        causes: dict[str, list[Pair]] = {}
+        for pair, loss in losses.items():
+            causes.setdefault(loss.why, []).append(pair)
+        for why, pairs in causes.items():
+            loss = losses[pairs[0]]
+            period = f"for {seconds(loss.lasts_s)}, starting at {seconds(round(loss.at_s, 1))}"
+            yield f"  {label}: {_pairs(pairs)}, {'lost' if label == 'worse' else 'lost today'} {period}"
+            if why:
+                yield f"    {why}"
+
+
+def _pairs(pairs: Sequence[Pair]) -> str:
+    """Format a single sender/receiver pair as ``n1 -> n2``, or several pairs as a count with one example."""
+    (sender, receiver), *more = pairs
+    return f"{len(pairs)} pairs, such as {sender} -> {receiver}" if more else f"{sender} -> {receiver}"
+
+
+def _comparison_data(comparison: Comparison) -> dict[str, object]:
+    def losses(difference: Difference, pairs: dict[Pair, Loss]) -> Iterator[dict[str, object]]:
+        for (sender, receiver), loss in pairs.items():
+            restarted = difference.planned.restarted or None
+            yield {"sender": sender, "receiver": receiver, "restarted": restarted, **asdict(loss)}
+
+    differences = comparison.differences
+    return {
+        "vlans": list(comparison.network.vlans),
+        "cluster": comparison.network.is_cluster,
+        "fencing": None if comparison.fencing is None else fencing_data(comparison.fencing),
+        "traffic": str(comparison.network.planned.workload),
+        "responsible": [asdict(line) for line in comparison.responsible],
+        "worse": [loss for difference in differences for loss in losses(difference, difference.worse)],
+        "better": [loss for difference in differences for loss in losses(difference, difference.better)],
+    }

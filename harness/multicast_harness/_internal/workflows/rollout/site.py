@@ -1,0 +1,266 @@
+"""The configurations of all devices at a site, either before or after a configuration change.
+
+This module also applies the indirect effects of a change, such as ports that BPDU guard disables.
+"""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Collection, Iterable, Mapping, Sequence
+from dataclasses import dataclass, field, replace
+
+from multicast_harness._internal.ingest.configs.base.model import Device, Port, Vlan
+from multicast_harness._internal.ingest.configs.read import Configuration
+from multicast_harness._internal.ingest.draft.cabling import discover_links
+from multicast_harness._internal.ingest.draft.evidence import Evidence, Neighbour
+from multicast_harness._internal.ingest.draft.model import Draft, DraftNode
+from multicast_harness._internal.ingest.draft.network import draft
+from multicast_harness._internal.ingest.draft.redaction import redact_draft
+from multicast_harness._internal.ingest.draft.repair import fit_to_scenario
+from multicast_harness._internal.ingest.draft.site import named_switches
+from multicast_harness._internal.scenario.cluster_config.model import ClusterConfig
+from multicast_harness._internal.workflows.rollout.pairing import DevicePair
+from multicast_harness._internal.workflows.rollout.snapshot import InputFile
+
+_BPDU_GUARD = re.compile(
+    r"spanning-tree (?:\S+ )?(?:bpdu-?guard(?: enable)?|bpdu-protection)$|bpdu-guard=yes$"
+    r"|\S+(?: layer2-control)? bpdu-block interface "
+)
+_SILENCES_BPDUS = re.compile(
+    r"bpdu-?filter|^(?:no|undo) (?:spanning-tree(?: vlan.*)?$|stp)|spanning-tree (?:mode none|disable)"
+    r"|stp disable|protocol-mode=none|protocols \w*stp .*disable"
+)
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class OtherLink:
+    """A corosync link other than the first, with its link number and its position among the drafted links.
+
+    ``first_vlan`` is the VLAN of the first link.
+    """
+
+    number: int
+    position: int
+    first_vlan: int | None
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class Site:
+    """The configurations of all devices at a site, either before or after a configuration change.
+
+    ``outages`` maps a (switch, VLAN) pair to the reason why ports or VLANs were taken out of service. A VLAN
+    of None stands for all VLANs.
+    """
+
+    switches: Mapping[str, Configuration]
+    hosts: Sequence[Configuration]
+    cluster: ClusterConfig | None
+    cluster_text: str
+    evidence: Evidence
+    outages: Mapping[tuple[str, int | None], str] = field(default_factory=dict)
+    link: OtherLink | None = None
+    """The corosync link whose network ``draft`` builds, or None for the first link."""
+
+    @property
+    def devices(self) -> dict[str, Device]:
+        """The parsed switches by name."""
+        return {name: found.device for name, found in self.switches.items()}
+
+    def on_link(self, link: OtherLink, today: Site) -> Site:
+        """Return a copy of the site whose ``draft`` builds the network of ``link``.
+
+        The copy uses the cluster configuration, and therefore the link addresses, from ``today``.
+        """
+        return replace(self, link=link, cluster=today.cluster, cluster_text=today.cluster_text)
+
+    def with_filters_of(self, other: Site) -> Site:
+        """Return a copy of the site's configurations that uses the access lists and IGMP filters from
+        ``other``.
+        """
+        switches = {
+            name: replace(found, device=_with_filters(found.device, other.switches[name].device))
+            for name, found in self.switches.items()
+        }
+        return replace(self, switches=switches)
+
+    def draft(self, vlan: int | None, cabled: Draft | None = None, hosts: Sequence[DraftNode] = ()) -> Draft:
+        """Build a draft scenario of the cluster's network from the site's configurations.
+
+        If ``cabled`` is given, the links of that earlier draft are reused. ``hosts`` lists additional hosts
+        to include.
+        """
+        devices = [*self.switches.values(), *self.hosts]
+        cabling = None if cabled is None else cabled.cabling
+        found = draft(
+            devices,
+            self.cluster,
+            self.cluster_text,
+            vlan if self.link is None else self.link.first_vlan,
+            self.evidence,
+            cabling=cabling,
+            hosts=hosts,
+            network_only=True,
+            only_link=0 if self.link is None else self.link.position,
+        )
+        return fit_to_scenario(redact_draft(found, devices), devices)
+
+    def cluster_draft(self, vlan: int | None, cabled: Draft | None = None) -> Draft:
+        """Build a draft scenario with all of the cluster's links and its quorum device."""
+        devices = [*self.switches.values(), *self.hosts]
+        cabling = None if cabled is None else cabled.cabling
+        found = draft(devices, self.cluster, self.cluster_text, vlan, self.evidence, cabling=cabling)
+        return fit_to_scenario(redact_draft(found, devices), devices)
+
+
+def _with_filters(device: Device, source: Device) -> Device:
+    def port(own: Port) -> Port:
+        other = source.ports.get(own.name) or source.lags.get(own.name) or Port(name=own.name)
+        return replace(own, acl_in=other.acl_in, acl_out=other.acl_out, refused_groups=other.refused_groups)
+
+    if device is source:
+        return device
+    acl_of = {name: routed.acl_in for name, routed in source.routed.items()}
+    return replace(
+        device,
+        acls=source.acls,
+        ports={name: port(own) for name, own in device.ports.items()},
+        lags={name: port(own) for name, own in device.lags.items()},
+        routed={name: replace(own, acl_in=acl_of.get(name, "")) for name, own in device.routed.items()},
+    )
+
+
+def switch_pairs(devices: Iterable[DevicePair]) -> dict[str, DevicePair]:
+    """Return the old and new configurations of each switch, keyed by the switch's old name."""
+    switches = [pair for pair in devices if pair.old.platform.profile]
+    return dict(zip(named_switches(pair.old for pair in switches), switches, strict=True))
+
+
+def current_site(devices: Sequence[DevicePair], old: Sequence[InputFile], new: Sequence[InputFile]) -> Site:
+    """Return the configurations of all devices before the configuration change.
+
+    Neighbour tables in the new files also apply to ports for which the old files list no neighbour.
+    """
+    cluster, text = _cluster(old)
+    return Site(
+        switches={name: pair.old for name, pair in switch_pairs(devices).items()},
+        hosts=[pair.old for pair in devices if not pair.old.platform.profile],
+        cluster=cluster,
+        cluster_text=text,
+        evidence=_evidence(old, new),
+    )
+
+
+def planned_site(
+    devices: Sequence[DevicePair],
+    old: Sequence[InputFile],
+    new: Sequence[InputFile],
+    links: Iterable[tuple[tuple[str, str], ...]],
+) -> Site:
+    """Return the configurations of all devices after the configuration change.
+
+    ``links`` holds the (switch, port) pairs at both ends of each link.
+    """
+    pairs = switch_pairs(devices)
+    disabled: dict[str, set[str]] = {name: set() for name in pairs}
+    outages: dict[tuple[str, int | None], str] = {}
+    for ends in links:
+        for (switch, port), (other, _) in (ends, ends[::-1]):
+            if switch in pairs and other in pairs and _trips_bpdu_guard(pairs[switch], port, pairs[other]):
+                disabled[switch].add(port)
+                outages[switch, None] = f"BPDU guard disables {port} on {switch} when {other} sends a BPDU"
+    for name, pair in pairs.items():
+        outages |= {(name, vlan): f"VLAN {vlan} no longer exists on {name}" for vlan in _deleted_vlans(pair)}
+        if pair.is_removed:
+            disabled[name] = {*pair.old.device.ports, *pair.old.device.lags}
+            outages[name, None] = (
+                f"{name} has no configuration after the change, because its file is missing or empty"
+            )
+    cluster, text = _cluster((*old, *new)) if _cluster(old)[0] else (None, "")
+    evidence = _evidence(new, old)
+    switches = {name: _with_old_ports(name, pair, disabled[name]) for name, pair in pairs.items()}
+    return Site(
+        switches=_without_moved_neighbours(switches, old, evidence),
+        hosts=[pair.new for pair in devices if not pair.old.platform.profile],
+        cluster=cluster,
+        cluster_text=text,
+        evidence=evidence,
+        outages=outages,
+    )
+
+
+def _cluster(files: Sequence[InputFile]) -> tuple[ClusterConfig | None, str]:
+    return next(((file.cluster, file.cluster_text) for file in reversed(files) if file.cluster), (None, ""))
+
+
+def _evidence(files: Sequence[InputFile], others: Sequence[InputFile]) -> Evidence:
+    """Collect the neighbour table entries and firewall rules from ``files``.
+
+    Neighbour entries from ``others`` are added unless they conflict with an entry from ``files``.
+    """
+    own = [seen for file in files for seen in file.evidence.neighbours]
+
+    def keys(seen: Neighbour) -> set[tuple[str, ...]]:
+        owner = seen.host or re.split(r"[/\\]", seen.source)[-1]
+        return {("port", owner, seen.port), ("neighbour", seen.name, seen.far_port or owner)}
+
+    known = {key for seen in own for key in keys(seen)}
+    more = (seen for file in others for seen in file.evidence.neighbours if known.isdisjoint(keys(seen)))
+    return Evidence(
+        neighbours=[*own, *more], rules=[table for file in files for table in file.evidence.rules]
+    )
+
+
+def _without_moved_neighbours(
+    switches: dict[str, Configuration], old: Sequence[InputFile], evidence: Evidence
+) -> dict[str, Configuration]:
+    """Clear the description of each port whose neighbour has moved, according to a new neighbour table."""
+    current = {(seen.host, seen.port, seen.name) for seen in evidence.neighbours}
+    earlier = (seen for file in old for seen in file.evidence.neighbours)
+    moved = [seen for seen in earlier if (seen.host, seen.port, seen.name) not in current]
+    for cable in discover_links({name: found.device for name, found in switches.items()}, moved, {}).cables:
+        found, port = switches[cable.here.name], cable.here.port
+        if port is not None and port.name in found.device.ports:
+            ports = found.device.ports | {port.name: replace(port, description="")}
+            switches[cable.here.name] = replace(found, device=replace(found.device, ports=ports))
+    return switches
+
+
+def _trips_bpdu_guard(pair: DevicePair, port: str, neighbour: DevicePair) -> bool:
+    """Whether a change enables BPDU guard on a link to a switch that runs a spanning tree."""
+    known = pair.new.device.ports.get(port)
+    names = {port, known.lag if known else port}
+    if not any(
+        change.kind == "added"
+        and _BPDU_GUARD.match(change.setting.clause.text)
+        and not names.isdisjoint((*change.setting.subjects, *change.setting.clause.text.split()))
+        for change in pair.changes
+    ):
+        return False
+    ledger = neighbour.new.ledger
+    texts = (clause.text for line, _, _ in ledger for clause in ledger.clauses(line))
+    return not any(map(_SILENCES_BPDUS.search, texts))
+
+
+def _deleted_vlans(pair: DevicePair) -> list[int]:
+    """Return the VLANs that a switch's old configuration declares and its new configuration omits.
+
+    A VLAN is included only if the new configuration alone does not show whether the VLAN exists.
+    """
+    return [vlan for vlan in pair.old.device.vlans if pair.new.device.has_vlan(vlan) is None]
+
+
+def _with_old_ports(name: str, pair: DevicePair, disabled: Collection[str]) -> Configuration:
+    """Return a switch's new configuration under the switch's old name, with removed ports filled in.
+
+    A port that is no longer configured gets default settings. A LAG or VLAN that is no longer configured is
+    marked as down.
+    """
+    if pair.old is pair.new and not disabled:
+        return pair.new
+    old, new = pair.old.device, pair.new.device
+    ports = {key: Port(name=key) for key in old.ports if key not in new.routed} | new.ports
+    lags = {key: Port(name=key, is_down=True) for key in old.lags if key not in new.routed} | new.lags
+    for group in (ports, lags):
+        group |= {key: replace(group[key], is_down=True) for key in disabled if key in group}
+    vlans = new.vlans | {vlan: Vlan(number=vlan, is_down=True) for vlan in _deleted_vlans(pair)}
+    return replace(pair.new, device=replace(new, host=old.host or name, ports=ports, lags=lags, vlans=vlans))

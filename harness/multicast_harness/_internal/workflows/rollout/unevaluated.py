@@ -1,0 +1,57 @@
+"""Finds the settings in a bundle that can affect the network, but that the model does not evaluate."""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Iterator, Sequence
+
+from multicast_harness._internal.ingest.bundles import Inputs, Member
+from multicast_harness._internal.ingest.configs.linux.running_state import RUNNING_STATE
+from multicast_harness._internal.ingest.host_inputs import include_lines, network_files
+
+_SETTINGS_COMMAND = re.compile(
+    r"firewall-cmd |ufw |ipset |tc |(?:ip6?|eb)tables|ip(?: -\w+)* (?:route|rule)\b"
+)
+_VOLATILE = re.compile(
+    r'"(?:bytes|packets|drops|overlimits|requeues|backlog|qlen|refcnt|expires|used|maxpacket|ecn_mark'
+    r'|drop_overlimit|new_flow_count|(?:new|old)_flows_len)": ?\d+'
+    r"|\b(?:expires|refcnt|packets|bytes|timeout|initval|hashsize) \w+|\[\d+:\d+\]"
+    r"|\d+\w? packets, \d+\w? bytes"
+    r"|^ *\d+[KMG]? +\d+[KMG]? |^ +(?:Sent|backlog|maxpacket|new_flows_len) .*|^#.*",
+    re.MULTILINE,
+)
+"""Matches counters, timers and comments, which differ between two collections from an unchanged host."""
+_GUEST_INTERFACE = re.compile(r"\b(?:tap|veth|vnet|fwbr|fwpr|fwln|cali)[\da-f]")
+_RECORD_END = re.compile(r"\n|(?<=\}),\s*(?=\{)")
+_SYSCTL = re.compile(r"net\.(?:core|ipv[46]|netfilter)\.(?!.*(?:_count|_key|_secret) ?=|tcp_)")
+_EVALUATED_SYSCTL = re.compile(r"net\.ipv4\.\S*(?:force_igmp_version|rp_filter|igmp_max_memberships) ?=")
+
+
+def unevaluated_settings(inputs: Inputs, used: Sequence[Member]) -> Iterator[Member]:
+    """Yield the files and outputs that are not in ``used``, reduced to their settings."""
+    yield from inputs.unparsed
+    names = {member.name for member in used}
+    running = {member.host for member in used if RUNNING_STATE.name in member.platforms}
+    for member in network_files(inputs.members):
+        if member.command and (lines := include_lines(member.text())):
+            yield member.with_text("\n".join(lines))
+    for member in inputs.members:
+        if is_sysctl(member):
+            lines = [line for line in _records(member) if _SYSCTL.match(line)]
+            if member.host in running:
+                lines = [line for line in lines if not _EVALUATED_SYSCTL.match(line)]
+            yield member.with_text("\n".join(lines))
+        elif member.name not in names and _SETTINGS_COMMAND.match(member.command):
+            yield member.with_text("\n".join(_records(member)))
+
+
+def is_sysctl(member: Member) -> bool:
+    """Return whether an input file lists a host's kernel settings."""
+    return member.command.startswith("sysctl") or member.item == "commands/sysctl.txt"
+
+
+def _records(member: Member) -> list[str]:
+    """Return the lines or JSON objects of an output, without counters and the interfaces of guests."""
+    records = _RECORD_END.split(_VOLATILE.sub("", "\n".join(member.lines())))
+    kept = (" ".join(text.strip("[] ").split()) for text in records if not _GUEST_INTERFACE.search(text))
+    return list(filter(None, kept))

@@ -1,0 +1,87 @@
+"""The traffic used to simulate a configuration change: either the cluster's real traffic or a
+generic stream.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Collection
+from dataclasses import dataclass, replace
+from ipaddress import IPv4Address
+
+from multicast_harness._internal.net.protocols.totem.group import PORT, group_of
+from multicast_harness._internal.plan.types.model import Cast, Plan
+from multicast_harness._internal.scenario.cluster_config.model import ClusterConfig, Transport
+
+_HEADERS = 28
+"""The size of the IPv4 and UDP headers."""
+_SMALL_PACKET = 92
+_DEFAULT_NET_MTU = 1500
+_GENERIC_GROUP = "239.192.3.20"
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class Workload:
+    """The traffic used to simulate a configuration change.
+
+    Every host sends messages to all other hosts, as well as small unicast packets such as corosync's token.
+    ``transport`` is empty for generic traffic. ``packet`` is the IP packet size of a message.
+    """
+
+    transport: str = ""
+    is_multicast: bool = True
+    group: str = _GENERIC_GROUP
+    port: int = PORT
+    packet: int = _SMALL_PACKET
+    ttl: int = 1
+
+    def __str__(self) -> str:
+        destination = f"multicast to {self.group}" if self.is_multicast else "unicast"
+        name = f"corosync over {self.transport}" if self.transport else "generic traffic"
+        return f"{name}: {destination}, UDP port {self.port}, {self.packet}-byte packets"
+
+    def traffic(self, hosts: tuple[str, ...]) -> dict[str, object]:
+        """Return the scenario's traffic definition for a full mesh between ``hosts``.
+
+        ``apply`` later adds the details that a scenario file cannot express.
+        """
+        return {"mesh": hosts, "group": self.group, "ttl": self.ttl}
+
+    def apply(self, plan: Plan, unicast_only: Collection[str]) -> Plan:
+        """Return the plan with the workload's UDP ports, packet size and group members applied to its mesh
+        streams.
+
+        A scenario file cannot express these details.
+        """
+        source_port = self.port if self.transport == Transport.KNET.value else self.port - 1
+        messages, token = (
+            replace(stream, port=self.port, source_port=source_port) for stream in plan.streams
+        )
+        assert token.cast is Cast.UNICAST
+        if not self.is_multicast:
+            messages = replace(token, number=messages.number)
+        members = tuple(host for host in messages.senders if host not in unicast_only)
+        messages = replace(messages, senders=members, receivers=members, size=self.packet - _HEADERS)
+        return replace(plan, streams=(messages, token))
+
+
+def workload_of(cluster: ClusterConfig | None) -> Workload:
+    """Return the traffic to simulate for a cluster's first ring.
+
+    A cluster that uses IPv6 or broadcast is simulated with generic traffic instead.
+    """
+    if cluster is None:
+        return Workload()
+    is_multicast = cluster.transport.needs_multicast and not cluster.broadcast
+    group = cluster.group or group_of(cluster.name)
+    if cluster.broadcast or not isinstance(group, IPv4Address):
+        return Workload(is_multicast=is_multicast)
+    # knet measures the path MTU, so it survives a smaller one.
+    packet = _SMALL_PACKET if cluster.transport is Transport.KNET else cluster.net_mtu or _DEFAULT_NET_MTU
+    return Workload(
+        transport=cluster.transport.value,
+        is_multicast=is_multicast,
+        group=str(group) if is_multicast else _GENERIC_GROUP,
+        port=cluster.port,
+        packet=max(packet, _SMALL_PACKET),
+        ttl=cluster.ttl if is_multicast else 1,
+    )

@@ -1,0 +1,89 @@
+"""Validate a draft scenario, so that every file that ``mcast import`` writes passes ``mcast check``.
+
+If the scenario language or the lab rejects a value, the value is omitted and the omission is recorded as an
+assumption in the draft.
+"""
+
+from __future__ import annotations
+
+import os
+import tempfile
+from collections.abc import Sequence
+from dataclasses import dataclass, replace
+from pathlib import Path
+
+from multicast_harness._internal.engine.runner import backends
+from multicast_harness._internal.engine.runner.limit_locations import problem
+from multicast_harness._internal.errors import Problem, ScenarioError, write_error
+from multicast_harness._internal.ingest.configs.read import Configuration
+from multicast_harness._internal.ingest.draft.model import Draft
+from multicast_harness._internal.ingest.draft.redaction import redact_draft
+from multicast_harness._internal.ingest.draft.repair import fit_to_scenario, locate, remove_invalid_values
+from multicast_harness._internal.ingest.draft.text import scenario_text
+from multicast_harness._internal.ingest.draft.yaml_edit import paths_at
+from multicast_harness._internal.plan.build import build_all
+
+_SPEEDS = (100, 50, 30, 20, 10, 5, 2, 1)
+_MAX_ROUNDS = 30
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class ValidDraft:
+    """A validated draft scenario with secrets removed, and the highest speed at which a lab can run it."""
+
+    draft: Draft
+    speed: int
+
+
+def valid_draft(draft: Draft, configurations: Sequence[Configuration]) -> ValidDraft:
+    """Return a draft that passes ``mcast check``. Raises ScenarioError with positions in the input files."""
+    draft = fit_to_scenario(redact_draft(draft, configurations), configurations)
+    if not validate_text(scenario_text(draft, ())):
+        return ValidDraft(draft=draft, speed=_SPEEDS[0])
+    for _ in range(_MAX_ROUNDS):
+        text = scenario_text(draft, (), max_speed=_SPEEDS[-1])
+        problems = validate_text(text)
+        if not problems:
+            speeds = (
+                speed for speed in _SPEEDS if not validate_text(scenario_text(draft, (), max_speed=speed))
+            )
+            return ValidDraft(draft=draft, speed=next(speeds))
+        paths = list(paths_at(text, ((item.line, item.column) for item in problems)))
+        repaired = remove_invalid_values(
+            draft, dict(zip(paths, (item.message for item in problems), strict=True)), configurations
+        )
+        if repaired == draft:
+            break
+        draft = repaired
+    errors = []
+    for path, item in zip(paths, problems, strict=True):
+        file, line = locate(draft, path, configurations, item.message)
+        message = f"cannot create a valid scenario from this input: {item.message}"
+        errors.append(Problem(file=Path(file), line=line or 1, column=1, message=message))
+    raise ScenarioError(tuple(errors))
+
+
+def validate_text(text: str, beside: Path | None = None) -> tuple[Problem, ...]:
+    """Return the errors that ``mcast check`` would report for the text of a scenario.
+
+    Relative paths in the text are resolved from the folder that contains the file ``beside``, and errors are
+    attributed to that file. Raises HostError if a temporary file cannot be written.
+    """
+    folder = None if beside is None else beside.parent
+    try:
+        handle, name = tempfile.mkstemp(prefix=".mcast-", suffix=".tmp", dir=folder)
+    except OSError as error:
+        raise write_error(beside or "a temporary file", error, option="-o FILE" if beside else "") from error
+    file = Path(name)
+    try:
+        with os.fdopen(handle, "wb") as stream:
+            stream.write(text.encode())
+        backend = backends.create(backends.DEFAULT)
+        found = [problem(plan, refusal) for plan in build_all(file) for refusal in backend.refusals(plan)]
+    except ScenarioError as error:
+        found = list(error.problems)
+    except OSError as error:
+        raise write_error(beside or "a temporary file", error, option="-o FILE" if beside else "") from error
+    finally:
+        file.unlink(missing_ok=True)
+    return tuple(replace(item, file=beside) if beside and item.file == file else item for item in found)

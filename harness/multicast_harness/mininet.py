@@ -1,0 +1,9 @@
+"""Snooping switches for Mininet scripts. This module requires the ``mininet`` package.
+
+``SWITCHES`` maps the names that ``mn --switch`` accepts to subclasses of ``SnoopingSwitch``.
+"""
+
+from multicast_harness._internal.engine.mininet_addon.switches import CLASSES as SWITCHES
+from multicast_harness._internal.engine.mininet_addon.switches import SnoopingSwitch
+
+__all__ = ["SWITCHES", "SnoopingSwitch"]

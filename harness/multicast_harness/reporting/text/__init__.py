@@ -1,6 +1,0 @@
-"""Run reports, as text for the terminal and as JSON data."""
-
-from multicast_harness.reporting.text.data import as_json, explanation_data
-from multicast_harness.reporting.text.terminal import render, summary_line
-
-__all__ = ["as_json", "explanation_data", "render", "summary_line"]

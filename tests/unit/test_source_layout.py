@@ -1,0 +1,52 @@
+"""The boundary between the public modules and ``_internal``."""
+
+import ast
+from importlib import import_module
+from pathlib import Path
+
+import multicast_harness
+import pytest
+
+PACKAGE = Path(multicast_harness.__file__).parent
+SOURCES = sorted((PACKAGE / "_internal").rglob("*.py"))
+
+
+def undocumented(node, name):
+    """Yield the names of a definition and of its public members that have no docstring."""
+    if not ast.get_docstring(node):
+        yield name
+    if isinstance(node, ast.Module | ast.ClassDef):
+        for child in node.body:
+            is_definition = isinstance(child, ast.ClassDef | ast.FunctionDef)
+            if is_definition and not child.name.startswith("_") and not is_stub(child):
+                yield from undocumented(child, f"{name}:{child.name}")
+
+
+def is_stub(definition):
+    """Return whether a definition is an overload or a protocol member, whose body is ``...``."""
+    return ast.unparse(definition.body[0]) == "..."
+
+
+def test_package_contains_only_the_public_modules():
+    modules = {path.stem for path in PACKAGE.glob("*.py")}
+    packages = {path.parent.name for path in PACKAGE.glob("*/__init__.py")}
+    assert modules == {"__init__", "__main__", "extend", "mininet"}
+    assert packages == {"_compat", "_internal", "shipped"}
+
+
+def test_internal_modules_have_plain_names():
+    names = {part for path in SOURCES for part in path.relative_to(PACKAGE / "_internal").parts}
+    assert {name for name in names if name.startswith("_")} == {"__init__.py", "__main__.py"}
+
+
+def test_internal_definitions_have_docstrings():
+    missing = []
+    for path in SOURCES:
+        missing += undocumented(ast.parse(path.read_text("utf-8")), str(path.relative_to(PACKAGE)))
+    assert missing == []
+
+
+@pytest.mark.parametrize("name", ["extend", "mininet"])
+def test_public_module_defines_its_exports(name):
+    module = import_module(f"multicast_harness.{name}")
+    assert {key for key in vars(module) if not key.startswith("_")} == set(module.__all__)
