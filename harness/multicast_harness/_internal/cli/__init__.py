@@ -17,7 +17,6 @@ from types import TracebackType
 import click
 
 import multicast_harness
-from multicast_harness._internal.cli.dataclass_cache import cached_dataclasses
 from multicast_harness._internal.diagnostics.tools import streams
 from multicast_harness._internal.diagnostics.tools.__main__ import TOOLS
 from multicast_harness._internal.errors import ExitCode, HarnessError
@@ -153,8 +152,7 @@ def main(arguments: list[str] | None = None) -> None:
     os.environ.setdefault("PYDANTIC_DISABLE_PLUGINS", "__all__")
     sys.excepthook = _internal_error
     streams.prepare()
-    with cached_dataclasses():
-        exit_code = execute(arguments)
+    exit_code = execute(arguments)
     gc.freeze()
     sys.exit(exit_code)
 
