@@ -259,6 +259,20 @@ expect: [{{deliver: feed, result: all}}]
     assert not any("cluster" in text for text in texts(result.found.fixes))
 
 
+@pytest.mark.parametrize(("table", "is_managed"), [("inet proxmox-firewall", True), ("inet filter", False)])
+def test_fix_warns_that_a_firewall_service_removes_the_rule(write, table, is_managed):
+    firewall = json.dumps({"nft": [nft_table(table, "input", "policy drop;")]})
+    result = find_fix(
+        write(f"""
+duration: 20s
+network: {{{SWITCH}, nodes: {{a: {{on: sw1}}, b: {{on: sw1, firewall: {firewall}}}}}}}
+traffic: {{feed: {{group: 239.192.3.20}}}}
+expect: [{{deliver: feed, result: all}}]
+""")
+    )
+    assert any("host.fw" in line for line in result.instructions) is is_managed
+
+
 def test_audit_names_the_failures_that_a_remedy_does_not_cover(write, monkeypatch):
     bond = "bond: {on: [sw1, sw1], mode: 802.3ad}"
     path = write(f"""

@@ -254,9 +254,11 @@ def _firewall_rule(packet: TracedDatagram, host: str, direction: Direction) -> s
     """Return the rule that drops a packet at a host, or an empty string.
 
     Both ends of a link use the same port as source and destination port. If a firewall accepts packets in the
-    opposite direction, it therefore treats this packet as part of an established connection.
+    opposite direction, it therefore treats this packet as part of an established connection. An outgoing
+    packet also requires that the peer's firewall lets the peer send first.
     """
-    opposite = Direction.IN if direction is Direction.OUT else Direction.OUT
     reply = replace(packet, sender=packet.receiver, receiver=packet.sender)
-    is_established = drops_datagram(reply, host, opposite) == ""
+    is_established = drops_datagram(reply, reply.sender, Direction.OUT) == ""
+    if direction is Direction.OUT:
+        is_established = is_established and drops_datagram(reply, host, Direction.IN) == ""
     return drops_datagram(packet, host, direction, State.ESTABLISHED if is_established else None) or ""

@@ -32,6 +32,7 @@ from multicast_harness._internal.diagnostics.diagnosis.host_firewall import (
 from multicast_harness._internal.diagnostics.diagnosis.host_paths import Health, cluster_paths
 from multicast_harness._internal.diagnostics.diagnosis.rule_types import Find
 from multicast_harness._internal.diagnostics.diagnosis.traffic_facts import COROSYNC_PORT, QNETD_PORT
+from multicast_harness._internal.net.protocols.firewall.packet import State
 
 BRIDGE_FILTERS = {"bridge-nf-call-iptables": 4, "bridge-nf-call-ip6tables": 6}
 _CONTAINER_BRIDGE = re.compile(r"docker\d|br-[0-9a-f]{12}$|podman\d|cni|fwbr")
@@ -69,9 +70,43 @@ def _affected_flows(case: FactIndex) -> tuple[Drop, ...]:
         drop
         for host, firewall in firewalls.items()
         for flow in host_flows(case, host)
-        for drop in (firewall.drop(flow), _discovery_drop(firewall, flow))
+        for drop in (
+            firewall.drop(flow) or _first_packet_drop(case, firewall, flow),
+            _discovery_drop(firewall, flow),
+        )
     )
     return tuple(filter(None, drops))
+
+
+def _first_packet_drop(case: FactIndex, firewall: HostFirewalls, flow: Flow) -> Drop | None:
+    """Return the drop that keeps a kronosnet link from ever becoming an established connection.
+
+    A host that cannot send a new packet depends on its peer to send one, and must accept that packet.
+    """
+    if flow.purpose is not Purpose.CLUSTER or not flow.is_outgoing or flow.state is not State.ESTABLISHED:
+        return None
+    drop = firewall.drop(replace(flow, state=State.NEW))
+    if drop is None or drop.extent not in {Extent.ALL, Extent.UNKNOWN}:
+        return None
+    extents = {_extent_if_new(firewall, flow.reverse()), _extent_at_peer(case, flow)}
+    if Extent.ALL in extents:
+        return drop
+    return replace(drop, extent=Extent.UNKNOWN) if Extent.UNKNOWN in extents else None
+
+
+def _extent_at_peer(case: FactIndex, flow: Flow) -> Extent | None:
+    """Return how much the peer of a flow drops of its own new packets. It is UNKNOWN without its rules."""
+    for host, firewall in case.derived(host_firewalls).items():
+        if flow.peer and case.traffic.name_of(host) == flow.peer:
+            for own in host_flows(case, host):
+                if own.is_outgoing and (own.link, own.destination) == (flow.link, flow.source):
+                    return _extent_if_new(firewall, own)
+    return Extent.UNKNOWN
+
+
+def _extent_if_new(firewall: HostFirewalls, flow: Flow) -> Extent | None:
+    drop = firewall.drop(replace(flow, state=State.NEW))
+    return None if drop is None else drop.extent
 
 
 def _discovery_drop(firewall: HostFirewalls, flow: Flow) -> Drop | None:

@@ -5,6 +5,7 @@ from __future__ import annotations
 import re
 import shlex
 from collections.abc import Iterator
+from dataclasses import replace
 
 from multicast_harness._internal.plan.types.model import Plan
 from multicast_harness._internal.scenario.bonds import Bond
@@ -24,6 +25,12 @@ from multicast_harness._internal.workflows.emit.substitution import TemplateValu
 
 _INSERTION = re.compile(r"(?:(?P<program>ip6?tables\S*) )?(?P<table>-t \w+ )?-I (?P<rule>.*)")
 """Matches an iptables rule that is inserted at the top of a chain, with or without the program name."""
+_MANAGED_TABLES = {
+    "proxmox-firewall": "proxmox-firewall rebuilds this table every 5 s and removes the rule; add an "
+    "equivalent rule to the node's host.fw instead",
+    "firewalld": "firewalld owns this table; add an equivalent rule with firewall-cmd instead",
+}
+"""The warnings for nftables tables in which a firewall service does not tolerate other rules."""
 
 
 def commands_between(
@@ -137,7 +144,8 @@ def _of_firewall(old: Firewall | None, new: Firewall | None) -> Iterator[Step]:
         if rule not in (old.nft or ()) and rule.startswith("insert rule "):
             words = rule.split()
             values = {"chain": shlex.join(words[2:5]), "rule": shlex.join(words[5:])}
-            yield _step(data.HOST, Kind.NFT_RULE, values, "firewall rule")
+            step = _step(data.HOST, Kind.NFT_RULE, values, "firewall rule")
+            yield replace(step, watch=_MANAGED_TABLES[words[3]]) if words[3] in _MANAGED_TABLES else step
 
 
 def _of_cluster(old: object, new: object) -> Iterator[Step]:
