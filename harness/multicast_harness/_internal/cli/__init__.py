@@ -17,6 +17,7 @@ from types import TracebackType
 import click
 
 import multicast_harness
+from multicast_harness._internal.cli.shared.command_group import SuggestingGroup
 from multicast_harness._internal.diagnostics.tools import streams
 from multicast_harness._internal.diagnostics.tools.__main__ import TOOLS
 from multicast_harness._internal.errors import ExitCode, HarnessError
@@ -105,7 +106,7 @@ Exit codes:
 """
 
 
-class _LazyGroup(click.Group):
+class _LazyGroup(SuggestingGroup):
     """A command group that imports each subcommand on first use."""
 
     def list_commands(self, ctx: click.Context) -> list[str]:

@@ -8,6 +8,7 @@ from pathlib import Path
 
 import click
 
+from multicast_harness._internal.cli.shared.command_group import SuggestingGroup
 from multicast_harness._internal.diagnostics.tools.listening import ProgressLine
 from multicast_harness._internal.engine.kernels import building, cache
 from multicast_harness._internal.errors import ExitCode
@@ -27,7 +28,7 @@ Examples:
 """
 
 
-@click.group(name="kernel", help=_HELP)
+@click.group(name="kernel", cls=SuggestingGroup, help=_HELP)
 def command() -> None:
     """Manage User-Mode Linux kernels."""
 

@@ -1,0 +1,34 @@
+"""A command group that suggests a command for a mistyped name."""
+
+from __future__ import annotations
+
+import click
+
+
+class SuggestingGroup(click.Group):
+    """A command group whose error for an unknown command names the most similar commands.
+
+    Older versions of click make no suggestion, and newer versions do not consider lazily loaded commands.
+    """
+
+    def resolve_command(
+        self, ctx: click.Context, args: list[str]
+    ) -> tuple[str | None, click.Command | None, list[str]]:
+        """Return the name, the command and the remaining arguments. Raises UsageError for an unknown name."""
+        name = args[0]
+        if not (ctx.resilient_parsing or name.startswith("-")) and self.get_command(ctx, name) is None:
+            similar = " or ".join(map(repr, _similar_commands(name, self.list_commands(ctx))))
+            suggestion = f" Did you mean {similar}?" if similar else ""
+            ctx.fail(f"No such command {name!r}.{suggestion}")
+        return super().resolve_command(ctx, args)
+
+
+def _similar_commands(name: str, commands: list[str]) -> list[str]:
+    """Return the commands that ``name`` abbreviates, or else the command with the closest spelling."""
+    from difflib import get_close_matches  # noqa: PLC0415  needed only for a mistyped name
+
+    name = name.casefold()
+    abbreviated = [command for command in commands if name and command.startswith(name)]
+    # Swapped letters are a common error, but they make a short name look unrelated to difflib.
+    transposed = [command for command in commands if sorted(command) == sorted(name)]
+    return transposed or abbreviated or get_close_matches(name, commands, n=1, cutoff=0.7)

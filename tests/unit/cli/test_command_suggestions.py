@@ -1,0 +1,35 @@
+"""A mistyped command gets a suggestion."""
+
+import pytest
+from multicast_harness._internal.errors import ExitCode
+
+
+@pytest.mark.parametrize(
+    ("typed", "suggestion"),
+    [
+        ("predcit", "'predict'"),
+        ("rnu", "'run'"),
+        ("RUN", "'run'"),
+        ("whatif", "'what-if'"),
+        ("check_change", "'check-change'"),
+        ("diagnosis", "'diagnose'"),
+        ("diag", "'diagnose'"),
+        ("chec", "'check' or 'check-change'"),
+        ("kernel biuld", "'build'"),
+    ],
+)
+def test_mistyped_command_gets_a_suggestion(mcast, typed, suggestion):
+    result = mcast(*typed.split())
+    assert result.code is ExitCode.BAD_INPUT
+    assert result.err.endswith(f"No such command '{typed.split()[-1]}'. Did you mean {suggestion}?\n")
+
+
+@pytest.mark.parametrize("typed", ["deploy", "xyz", ""])
+def test_unrelated_word_gets_no_suggestion(mcast, typed):
+    result = mcast(typed)
+    assert result.code is ExitCode.BAD_INPUT
+    assert result.err.endswith(f"No such command '{typed}'.\n")
+
+
+def test_former_command_name_is_still_accepted(mcast):
+    assert mcast("situations", "--help").code is ExitCode.PASSED
