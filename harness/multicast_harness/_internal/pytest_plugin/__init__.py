@@ -18,8 +18,6 @@ import pytest
 from multicast_harness._internal.pytest_plugin.shared import (
     ASSUMPTIONS,
     FIXTURE,
-    REMARK,
-    RETRIES,
     RUNNER_KEY,
     START_KEY,
     SUFFIX,
@@ -27,6 +25,7 @@ from multicast_harness._internal.pytest_plugin.shared import (
     tell,
 )
 from multicast_harness._internal.pytest_plugin.shared import PART_KEY as PART_KEY
+from multicast_harness._internal.pytest_plugin.summary import print_summary
 
 if TYPE_CHECKING:
     from multicast_harness._internal.workflows.testing import Lab
@@ -93,6 +92,11 @@ def pytest_addoption(parser: pytest.Parser) -> None:
         "--harness-assumptions",
         action="store_true",
         help="list every assumption of every scenario instead of a summary",
+    )
+    group.addoption(
+        "--harness-notes",
+        action="store_true",
+        help="list every note about the runs, such as the reasons for retries, even if all tests passed",
     )
     group.addoption(
         "--harness-hold",
@@ -261,61 +265,16 @@ def pytest_testnodedown(node: Any) -> None:
 def pytest_terminal_summary(
     terminalreporter: pytest.TerminalReporter, exitstatus: int, config: pytest.Config
 ) -> None:
-    """Print the notes about scenario runs, such as retries, in pytest's terminal summary.
-
-    Notes about passing runs are included, so that a retry is never hidden.
-    """
-    found = {
-        f"{report.nodeid}: {value}": None
-        for reports in terminalreporter.stats.values()
-        for report in reports
-        for name, value in getattr(report, "user_properties", ())
-        if name == REMARK
-    }
-    found |= config.stash.get(TOLD_KEY, {})
+    """Print the notes about scenario runs, such as retries, and the assumptions of the results."""
+    messages = list(config.stash.get(TOLD_KEY, {}))
     others = config.stash.get(LEFT_OUT_KEY, {})
     if others and (RUNNER_KEY in config.stash or exitstatus in _NOTHING_TO_RUN):
         from multicast_harness._internal.engine.runner.paths import relative_path  # noqa: PLC0415  needed only for scenario files
         from multicast_harness._internal.scenario.ownership import describe_skipped_files  # noqa: PLC0415  needed only for scenario files
 
         here = config.invocation_params.dir
-        found[describe_skipped_files(relative_path(file, here) for file in others)] = None
-    if retries := _count_retries(terminalreporter):
-        found[f"{retries} {'retry' if retries == 1 else 'retries'} in total"] = None
-    if found:
-        terminalreporter.section("scenarios")
-        for text in found:
-            terminalreporter.line(text)
-    _summarize_assumptions(terminalreporter, show_all=config.getoption("--harness-assumptions"))
-
-
-def _count_retries(terminalreporter: pytest.TerminalReporter) -> int:
-    """Return the number of retries in a session, including those in xdist workers."""
-    retries = 0
-    for reports in terminalreporter.stats.values():
-        for report in reports:
-            if getattr(report, "when", "") == "call":  # the teardown report repeats the properties
-                retries += dict(report.user_properties).get(RETRIES, 0)
-    return retries
-
-
-def _summarize_assumptions(terminalreporter: pytest.TerminalReporter, *, show_all: bool) -> None:
-    reports = (report for reports in terminalreporter.stats.values() for report in reports)
-    found = {
-        report.nodeid: getattr(report, ASSUMPTIONS) for report in reports if hasattr(report, ASSUMPTIONS)
-    }
-    if not any(found.values()):
-        return
-    from multicast_harness._internal.reporting.text.assumptions import from_data, overview  # noqa: PLC0415  needed only after scenarios ran
-
-    terminalreporter.section("assumptions")
-    for line in overview({name: from_data(found[name]) for name in sorted(found)}, show_all=show_all):
-        terminalreporter.line(line)
-    if not show_all:
-        terminalreporter.line(
-            "use --harness-assumptions to list the assumptions of each scenario, "
-            "or --harness-strict to treat them as failures"
-        )
+        messages.append(describe_skipped_files(relative_path(file, here) for file in others))
+    print_summary(terminalreporter, messages, passed=exitstatus == pytest.ExitCode.OK)
 
 
 def _collection_failed(session: pytest.Session) -> bool:

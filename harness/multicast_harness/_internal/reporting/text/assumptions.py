@@ -27,23 +27,30 @@ def block(assumptions: Sequence[Assumption], *, show_all: bool = False, heading:
     return [heading or f"this result depends on {counted(assumptions)}:", *(f"  {line}" for line in lines)]
 
 
-def overview(results: Mapping[str, Sequence[Assumption]], *, show_all: bool = False) -> Iterator[str]:
+def overview(
+    results: Mapping[str, Sequence[Assumption]], *, show_all: bool = False, limit: int = MAX_SHOWN
+) -> Iterator[str]:
     """Yield the lines of a summary of the assumptions behind several results.
 
-    ``results`` maps the name of each result to its assumptions. The summary has a fixed maximum length,
-    unless ``show_all`` is true, in which case every assumption of every result is listed.
+    ``results`` maps the name of each result to its assumptions. The summary quotes at most ``limit``
+    assumptions, and never more than ``MAX_SHOWN``. If ``show_all`` is true, every assumption of every result
+    is listed instead.
     """
     affected = {name: found for name, found in results.items() if found}
-    if len(affected) == 1 or show_all:
+    limit = min(limit, MAX_SHOWN)
+    frequency = Counter(assumption for found in affected.values() for assumption in found)
+    if affected and limit == 0 and not show_all:
+        verb = "depends" if len(affected) == 1 else "depend"
+        yield f"{len(affected)} of {len(results)} results {verb} on {counted(list(frequency))}"
+    elif len(affected) == 1 or show_all:
         for name, found in affected.items():
             yield f"{name} depends on {counted(found)}:"
-            lines = summarize(found, limit=None if show_all else MAX_SHOWN)
+            lines = summarize(found, limit=None if show_all else limit)
             yield from (_INDENT + _one_line(line) for line in lines)
     elif affected:
         yield f"{len(affected)} of {len(results)} results depend on assumptions:"
-        frequency = Counter(assumption for found in affected.values() for assumption in found)
         most_frequent_first = (assumption for assumption, _ in frequency.most_common())
-        yield from (_INDENT + _one_line(line) for line in summarize(most_frequent_first))
+        yield from (_INDENT + _one_line(line) for line in summarize(most_frequent_first, limit=limit))
 
 
 def from_data(data: Iterable[Mapping[str, Any]]) -> tuple[Assumption, ...]:

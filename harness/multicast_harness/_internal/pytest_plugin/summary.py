@@ -1,0 +1,92 @@
+"""The notes and assumptions that the plugin prints in pytest's terminal summary.
+
+This module is loaded into every pytest run, so it imports other modules only if there is something to print.
+"""
+
+from __future__ import annotations
+
+from typing import Any
+
+import pytest
+
+from multicast_harness._internal.pytest_plugin.shared import ASSUMPTIONS, REMARK, RETRIES
+
+MAX_LINES = 10
+"""The maximum number of lines that the plugin prints after a passing session, including the headings."""
+_Sections = dict[str, list[str]]
+
+
+def print_summary(reporter: pytest.TerminalReporter, messages: list[str], *, passed: bool) -> None:
+    """Print the session's messages, and the notes, retries and assumptions of its tests.
+
+    After a passing session, entries are replaced by counts until the summary fits in ``MAX_LINES``.
+    """
+    config = reporter.config
+    reports = [report for reports in reporter.stats.values() for report in reports]
+    notes = list(dict.fromkeys((*messages, *_remarks(reports))))
+    retries = _count_retries(reports)
+    assumptions = {
+        report.nodeid: getattr(report, ASSUMPTIONS) for report in reports if hasattr(report, ASSUMPTIONS)
+    }
+    all_notes = config.getoption("--harness-notes") or not passed
+    all_assumptions = config.getoption("--harness-assumptions")
+    available = MAX_LINES - 1 if config.getoption("--harness-html") else MAX_LINES  # for the report's path
+
+    sections: _Sections = {}
+    for limit in range(MAX_LINES, -1, -1):
+        sections["scenarios"] = _note_lines(notes, retries, len(notes) if all_notes else limit)
+        sections["assumptions"] = _assumption_lines(assumptions, limit, show_all=all_assumptions)
+        # A section that the user has requested in full does not count towards the limit.
+        height = 0 if all_notes else _height(sections["scenarios"])
+        height += 0 if all_assumptions else _height(sections["assumptions"])
+        if height <= available or not passed:
+            break
+    for heading, lines in sections.items():
+        if lines:
+            reporter.section(heading)
+            reporter.line("\n".join(lines))
+
+
+def _height(lines: list[str]) -> int:
+    """Return the number of lines that a section occupies, including its heading."""
+    return 1 + len("\n".join(lines).splitlines()) if lines else 0
+
+
+def _remarks(reports: list[Any]) -> list[str]:
+    remarks = []
+    for report in reports:
+        for name, value in getattr(report, "user_properties", ()):
+            if name == REMARK:
+                remarks.append(f"{report.nodeid}: {value}")
+    return remarks
+
+
+def _count_retries(reports: list[Any]) -> int:
+    """Return the number of retries in a session, including those in xdist workers."""
+    retries = 0
+    for report in reports:
+        if getattr(report, "when", "") == "call":  # the teardown report repeats the properties
+            retries += dict(report.user_properties).get(RETRIES, 0)
+    return retries
+
+
+def _note_lines(notes: list[str], retries: int, limit: int) -> list[str]:
+    lines = notes[:limit]
+    if omitted := len(notes) - len(lines):
+        count = f"{omitted} {'note is' if omitted == 1 else 'notes are'}"
+        lines.append(f"{count} not shown; use --harness-notes to list all notes")
+    if retries:
+        lines.append(f"{retries} {'retry' if retries == 1 else 'retries'} in total")
+    return lines
+
+
+def _assumption_lines(by_test: dict[str, Any], limit: int, *, show_all: bool) -> list[str]:
+    if not any(by_test.values()):
+        return []
+    from multicast_harness._internal.reporting.text.assumptions import from_data, overview  # noqa: PLC0415  needed only after scenarios ran
+
+    results = {name: from_data(by_test[name]) for name in sorted(by_test)}
+    lines = list(overview(results, show_all=show_all, limit=limit))
+    if not show_all:
+        lines.append("use --harness-assumptions to list all, or --harness-strict to fail these tests")
+    return lines

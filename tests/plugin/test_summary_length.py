@@ -1,0 +1,64 @@
+"""A passing pytest session ends with at most ten lines of notes, which count everything that they omit."""
+
+import pytest
+
+pytest_plugins = ("pytester",)
+
+FILES = 12
+SCENARIO = """\
+scenario: A run that is retried and has assumptions
+source: a test
+speed: 100
+duration: 11s
+network: {{switches: {{sw1: {{profile: class-a}}}}, nodes: {{n: {{count: 2, on: sw1}}}}}}
+traffic: {{ring: {{group: 239.192.0.1, rate: 1/s}}}}
+expect: [{{deliver: ring, until: 10s, result: all}}]
+assumptions: [{{kind: not-modelled, file: core.cfg, reason: feature {number} is not modelled}}]
+variants: {{late: {{}}}}
+"""
+RETRY_NOTE = "::late[fake]: "
+
+
+@pytest.fixture
+def summary(pytester, fakes):
+    """Run the scenarios, and return the lines between pytest's progress line and its last line."""
+
+    def run(*options, files=FILES, failed=0):
+        for number in range(files):
+            pytester.makefile(".scenario.yaml", **{f"s{number}": SCENARIO.format(number=number)})
+        result = pytester.runpytest("--harness-backend=fake", "-q", "--tb=no", "-rN", *options)
+        result.assert_outcomes(passed=files, failed=failed)
+        return result.outlines[1:-1]
+
+    return run
+
+
+def count(text, lines):
+    return sum(text in line for line in lines)
+
+
+@pytest.mark.parametrize("options", [(), ("--harness-html=report.html",)], ids=["plain", "html"])
+def test_passing_session_prints_at_most_ten_lines_and_counts_the_rest(summary, options):
+    lines = summary(*options)
+    assert len(lines) <= 10
+    assert f"{FILES} retries in total" in lines
+    omitted = FILES - count(RETRY_NOTE, lines)
+    assert f"{omitted} notes are not shown; use --harness-notes to list all notes" in lines
+    assert f"{FILES} of {FILES} results depend on assumptions:" in lines
+    assert f"    and {FILES - count('is not modelled', lines)} more" in lines
+    assert count("--harness-assumptions", lines) == 1
+
+
+def test_short_summary_is_complete(summary):
+    lines = summary(files=2)
+    assert (count(RETRY_NOTE, lines), count("is not modelled", lines), count("not shown", lines)) == (2, 2, 0)
+
+
+def test_options_list_every_note_and_assumption(summary):
+    lines = summary("--harness-notes", "--harness-assumptions")
+    assert (count(RETRY_NOTE, lines), count("is not modelled", lines)) == (FILES, FILES)
+
+
+def test_failing_session_prints_every_note(pytester, summary):
+    pytester.makepyfile(test_other="def test_fails(): assert False")
+    assert count(RETRY_NOTE, summary(failed=1)) == FILES
