@@ -45,8 +45,9 @@ schema: $(STAMP) ## Generate the JSON Schema that editors use
 faults: $(STAMP) ## Generate docs/guides/faults.md from the descriptions in the scenario files
 	@$(BIN)/python -m multicast_harness._internal.scenario.faults
 
-docs: $(STAMP) ## Generate the command-line reference from the help text
+docs: $(STAMP) ## Generate the command-line reference and the reference of causes
 	@$(BIN)/python docs/tools/command_reference.py
+	@$(BIN)/python docs/tools/cause_reference.py
 
 images: $(STAMP) ## Generate the diagrams and screenshots in docs/images (requires Chromium)
 	@$(BIN)/python docs/tools/images.py

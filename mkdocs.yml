@@ -20,8 +20,6 @@ nav:
   - Reproduce a fault:
       - docs/guides/collecting.md
       - docs/guides/diagnosing.md
-      - docs/guides/reading.md
-      - docs/guides/host-checks.md
       - docs/guides/listening.md
       - docs/guides/probe-tools.md
       - docs/guides/faults.md
@@ -44,6 +42,8 @@ nav:
       - docs/reference/kronosnet.md
       - docs/reference/quorum.md
       - docs/reference/fencing.md
+      - docs/reference/causes.md
+      - docs/reference/diagnosis-input.md
       - docs/reference/logs.md
       - docs/reference/assumptions.md
       - docs/reference/platforms.md

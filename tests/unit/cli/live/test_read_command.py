@@ -109,7 +109,7 @@ def test_all_shows_what_is_left_out(capsys):
 
 
 def test_transcript_of_the_document_comes_out(tmp_path, monkeypatch, capsys):
-    document = (Path(__file__).parents[4] / "docs/guides/reading.md").read_text(encoding="utf-8")
+    document = (Path(__file__).parents[4] / "docs/guides/diagnosing.md").read_text(encoding="utf-8")
     shown = document.partition("    $ mcast read complaint.txt\n")[2].partition("\nThe first part lists")[0]
     (tmp_path / "complaint.txt").write_bytes((SAMPLES / "mail.txt").read_bytes())
     monkeypatch.chdir(tmp_path)

@@ -230,7 +230,7 @@ def test_similar_lines_are_folded_unless_all_are_wanted(tmp_path, capsys):
 
 
 def test_the_example_in_the_manual(tmp_path, monkeypatch, capsys):
-    manual = (Path(__file__).parents[4] / "docs/guides/reading.md").read_text(encoding="utf-8")
+    manual = (Path(__file__).parents[4] / "docs/guides/diagnosing.md").read_text(encoding="utf-8")
     shown = manual.partition("    $ mcast read journal.txt\n")[2].partition("\nUnexplained lines")[0]
     monkeypatch.chdir(tmp_path)
     Path("journal.txt").write_text(

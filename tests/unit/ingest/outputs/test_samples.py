@@ -144,7 +144,7 @@ def test_all_samples_in_one_text_give_the_facts_of_each():
 
 
 def test_the_manual_counts_samples_and_forms():
-    page = (HERE.parents[3] / "docs/guides/reading.md").read_text(encoding="utf-8")
+    page = (HERE.parents[3] / "docs/reference/diagnosis-input.md").read_text(encoding="utf-8")
     assert f"{len(SAMPLES)} samples in {len(FORMATS)} forms" in page
 
 
