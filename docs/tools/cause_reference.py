@@ -66,10 +66,8 @@ def entry(cause: KnownCause, causes: Sequence[KnownCause]) -> str:
         f"- **Fix:** {escape(cause.remedy)}",
     ]
     # The table declares each relation at only one of its two ends.
-    origins = []
-    for other in causes:
-        if other.key in cause.explained_by or cause.key in other.explains:
-            origins.append(other.key)
+    origins = {other.key for other in causes if cause.key in other.explains}
+    origins.update(cause.explained_by)
     if origins:
         lines.append(f"- **Can result from:** {links(sorted(origins))}")
     if cause.catalogue:
@@ -80,12 +78,11 @@ def entry(cause: KnownCause, causes: Sequence[KnownCause]) -> str:
 
 def render(causes: Sequence[KnownCause] = KNOWN_CAUSES) -> str:
     """Return the whole page."""
+    by_key = sorted(causes, key=lambda cause: cause.key)
     parts = [INTRODUCTION.format(count=len(causes))]
     for heading, description in SECTIONS.items():
         parts.append(f"## {heading}\n\n{description}\n")
-        for cause in sorted(causes, key=lambda cause: cause.key):
-            if section_of(cause) == heading:
-                parts.append(entry(cause, causes))
+        parts.extend(entry(cause, causes) for cause in by_key if section_of(cause) == heading)
     return "\n".join(parts)
 
 
