@@ -49,4 +49,5 @@ def test_internal_definitions_have_docstrings():
 @pytest.mark.parametrize("name", ["extend", "mininet"])
 def test_public_module_defines_its_exports(name):
     module = import_module(f"multicast_harness.{name}")
-    assert {key for key in vars(module) if not key.startswith("_")} == set(module.__all__)
+    # pytest adds names such as "@py_builtins" to the modules of a plugin's distribution.
+    assert {key for key in vars(module) if not key.startswith(("_", "@"))} == set(module.__all__)

@@ -23,6 +23,7 @@ device:
     vlans:
       44:
         interval: 60
+        version: 3
   static_groups:
   - group: 239.192.1.1
     vlan: 44

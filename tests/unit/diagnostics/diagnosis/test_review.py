@@ -72,7 +72,7 @@ def test_every_field_is_evaluated_or_reported(monkeypatch):
         caller = sys._getframe(1).f_code
         # Generated methods, formatting and normalisation read every field without evaluating it.
         is_generated = caller.co_filename.startswith("<") or caller.co_filename.endswith("dataclasses.py")
-        if not is_generated and Path(caller.co_filename).name not in {"formatting.py", "_canonical.py"}:
+        if not is_generated and Path(caller.co_filename).name not in {"formatting.py", "canonical.py"}:
             evaluated.add((type(fact), name))
         return object.__getattribute__(fact, name)
 
