@@ -42,6 +42,7 @@ variants:
   healed:
     role: fix
     about: The querier is given an IP address, and the stream is forwarded only to the three workstations.
+    speed: 10  # hosts answer IGMPv1 queries within 10 s of real time, which cannot be compressed
     network: {switches: {studio-m4300: {vlans: {80: {querier: {address: 10.80.0.250}}}}}}
     expect:
       - {deliver: pictures, result: all}
