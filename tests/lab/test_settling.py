@@ -7,7 +7,7 @@ import threading
 from pathlib import Path
 
 import pytest
-from multicast_harness._internal.analysis.observations.model import TableUpdate
+from multicast_harness._internal.analysis.observations.model import HostDisturbance, TableUpdate
 from multicast_harness._internal.engine.common.base import Options
 from multicast_harness._internal.engine.netns.lab import Lab
 from multicast_harness._internal.engine.netns.links.fabric import Fabric
@@ -25,6 +25,7 @@ pytestmark = [
 ]
 
 TWO_QUERIERS = Path(__file__).parents[1] / "parity/found/routers-of-both-families.scenario.yaml"
+ONLY_MLD_QUERIER = Path(__file__).parents[2] / "scenarios/querier-missing/only-mld-querier.scenario.yaml"
 SOLICITED_NODE_GROUP = "ff0200000000000000000001ff000001"
 
 
@@ -76,3 +77,22 @@ def test_nodes_join_after_a_slow_open_vswitch_has_forwarded_the_first_queries(tm
     tables = [record for record in records if isinstance(record, TableUpdate)]
     learned = {entry.table for entry in tables if (entry.switch, entry.port) == ("sw2", "p4")}
     assert learned == {"router-port", "querier"}
+
+
+def test_a_slow_first_report_is_recorded_as_a_delay(tmp_path, monkeypatch):
+    # The wait for one host ages the memberships of all others, which then expire early in the scenario.
+    (plan,) = (plan for plan in build_all(ONLY_MLD_QUERIER) if plan.variant == "as-found")
+    records = []
+    with Lab(plan, Options(folder=tmp_path), records.append) as lab:
+        lab.build()
+        join = lab._traffic.join
+
+        def join_n2_later(node, stream):
+            if node == "n2":
+                lab._loop.call_at(lab._loop.now() + 0.08, lambda: join(node, stream))
+            else:
+                join(node, stream)
+
+        monkeypatch.setattr(lab._traffic, "join", join_n2_later)
+        lab.settle()
+    assert any(isinstance(record, HostDisturbance) and record.what == "late" for record in records)

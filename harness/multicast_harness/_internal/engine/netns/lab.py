@@ -162,14 +162,15 @@ class Lab:
         )
         # Let the first queries propagate before any join, so that the set of responders is deterministic.
         self._propagate_frames()
-        self._joining.join_all()
+        learning_s = self._joining.join_all()
         # Let reports propagate from switch to switch, possibly through a relay.
         self._propagate_frames()
         self._clock.start()
         # Settling time that the hosts' response times do not explain counts as lateness, because it ages the
-        # queries and joins.
-        explained_s = self._joining.patience_s + _SETTLES_IN_S
-        late_s = self._loop.now() - began_s - explained_s
+        # queries and joins. So does a slow first report: Linux processes MLD queries in a work queue, and a
+        # host that joins before its kernel has done so may report only at the end of the response time.
+        unexplained_s = self._loop.now() - began_s - self._joining.patience_s
+        late_s = max(unexplained_s, learning_s) - _SETTLES_IN_S
         self._loop.worst_late_s = max(self._loop.worst_late_s, late_s)
 
     def run_timeline(self) -> None:

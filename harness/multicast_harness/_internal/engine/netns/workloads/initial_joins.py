@@ -97,9 +97,10 @@ class InitialJoins:
             [join for join in joins if self._is_certain(*join)], self._is_known, "the switches to learn"
         )
 
-    def join_all(self) -> None:
+    def join_all(self) -> float:
         """Make all hosts join their initial groups, and wait until the switches learn the memberships.
 
+        Return the real time, in seconds, spent waiting for reports that hosts normally send immediately.
         Raises LabError.
         """
         self._devices.keep_reports_from_nodes(True)
@@ -111,11 +112,14 @@ class InitialJoins:
             self._loop.run_until(self._loop.now() + self.patience_s)
         joined = [join for join in self._joins if not self._traffic.is_refused(join[0].name, join[1])]
         certain = [join for join in joined if self._is_certain(*join)]
+        began_s = self._loop.now()
         self._wait_for(certain, self._is_known, "the switches to learn")
+        learning_s = self._loop.now() - began_s
         if len(self._joins) > _MAX_FLOODED_JOINS and not self._old_versions_asked():
             self._wait_for(certain, self._is_reported, "the hosts to repeat their reports for")
         self._wait_for_uncertain_joins([join for join in joined if not self._is_certain(*join)])
         self._devices.keep_reports_from_nodes(False)
+        return learning_s
 
     # --- waiting ------------------------------------------------------------------------------------------
 
