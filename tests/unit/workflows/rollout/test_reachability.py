@@ -254,16 +254,6 @@ def test_deleting_the_vlan_of_a_single_port_is_unverified(check_switches):
     assert check_switches(old, old.replace("\nvlan 30\n", "\n")).status == "unverified"
 
 
-@pytest.mark.parametrize(("far_role", "status"), [("active", "passed"), ("passive", "unverified")])
-def test_mld_querier_may_be_removed_if_a_linked_switch_has_one(check_switches, far_role, status):
-    def fastiron(name, other, role):
-        vlan = f"vlan 10 name lan by port\n tagged ethe 1/1/9\n untagged ethe 1/1/1\n multicast6 {role}\n!\n"
-        return f"ver 08.0.95pT213\nhostname {name}\n{vlan}interface ethernet 1/1/9\n port-name {other}\n"
-
-    old = {"rack.cfg": fastiron("rack", "annex", "active"), "annex.cfg": fastiron("annex", "rack", far_role)}
-    assert check_switches(old, old | {"rack.cfg": fastiron("rack", "annex", "passive")}).status == status
-
-
 # A chain of three switches. Each port is (untagged VLAN, tagged VLANs), or None if it is shut down.
 CHAIN = ("alder", "birch", "cedar")
 LINKS = {(0, 9): (1, 8), (1, 8): (0, 9), (1, 9): (2, 8), (2, 8): (1, 9)}

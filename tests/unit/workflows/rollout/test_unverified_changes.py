@@ -172,7 +172,7 @@ def test_neighbour_table_moves_link_but_description_does_not(check):
         f"{NODE} speed 10",
         f"{NODE} storm-control multicast level pps 500",
         "ip igmp snooping vlan 40 immediate-leave",
-        "ipv6 mld snooping",
+        "ipv6 mld snooping vlan 40 immediate-leave",
         "a command from the future",
         f"{SPARE} spanning-tree bpdufilter enable",
         "interface Vlan10\n ip address 10.40.0.200 255.255.255.128",

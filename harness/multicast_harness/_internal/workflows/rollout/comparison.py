@@ -224,6 +224,8 @@ def _restarts(network: Network) -> list[str]:
     Switches are equivalent if they have the same settings before and after the change, and a similar position
     in the topology.
     """
+    if not network.simulates_restarts:
+        return []
     draft = network.planned.draft
     before = {switch.name: switch.settings for switch in network.today.draft.switches}
     links = Counter(name for link in draft.links for name in link.between)
@@ -314,8 +316,11 @@ def _transition(
         or not (network.today.workload.is_multicast and network.planned.workload.is_multicast)
     ):
         return ()
-    before = one_hour_scenario(network.today.draft, traffic=cluster).with_profiles(network.today.profiles)
-    after = one_hour_scenario(network.planned.draft).with_profiles(network.planned.profiles)
+    stream = {"group": network.today.workload.group}
+    before = one_hour_scenario(network.today.draft, traffic=cluster or stream).with_profiles(
+        network.today.profiles
+    )
+    after = one_hour_scenario(network.planned.draft, traffic=stream).with_profiles(network.planned.profiles)
     plan = build(after)
     direct = tuple(predict_transitions(before, plan, (), campaign))
     if not direct or direct[0].is_smooth:

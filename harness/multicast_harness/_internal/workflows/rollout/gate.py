@@ -9,6 +9,7 @@ import math
 from collections.abc import Callable, Iterator, Sequence
 from dataclasses import dataclass, replace
 from functools import cached_property, partial
+from ipaddress import IPv6Address
 from itertools import chain
 
 from multicast_harness._internal.analysis.verdicts.model import FencingState
@@ -147,7 +148,21 @@ class ChangeCheck:
         links = (other.cluster for other in self._other_links.values())
         others = (link for link in links if link is not None and self._vlan in {None, *link.vlans})
         networks = (*filter(None, [cluster]), *others, *found.others(groups))
-        return tuple(replace(found, evaluates_connectivity=self._is_decisive(found)) for found in networks)
+        return tuple(
+            replace(simulation, evaluates_connectivity=self._is_decisive(network))
+            for network in networks
+            for simulation in network.simulations(
+                has_ipv6_cluster=network.is_cluster and self._is_ipv6_cluster
+            )
+        )
+
+    @property
+    def _is_ipv6_cluster(self) -> bool:
+        """Whether the cluster sends its messages to an IPv6 multicast group."""
+        config = self._today.cluster
+        return (
+            config is not None and config.transport.needs_multicast and isinstance(config.group, IPv6Address)
+        )
 
     @property
     def _is_invented(self) -> bool:
@@ -295,6 +310,8 @@ class ChangeCheck:
         """Return a corosync traffic entry to test whether packet loss during the rollout causes fencing."""
         config = self._today.cluster
         if not network.is_cluster or config is None or not self._policy:
+            return None
+        if network.is_ipv6 != self._is_ipv6_cluster:
             return None
         return {
             "corosync": "all",

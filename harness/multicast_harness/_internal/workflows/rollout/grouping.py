@@ -86,6 +86,11 @@ class _Switch:
         address = next((str(settings[key]) for key in _ADDRESSES if key in settings), "")
         return tuple(int(part) for part in address.partition("/")[0].split(".") if part.isdecimal())
 
+    def is_mld_querier(self, vlan: int) -> bool:
+        settings = self.multicast(vlan)
+        is_on = State.ENABLED in {settings["mld.querier.global"], settings["mld.querier.state"]}
+        return is_on or "mld.runs_mld" in settings
+
     def vlan(self, vlan: int) -> Hashable:
         device, declared = self._device, self._device.vlans.get(vlan)
         multicast = (
@@ -208,6 +213,9 @@ class Grouping:
             kinds[name] = self._number((own[name], frozenset(ends), frozenset(attached[name])))
         places = self._places(kinds)
         queriers = {name for name in own if ranks[name] != (None, None)}
+        queriers |= {
+            name for name, sides in self._switches.items() if any(side.is_mld_querier(vlan) for side in sides)
+        }
         if self._shares_queriers:
             queriers |= {
                 name for name, (old, new) in self._switches.items() if old.all_vlans or new.all_vlans

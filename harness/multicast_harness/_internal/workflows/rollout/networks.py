@@ -32,7 +32,7 @@ from multicast_harness._internal.workflows.rollout.grouping import Grouping, Hos
 from multicast_harness._internal.workflows.rollout.hosts.departures import departed_nodes
 from multicast_harness._internal.workflows.rollout.inventory import Inventory
 from multicast_harness._internal.workflows.rollout.site import Deployment, OtherLink
-from multicast_harness._internal.workflows.rollout.workload import Workload, workload_of
+from multicast_harness._internal.workflows.rollout.workload import IPV6_WORKLOAD, Workload, workload_of
 
 _ADDRESS = re.compile(r"\d+(?:\.\d+){3}")
 _DEFAULT_SUBNET = "10.77.0.0/16"
@@ -54,6 +54,10 @@ class Model:
     unicast_only: frozenset[str] = frozenset()
     profiles: Mapping[str, Profile] = field(default_factory=dict)
     """The profiles to simulate in place of those that the draft names."""
+
+    def with_ipv6_traffic(self) -> Model:
+        """Return the network with IPv6 multicast between all hosts, which neighbour discovery requires."""
+        return replace(self, workload=IPV6_WORKLOAD, unicast_only=frozenset())
 
     @property
     def settings(self) -> Hashable:
@@ -89,6 +93,23 @@ class Network:
     It does not count if the positions of the hosts are invented or guessed, and the comparison of
     reachability covers a removal in the VLAN.
     """
+    simulates_restarts: bool = True
+
+    @property
+    def is_ipv6(self) -> bool:
+        """Whether the network is simulated with IPv6 multicast."""
+        return self.today.workload.is_ipv6
+
+    def simulations(self, *, has_ipv6_cluster: bool) -> Iterator[Network]:
+        """Yield this network, and then the same network with IPv6 multicast if that needs a simulation.
+
+        It does if the MLD settings change or the cluster uses IPv6. Slow recovery after a switch restart
+        matters only to such a cluster.
+        """
+        yield self
+        today, planned = self.today.with_ipv6_traffic(), self.planned.with_ipv6_traffic()
+        if has_ipv6_cluster or self._snooping_settings(today) != self._snooping_settings(planned):
+            yield replace(self, today=today, planned=planned, simulates_restarts=has_ipv6_cluster)
 
     @property
     def loses_querier(self) -> bool:
@@ -107,11 +128,20 @@ class Network:
         return next((link for link in guesses if queriers and not queriers.issuperset(link.between)), None)
 
     def _queriers(self, model: Model) -> set[str]:
-        found = set()
+        return {name for name, settings in self._snooping_settings(model).items() if settings.get("querier")}
+
+    def _snooping_settings(self, model: Model) -> dict[str, Mapping[str, ScenarioValue]]:
+        """Return each switch's settings in the simulated VLAN: those of MLD if the traffic is IPv6."""
+        found: dict[str, Mapping[str, ScenarioValue]] = {}
         for switch in model.draft.switches:
-            settings = _mapping(_mapping(switch.settings.get("vlans")).get(str(self.vlans[0])))
-            if settings.get("querier", switch.settings.get("querier")):
-                found.add(switch.name)
+            general, own = (
+                switch.settings,
+                _mapping(_mapping(switch.settings.get("vlans")).get(str(self.vlans[0]))),
+            )
+            if model.workload.is_ipv6:
+                general, own = _mapping(general.get("mld")), _mapping(own.get("mld"))
+            if general or own:
+                found[switch.name] = {**general, **own}
         return found
 
 
@@ -228,7 +258,8 @@ class Networks:
         has_filters = network.is_cluster and not self._inventory.is_vlan_guessed
         site = site if has_filters else site.with_filters_of(self._today)
         whole = site.draft(cabled.vlan, cabled, self._hosts_of(vlan, network.sample))
-        return self._model(site, whole, network.sample, is_cluster=network.is_cluster, vlan=vlan)
+        model = self._model(site, whole, network.sample, is_cluster=network.is_cluster, vlan=vlan)
+        return model.with_ipv6_traffic() if network.is_ipv6 else model
 
     # --- slicing --------------------------------------------------------------------------------------------
 

@@ -286,6 +286,8 @@ def _vlan_section(comparisons: Sequence[Comparison]) -> Section:
 
 def _subtitle(network: Network, cluster: Network) -> str:
     """Return the subtitle for an additional simulation of the VLAN that carries the network ``cluster``."""
+    if network.is_ipv6:
+        return "IPv6 multicast"
     if network.link is not None:
         return f"corosync link {network.link.number}"
     nodes = {host.name for host in cluster.sample.hosts}

@@ -254,9 +254,9 @@ def _observed(variant: LoadedVariant) -> tuple[Plan, tuple[PlanCorosync, ...]]:
     The plan has one test stream between the nodes that exchange the variant's traffic. The multicast clusters
     that have a fencing policy are returned separately, because they take longer to simulate.
     """
-    steps = build(variant).actions
-    change_s = max((step.at_s for step in steps), default=0.0) + SETTLING_TIME_S
-    traffic = f"{{group: 239.192.255.254, rate: 1/s, start: 0s, stop: {change_s + _OBSERVED_S}s}}"
+    original = build(variant)
+    change_s = max((step.at_s for step in original.actions), default=0.0) + SETTLING_TIME_S
+    traffic = f"{{group: '{_test_group(original)}', rate: 1/s, start: 0s, stop: {change_s + _OBSERVED_S}s}}"
     values = {
         ("duration",): f"{change_s + _OBSERVED_S}s",
         ("traffic", _TRAFFIC): traffic,
@@ -295,6 +295,13 @@ def _observed(variant: LoadedVariant) -> tuple[Plan, tuple[PlanCorosync, ...]]:
         actions=tuple(action for action in plan.actions if action.kind not in _STREAM_STEPS),
     )
     return observed, clusters
+
+
+def _test_group(plan: Plan) -> str:
+    """Return the group of the test stream, which is an IPv6 group if the plan has only IPv6 multicast."""
+    groups = [stream.group for stream in plan.streams if stream.cast is Cast.MULTICAST]
+    groups += (tool.group for tool in plan.tools if isinstance(tool, PlanCorosync) and tool.group is not None)
+    return "ff15::fffe" if groups and all(group.version == 6 for group in groups) else "239.192.255.254"
 
 
 def _observed_stream(plan: Plan) -> PlanStream:

@@ -6,7 +6,7 @@ from __future__ import annotations
 
 from collections.abc import Collection
 from dataclasses import dataclass, replace
-from ipaddress import IPv4Address
+from ipaddress import IPv4Address, ip_address
 
 from multicast_harness._internal.net.protocols.totem.group import PORT, group_of, message_port
 from multicast_harness._internal.plan.types.model import Cast, Plan
@@ -17,6 +17,7 @@ _HEADERS = 28
 _SMALL_PACKET = 92
 _DEFAULT_NET_MTU = 1500
 _GENERIC_GROUP = "239.192.3.20"
+_GENERIC_IPV6_GROUP = "ff15::3dc"
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -33,6 +34,11 @@ class Workload:
     port: int = PORT
     packet: int = _SMALL_PACKET
     ttl: int = 1
+
+    @property
+    def is_ipv6(self) -> bool:
+        """Whether the messages are IPv6 multicast, which depends on MLD instead of IGMP."""
+        return ip_address(self.group).version == 6
 
     def __str__(self) -> str:
         destination = f"multicast to {self.group}" if self.is_multicast else "unicast"
@@ -66,6 +72,10 @@ class Workload:
         members = tuple(host for host in messages.senders if host not in unicast_only)
         messages = replace(messages, senders=members, receivers=members, size=self.packet - _HEADERS)
         return replace(plan, streams=(messages, token))
+
+
+IPV6_WORKLOAD = Workload(group=_GENERIC_IPV6_GROUP)
+"""The traffic that shows the effect of a change to MLD settings."""
 
 
 def workload_of(cluster: ClusterConfig | None) -> Workload:

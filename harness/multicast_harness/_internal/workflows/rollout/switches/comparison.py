@@ -5,21 +5,20 @@ from __future__ import annotations
 from collections import Counter
 from collections.abc import Iterable, Iterator, Mapping
 from dataclasses import replace
-from functools import cached_property, partial
+from functools import cached_property
 from ipaddress import IPv4Network
 
 from multicast_harness._internal.assumptions import AssumptionCode
 from multicast_harness._internal.ingest.configs.read import Configuration
 from multicast_harness._internal.ingest.draft.model import Draft
 from multicast_harness._internal.ingest.draft.switches.settings import vlan_settings
-from multicast_harness._internal.site.devices import Device
 from multicast_harness._internal.site.port_vlans import DEFAULT_VLAN
 from multicast_harness._internal.workflows.rollout.inventory import Inventory
 from multicast_harness._internal.workflows.rollout.line_diff import Unverified
 from multicast_harness._internal.workflows.rollout.pairing import DevicePair
 from multicast_harness._internal.workflows.rollout.site import Deployment
 from multicast_harness._internal.workflows.rollout.switches.change import SwitchChange
-from multicast_harness._internal.workflows.rollout.switches.fabric import End, Segment, addresses
+from multicast_harness._internal.workflows.rollout.switches.fabric import End, addresses
 from multicast_harness._internal.workflows.rollout.switches.loss_findings import Finding, loss_findings
 from multicast_harness._internal.workflows.rollout.switches.multicast_settings import multicast_findings
 from multicast_harness._internal.workflows.rollout.switches.port_settings import port_findings
@@ -81,15 +80,10 @@ class SwitchComparison:
             if switch.old != switch.new or any(change.setting.is_stored for change in switch.pair.changes):
                 yield from port_findings(switch, has_workload=has_workload)
                 yield from routed_findings(switch, self._addresses - Counter(switch.new_addresses.keys()))
-                yield from multicast_findings(switch, partial(self._domain, switch.name))
+                yield from multicast_findings(switch)
                 yield from _platform(switch)
                 yield from self._propagated_deletions(switch)
             yield from UnstoredSettings(switch, lambda: self._underlay).findings()
-
-    def _domain(self, switch: str, vlan: int) -> list[Device]:
-        """Return the switches that known links join to a switch in a VLAN after the change."""
-        fabric = self._reachability.new
-        return [fabric.devices[segment.switch] for segment in fabric.domain(Segment(switch, "", vlan))]
 
     def _propagated_deletions(self, switch: SwitchChange) -> Iterator[Finding]:
         """Report the deleted VLANs that other switches use without declaring them, as VTP clients do."""

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import re
-from collections.abc import Callable, Collection, Iterator, Mapping
+from collections.abc import Iterator, Mapping
 from dataclasses import fields
 from typing import NamedTuple
 
@@ -23,10 +23,19 @@ _EXERCISED = frozenset(
         *("state", "global", "feature", "lacks", "address", "version", "robustness", "report_suppression"),
         *("interval", "max_response", "startup_interval", "startup_count", "other_querier_interval"),
         *("membership_interval", "router_port_interval", "flood_unregistered", "drop_unknown"),
-        *("pim", "runs_igmp", "igmp", "igmp_version", "igmp_interval", "igmp_max_response", "is_down"),
+        *(
+            "pim",
+            "runs_igmp",
+            "runs_mld",
+            "igmp",
+            "igmp_version",
+            "igmp_interval",
+            "igmp_max_response",
+            "is_down",
+        ),
     )
 )
-"""The IGMP settings that the rollout simulation exercises.
+"""The IGMP and MLD settings that the rollout simulation exercises.
 
 These settings determine the outcome of an hour of traffic in which no host leaves its group.
 """
@@ -61,7 +70,7 @@ def multicast_settings(device: Device, vlan: int) -> dict[str, object]:
         values = {field.name: getattr(interface, field.name) for field in fields(interface)}
         values = {key: value for key, value in (values | interface.settings).items() if key not in skipped}
         settings |= {f"interface.{key}": value for key, value in values.items()}
-        settings |= {"mld.interface": True} if interface.is_mld_querier else {}
+        settings |= {"mld.runs_mld": True} if interface.is_mld_querier else {}
     return settings
 
 
@@ -89,16 +98,11 @@ def is_multicast_change(change: Change) -> bool:
     return change.setting.is_stored and any(map(_SYNTAX.match, (clause.text, *clause.context[:1])))
 
 
-def multicast_findings(
-    switch: SwitchChange, domain: Callable[[int], Collection[Device]]
-) -> Iterator[Unverified | Assumption]:
-    """Yield the changed multicast settings whose effect the simulation does not show.
-
-    ``domain`` returns the switches that share a VLAN with this switch after the change, including itself.
-    """
+def multicast_findings(switch: SwitchChange) -> Iterator[Unverified | Assumption]:
+    """Yield the changed multicast settings whose effect the simulation does not show."""
     reported = set()
     for vlan in sorted(switch.inventory.active_vlans):
-        for reason, syntax, is_assumed in _differences(switch, vlan, domain):
+        for reason, syntax, is_assumed in _differences(switch, vlan):
             if syntax:
                 changes = [
                     found for found in switch.pair.changes if re.search(syntax, found.setting.clause.text)
@@ -112,9 +116,7 @@ def multicast_findings(
                     yield item.out_of_scope() if is_assumed else item
 
 
-def _differences(
-    switch: SwitchChange, vlan: int, domain: Callable[[int], Collection[Device]]
-) -> Iterator[_Difference]:
+def _differences(switch: SwitchChange, vlan: int) -> Iterator[_Difference]:
     """Yield the differences in the settings of a VLAN that are not simulated."""
     old, new = switch.old, switch.new
     before, after = multicast_settings(old, vlan), multicast_settings(new, vlan)
@@ -122,42 +124,22 @@ def _differences(
         return
     endpoints = switch.inventory.endpoints.get(vlan, ())
     is_behind_trunk = len(endpoints) == 1 and endpoints[0][1].is_trunk
-    if is_behind_trunk and vlan_settings(old, vlan).get("querier"):
+    if is_behind_trunk and _has_querier(old, vlan):
         yield _Difference(f"all hosts of VLAN {vlan} are behind one trunk, so the VLAN cannot be simulated")
     is_querier = State.ENABLED in {after["querier.global"], after["querier.state"]}
     for key in sorted(key for key in before | after if before.get(key) != after.get(key)):
         name = key.rpartition(".")[2]
-        if name in _SPEEDS_UP:
-            continue
-        if key.startswith("mld."):
-            # RouterOS has one setting for IGMP and MLD, and IGMP is evaluated.
-            if not old.bridges:
-                is_safe = _keeps_ipv6_multicast(key, after, vlan, domain(vlan))
-                reason = "is assumed to keep working" if is_safe else "is not evaluated"
-                yield _Difference(f"IPv6 multicast {reason}", is_assumed=is_safe)
-        elif name == "router_ports" and str(after.get(key, "")).startswith(str(before.get(key, ""))):
+        if name == "router_ports" and str(after.get(key, "")).startswith(str(before.get(key, ""))):
             continue  # an additional router port only receives more traffic
-        elif name not in _EXERCISED:
+        if name not in _EXERCISED:
             syntax = UNMODELLED[name].syntax if name in UNMODELLED.keys() - CONSUMED["snooping"] else ""
-            yield _Difference(
-                f"the simulation does not exercise this setting ({name.replace('_', ' ')})", syntax
-            )
+            reason = f"the simulation does not exercise this setting ({name.replace('_', ' ')})"
+            yield _Difference(reason, syntax, is_assumed=name in _SPEEDS_UP)
         elif key == "querier.address" and is_querier and not {key, "interface.address"} & after.keys():
             yield _Difference("the querier loses its address and may stop sending queries")
 
 
-def _keeps_ipv6_multicast(
-    key: str, after: Mapping[str, object], vlan: int, planned: Collection[Device]
-) -> bool:
-    """Return whether a change to an MLD setting cannot stop IPv6 multicast, which is not simulated.
-
-    Flooding more is safe. Snooping and queriers may change as long as one of the ``planned`` switches sends
-    queries.
-    """
-    name = key.rpartition(".")[2]
-    if name == "flood_unregistered":
-        return after.get(key) is True
-    settings = (vlan_settings(device, vlan).get("mld") for device in planned)
-    return name in {"state", "global"} and any(
-        isinstance(mld, Mapping) and mld.get("querier") for mld in settings
-    )
+def _has_querier(device: Device, vlan: int) -> bool:
+    settings = vlan_settings(device, vlan)
+    mld = settings.get("mld")
+    return bool(settings.get("querier") or (isinstance(mld, Mapping) and mld.get("querier")))
