@@ -21,6 +21,7 @@ network:
     n2: {on: sw2, address: 10.77.0.2}
     n3: {on: sw1, address: 10.77.0.3}
 """
+BONDED = NETWORK.replace("n3: {on: sw1,", "n3: {bond: {mode: active-backup, on: [sw1, sw2]},")
 WAIT_S = 20
 LISTENER = """\
 import socket
@@ -63,8 +64,8 @@ def python(script, *arguments):
 
 
 @pytest.fixture
-def lab(tmp_path, kernel):
-    (tmp_path / "three.scenario.yaml").write_text(NETWORK)
+def lab(tmp_path, kernel, request):
+    (tmp_path / "three.scenario.yaml").write_text(getattr(request, "param", NETWORK))
     with open_lab("three.scenario.yaml", backend="virtual", directory=tmp_path, folder=tmp_path) as opened:
         yield opened
 
@@ -117,6 +118,7 @@ def test_partition_of_a_tcp_port_leaves_other_traffic(lab):
     assert sources_seen(lab, listener, n1, "eth0", "10.77.0.1", "10.77.0.2") == ["10.77.0.1"]
 
 
+@pytest.mark.parametrize("lab", [NETWORK, BONDED], ids=["one-link", "bond"], indirect=True)
 def test_addresses_of_a_crashed_node_do_not_exempt_their_new_owner(lab):
     n1, n2, n3 = lab.nodes.values()
     listener = listen(n2)

@@ -92,8 +92,12 @@ class Partitions:
             self.set(self._active)
 
     def _find_disconnected(self) -> Collection[str]:
-        connected = {host.owner for host in self._plan.hosts if self._fabric.is_up(host.switch, host.port)}
-        return self._addresses.keys() - connected
+        return self._addresses.keys() - {host.owner for host in self._plan.hosts if self._is_connected(host)}
+
+    def _is_connected(self, host: PlanHost) -> bool:
+        # The port between a host and its bond stays up when the member links go down.
+        ports = [link.b for link in self._plan.links_of_bond(host.name)] or [(host.switch, host.port)]
+        return any(self._fabric.is_up(*port) for port in ports)
 
     def watch_again(self) -> None:
         """Read and watch the addresses of all hosts again, because a boot replaces a host's namespace."""
