@@ -77,6 +77,8 @@ def test_programs_of_a_test_are_restricted_unless_allowed(scenario, tmp_path, mo
         hidden = covered(n1.run("cat", "/proc/self/mountinfo").stdout)
         assert hidden.issuperset({"/proc/version", "/dev/full"}) is not allowed
         assert "/dev/full" not in covered(Path("/proc/self/mountinfo").read_text())
+        lab.do("crash=n1", "boot=n1")
+        assert n1.run("stat", "-c", "%t:%T", "/proc/version", "/dev/full").stdout.split() == kinds
 
 
 @pytest.mark.parametrize("allowed", [False, True])

@@ -59,6 +59,7 @@ mount -t tmpfs own /var/cache; mkdir /run/own; touch /run/own/pid /dev/shm/own /
 STATE = """
 ip -4 address; ip route; ip rule; ip -br link; ls /sys/class/net; cat /proc/sys/net/ipv4/ip_nonlocal_bind
 nft list tables; hostname; ipcs -q; grep ^own /proc/mounts; ls /run /dev/shm
+grep -cE ' /(proc|sys)' /proc/mounts
 """
 
 

@@ -28,7 +28,7 @@ class PrivateMounts:
         """The device numbers of the file systems that belong to this sandbox."""
         self._files = 0
         self._own_mounts: set[bytes] = set()
-        """The IDs of the mounts that no program has created."""
+        """The IDs of the mounts that survive a boot."""
 
     def keep_current_mounts(self) -> None:
         """Exclude all current mounts from ``remove_other_mounts``."""
@@ -44,7 +44,7 @@ class PrivateMounts:
             self._own_mounts |= _list_mounts().keys() - before
 
     def remove_other_mounts(self) -> None:
-        """Unmount everything that programs have mounted, newest first."""
+        """Unmount everything that has not been kept, such as the mounts of programs, newest first."""
         for number, point in reversed(_list_mounts().items()):
             if number not in self._own_mounts:
                 with suppress(OSError):  # it was below a mount that is already gone

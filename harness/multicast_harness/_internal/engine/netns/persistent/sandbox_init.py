@@ -211,10 +211,6 @@ class _Init:
         kernel.setns(network, kernel.CLONE_NEWNET)
         kernel.unshare(kernel.CLONE_NEWUTS | kernel.CLONE_NEWIPC)
         socket.sethostname(device[:_MAX_HOSTNAME_LENGTH])
-        with keeping_files_hidden():
-            for kind, folder in (("proc", "/proc"), ("sysfs", "/sys")):
-                with suppress(OSError):  # not allowed in a container that masks parts of them
-                    kernel.mount(kind, folder, kind)
         mounts = mounts or self._mount_private_files(device)
         if self._settings is not None:
             for folder in ("/var/lib/corosync", "/run/lock"):
@@ -222,6 +218,11 @@ class _Init:
         with socket.socket(socket.AF_INET, socket.SOCK_DGRAM) as sock:
             fcntl.ioctl(sock, _SIOCSIFFLAGS, struct.pack("16sH14x", b"lo", _IFF_UP))
         mounts.keep_current_mounts()
+        # These mounts are not kept, so the next boot replaces them.
+        with keeping_files_hidden():
+            for kind, folder in (("proc", "/proc"), ("sysfs", "/sys")):
+                with suppress(OSError):  # not allowed in a container that masks parts of them
+                    kernel.mount(kind, folder, kind)
         self._mounts[device] = mounts
         self._namespaces[device] = {kind: _open_namespace(kind) for kind in ("net", *CREATED_KINDS)}
         return self._namespaces[device]
