@@ -3,6 +3,7 @@
 import os
 import signal
 import sys
+import tempfile
 import time
 from contextlib import contextmanager
 from pathlib import Path
@@ -69,6 +70,15 @@ def test_long_line_of_a_command_is_returned_unchanged(opened, backend):
     text = "0123456789" * 30_000 + "\n"
     with opened(backend) as lab:
         assert lab.nodes["n1"].run("cat", input=text).stdout == text
+
+
+@pytest.mark.parametrize("backend", ["netns", "virtual"])
+def test_shared_path_in_shared_memory_is_visible(opened, backend):
+    with tempfile.TemporaryDirectory(dir="/dev/shm") as name:
+        Path(name, "input").write_text("from the test")
+        with opened(backend, shared=[name]) as lab:
+            lab.nodes["n1"].run("cp", f"{name}/input", f"{name}/output")
+        assert Path(name, "output").read_text() == "from the test"
 
 
 def test_unfinished_lines_are_matched_and_continued(opened):

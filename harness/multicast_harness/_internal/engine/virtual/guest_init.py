@@ -22,6 +22,11 @@ from pathlib import Path
 from multicast_harness._internal.analysis.observations.model import VIRTUAL_TIME_BUFFER_S
 from multicast_harness._internal.analysis.observations.record import Recorder
 from multicast_harness._internal.engine.netns import NetnsBackend
+from multicast_harness._internal.engine.virtual.devices import (
+    keeping_visible,
+    mount_devices,
+    mount_shared_memory,
+)
 from multicast_harness._internal.engine.virtual.job import Job, internal_error
 from multicast_harness._internal.errors import HarnessError, LabError
 from multicast_harness._internal.net.sockets.system_calls import (
@@ -67,7 +72,6 @@ def serve(machine: Path) -> None:
     """Run the guest kernel's jobs, each in a separate process, until the kernel is stopped."""
     mount("proc", "/proc", "proc")
     mount("sysfs", "/sys", "sysfs")
-    mount("tmpfs", "/dev/shm", "tmpfs")  # noqa: S108  private to the guest kernel
     # The lab module reads /proc. Importing it here saves each lab the import.
     import_module("multicast_harness._internal.engine.netns.lab")
     import_module("multicast_harness._internal.engine.netns.linux.userns")
@@ -141,6 +145,11 @@ def _run(job: Job) -> HarnessError | None:
         plan, options = job.read()
         programs = options.programs
         _reset_state(plan.seed, _DATE_S if programs is None else programs.start_timestamp)
+        with keeping_visible((job.folder, options.folder, *(programs.shared if programs else ()))):
+            if programs is None:
+                mount_shared_memory()
+            else:
+                mount_devices()
         options = replace(options, report_within_s=VIRTUAL_TIME_BUFFER_S)
         with Recorder(job.records, VIRTUAL_TIME_BUFFER_S) as recorder:
             if programs is not None:

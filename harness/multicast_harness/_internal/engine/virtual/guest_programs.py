@@ -9,18 +9,16 @@ from itertools import count
 
 from multicast_harness._internal.engine.common.base import Options
 from multicast_harness._internal.engine.netns.persistent import lockstep  # noqa: F401  loaded once for all labs
-from multicast_harness._internal.engine.virtual.devices import mount_devices
 from multicast_harness._internal.engine.virtual.job import Job
 from multicast_harness._internal.engine.virtual.mailbox import GuestController, Mailbox
 
 
 def prepare(job: Job, options: Options, flush: Callable[[], None]) -> Options:
-    """Mount the devices, and return the options with the heartbeat and the connection to the test, if any.
+    """Return the options with the heartbeat and the connection to the test, if any.
 
     ``flush`` makes the lab's records visible to the host, which needs them if a program stalls the kernel.
     """
     assert options.programs is not None
-    mount_devices()
     file = os.open(job.heartbeat, os.O_WRONLY | os.O_CREAT | os.O_CLOEXEC, 0o600)
     beats = count()
 
