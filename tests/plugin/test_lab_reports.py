@@ -156,6 +156,27 @@ def test_merge_keeps_the_result_of_each_shard_and_notices_a_missing_shard(projec
     assert "(shard=2/2)" in (project.path / ".harness/junit.xml").read_text()
 
 
+def test_merge_lists_the_tests_that_a_shard_did_not_reach(project, capsys):
+    tests = """
+@pytest.fixture
+def killed(): raise KeyboardInterrupt  # pytest reports nothing for this test
+
+def test_passes(mcast_lab): ...
+def test_opens(killed, mcast_lab): ...
+def test_never_runs(mcast_lab): ...
+"""
+    project.makepyfile(test_own=HEAD + tests)
+    project.runpytest_inprocess("--harness-shard=1/1", "test_own.py", no_reraise_ctrlc=True)
+    capsys.readouterr()
+    assert execute(["report", "merge", ".harness", "--json"]) is not ExitCode.PASSED
+    runs = json.loads(capsys.readouterr().out)["runs"]
+    assert {run["name"].partition("::")[2]: run["status"] for run in runs} == {
+        "test_passes": "passed",
+        "test_opens": "interrupted",
+        "test_never_runs": "interrupted",
+    }
+
+
 def test_open_lab_records_whether_its_block_raised(project):
     with open_lab("two.scenario.yaml", backend="netns", name="good") as good:
         assert load_test_result(good.folder).state == "interrupted"

@@ -16,7 +16,7 @@ import pytest
 from multicast_harness._internal.engine.runner.outcome import Outcome
 from multicast_harness._internal.errors import ExitCode, HostError, LabError
 from multicast_harness._internal.pytest_plugin.items import ScenarioItem
-from multicast_harness._internal.pytest_plugin.lab_results import attached_result
+from multicast_harness._internal.pytest_plugin.lab_results import attached_result, controls_lab, not_run
 from multicast_harness._internal.pytest_plugin.runner import runs_folder
 from multicast_harness._internal.pytest_plugin.shard_key import PART_KEY
 from multicast_harness._internal.pytest_plugin.shared import SUFFIX, TOLD_KEY, tell
@@ -39,6 +39,7 @@ class ShardPlugin:
         worker: dict[str, Any] | None = getattr(config, "workerinput", None)
         self._records = not config.option.collectonly
         self._is_worker = worker is not None
+        self._lists_tests = worker is None or worker["workerid"] == "gw0"
         self._collection_errors: dict[str, str] = {}
         self._test_s: defaultdict[str, float] = defaultdict(float)
         compare = config.getoption("--harness-compare") or ""
@@ -68,10 +69,20 @@ class ShardPlugin:
 
     @pytest.hookimpl(tryfirst=True)
     def pytest_collection_finish(self, session: pytest.Session) -> None:
-        """Divide the selected test items among the shards.
+        """Divide the selected scenarios among the shards, and list the tests that control a lab.
 
         This happens after -k, -m, --lf and other plugins have made their selection.
         """
+        try:
+            self._select_scenarios(session)
+            if self._records and self._lists_tests:
+                # These results remain for the tests that do not report anything, as when the shard is killed.
+                for item in filter(controls_lab, session.items):
+                    self._part.recorder.add_test(self._part.shard, not_run(item), None, real_s=0.0)
+        except HostError as error:
+            raise pytest.UsageError(f"--harness-shard: {error}") from None
+
+    def _select_scenarios(self, session: pytest.Session) -> None:
         found = {
             item.nodeid: (item.request.plan, item.request.backend)
             for item in session.items
@@ -79,10 +90,7 @@ class ShardPlugin:
         }
         if not found:
             return
-        try:
-            self._part.assign(found, self._durations, records=self._records)
-        except HostError as error:
-            raise pytest.UsageError(f"--harness-shard: {error}") from None
+        self._part.assign(found, self._durations, records=self._records)
         if self._records:
             for path, text in self._collection_errors.items():
                 self._part.recorder.add_error(path, text)
