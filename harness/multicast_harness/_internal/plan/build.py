@@ -104,6 +104,7 @@ def build(variant: LoadedVariant, *, ipv6: bool = False, origin: LoadedVariant |
         role=None if variant.role is None else variant.role.value,
         speed=scenario.speed,
         seed=scenario.seed,
+        date=scenario.date.isoformat() if scenario.date else "",
         duration_s=duration_s,
         prefix_length=scenario.network.subnet.prefixlen,
         prefix_length6=scenario.network.subnet6.prefixlen,

@@ -8,6 +8,7 @@ the network, traffic, timeline and expectations are in separate modules.
 
 from __future__ import annotations
 
+import datetime
 from enum import StrEnum
 from typing import Any
 
@@ -72,6 +73,9 @@ class Scenario(Strict):
         description="The time compression factor. Every protocol timer is divided by this value.",
     )
     seed: int = Field(1, description="The seed for all randomness outside the kernel.")
+    date: datetime.date | None = Field(
+        None, description="The date on which programs start in virtual time. The default is tomorrow."
+    )
     duration: Length | None = Field(
         None,
         description=(

@@ -55,11 +55,12 @@ class ProgramSettings:
         return (self.start_date - date(1970, 1, 1)).days * 86400
 
 
-def default_settings(directory: Path, shared: Iterable[Path] = ()) -> ProgramSettings:
+def default_settings(directory: Path, shared: Iterable[Path] = (), planned_date: str = "") -> ProgramSettings:
     """Return the settings for programs that run in ``directory`` with this process's environment.
 
-    Virtual time starts at the next midnight, so that a certificate that was just issued is valid. Raises
-    HostError if an environment variable of the harness has an invalid value.
+    Virtual time starts on the date in the environment, or else on ``planned_date``. The default is the next
+    midnight, so that a certificate that was just issued is valid. Raises HostError if an environment variable
+    of the harness has an invalid value.
     """
     environment = {
         name: value
@@ -71,7 +72,7 @@ def default_settings(directory: Path, shared: Iterable[Path] = ()) -> ProgramSet
     paths = (directory, *shared, *filter(Path.is_absolute, installed))
     tomorrow = datetime.now(tz=UTC).date() + timedelta(days=1)
     try:
-        start_date = date.fromisoformat(os.environ.get(DATE_VARIABLE) or tomorrow.isoformat())
+        start_date = date.fromisoformat(os.environ.get(DATE_VARIABLE) or planned_date or tomorrow.isoformat())
         stall_limit_s = float(os.environ.get(STALL_VARIABLE) or _STALL_LIMIT_S)
     except ValueError as error:
         raise HostError(

@@ -150,7 +150,8 @@ def _carry_out(request: RunRequest, backend: Backend, folder: RunFolder, listen:
             # The records file exists first, so reports notice this run even if its plan cannot be written.
             _save_plan_and_scenario(plan, folder)
             if plan.programs and request.allow_programs:
-                options = replace(options, programs=default_settings(plan.file.parent, (Path.cwd(),)))
+                settings = default_settings(plan.file.parent, (Path.cwd(),), plan.date)
+                options = replace(options, programs=settings)
             watch = RunMonitor(
                 plan,
                 backend,

@@ -114,6 +114,8 @@ class Plan:
     role: str | None
     speed: float
     seed: int
+    date: str = optional("")
+    """The date on which programs start in virtual time, in ISO format, if the scenario specifies it."""
     duration_s: float
     prefix_length: int
     prefix_length6: int = 64

@@ -312,7 +312,7 @@ def open_lab(  # noqa: PLR0913  independent options
     chosen.check_tools(plan)
     parent = Path(folder).absolute() / TESTS_FOLDER
     paths = (shared,) if isinstance(shared, str) else shared
-    settings = default_settings(Path(directory), (parent, *map(Path, paths)))
+    settings = default_settings(Path(directory), (parent, *map(Path, paths)), plan.date)
     run_folder = claim(parent, name or name_of(plan, chosen.name))
     settings = replace(settings, output_limit=output_limit)
     session = Session(live, plan, chosen, run_folder, settings, allow_host_control=allow_host_control)
