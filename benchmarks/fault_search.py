@@ -1,9 +1,10 @@
 """Measure how quickly the fault search finds five bugs that are planted in a small Raft implementation.
 
-    python benchmarks/fault_search.py --seeds 1-10 --jobs 2
+    python benchmarks/fault_search.py --seeds 1-10 --cores 2
 
 The program is ``fault_search_cases/replica.c``. The benchmark needs a C compiler and a kernel for virtual
-time. Each search has the default settings and runs in a new process. The parts are:
+time. Each search runs alone in a new process, with the default settings and one job per core.
+The parts are:
 
 find     Search for each bug with each seed, without shrinking. At least 90% of the searches must succeed.
          The times include the start of Python and of the kernel, the run without faults and one replay.
@@ -26,7 +27,6 @@ import subprocess
 import sys
 import tempfile
 import time
-from concurrent.futures import ThreadPoolExecutor
 from functools import partial
 from pathlib import Path
 
@@ -76,12 +76,12 @@ def log_is_consistent(bug: str, lab: Lab, nemesis: Nemesis) -> None:
             latest = max(latest, int(index))
 
 
-def search(bug: str, seed: int, faults: dict, budget: dict, save: bool) -> dict:
+def search(bug: str, seed: int, faults: dict, budget: dict, save: bool, jobs: int) -> dict:
     result = search_faults(
         SCENARIO,
         partial(log_is_consistent, bug),
         faults=Faults(**faults),
-        budget=Budget(**budget),
+        budget=Budget(jobs=jobs, **budget),
         seed=seed,
         backend="virtual",
         save=save,
@@ -103,16 +103,15 @@ def replay(saved: list[tuple[str, str]]) -> dict:
 
 
 def in_new_process(call: tuple) -> dict:
-    """Call ``search`` or ``replay`` in a new process, and add its CPU time and real time to the result."""
+    """Call ``search`` or ``replay`` in a new process, and add its real time to the result."""
     began_s = time.monotonic()
     command = [sys.executable, __file__, "--call", json.dumps(call)]
-    with subprocess.Popen(command, stdout=subprocess.PIPE) as process:
-        output = process.stdout.read()
-        _, process.returncode, usage = os.wait4(process.pid, 0)
-    if process.returncode:
-        raise RuntimeError(f"{call} failed")
-    times = {"cpu_s": usage.ru_utime + usage.ru_stime, "real_s": time.monotonic() - began_s}
-    return json.loads(output) | times
+    output = subprocess.run(command, stdout=subprocess.PIPE, check=True).stdout
+    return json.loads(output) | {"real_s": time.monotonic() - began_s}
+
+
+def search_all(calls: list[tuple], arguments: argparse.Namespace) -> list[dict]:
+    return [in_new_process(("search", *call, arguments.cores)) for call in calls]
 
 
 def has_found(result: dict) -> bool:
@@ -123,16 +122,15 @@ def spread(values: list[float]) -> str:
     return f"median {statistics.median(values):.0f}, maximum {max(values):.0f}" if values else "none"
 
 
-def find(arguments: argparse.Namespace, run_all) -> bool:
+def find(arguments: argparse.Namespace) -> bool:
     budget = {"seconds": arguments.budget, "shrink_schedules": 0}
     met = True
     for bug in arguments.bugs:
-        results = run_all([("search", bug, seed, {}, budget, False) for seed in arguments.seeds])
+        results = search_all([(bug, seed, {}, budget, False) for seed in arguments.seeds], arguments)
         found = [result for result in results if has_found(result) and result["real_s"] <= arguments.budget]
         print(
             f"{bug}: found for {len(found)} of {len(results)} seeds; "
             f"schedules: {[result['schedules'] for result in found]}; "
-            f"CPU s: {spread([result['cpu_s'] for result in found])}; "
             f"real s: {spread([result['real_s'] for result in found])}; "
             f"runs without a result: {sum(len(result['inconclusive']) for result in results)}"
         )
@@ -140,40 +138,39 @@ def find(arguments: argparse.Namespace, run_all) -> bool:
     return met
 
 
-def expect_passes(calls: list[tuple], run_all) -> bool:
-    results = run_all(calls)
-    for (_, bug, *_), result in zip(calls, results, strict=True):
-        print(f"{bug}: {result['status']}, {result['passed']} schedules in {result['cpu_s']:.0f} CPU s")
+def expect_passes(calls: list[tuple], arguments: argparse.Namespace) -> bool:
+    results = search_all(calls, arguments)
+    for (bug, *_), result in zip(calls, results, strict=True):
+        print(f"{bug}: {result['status']}, {result['passed']} schedules in {result['real_s']:.0f} s")
         print(f"  faults: {result['coverage']}")
         for trial in filter(None, (result["failure"], *result["inconclusive"][:1])):
             print(*trial["timeline"], trial["report"], sep="\n")
     return all(result["status"] == "passed" for result in results)
 
 
-def correct(arguments: argparse.Namespace, run_all) -> bool:
+def correct(arguments: argparse.Namespace) -> bool:
     budget = {"seconds": arguments.budget}
-    return expect_passes([("search", "none", arguments.seeds[0], {}, budget, False)], run_all)
+    return expect_passes([("none", arguments.seeds[0], {}, budget, False)], arguments)
 
 
-def singles(arguments: argparse.Namespace, run_all) -> bool:
+def singles(arguments: argparse.Namespace) -> bool:
     calls = [
-        ("search", bug, arguments.seeds[0], {"max_faults": 1, "kinds": kinds}, {"schedules": 20}, False)
+        (bug, arguments.seeds[0], {"max_faults": 1, "kinds": kinds}, {"schedules": 20}, False)
         for bug in arguments.bugs
         if bug in SEQUENCE_BUGS
         for kinds in ([], ["crash"])
     ]
-    return expect_passes(calls, run_all)
+    return expect_passes(calls, arguments)
 
 
-def replay_saved(arguments: argparse.Namespace, run_all) -> bool:
+def replay_saved(arguments: argparse.Namespace) -> bool:
     cases = [(bug, seed) for seed in arguments.seeds[: arguments.saved_seeds] for bug in arguments.bugs]
-    results = run_all([("search", *case, {}, {"seconds": arguments.budget}, True) for case in cases])
+    results = search_all([(*case, {}, {"seconds": arguments.budget}, True) for case in cases], arguments)
     failures = [(case[0], result["failure"]) for case, result in zip(cases, results, strict=True)]
     failures = [(bug, failure) for bug, failure in failures if failure and failure["saved"]]
     saved = [(bug, failure["saved"]) for bug, failure in failures]
-    together, *alone = run_all(
-        [("replay", saved * arguments.replays)] + [("replay", [case]) for case in saved * arguments.replays]
-    )
+    together = in_new_process(("replay", saved * arguments.replays))
+    alone = [in_new_process(("replay", [case])) for case in saved * arguments.replays]
     groups = [result["messages"][0] for result in alone], together["messages"]
     met = len(saved) == len(cases)
     print(f"saved {len(saved)} of {len(cases)} failures")
@@ -200,7 +197,7 @@ def seed_range(text: str) -> range:
 def main() -> int:
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawTextHelpFormatter)
     parser.add_argument("--seeds", type=seed_range, default="1-10", metavar="FIRST-LAST")
-    parser.add_argument("--jobs", type=int, default=2, help="the number of concurrent processes")
+    parser.add_argument("--cores", type=int, default=2, help="the number of jobs in each search")
     parser.add_argument("--parts", nargs="+", choices=PARTS, default=PARTS)
     parser.add_argument("--bugs", nargs="+", choices=BUGS, default=BUGS)
     parser.add_argument("--budget", type=float, default=120, help="the real seconds for each search")
@@ -215,15 +212,16 @@ def main() -> int:
     sys.stdout.reconfigure(line_buffering=True)
     parts = dict(zip(PARTS, (find, correct, singles, replay_saved), strict=True))
     missed = []
-    with tempfile.TemporaryDirectory() as directory, ThreadPoolExecutor(arguments.jobs) as pool:
+    began_s = time.monotonic()
+    with tempfile.TemporaryDirectory() as directory:
         subprocess.run(["cc", "-O2", "-Wall", "-o", f"{directory}/replica", SOURCE], check=True)
         os.chdir(directory)
         Path(SCENARIO).write_text(NETWORK)
         for part in arguments.parts:
             print(f"== {part}")
-            if not parts[part](arguments, lambda calls: list(pool.map(in_new_process, calls))):
+            if not parts[part](arguments):
                 missed.append(part)
-    print(f"missed: {', '.join(missed) or 'nothing'}; {sum(os.times()[:4]):.0f} CPU s in total")
+    print(f"missed: {', '.join(missed) or 'nothing'}; {time.monotonic() - began_s:.0f} s in total")
     return bool(missed)
 
 

@@ -63,7 +63,9 @@ def test_search_finds_that_a_partition_loses_acknowledged_writes(mcast_search, m
     with pytest.raises(SearchFailure, match=r"lost \d+ of \d+ acknowledged writes") as raised:
         mcast_search(
             no_acknowledged_write_is_lost,
-            faults=Faults(kinds=["partition"], exclude=["client"], window=(0, 18), durations=(3, 18)),
+            faults=Faults(
+                kinds=["partition"], exclude=["client"], max_faults=6, window=(0, 18), durations=(3, 18)
+            ),
             budget=Budget(schedules=20, shrink_schedules=3, shrink_seconds=math.inf),
             save=False,
         )

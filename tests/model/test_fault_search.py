@@ -1,6 +1,8 @@
 """The fault search: the generated schedules, the search loop and ``mcast search``."""
 
 import json
+import os
+import signal
 import sys
 from itertools import combinations, islice
 from pathlib import Path
@@ -53,7 +55,7 @@ class FakeSubject:
         self.failures = failures
         self.runs = []
 
-    def run(self, schedule):
+    def run(self, schedule, label):
         self.runs.append(schedule)
         return Trial(schedule=schedule, failures=tuple(self.failures(schedule)), report="the report")
 
@@ -172,6 +174,55 @@ def test_interruption_keeps_the_best_result(fails, code):
     assert len(result.failure.schedule) < len(result.original) if fails else len(result.passed) == 3
 
 
+def test_replay_that_ends_with_an_error_is_not_called_unrepeatable():
+    def failures(schedule):
+        if len(subject.runs) == 3:
+            raise LabError("the kernel died")
+        return ["bug"] * bool(schedule)
+
+    subject = FakeSubject(failures)
+    result = subject.search(shrink_schedules=0)
+    assert (result.exit_code, result.replayed) == (ExitCode.FAILED, None)
+    assert "the kernel died" in str(result)
+    assert "did NOT occur again" not in str(result)
+
+
+@pytest.mark.parametrize(
+    ("one_in", "code", "summary"),
+    [(3, ExitCode.PASSED, "2 schedules passed, 4 skipped"), (15, ExitCode.UNVERIFIED, "passed, 19 skipped")],
+)
+def test_skipped_schedules_are_replaced_unless_nearly_all_are_skipped(one_in, code, summary):
+    class ConflictingSubject(FakeSubject):
+        def run(self, schedule, label):
+            is_skipped = int(label) % one_in > 0
+            return Trial(schedule=schedule, problem="a conflict" * is_skipped, is_skipped=is_skipped)
+
+    result = ConflictingSubject(None).search(schedules=2)
+    assert result.exit_code is code
+    assert summary in result.summary
+    assert ("too few schedules ran" in str(result)) is (code is ExitCode.UNVERIFIED)
+
+
+def test_parallel_search_runs_in_workers_and_has_the_same_result():
+    subjects = {jobs: FakeSubject(crash_during_long_partition) for jobs in (1, 3)}
+    alone, parallel = (subject.search(jobs=jobs, shrink_schedules=3) for jobs, subject in subjects.items())
+    assert alone.passed
+    assert (parallel.passed, parallel.as_data()) == (alone.passed, alone.as_data())
+    assert len(subjects[3].runs) == len(subjects[1].runs) - alone.schedules
+
+
+def test_killed_worker_is_an_error():
+    parent = os.getpid()
+
+    def failures(_):
+        if os.getpid() != parent:
+            signal.raise_signal(signal.SIGKILL)
+        return []
+
+    with pytest.raises(LabError, match="a worker of the search was killed"):
+        FakeSubject(failures).search(jobs=2)
+
+
 def test_search_ends_when_no_other_schedule_exists():
     only = {"kinds": "crash", "targets": "n1", "max_faults": 1, "window": (0, 5), "durations": (5, 5)}
     result = FakeSubject(lambda _: [], **only).search(seconds=1000)
@@ -208,7 +259,14 @@ def search(tmp_path, monkeypatch, capsys):
 
 def test_command_saves_a_minimal_scenario_that_fails(search):
     code, output = search(
-        "short-gaps", "--kind", "link-down", "--kind", "partition", "--shrink-schedules=5", "--json"
+        "short-gaps",
+        "--kind",
+        "link-down",
+        "--kind",
+        "partition",
+        "--max-faults=4",
+        "--shrink-schedules=5",
+        "--json",
     )
     failure = json.loads(output[output.index("{") : output.rindex("}") + 1])["failure"]
     assert (code, len(failure["faults"]), failure["replayed"]) == (ExitCode.FAILED, 1, True)
@@ -219,7 +277,7 @@ def test_command_saves_a_minimal_scenario_that_fails(search):
 
 
 def test_command_reports_the_coverage_of_a_pass(search):
-    code, output = search("recovers", "--schedules", "12", "--window", "20s", "80s")
+    code, output = search("recovers", "--schedules", "12", "--jobs=2", "--window", "20s", "80s")
     assert code is ExitCode.PASSED, output
     assert "12 schedules passed (faults: " in output
     assert "between 20 s and 80 s; target nodes: n1, n2, n3, client" in output

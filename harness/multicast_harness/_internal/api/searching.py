@@ -10,7 +10,6 @@ from typing import Any
 
 from multicast_harness._internal.api.scenarios import FilePath, Source, check_backend, plan_of, variant_of
 from multicast_harness._internal.engine.runner import backends
-from multicast_harness._internal.engine.runner.dispatch import Runs
 from multicast_harness._internal.engine.runner.folder import DEFAULT_PARENT
 from multicast_harness._internal.engine.runner.request import RunRequest
 from multicast_harness._internal.errors import ArgumentError
@@ -63,27 +62,26 @@ def search_faults(  # noqa: PLR0913  independent options
         backend = backends.first_available((backends.VIRTUAL, backends.DEFAULT))
     backend = backend or backends.MODEL
     check_backend(backend)
-    with Runs(jobs=1) as runs:
-        subject: Subject
-        if invariant is not None:
-            name = re.sub(r"\W", "", getattr(invariant, "__name__", "invariant"))
-            options = {"name": name, "backend": backend, "folder": parent, **lab_options}
-            options |= {"directory": directory, "allow_host_control": allow_host_control}
-            saved = Path(schedules_folder or Path(directory, SCHEDULES_FOLDER, name))
-            subject = FunctionSubject(invariant, variant, faults, plan.seed, saved, options)
-        elif lab_options:
-            raise ArgumentError("invariant", f"{', '.join(lab_options)} can be used only with a function")
-        else:
-            request = RunRequest(
-                plan=plan,
-                backend=backend,
-                parent=parent,
-                allow_programs=allow_programs,
-                allow_host_control=allow_host_control,
-            )
-            subject = ScenarioSubject(variant, request, faults, runs)
-        result = SearchResult(name=plan.name, backend=backend, seed=plan.seed, space=subject.space)
-        Search(subject, result, budget or Budget(), on_progress).run(shard, save=save)
+    subject: Subject
+    if invariant is not None:
+        name = re.sub(r"\W", "", getattr(invariant, "__name__", "invariant"))
+        options = {"name": name, "backend": backend, "folder": parent, **lab_options}
+        options |= {"directory": directory, "allow_host_control": allow_host_control}
+        saved = Path(schedules_folder or Path(directory, SCHEDULES_FOLDER, name))
+        subject = FunctionSubject(invariant, variant, faults, plan.seed, saved, options)
+    elif lab_options:
+        raise ArgumentError("invariant", f"{', '.join(lab_options)} can be used only with a function")
+    else:
+        request = RunRequest(
+            plan=plan,
+            backend=backend,
+            parent=parent,
+            allow_programs=allow_programs,
+            allow_host_control=allow_host_control,
+        )
+        subject = ScenarioSubject(variant, request, faults)
+    result = SearchResult(name=plan.name, backend=backend, seed=plan.seed, space=subject.space)
+    Search(subject, result, budget or Budget(), on_progress).run(shard, save=save)
     return result
 
 

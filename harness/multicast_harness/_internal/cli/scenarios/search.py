@@ -27,7 +27,7 @@ the extra multicast-harness[search].
 
 \b
 Examples:
-  mcast search ring.scenario.yaml --budget 60s
+  mcast search ring.scenario.yaml --budget 60s --jobs 4
   mcast search ring.scenario.yaml --kind partition --kind crash --max-faulty 1
   mcast search ring.scenario.yaml --window 30s 400s --durations 10s 300s
   mcast search app.scenario.yaml --allow-programs --exclude client
@@ -36,7 +36,7 @@ Examples:
 Exit codes:
   0 every schedule passed
   1 a schedule failed, or the scenario fails without any fault
-  7 no schedule failed, but a run had no result, or no schedule could run
+  7 no schedule failed, but a run had no result, or too few schedules could run
 """
 _DURATION = click.types.FuncParamType(duration.parse)
 _COUNT = click.IntRange(1)
@@ -49,6 +49,7 @@ _COUNT = click.IntRange(1)
     "--schedules", type=_COUNT, metavar="N",
     help=f"Stop after N schedules. The default is {DEFAULT_SCHEDULES}, unless you specify --budget.",
 )  # fmt: skip
+@click.option("--jobs", type=_COUNT, metavar="N", default=1, help="Run N schedules in parallel.")
 @click.option(
     "--kind", "kinds", multiple=True, metavar="KIND",
     help=f"Inject only this kind of fault: {', '.join(KINDS)}. Can be repeated.",
@@ -91,6 +92,7 @@ def command(*, wants_json: bool, strict: bool, all_assumptions: bool, **options:
     budget = Budget(
         schedules=options.pop("schedules"),
         seconds=options.pop("budget"),
+        jobs=options.pop("jobs"),
         shrink_schedules=options.pop("shrink_schedules"),
         shrink_seconds=options.pop("shrink_budget"),
     )

@@ -1,6 +1,6 @@
 """Compute a batch of results in this process, and switch to parallel workers if the batch is slow.
 
-Each worker handles one task at a time. Only the task index and its result are passed between processes.
+Each worker handles one task at a time. Only the task and its result are passed between processes.
 Ctrl-C terminates the workers immediately.
 """
 
@@ -10,10 +10,15 @@ import os
 import signal
 import time
 import warnings
-from collections.abc import Callable, Generator, Iterable
-from typing import TypeVar
+from collections.abc import Callable, Generator, Iterable, Iterator
+from contextlib import contextmanager
+from itertools import islice
+from typing import TYPE_CHECKING, Any, TypeVar
 
 from multicast_harness._internal.net.sockets.platform import cores, is_linux
+
+if TYPE_CHECKING:
+    from concurrent.futures import Future
 
 PARALLEL_AFTER_S = 0.5
 """The time, in seconds, for which a batch runs in this process before worker processes take over the
@@ -23,6 +28,7 @@ Starting the workers takes about 30 ms.
 """
 
 Answer = TypeVar("Answer")
+_Task = TypeVar("_Task")
 
 
 def answers(
@@ -43,6 +49,29 @@ def answers(
             return
 
 
+def answers_to_stream(ask: Callable[[_Task], Answer], tasks: Iterable[_Task], jobs: int) -> Generator[Answer]:
+    """Yield the result of each task in order, computed by ``jobs`` workers or, for one job, by this process.
+
+    A task is taken only when a worker is free, so ``tasks`` may be endless. Closing the generator terminates
+    the workers. Raises BrokenExecutor if a worker is killed.
+    """
+    if jobs == 1 or not is_linux():
+        yield from map(ask, tasks)
+        return
+    from concurrent.futures import FIRST_COMPLETED, wait  # noqa: PLC0415  needed only for workers
+
+    with _workers(ask, jobs) as submit:
+
+        def finish() -> Iterator[tuple[int, Answer]]:
+            waiting = enumerate(tasks)
+            running: set[Future[tuple[int, Answer]]] = set()
+            while running := running | {submit(*task) for task in islice(waiting, jobs - len(running))}:
+                done, running = wait(running, return_when=FIRST_COMPLETED)
+                yield from (future.result() for future in done)
+
+        yield from in_index_order(finish())
+
+
 def in_index_order(arriving: Iterable[tuple[int, Answer]]) -> Generator[Answer]:
     """Yield results in index order, each as soon as all earlier results have arrived."""
     early: dict[int, Answer] = {}
@@ -54,7 +83,7 @@ def in_index_order(arriving: Iterable[tuple[int, Answer]]) -> Generator[Answer]:
             due += 1
 
 
-_asked: Callable[[int], object] | None = None
+_asked: Callable[[Any], object] | None = None
 """The function that a worker process calls for each task.
 
 The worker inherits the function from its parent.
@@ -64,8 +93,20 @@ The worker inherits the function from its parent.
 def _in_parallel(
     ask: Callable[[int], Answer], numbers: range, processes: int
 ) -> Generator[tuple[int, Answer]]:
-    import multiprocessing  # noqa: PLC0415  needed only for long batches
-    from concurrent.futures import ProcessPoolExecutor, as_completed  # noqa: PLC0415
+    from concurrent.futures import as_completed  # noqa: PLC0415  needed only for workers
+
+    with _workers(ask, processes) as submit:
+        for future in as_completed([submit(number, number) for number in numbers]):
+            yield future.result()
+
+
+@contextmanager
+def _workers(
+    ask: Callable[[_Task], Answer], processes: int
+) -> Iterator[Callable[[int, _Task], Future[tuple[int, Answer]]]]:
+    """Yield a function that submits a task with its index. An exception terminates the workers."""
+    import multiprocessing  # noqa: PLC0415  needed only for workers
+    from concurrent.futures import ProcessPoolExecutor  # noqa: PLC0415
 
     others = frozenset(child.pid for child in multiprocessing.active_children())
     executor = ProcessPoolExecutor(
@@ -74,24 +115,25 @@ def _in_parallel(
         initializer=_init_worker,
         initargs=(ask, os.getpid()),
     )
-    ended = False
-    try:
+
+    def submit(number: int, task: _Task) -> Future[tuple[int, Any]]:
         with warnings.catch_warnings():
             # Python 3.12 warns about forking with threads, but the workers use no locks of other threads.
             warnings.simplefilter("ignore", DeprecationWarning)
-            found = [executor.submit(_answer, number) for number in numbers]
-        for future in as_completed(found):
-            yield future.result()  # type: ignore[misc]  # the processes run ``ask``
-        ended = True
+            return executor.submit(_answer, number, task)
+
+    try:
+        yield submit
+    except BaseException:
+        for child in multiprocessing.active_children():
+            if child.pid not in others:
+                child.terminate()
+        raise
     finally:
-        if not ended:
-            for child in multiprocessing.active_children():
-                if child.pid not in others:
-                    child.terminate()
         executor.shutdown(cancel_futures=True)
 
 
-def _init_worker(ask: Callable[[int], object], parent: int) -> None:
+def _init_worker(ask: Callable[[Any], object], parent: int) -> None:
     """Initialise a worker process so that it exits with its parent and lets the parent handle Ctrl-C."""
     from multicast_harness._internal.engine.runner.workers import die_with_parent  # noqa: PLC0415
 
@@ -101,6 +143,6 @@ def _init_worker(ask: Callable[[int], object], parent: int) -> None:
     _asked = ask
 
 
-def _answer(number: int) -> tuple[int, object]:
+def _answer(number: int, task: object) -> tuple[int, object]:
     assert _asked is not None
-    return number, _asked(number)
+    return number, _asked(task)

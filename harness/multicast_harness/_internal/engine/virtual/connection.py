@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import os
 from contextlib import ExitStack
 from pathlib import Path
 
@@ -14,6 +15,7 @@ from multicast_harness._internal.plan.types.model import Plan
 
 _idle: dict[Path, list[GuestKernel]] = {}
 """The guest kernels that earlier tests have left in a clean state, keyed by the kernel executable."""
+os.register_at_fork(after_in_child=_idle.clear)  # a child process must start its own kernels
 
 
 class GuestConnection:

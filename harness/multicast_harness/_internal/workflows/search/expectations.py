@@ -2,12 +2,13 @@
 
 from __future__ import annotations
 
+import shutil
 from dataclasses import replace
 from pathlib import Path
 
 from multicast_harness import shipped
 from multicast_harness._internal.analysis.verdicts.judge import Status
-from multicast_harness._internal.engine.common.programs import DATE_VARIABLE, default_settings
+from multicast_harness._internal.engine.common.programs import default_settings
 from multicast_harness._internal.engine.runner import backends
 from multicast_harness._internal.engine.runner.dispatch import Runs
 from multicast_harness._internal.engine.runner.outcome import Outcome
@@ -33,7 +34,7 @@ _DEFAULT_WINDOW = (0.1, 0.5)
 class ScenarioSubject:
     """Runs a scenario with additional steps. ``request`` has the original plan and the lab's options."""
 
-    def __init__(self, variant: LoadedVariant, request: RunRequest, faults: Faults, runs: Runs) -> None:
+    def __init__(self, variant: LoadedVariant, request: RunRequest, faults: Faults) -> None:
         plan = request.plan
         if not plan.expectations:
             raise ArgumentError("scenario", f'{plan.name} has no invariant; add an "expect" section')
@@ -45,13 +46,14 @@ class ScenarioSubject:
         self.space = FaultSpace(variant, plan, faults, (start_s, end_s))
         self._variant = variant
         self._request = request
+        self._settings = f"seed: {plan.seed}\nduration: {duration(plan.duration_s)}\n"
+        """The keys that a saved scenario needs to repeat a run."""
+        if plan.programs and request.backend.startswith(backends.VIRTUAL):
+            self._settings += f"date: {default_settings(Path(), planned_date=plan.date).start_date}\n"
         self._warnings = build(self._with_faults(())).warnings
-        self._runs = runs
-        self._run_count = 0
-        self._retained = 0
         self._saved: dict[Schedule, Path] = {}
 
-    def run(self, schedule: Schedule) -> Trial:
+    def run(self, schedule: Schedule, label: str) -> Trial:
         """Run a schedule, from its regression test if it has been saved."""
         saved = self._saved.get(schedule)
         try:
@@ -61,17 +63,18 @@ class ScenarioSubject:
         # A step without effect means that the scenario's own timeline changes the same link or querier.
         if not saved and (conflicts := [found for found in plan.warnings if found not in self._warnings]):
             return Trial(schedule=schedule, problem=conflicts[0].message, is_skipped=True)
-        outcome = self._execute(plan)
+        outcome = self._execute(plan, label)
         failed = [index for index, verdict in enumerate(outcome.verdicts) if verdict.status is Status.FAILED]
         trial = Trial(schedule=schedule, assumptions=outcome.assumptions)
         if outcome.status is Status.PASSED:
+            if outcome.folder is not None:
+                shutil.rmtree(outcome.folder, ignore_errors=True)
             return trial
-        self._retained += 1
         report = render(
             plan,
             outcome.verdicts,
             run_folder=outcome.folder,
-            replay=self._replay_command(outcome) if saved or not schedule else "",
+            replay=outcome.replay if saved or not schedule else "",
             colour=False,
             real_s=outcome.real_s,
             backend=outcome.backend,
@@ -101,9 +104,7 @@ class ScenarioSubject:
         return self._saved[schedule]
 
     def _with_faults(self, schedule: Schedule) -> LoadedVariant:
-        plan = self._request.plan
-        text = f"seed: {plan.seed}\nduration: {duration(plan.duration_s)}\n"
-        changes = parse(f"{text}timeline: [{', '.join(timeline(schedule))}]", _GENERATED)
+        changes = parse(f"{self._settings}timeline: [{', '.join(timeline(schedule))}]", _GENERATED)
 
         def append(tree: Mapping) -> Mapping:
             merged = merge(tree, changes, append=APPENDED)
@@ -112,25 +113,18 @@ class ScenarioSubject:
 
         return revise_variant(self._variant, early=lambda tree: tree, late=append)
 
-    def _execute(self, plan: Plan) -> Outcome:
+    def _execute(self, plan: Plan, label: str) -> Outcome:
         if self._request.backend == backends.MODEL:
             outcome = predict(plan).outcome
         else:
-            # Each run replaces the previous run folder, unless that run did not pass.
-            self._run_count += 1
-            key = str(self._run_count)
-            self._runs.submit(key, replace(self._request, plan=plan, suffix=f"-{self._retained}"))
-            outcome = self._runs.wait(key)
+            with Runs(jobs=1) as runs:
+                runs.submit(label, replace(self._request, plan=plan, suffix=f"-{label}"))
+                outcome = runs.wait(label)
         if outcome.interrupted:
             raise KeyboardInterrupt
         if outcome.error is not None:
             raise outcome.error
         return outcome
-
-    def _replay_command(self, outcome: Outcome) -> str:
-        if outcome.plan.programs and outcome.backend.startswith(backends.VIRTUAL):
-            return f"{DATE_VARIABLE}={default_settings(Path()).start_date} {outcome.replay}"
-        return outcome.replay
 
 
 def _end_s(expectation: expected.Expectation) -> float:

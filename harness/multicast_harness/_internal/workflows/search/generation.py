@@ -31,30 +31,30 @@ class _FailedError(Exception):
 
 
 class Generator:
-    """Generates the schedules for one seed, and shrinks the last schedule that it generated."""
+    """Generates the schedules for one seed, and shrinks any of them."""
 
     def __init__(self, space: FaultSpace, seed: str) -> None:
         self._space = space
         self._rng = Random(seed)  # noqa: S311  not cryptography
-        self._entropy = b""
+        self._entropy: dict[Schedule, bytes] = {(): b""}
+        """The random bytes from which each known schedule was generated."""
 
     def schedules(self) -> Iterator[Schedule]:
         """Yield distinct schedules that contain faults, until no new schedule turns up."""
         drawn: list[Schedule] = []
         test = self._hypothesis_test(drawn.append)
-        known: set[Schedule] = {()}
         repeats = 0
         while repeats < _MAX_REPEATS:
-            self._entropy = self._rng.randbytes(_BYTES_PER_FAULT * (self._space.faults.max_faults + 1))
-            test.hypothesis.fuzz_one_input(self._entropy)
+            entropy = self._rng.randbytes(_BYTES_PER_FAULT * (self._space.faults.max_faults + 1))
+            test.hypothesis.fuzz_one_input(entropy)
             schedule = drawn.pop() if drawn else ()
-            repeats = repeats + 1 if schedule in known else 0
-            if schedule not in known:
-                known.add(schedule)
+            repeats = repeats + 1 if schedule in self._entropy else 0
+            if schedule not in self._entropy:
+                self._entropy[schedule] = entropy
                 yield schedule
 
-    def shrink(self, fails: Callable[[Schedule], bool]) -> bool:
-        """Call ``fails`` with ever simpler versions of the last schedule, which must fail.
+    def shrink(self, original: Schedule, fails: Callable[[Schedule], bool]) -> bool:
+        """Call ``fails`` with ever simpler versions of a generated schedule, which must fail.
 
         Return False if Hypothesis may have stopped because of its own time limit.
         """
@@ -65,7 +65,7 @@ class Generator:
 
         test = self._hypothesis_test(check)
         with suppress(_FailedError):
-            test.hypothesis.fuzz_one_input(self._entropy)  # stores the example in the in-memory database
+            test.hypothesis.fuzz_one_input(self._entropy[original])  # stores the example in the database
         began_s = time.monotonic()
         with suppress(_FailedError):
             test()
@@ -101,6 +101,6 @@ class Generator:
             strategies.sampled_from(space.durations_s),
             strategies.sampled_from(space.starts_s),
         )
-        # A lab costs the same for any number of faults, so long schedules are the best use of the budget.
+        # A fault costs far less than a new lab, so long schedules are the best use of the budget.
         most = space.faults.max_faults
         return draw(strategies.lists(choice, min_size=(most + 1) // 2, max_size=most))

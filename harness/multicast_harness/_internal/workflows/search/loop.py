@@ -7,13 +7,17 @@ import time
 import traceback
 from collections import Counter
 from collections.abc import Callable, Hashable
+from concurrent.futures import BrokenExecutor
+from contextlib import closing
 from dataclasses import dataclass, replace
+from itertools import takewhile
 from pathlib import Path
 from typing import TYPE_CHECKING, Protocol
 
-from multicast_harness._internal.errors import ArgumentError, HarnessError, HostError
+from multicast_harness._internal.engine.batch.processes import answers_to_stream
+from multicast_harness._internal.errors import ArgumentError, HarnessError, HostError, LabError
 from multicast_harness._internal.text import count
-from multicast_harness._internal.workflows.search.result import SearchResult
+from multicast_harness._internal.workflows.search.result import MAX_SKIPS_PER_RUN, SearchResult
 from multicast_harness._internal.workflows.search.schedule import Fault, Schedule, Trial
 from multicast_harness._internal.workflows.search.space import FaultSpace
 
@@ -25,20 +29,22 @@ DEFAULT_SCHEDULES = 100
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class Budget:
-    """Limits the effort of a search. A run that has started always finishes."""
+    """Limits the effort of a search. The limits on real time never interrupt a run."""
 
     schedules: int | None = None
     """The number of schedules with faults. The default is 100, unless ``seconds`` is set."""
     seconds: float | None = None
     """The real time for finding a failure."""
+    jobs: int = 1
+    """The number of schedules that run at the same time, in forked processes if there are several."""
     shrink_schedules: int = 100
     """The number of runs for shrinking a failure."""
     shrink_seconds: float = 120
     """The real time for shrinking a failure."""
 
     def __post_init__(self) -> None:
-        if any(limit is not None and not limit > 0 for limit in (self.schedules, self.seconds)):
-            raise ArgumentError("budget", "the number of schedules and the time must be positive")
+        if any(limit is not None and not limit > 0 for limit in (self.schedules, self.seconds, self.jobs)):
+            raise ArgumentError("budget", "the numbers of schedules and jobs and the time must be positive")
         if min(self.shrink_schedules, self.shrink_seconds) < 0:
             raise ArgumentError("budget", "the limits for shrinking cannot be negative")
 
@@ -48,8 +54,8 @@ class Subject(Protocol):
 
     space: FaultSpace
 
-    def run(self, schedule: Schedule) -> Trial:
-        """Run a schedule and evaluate the invariant."""
+    def run(self, schedule: Schedule, label: str) -> Trial:
+        """Run a schedule and evaluate the invariant. The ``label`` distinguishes the run's folder."""
 
     def save(self, schedule: Schedule) -> Path:
         """Save a schedule as a regression test. Raises HostError."""
@@ -83,7 +89,8 @@ class Search:
     def run(self, stream: str, *, save: bool) -> None:
         """Run the search. Searches with the same seed and different ``stream`` try different schedules.
 
-        Raises HarnessError if Hypothesis is missing or the schedule without faults cannot run.
+        Raises HarnessError if Hypothesis is missing, if the schedule without faults cannot run, or if a
+        worker is killed.
         """
         __tracebackhide__ = True
         result = self._result
@@ -94,6 +101,8 @@ class Search:
                 _Shrinker(self._try, result, self._budget, self._on_progress).shrink(generator)
         except KeyboardInterrupt:
             result.interrupted = True
+        except BrokenExecutor:
+            raise LabError("a worker of the search was killed; it may have run out of memory") from None
         if result.failure is not None and result.failure.schedule:
             self._confirm(result.failure, save=save)
 
@@ -103,25 +112,29 @@ class Search:
         deadline_s = time.monotonic() + (budget.seconds or math.inf)
         limit = budget.schedules or (math.inf if budget.seconds else DEFAULT_SCHEDULES)
         self._on_progress("running the schedule without faults")
-        baseline = self._subject.run(())
+        baseline = self._subject.run((), "0")
         result.add(baseline)
         if baseline.failures or baseline.problem:
             return
-        for number, schedule in enumerate(generator.schedules(), 1):
-            if number > limit or time.monotonic() >= deadline_s:
-                return
-            of_limit = "" if limit == math.inf else f" of {limit}"
-            self._on_progress(f"schedule {number}{of_limit}: {', '.join(fault.kind for fault in schedule)}")
-            result.add(self._try(schedule))
-            result.schedules = number
-            if result.failure is not None:
-                return
-        result.exhausted = True
+        in_time = takewhile(lambda _: time.monotonic() < deadline_s, generator.schedules())
+        tasks = ((schedule, str(number)) for number, schedule in enumerate(in_time, 1))
+        of_limit = "" if limit == math.inf else f" of {limit}"
+        self._on_progress(f"schedule 1{of_limit}")
+        # The trials arrive in the order of their schedules, so the number of jobs does not affect the result.
+        with closing(answers_to_stream(lambda task: self._try(*task), tasks, budget.jobs)) as trials:
+            for trial in trials:
+                result.add(trial)
+                result.schedules += not trial.is_skipped
+                has_given_up = len(result.skipped) > MAX_SKIPS_PER_RUN * limit
+                if result.failure is not None or result.schedules >= limit or has_given_up:
+                    return
+                self._on_progress(f"schedule {result.schedules + 1}{of_limit}")
+        result.exhausted = time.monotonic() < deadline_s
 
-    def _try(self, schedule: Schedule) -> Trial:
+    def _try(self, schedule: Schedule, label: str) -> Trial:
         """Run a schedule. An error makes only this run inconclusive."""
         try:
-            return self._subject.run(schedule)
+            return self._subject.run(schedule, label)
         except HarnessError as error:
             return Trial(schedule=schedule, problem=str(error))
         except Exception:  # noqa: BLE001  reported in the result, which then cannot be a pass
@@ -138,9 +151,12 @@ class Search:
             return
         self._on_progress("replaying the minimal schedule")
         try:
-            replay = self._try(failure.schedule)
+            replay = self._try(failure.schedule, "replay")
         except KeyboardInterrupt:
             result.interrupted = True
+            return
+        if replay.problem:
+            result.add(replay)
             return
         result.replayed = failure.failures[0] in replay.failures
         if result.replayed:
@@ -152,7 +168,7 @@ class _Shrinker:
 
     def __init__(
         self,
-        run: Callable[[Schedule], Trial],
+        run: Callable[[Schedule, str], Trial],
         result: SearchResult,
         budget: Budget,
         on_progress: Callable[[str], None],
@@ -169,24 +185,27 @@ class _Shrinker:
 
     def shrink(self, generator: Generator) -> None:
         """Shrink until no simpler schedule fails, or the budget is spent."""
-        original = set(self._best)
+        original = self._best
         try:
             # Removing faults gains the most, so it comes first. Hypothesis would start with their times.
             self._remove_faults()
-            removed = original - set(self._best)
-            is_finished = generator.shrink(lambda schedule: self._fails(_without(schedule, removed)))
+            removed = set(original) - set(self._best)
+            is_finished = generator.shrink(original, lambda simpler: self._fails(_without(simpler, removed)))
             self._remove_faults()
         except _ShrinkLimit:
             return
         self._result.is_minimal = is_finished
 
     def _remove_faults(self) -> None:
-        """Remove faults, starting with the last, until each remaining fault is necessary."""
-        before: Schedule = ()
-        while before != self._best:
+        """Remove ever smaller groups of faults, as in delta debugging, until each fault is necessary."""
+        size = len(self._best)
+        while size:
             before = self._best
-            for fault in reversed(before):
-                self._fails(_without(self._best, {fault}))
+            size = max(1, min(size, len(before) // 2))
+            for first in reversed(range(0, len(before), size)):
+                self._fails(_without(self._best, set(before[first : first + size])))
+            if self._best == before:
+                size //= 2
 
     def _fails(self, schedule: Schedule) -> bool:
         if schedule in self._known:
@@ -199,7 +218,7 @@ class _Shrinker:
             raise _ShrinkLimit
         result.shrink_runs += 1
         self._on_progress(f"shrinking, run {result.shrink_runs}: {count(len(self._best), 'fault')} left")
-        trial = self._run(schedule)
+        trial = self._run(schedule, f"shrink-{result.shrink_runs}")
         if trial.problem:
             result.add(trial)
         self._known[schedule] = self._violation in trial.failures

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import contextlib
 import datetime
+import shutil
 import traceback
 from collections.abc import Callable, Iterator, Mapping
 from contextlib import contextmanager
@@ -139,10 +140,14 @@ class Experiment:
                 yield lab
 
     def run(self, invariant: Invariant, lab: Lab) -> None:
-        """Call an invariant. Raises ArgumentError if it returns before all faults have occurred."""
+        """Call an invariant. Raises ArgumentError if it returns before all faults have occurred.
+
+        Raises LabFailure if a program has exited unexpectedly, even if the invariant has caught that failure.
+        """
         __tracebackhide__ = True
         nemesis = Nemesis(lab, self.faults, self.duration_s)
         invariant(lab, nemesis)
+        lab._session.raise_problems(again=True)
         if not nemesis.is_finished:
             raise ArgumentError("invariant", "the invariant returned before the faults; call nemesis.run")
 
@@ -159,21 +164,20 @@ class FunctionSubject:
         directory: Path,
         options: Mapping[str, Any],
     ) -> None:
-        self.space = FaultSpace(variant, LiveScenario(variant=variant, at_rest=True).plan(), faults, _WINDOW)
-        date = default_settings(Path()).start_date
+        plan = LiveScenario(variant=variant, at_rest=True).plan()
+        self.space = FaultSpace(variant, plan, faults, _WINDOW)
+        date = default_settings(Path(), planned_date=plan.date).start_date
         self._experiment = Experiment(seed=seed, date=date, duration_s=self.space.window[1], faults=())
         self._invariant = invariant
         self._variant = variant
         self._directory = directory
         self._options = options
-        self._retained = 0
 
-    def run(self, schedule: Schedule) -> Trial:
+    def run(self, schedule: Schedule, label: str) -> Trial:
         """Run the invariant with a schedule. Exceptions other than failed assertions propagate."""
         __tracebackhide__ = True
         experiment = replace(self._experiment, faults=schedule)
-        options = {**self._options, "name": f"{self._options['name']}-{self._retained}"}
-        self._retained += 1  # the next run replaces this run's folder only if this run passes
+        options = {**self._options, "name": f"{self._options['name']}-{label}"}
         lab = None
         try:
             with experiment.open_lab(self._variant, **options) as lab:
@@ -183,7 +187,7 @@ class FunctionSubject:
             if lab is None or (_is_internal(frames[-1]) and not isinstance(error, LabFailure)):
                 raise
             return _failed_trial(schedule, error, frames, lab)
-        self._retained -= 1
+        shutil.rmtree(lab.folder, ignore_errors=True)
         return Trial(schedule=schedule, assumptions=lab.assumptions)
 
     def save(self, schedule: Schedule) -> Path:

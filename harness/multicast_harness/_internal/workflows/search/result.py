@@ -17,6 +17,9 @@ from multicast_harness._internal.text import count
 from multicast_harness._internal.workflows.search.schedule import Schedule, Trial, timeline
 from multicast_harness._internal.workflows.search.space import KINDS, FaultSpace
 
+MAX_SKIPS_PER_RUN = 9
+"""With more skips for each schedule that ran, a search has covered too few of the selected faults to pass."""
+
 
 @dataclass(slots=True, kw_only=True)
 class SearchResult:
@@ -27,7 +30,7 @@ class SearchResult:
     seed: int
     space: FaultSpace = field(repr=False)
     schedules: int = 0
-    """The number of schedules with faults that were tried, up to and including the first failure."""
+    """The number of schedules with faults that ran, up to and including the first failure."""
     passed: list[Schedule] = field(default_factory=list, repr=False)
     """The schedules with faults that passed before the first failure."""
     inconclusive: list[Trial] = field(default_factory=list, repr=False)
@@ -40,7 +43,7 @@ class SearchResult:
     is_minimal: bool = False
     """Whether the shrinking finished within its budget."""
     replayed: bool | None = None
-    """Whether the minimal schedule failed again, or None if it was not replayed."""
+    """Whether the minimal schedule failed again, or None if there was no conclusive replay."""
     saved: Path | None = None
     save_error: str = ""
     exhausted: bool = False
@@ -67,9 +70,13 @@ class SearchResult:
             return ExitCode.FAILED
         if self.interrupted:
             return ExitCode.INTERRUPTED
-        if self.inconclusive or not self.passed or (self.strict and self.assumptions):
+        if self.inconclusive or not self.passed or self._is_mostly_skipped:
             return ExitCode.UNVERIFIED
-        return ExitCode.PASSED
+        return ExitCode.UNVERIFIED if self.strict and self.assumptions else ExitCode.PASSED
+
+    @property
+    def _is_mostly_skipped(self) -> bool:
+        return len(self.skipped) > MAX_SKIPS_PER_RUN * self.schedules
 
     @property
     def coverage(self) -> dict[str, int]:
@@ -146,7 +153,7 @@ class SearchResult:
         yield {
             True: "the failure occurred again in a replay",
             False: "the failure did NOT occur again in a replay, so the run is not repeatable",
-            None: "the schedule was not replayed",
+            None: "the replay was interrupted or had no result, so the run may not be repeatable",
         }[self.replayed]
         if self.saved or self.save_error:
             yield f"saved as {self.saved}" if self.saved else f"not saved: {self.save_error}"
@@ -156,6 +163,8 @@ class SearchResult:
         if self.skipped:
             yield f"skipped {count(len(self.skipped), 'schedule')} that the scenario rules out; the first:"
             yield f"  {self.skipped[0].problem}"
+        if self._is_mostly_skipped and self.failure is None:
+            yield "too few schedules ran; exclude the devices or the times that the scenario's timeline uses"
         if self.inconclusive:
             first = self.inconclusive[0]
             yield f"{count(len(self.inconclusive), 'run')} had no result; the first:"

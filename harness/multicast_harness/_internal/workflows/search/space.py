@@ -55,7 +55,7 @@ class Faults:
     """The nodes, groups of nodes, switches and routers that may fail. The default is all of them."""
     exclude: Sequence[str] = ()
     """The devices that never fail."""
-    max_faults: int = 6
+    max_faults: int = 12
     """The maximum number of faults in a schedule."""
     max_faulty: int | None = None
     """The maximum number of nodes that are faulty at the same time."""

@@ -66,6 +66,7 @@ class Session:
         """The functions that ``advance`` calls when the lab reaches their times, in chronological order."""
         self._scenario = scenario
         self._problems: list[Execution] = []
+        self._reported: list[Execution] = []
         with ExitStack() as stack:
             stack.callback(folder.release)
             recorder = stack.enter_context(Recorder(folder.records))
@@ -180,11 +181,14 @@ class Session:
         """
         if execution.exited is not None and not execution.exited.exceeded_limit:
             self._problems = [other for other in self._problems if other is not execution]
+            self._reported = [other for other in self._reported if other is not execution]
 
-    def raise_problems(self) -> None:
-        """Raise LabFailure for the unexpected exits that have not been reported yet."""
+    def raise_problems(self, *, again: bool = False) -> None:
+        """Raise LabFailure for the unexpected exits. Each exit is reported once, unless ``again`` is true."""
         __tracebackhide__ = True
-        problems, self._problems = self._problems, []
+        new, self._problems = self._problems, []
+        self._reported += new
+        problems = self._reported if again else new
         exits = [execution.exited for execution in problems if execution.exited is not None]
         if exits:
             raise LabFailure("\n".join(dict.fromkeys(map(_describe_exit, exits))))
