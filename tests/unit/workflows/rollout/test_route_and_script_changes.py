@@ -83,6 +83,8 @@ def test_routing_change_of_a_vtep_depends_on_its_addresses(check_switches, befor
         ("/int dis ether1", "unverified"),
         (r":global cleanup; \$cleanup", "unverified"),
         ("/system reboot", "unverified"),
+        ("/system package disable ipv6", "unverified"),
+        ("/queue simple add max-limit=1k/1k target=br0", "unverified"),
         (":put [:tonum 1]; /tool/fetch url=x", "passed"),
         ("/tool traffic-generator start", "unverified"),
         ("/tool netwatch add host=192.0.2.1 down-script=isolate", "unverified"),
@@ -94,7 +96,7 @@ def test_scheduled_script_passes_only_if_all_its_commands_are_harmless(check_swi
     assert check_switches(ROUTER, scheduled).status == status
 
 
-@pytest.mark.parametrize(("menu", "status"), [("wireguard", "passed"), ("eoip", "failed")])
+@pytest.mark.parametrize(("menu", "status"), [("wireguard", "unverified"), ("eoip", "failed")])
 def test_kind_of_a_routeros_interface_does_not_depend_on_its_name(check_switches, menu, status):
     new = f"{ROUTER}/interface {menu}\nadd name=wg0\n"
     assert check_switches(f"{new}/ip address\nadd address=10.9.0.1/24 interface=wg0\n", new).status == status
@@ -117,11 +119,13 @@ BGP = "router bgp 65001\n neighbor 10.0.0.1 remote-as 65000\n"
         (CORE, "0.0.0.0 10.0.0.1", "0.0.0.0 10.0.0.3", "passed"),
         (CORE, "0.0.0.0 10.0.0.1", "0.0.0.0 10.0.0.14", "failed"),
         (CORE, "0.0.0.0 10.0.0.1", "0.0.0.0 Null0", "unverified"),
+        (CORE, "0.0.0.0 10.0.0.1", "0.0.0.0 10.0.0.1 255", "unverified"),
+        (CORE, "0.0.0.0 10.0.0.1", "0.0.0.0 10.0.0.1 tag 255", "passed"),
         (CORE + BGP, "0.0.0.0 10.0.0.1", "0.0.0.0 10.0.0.14", "unverified"),
         (CORE + BGP, "remote-as 65000", "remote-as 65002", "unverified"),
         (CORE + BGP, "65000\n", "65000\n neighbor 10.0.0.1 password 7 x\n", "unverified"),
     ],
-    ids=["connected", "not connected", "discarded", "recursive", "AS number", "password"],
+    ids=["connected", "not connected", "discarded", "distance", "tag", "recursive", "AS number", "password"],
 )
 def test_route_or_session_must_remain_usable(check_switches, old, before, after, status):
     assert check_switches(old, old.replace(before, after)).status == status
@@ -148,3 +152,83 @@ def test_reachable_destinations_must_keep_their_route(check_switches, routes, st
 def test_gateway_of_a_host_must_be_in_one_of_its_subnets(check_hosts, gateway, status):
     host = "auto eno1\niface eno1 inet static\n    address 10.0.0.5/24\n    gateway {}\n"
     assert check_hosts(host.format("10.0.0.1"), host.format(gateway)).status == status
+
+
+OSPF = f"""\
+{CORE}interface GigabitEthernet1/0/2
+ switchport access vlan 10
+interface Vlan10
+ ip address 10.0.10.1 255.255.255.0
+ ip helper-address 10.9.9.9
+ ip ospf 1 area 0
+router ospf 1
+ network 10.0.0.0 0.0.0.7 area 0
+"""
+
+
+@pytest.mark.parametrize(
+    ("before", "after", "status"),
+    [
+        ("router ospf 1\n", "router ospf 1\n network 10.0.10.0 0.0.0.255 area 0\n", "passed"),
+        ("router ospf 1\n", "router ospf 1\n log-adjacency-changes\n", "passed"),
+        (" ip ospf 1", " ip helper-address 10.9.9.8\n ip ospf 1", "passed"),
+        ("router ospf 1\n", "router ospf 1\n passive-interface default\n", "unverified"),
+        ("router ospf 1\n", "router ospf 1\n area 0 stub\n", "unverified"),
+        (" ip ospf 1", " ip ospf hello-interval 3\n ip ospf 1", "unverified"),
+        ("ip ospf 1 area 0", "ip ospf 1 area 1", "unverified"),
+        ("10.9.9.9", "10.9.9.8", "unverified"),
+        ("router ospf 1\n", "ip route 10.0.10.128 255.255.255.128 10.0.0.1\nrouter ospf 1\n", "unverified"),
+    ],
+)
+def test_routing_change_passes_only_if_it_adds_or_tunes(check_switches, before, after, status):
+    assert check_switches(OSPF, OSPF.replace(before, after)).status == status
+
+
+def test_routing_change_is_an_assumption_if_only_one_vlan_is_checked(check_switches):
+    report = check_switches(OSPF, f"{OSPF} passive-interface default\n", vlan=10)
+    assert report.status == "passed"
+    assert "passive-interface default" in [assumption.text for assumption in report.result.assumptions]
+
+
+ACCEPT, DROP = (
+    f"add action={action} chain=forward src-address-list={name}\n"
+    for action, name in (("accept", "trusted"), ("drop", "blocked"))
+)
+GATEWAY = f"""\
+{ROUTER}/ip address
+add address=192.0.2.2/24 interface=br0
+/ip dhcp-server network
+add address=192.0.2.0/24 dns-server=192.0.2.53 gateway=192.0.2.2
+/ip firewall address-list
+add address=10.1.0.0/16 list=trusted
+add address=10.2.0.0/16 list=blocked
+/ip firewall filter
+{ACCEPT}{DROP}/ip route
+add gateway=192.0.2.1
+"""
+
+
+@pytest.mark.parametrize(
+    ("before", "after", "status"),
+    [
+        ("gateway=192.0.2.1", "gateway=192.0.2.254", "passed"),
+        ("gateway=192.0.2.1", "gateway=192.0.3.1", "failed"),
+        ("gateway=192.0.2.1", "distance=255 gateway=192.0.2.1", "unverified"),
+        ("gateway=192.0.2.1", "gateway=192.0.2.1 routing-table=other", "unverified"),
+        ("gateway=192.0.2.1", "blackhole", "unverified"),
+        ("dns-server=192.0.2.53", "dns-server=192.0.2.54", "passed"),
+        ("gateway=192.0.2.2", "gateway=192.0.2.3", "unverified"),
+        (
+            "list=trusted\nadd address",
+            "list=trusted\nadd address=10.3.0.0/16 list=trusted\nadd address",
+            "passed",
+        ),
+        ("add address=10.2.0.0/16 list=blocked\n", "", "passed"),
+        ("10.1.0.0/16", "10.1.0.0/24", "unverified"),
+        ("10.2.0.0/16", "10.0.0.0/8", "unverified"),
+        (ACCEPT + DROP, DROP + ACCEPT, "unverified"),
+        ("/ip route", "/ip firewall raw\nadd action=drop chain=prerouting\n/ip route", "unverified"),
+    ],
+)
+def test_routeros_routes_rules_and_lists_are_evaluated_by_their_effect(check_switches, before, after, status):
+    assert check_switches(GATEWAY, GATEWAY.replace(before, after)).status == status

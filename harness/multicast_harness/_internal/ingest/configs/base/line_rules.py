@@ -33,7 +33,7 @@ class Effect(Enum):
     TUNES = auto()
     """The statement adjusts forwarding, but neither adding it nor removing it can remove a path."""
     ROUTES = auto()
-    """The statement affects only traffic between subnets."""
+    """Both adding and removing the statement can remove a path between subnets."""
     SERVES = auto()
     """The statement provides a route or a service. Removing it without a replacement can cut hosts off."""
     ENABLES = auto()
@@ -108,6 +108,7 @@ INDEPENDENT_OBJECTS = tuple(
         r"(interface (?:nve|vxlan) ?\d+|mlag configuration|vpc domain)",
         r"(?:ip(?:v6)? |policy-options )?((?:route-map|prefix-list|peer-filter|policy-statement) \S+)",
         r"(route-map \S+ permit (?:seq )?\d+)(?:$| match)",
+        r"/routing bgp (?:connection|peer) .* (name=\S+)",
         r"/(?:caps-man|interface wi(?:fi|fiwave2|reless))(?!.*default-name=).* (name=\S+)",
     )
 )

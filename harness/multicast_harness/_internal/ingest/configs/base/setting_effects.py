@@ -46,6 +46,7 @@ _IN_PROTOCOL = rf"{_PROTOCOL} (?:\S+ )*"
 _VTEP = r"interface (?:nve|vxlan) ?\d+"
 _MLAG_DOMAIN = r"(?:mlag configuration|vpc domain \d+|vsx|vlt[- ]domain \d+)"
 _GATEWAY_GROUP = rf"(?:standby|hsrp|vrrp|vrrp-group|{_JUNOS_UNIT} family \S+ address \S+ vrrp\S*)(?: \d+)?"
+_ROUTEROS_FILTER = r"/ip(?:v6)? firewall (?:filter|raw)"
 _WIRELESS = r"/(?:caps-man|interface (?:wireless|wifi|wifiwave2))"
 _STP = r"(?:spanning-tree|stp)"
 _STP_SCOPE = rf"{_STP}(?: (?:vlan(?:-id)?|mst|instance|ethernet))?(?: [\w/,-]*\d[\w/,-]*)?"
@@ -82,14 +83,18 @@ _EXCEPTIONS = (
         rf"(?:{_PROTOCOL}|{_VTEP}|{_MLAG_DOMAIN}|{_GATEWAY_GROUP}|vrf|evpn) (?:\S+ )*shutdown",
         rf"{_PROTOCOL}(?: (?:group|neighbor|area|interface) \S+)* disable|{_GATEWAY_GROUP} disabled?",
         r"/ip settings ip-forward=no|/ipv6 settings (?:disable-ipv6=yes|forward=no)",
-        r"/ip dhcp-server lease block-access=yes",
+        r"/ip dhcp-server lease block-access=yes|/ip settings rp-filter=(?:strict|loose)",
+        r"system processes \S+ disable|/system package disabled=yes",
     ),
+    _setting(Effect.ENABLES, "hosts may use this name server", r"/ip dns allow-remote-requests=yes"),
     _setting(
-        Effect.RESTRICTS,  # the default rules, which drop invalid and unsolicited packets, are excepted
+        Effect.TUNES,  # rules for the router itself, and the default rules for invalid or unsolicited packets
         _FIREWALL,
-        r"/ip(?:v6)? firewall filter action=(?:drop|reject) (?!.*(?:=invalid|=!dstnat)).*chain=forward",
+        r"/ip(?:v6)? firewall filter(?= .*(?:chain=input|connection-state=invalid |=!dstnat))",
+        r"/ip(?:v6)? firewall \S+(?= .*action=(?:log|passthrough|fasttrack-connection|change-mss))",
     ),
-    _setting(Effect.ENABLES, _FIREWALL, r"/ip(?:v6)? firewall filter action=accept .*chain=forward"),
+    _setting(Effect.RESTRICTS, _FIREWALL, rf"{_ROUTEROS_FILTER}(?= .*action=(?:drop|reject|tarpit))"),
+    _setting(Effect.ENABLES, _FIREWALL, rf"{_ROUTEROS_FILTER}(?= .*action=accept)"),
     _setting(
         Effect.INTERRUPTS,
         "scripts can change any setting",
@@ -187,9 +192,10 @@ _FILTERS = (
         Effect.RESTRICTS,
         "rate limiting",
         r"storm-control|storm-constrain|rate-limit|service-policy|qos (?:apply|lr|car)|traffic-policy",
-        r"service-profile|apply policy|shape|traffic-shape|srr-queue bandwidth limit",
+        r"service-profile|apply policy|shape|traffic-shape|srr-queue bandwidth (?:limit|shape)",
         r"\S+-options storm-control\S*",
         r"(?:(?:mls )?qos|\S*tx-queue|class-of-service) (?:\S+ )*(?:\S*policer?|shap\S+|rate-limit)",
+        r"/queue \S+ (?:max-limit|\S+-rate)",
     ),
     _unmodelled(
         Effect.RESTRICTS,
@@ -287,7 +293,11 @@ _MANAGEMENT = (
 )
 
 _ROUTING = (
-    _routing(Effect.RESTRICTS, rf"{_IN_PROTOCOL}passive\S*"),
+    _routing(
+        Effect.RESTRICTS,  # a distance of 255 keeps a route out of the routing table
+        rf"{_IN_PROTOCOL}(?:passive\S*|distance (?:\S+ )*255)",
+        rf"{_JUNOS_VRF}routing-options (?:\S+ )*no-install",
+    ),
     _routing(
         Effect.INTERRUPTS,  # authentication must match at both ends, and a policy overrides the routes
         rf"{_IN_PROTOCOL}(?:password|authentication\S*)",
@@ -296,14 +306,16 @@ _ROUTING = (
     _routing(
         Effect.ROUTES,  # a filter drops routes, and a session parameter must match at both ends
         rf"{_IN_PROTOCOL}(?:(?:route-map|\w+-list) \S+ (?:in|out)|peer[ -]group \S+)",
-        rf"{_IN_PROTOCOL}(?:update-source|ttl\S*|inherit|summary-only)",
+        rf"{_IN_PROTOCOL}(?:update-source|ttl\S*|inherit|summary-only|neighbor \S+ local-as)",
         rf"{_IN_PROTOCOL}(?:maximum-(?:prefix|routes [1-9]\d?\d?)|(?:neighbor|group) \S+ (?:import|export))",
+        r"ip(?:v6)? route (?:\S+ )*track",
     ),
     _routing(
         Effect.TUNES,
         rf"{_IN_PROTOCOL}(?:description|timers|hold-time|graceful-restart\S*|log-\S+|distance|bfd\S*|metric)",
         rf"{_IN_PROTOCOL}(?:maximum-(?:paths|routes)|max-lsa|multipath|bestpath|update wait-\S+)",
         rf"{_IN_PROTOCOL}(?:exit-address-family|(?:auto-cost )?reference-bandwidth|mtu-discovery)",
+        r"ipv6 nd (?:raguard|ra)|/ipv6 nd (?:ra-\S+|advertise-dns)|/routing \S+ \S+ (?:keepalive|hold)-time",
         r"router bfd|bfd|ip(?:v6)? ospf cost|isis metric|ip address virtual source-nat",
         r"ip(?:v6)? (?:cef|classless|redirects|unreachables|source-route|subnet-zero|m?route-cache)",
         r"ip (?:load-sharing|forward-protocol nd)|ip(?:v6)? route vrf (?:mgmt|management)(?:-vrf|-intf)?",
@@ -314,7 +326,7 @@ _ROUTING = (
         rf"{_IN_PROTOCOL}(?:default-information|listen range|area \S+ interface \S+$)",
         rf"{_IN_PROTOCOL}(?:peer|local)-as|routing-options autonomous-system",
         r"router (?:bgp|ospf) \S+$|ip(?:v6)? (?:ospf (?:\d+ )?area|router ospf)|isis enable",
-        r"ip(?:v6)? prefix-list \S+ (?:seq \d+ )?permit|ip attached-host",
+        r"ip(?:v6)? prefix-list \S+ (?:seq \d+ )?permit|ip attached-host|/routing bgp \S+ output.network",
         r"routing-instances \S+ (?:route-distinguisher|vrf-target|vrf-table-label)",
     ),
     _routing(
@@ -480,6 +492,8 @@ _SERVICES = (
         r"ip dhcp (?:excluded-address|conflict|ping|snooping database)|device-tracking|ip device tracking",
         r"ip(?:v6)? dhcp pool \S+ (?:lease|dns-server|domain-name)",
         r"access address-assignment pool \S+ family \S+ host",
+        r"/ip(?:v6)? dhcp-server lease-time",
+        r"/ip dhcp-server network (?:dns-server|ntp-server|domain|dhcp-option\S*)",
         r"/ip(?:v6)? dhcp-server (?:lease|binding|alert|config|option)|/ip dhcp-client use-peer-\S+",
     ),
     _setting(
@@ -509,6 +523,7 @@ _SERVICES = (
         rf"{_JUNOS_UNIT} (?:family \S+ address \S+ )?virtual-gateway-\S+",
         r"ip(?:v6)? virtual-router (?:mac-)?address|fabric forwarding (?:anycast-gateway-mac|mode)",
     ),
+    _setting(Effect.INTERRUPTS, _GATEWAY, rf"{_GATEWAY_GROUP} (?:authentication|version)"),
     _setting(Effect.SERVES, _GATEWAY, _GATEWAY_GROUP),
     _setting(
         Effect.TUNES,

@@ -95,7 +95,8 @@ def _removal(switch: SwitchChange, address: str, before: RoutedInterface) -> Ite
     elif before.kind is InterfaceKind.VIRTUAL and not _disables_vxlan(switch, before):
         inventory = switch.inventory
         is_tenant = before.vrf not in {"", *(source.vrf for source in tunnel_sources(switch.pair.old))}
-        is_routed = inventory.is_routed_without_overlay if is_tenant else inventory.is_routed
+        is_checked = inventory.is_routed or inventory.only_vlan is None
+        is_routed = inventory.is_routed_without_overlay if is_tenant else is_checked
         yield from (change.routed(affects_cluster=is_routed) for change in changes)
     elif not switch.pair.is_removed:
         yield ConnectivityLoss(

@@ -84,7 +84,7 @@ def _only_tunes(command: str) -> bool:
     edit = _EDIT.match(command)
     if edit is None:
         return _QUERY.match(command) is not None
-    assignments = [word for word in command.split() if "=" in word] if edit[2] == "set" else []
+    assignments = [word for word in command.split() if "=" in word] if edit[2] in {"add", "set"} else []
     rules = [rule_for(Clause((edit[1],), text)) for text in assignments or ["disabled=yes"]]
     is_tuning = all(rule is not None and rule.effect in {Effect.NONE, Effect.TUNES} for rule in rules)
     return is_tuning and not any(map(_HOOK.match, command.split()))

@@ -22,6 +22,8 @@ _ROUTE = re.compile(
     rf"(?P<table>.*?\broute(?:-static)? (?:(?:vrf|vpn-instance) \S+ )?)(?P<network>{_ADDRESS})[ /]"
     rf"(?P<mask>[\d.]+)(?P<rest>.*)"
 )
+_UNUSABLE = re.compile(r"(?<!tag|ack)(?<!metric) 255(?!\S)")
+"""Matches an administrative distance of 255, which keeps a route out of the routing table."""
 _TUNNEL_SOURCE = re.compile(r"(?:interface (?:nve|vxlan).* |\bvtep-)source-interface (\S+(?: \d+)?)", re.I)
 _TUNNEL_PEERS = re.compile(r"vtep|peer-ip|neighbor|rp[ -]address|vxlan")
 _PROTOCOL = re.compile(r"\b(?:bgp|ospf|isis|rip|eigrp)\b")
@@ -37,7 +39,7 @@ class Destination(NamedTuple):
 
 
 class StaticRoutes:
-    """The static IPv4 routes of a switch, on the platforms that write a route as a statement."""
+    """The usable static IPv4 routes of a switch."""
 
     def __init__(self, configuration: Configuration) -> None:
         self._configuration = configuration
@@ -77,8 +79,13 @@ class StaticRoutes:
             for route, hops in self.next_hops.items()
             if hops and route.table == destination.table and route.prefix.prefixlen
         ]
-        subnets += (subnet for subnet in _subnets(self._interfaces) if subnet != destination.prefix)
-        return bool(self.next_hops.get(destination)) or any(map(destination.prefix.subnet_of, subnets))
+        is_routed = bool(self.next_hops.get(destination)) or any(map(destination.prefix.subnet_of, subnets))
+        return is_routed or self.is_part_of_subnet(destination)
+
+    def is_part_of_subnet(self, destination: Destination) -> bool:
+        """Return whether a destination is more specific than a connected subnet, and so takes its traffic."""
+        subnets = (subnet for subnet in _subnets(self._interfaces) if subnet != destination.prefix)
+        return any(map(destination.prefix.subnet_of, subnets))
 
     @cached_property
     def resolves_recursively(self) -> bool:
@@ -97,7 +104,7 @@ class StaticRoutes:
 
 
 def destination_of(clause: Clause) -> Destination | None:
-    """Return the destination of a static IPv4 route, or None for another statement."""
+    """Return the destination of a usable static IPv4 route, or None for another statement."""
     found = _parse(clause)
     return None if found is None else found[0]
 
@@ -137,14 +144,26 @@ def underlay_networks(switches: Sequence[Configuration], host_addresses: Iterabl
 
 
 def _parse(clause: Clause) -> tuple[Destination, set[IPv4Address]] | None:
-    match = _ROUTE.fullmatch(" ".join((*clause.context, clause.text.removeprefix("no "))))
-    if match is None:
+    statement = " ".join((*clause.context, clause.text.removeprefix("no ")))
+    if clause.context[:1] == ("/ip route",):
+        statement = _as_statement(clause.context[-1])
+    match = _ROUTE.fullmatch(statement)
+    if match is None or _UNUSABLE.search(match["rest"]):
         return None
     try:
         prefix = IPv4Network((match["network"], match["mask"]), strict=False)
         return Destination(match["table"], prefix), set(map(IPv4Address, re.findall(_ADDRESS, match["rest"])))
     except ValueError:
         return None
+
+
+def _as_statement(item: str) -> str:
+    """Convert the properties of a RouterOS route to the syntax of the other platforms."""
+    values = dict(word.partition("=")[::2] for word in item.split())
+    table = values.get("routing-table") or values.get("routing-mark") or "main"
+    destination = values.get("dst-address", str(ANY_ADDRESS))
+    prefix = destination if "/" in destination else f"{destination}/32"
+    return f"route vrf {table} {prefix} {values.get('gateway', '')} {values.get('distance', '')}"
 
 
 def _subnets(interfaces: Iterable[RoutedInterface]) -> Iterator[IPv4Network]:

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import re
-from collections.abc import Callable, Collection, Hashable, Iterator, Sequence
+from collections.abc import Callable, Collection, Iterator
 from functools import cached_property
 from ipaddress import IPv4Network
 
@@ -24,6 +24,12 @@ from multicast_harness._internal.workflows.rollout.losses import ConnectivityLos
 from multicast_harness._internal.workflows.rollout.switches.change import SwitchChange
 from multicast_harness._internal.workflows.rollout.switches.fabric import is_enabled
 from multicast_harness._internal.workflows.rollout.switches.loss_findings import Finding
+from multicast_harness._internal.workflows.rollout.switches.routeros_items import (
+    is_firewall_rule,
+    list_name,
+    list_users,
+    without_kept_properties,
+)
 from multicast_harness._internal.workflows.rollout.switches.routeros_scripts import RouterOsScripts
 from multicast_harness._internal.workflows.rollout.switches.routes import (
     Destination,
@@ -37,20 +43,15 @@ from multicast_harness._internal.workflows.rollout.switches.spanning_tree import
     statements,
 )
 
-_HARMFUL_IF_ADDED = frozenset({Effect.RESTRICTS, Effect.LIMITS, Effect.INTERRUPTS, Effect.FILTERS_BPDUS})
-_HARMFUL_IF_REMOVED = frozenset({Effect.ENABLES, Effect.INTERRUPTS, Effect.RUNS_SPANNING_TREE})
+_HARMFUL_IF_CHANGED = frozenset({Effect.INTERRUPTS, Effect.ROUTES})
+_HARMFUL_IF_ADDED = _HARMFUL_IF_CHANGED | {Effect.RESTRICTS, Effect.LIMITS, Effect.FILTERS_BPDUS}
+_HARMFUL_IF_REMOVED = _HARMFUL_IF_CHANGED | {Effect.ENABLES, Effect.RUNS_SPANNING_TREE}
 _ALLOWS_LOOP = frozenset({Effect.FILTERS_BPDUS, Effect.RUNS_SPANNING_TREE})
 _SAFE_ROUTING = frozenset({Effect.TUNES, Effect.ENABLES, Effect.RESTRICTS})
 """The effects of routing statements that can be accepted even if the traffic of a VLAN is routed."""
-_IDENTITY = re.compile(
-    r"(?:dst-address=|\broute(?:-static)? )(?:vrf \S+ )?[\da-f]*[.:]\S*"
-    r"|(?:(?:remote|peer|local)-as|autonomous-system) \S+"
-)
-"""Matches the destination of a static route, or an AS number, which both ends of a session must agree on."""
 _MIRROR_PORT = re.compile(r"destination (?:interface )?[^\s,]+$")
 """Matches the destination of a mirror session if it is a single port."""
 _DISCARD = re.compile(r"(?<!\S)(?:null ?0?|nullroute|blackhole|discard|reject)(?!\S)", re.I)
-_ITEM_NAME = re.compile(r"(?<!\S)(?:default-)?name=\S+")
 _NO_PATH_REMOVED = "this change is not simulated, because it cannot remove a path"
 _NO_BPDUS = "the hosts on access ports are assumed to send no BPDUs"
 
@@ -64,7 +65,7 @@ class UnstoredSettings:
     def __init__(self, switch: SwitchChange, underlay: Callable[[], Collection[IPv4Network]]) -> None:
         self._switch, self._underlay = switch, underlay
         changes = [change for change in switch.pair.changes if not change.setting.is_stored]
-        self._changes = _without_kept_properties(changes)
+        self._changes = without_kept_properties(changes)
 
     def findings(self) -> Iterator[Finding]:
         """Yield the statements that remove a path or may remove one, and the others as assumptions."""
@@ -73,7 +74,11 @@ class UnstoredSettings:
             rule = rule_for(setting.clause)
             if self._is_irrelevant(change, rule):
                 continue
-            if self._configures_new_object(change) or self._is_harmless_script(change):
+            if (
+                self._configures_new_object(change)
+                or self._is_harmless_script(change)
+                or self._is_harmless_list_entry(change)
+            ):
                 yield change.unverified(_NO_PATH_REMOVED).out_of_scope()
             elif rule is not None and rule.effect is Effect.SERVES and (lost := self._lost_route(change)):
                 yield lost
@@ -82,12 +87,7 @@ class UnstoredSettings:
             elif rule is not None and self._is_withdrawn(change, rule):
                 yield change.unverified("a route or service is removed, and hosts may depend on it")
             elif _concerns_routing(change, rule) and (rule is None or rule.effect is not Effect.INTERRUPTS):
-                is_safe = (
-                    rule is not None
-                    and rule.effect in _SAFE_ROUTING
-                    and not self._may_remove_path(change, rule)
-                )
-                yield change.routed(affects_cluster=self._switch.inventory.is_routed and not is_safe)
+                yield change.routed(affects_cluster=self._may_remove_route(change, rule))
             elif rule is None or self._may_remove_path(change, rule):
                 yield change.unverified(setting.note or (rule.reason if rule else ""))
             else:
@@ -99,11 +99,7 @@ class UnstoredSettings:
         setting = change.setting
         if rule is not None and rule.impact is Impact.NONE and setting.impact is Impact.NONE:
             return True
-        if (
-            rule is not None
-            and change.kind == "moved"
-            and rule.topic is not AssumptionTopic.MULTICAST_CONTROL
-        ):
+        if change.kind == "moved" and rule is not None and not _is_filter(change, rule):
             return True  # only the order of filters matters
         subjects = set(setting.subjects)
         if rule is not None and (rule.impact is Impact.ON_CHANGE or _MIRROR_PORT.search(setting.clause.text)):
@@ -133,9 +129,13 @@ class UnstoredSettings:
         old, new = self._routes
         if destination is None or destination not in new.next_hops or change.kind != "added":
             return None
-        is_discarded = _DISCARD.search(change.setting.clause.text) and not new.next_hops[destination]
+        is_discarded = _DISCARD.search(str(change.setting.clause)) and not new.next_hops[destination]
         if is_discarded and old.forwards(destination):
             return change.unverified(f"the traffic to {destination.prefix} is discarded on {switch.name}")
+        if destination not in old.next_hops and old.is_part_of_subnet(destination):
+            return change.unverified(
+                f"the route to {destination.prefix} diverts a part of a connected subnet"
+            )
         if (
             not old.is_connected(destination)
             or new.is_connected(destination)
@@ -165,6 +165,29 @@ class UnstoredSettings:
                 return False
         # A routing protocol can supply a default route, but tunnel endpoints have more specific routes.
         return (is_new and is_default) or not any(map(destination.prefix.overlaps, self._underlay()))
+
+    def _may_remove_route(self, change: Change, rule: Rule | None) -> bool:
+        """Return whether a routing statement can remove a path that is being checked."""
+        inventory = self._switch.inventory
+        if inventory.is_routed:
+            return rule is None or rule.effect not in _SAFE_ROUTING or self._may_remove_path(change, rule)
+        return inventory.only_vlan is None and (rule is None or self._may_remove_path(change, rule))
+
+    def _is_harmless_list_entry(self, change: Change) -> bool:
+        """Return whether a RouterOS list gains or loses an entry in a way that all its users tolerate.
+
+        An additional entry extends each rule that refers to the list, like an additional rule of that kind.
+        """
+        pair = self._switch.pair
+        name = list_name((pair.old if change.kind == "removed" else pair.new).ledger, change.setting)
+        if name is None:
+            return False
+        for clause, is_excluded in list_users(pair.old, name):
+            rule, is_extended = rule_for(clause), _is_turned_on(change) != is_excluded
+            harmful = _HARMFUL_IF_ADDED if is_extended else {*_HARMFUL_IF_REMOVED, Effect.SERVES}
+            if rule is None or rule.effect in harmful:
+                return False
+        return True
 
     def _may_remove_path(self, change: Change, rule: Rule) -> bool:
         effect = rule.effect
@@ -207,11 +230,17 @@ class UnstoredSettings:
         return old is not None and new is not None and set(old) <= set(new)
 
     def _is_withdrawn(self, change: Change, rule: Rule) -> bool:
-        """Return whether a route, a routing session or a service is removed without a replacement."""
+        """Return whether a route, a routing session or a service is removed or gets another value.
+
+        The files do not show whether a new relay, gateway or neighbour works. The exceptions are a longer
+        list, and a static route, whose next hop is checked separately.
+        """
         provides_routes = rule.impact is Impact.ROUTING and rule.effect is Effect.ENABLES
         if _is_turned_on(change) or not (rule.effect is Effect.SERVES or provides_routes):
             return False
-        return _service(change) not in self._added_services
+        if (destination := destination_of(change.setting.clause)) is not None:
+            return destination not in self._routes[1].next_hops
+        return not self._is_extended(change)
 
     def _remains(self, change: Change, rule: Rule) -> bool:
         """Return whether other statements of a feature remain on the same ports."""
@@ -254,10 +283,6 @@ class UnstoredSettings:
     @cached_property
     def _routes(self) -> tuple[StaticRoutes, StaticRoutes]:
         return StaticRoutes(self._switch.pair.old), StaticRoutes(self._switch.pair.new)
-
-    @cached_property
-    def _added_services(self) -> set[Hashable]:
-        return {_service(change) for change in self._switch.pair.changes if _is_turned_on(change)}
 
     @cached_property
     def _old_text(self) -> str:
@@ -322,17 +347,10 @@ class UnstoredSettings:
         return self._disabled | ports | set(map(vlan_subject, (vlans - inventory.active_vlans) | deleted))
 
 
-def _without_kept_properties(changes: Sequence[Change]) -> list[Change]:
-    """Drop the unchanged properties of edited RouterOS items, which appear as both removed and added."""
-    keys: list[Hashable] = []
-    for position, change in enumerate(changes):
-        clause = change.setting.clause
-        name = _ITEM_NAME.search(clause.context[-1]) if clause.context else None
-        keys.append((clause.context[0], name[0], clause.text, is_negated(clause)) if name else position)
-    removed = {key for key, change in zip(keys, changes, strict=True) if change.kind == "removed"}
-    added = {key for key, change in zip(keys, changes, strict=True) if change.kind == "added"}
-    kept = removed & added
-    return [change for key, change in zip(keys, changes, strict=True) if key not in kept]
+def _is_filter(change: Change, rule: Rule) -> bool:
+    """Return whether a statement is an entry of a list that filters or rewrites forwarded traffic."""
+    is_forwarding_rule = is_firewall_rule(change.setting.clause) and rule.effect is not Effect.TUNES
+    return is_forwarding_rule or rule.topic is AssumptionTopic.MULTICAST_CONTROL
 
 
 def _concerns_routing(change: Change, rule: Rule | None) -> bool:
@@ -340,14 +358,6 @@ def _concerns_routing(change: Change, rule: Rule | None) -> bool:
     if rule is not None and rule.impact in {Impact.ROUTING, Impact.ON_CHANGE}:
         return rule.impact is Impact.ROUTING
     return change.setting.impact is Impact.ROUTING
-
-
-def _service(change: Change) -> Hashable:
-    """Return the properties that a statement must share with its replacement."""
-    setting = change.setting
-    identity = _IDENTITY.search(str(setting.clause))
-    target = destination_of(setting.clause) or (identity[0] if identity else "")
-    return rule_for(setting.clause), setting.subjects, target
 
 
 def _is_turned_on(change: Change) -> bool:
