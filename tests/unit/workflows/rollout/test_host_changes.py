@@ -240,3 +240,49 @@ def test_address_of_another_host_is_a_conflict(check_hosts):
         {"n1/interfaces": PLAIN} | other, {"n1/interfaces": f"{PLAIN}  address 10.44.0.12/24\n"} | other
     )
     assert [(item.file, item.line) for item in report.unverified] == [("new/n1/interfaces", 4)]
+
+
+@pytest.mark.parametrize(
+    ("lines", "status"),
+    [
+        ("  gateway 10.50.0.1\n", "unverified"),
+        ("  gateway 10.50.0.1\n  metric 200\n", "passed"),
+        ("iface bond0.50 inet6 static\n  address fd00:50::11/64\n  gateway fd00:50::1\n", "passed"),
+    ],
+    ids=["same metric", "higher metric", "other family"],
+)
+def test_second_default_gateway_must_not_compete_with_the_first(check_hosts, lines, status):
+    assert check_hosts(HOST, HOST + STORAGE.format(50) + lines).status == status
+
+
+@pytest.mark.parametrize(
+    ("before", "after", "status"),
+    [
+        ("44.0.11/24", "44.0.11/24, 10.44.0.12/24", "passed"),
+        ("gateway4: 10.44.0.1", "gateway4: 10.45.0.1", "failed"),
+        (", gateway4: 10.44.0.1", "", "failed"),
+        ("44:55", "44:66", "unverified"),
+    ],
+)
+def test_flow_style_yaml_hides_no_setting(check_hosts, before, after, status):
+    old = (
+        "network:\n  version: 2\n  ethernets:\n    eno1: {addresses: [10.44.0.11/24], gateway4: 10.44.0.1}\n"
+        "    eno2:\n      match: {macaddress: '00:11:22:33:44:55'}\n      addresses: [10.9.0.11/24]\n"
+    )
+    assert check_hosts({"a.yaml": old}, {"a.yaml": old.replace(before, after)}).status == status
+
+
+@pytest.mark.parametrize(
+    ("table", "rule", "status"),
+    [
+        ("filter", "-A INPUT -p tcp --dport 443 -j ACCEPT", "passed"),
+        ("filter", "-A INPUT -p tcp --dport 443 -j DROP", "unverified"),
+        ("nat", "-A INPUT -j ACCEPT", "unverified"),
+    ],
+)
+def test_firewall_rule_of_a_host_without_a_cluster_may_affect_any_service(check_hosts, table, rule, status):
+    old, new = (
+        {"interfaces": PLAIN, "rules.v4": f"*{table}\n:INPUT ACCEPT [0:0]\n{text}COMMIT\n"}
+        for text in ("", f"{rule}\n")
+    )
+    assert check_hosts(old, new).status == status

@@ -232,3 +232,18 @@ add gateway=192.0.2.1
 )
 def test_routeros_routes_rules_and_lists_are_evaluated_by_their_effect(check_switches, before, after, status):
     assert check_switches(GATEWAY, GATEWAY.replace(before, after)).status == status
+
+
+@pytest.mark.parametrize(
+    "entry", ["ip prefix-list RACKS seq 20 permit 10.2.0.0/24", "   seq 20 permit 10.2.0.0/24"]
+)
+@pytest.mark.parametrize(("action", "status"), [("permit", "passed"), ("deny", "unverified")])
+def test_new_prefix_list_entry_passes_unless_a_route_map_denies_the_list(
+    check_switches, entry, action, status
+):
+    old = (
+        f"{LEAF}route-map OUT {action} 10\n   match ip address prefix-list RACKS\n"
+        "router bgp 65001\n   neighbor 172.16.0.1 route-map OUT out\n"
+        "ip prefix-list RACKS\n   seq 10 permit 10.1.0.0/24\n"
+    )
+    assert check_switches(old, f"{old}{entry}\n").status == status

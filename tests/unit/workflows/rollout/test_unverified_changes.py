@@ -484,3 +484,19 @@ def test_a_filter_makes_a_querier_change_unverified_even_if_its_line_has_no_keyw
     code, report = check({"left.cfg": old + change}, old={"left.cfg": old})
     assert code is ExitCode.UNVERIFIED
     assert [item["text"] for item in report["unverified"]] == [change.strip()]
+
+
+@pytest.mark.parametrize(("port", "expected"), [(NODE, ExitCode.PASSED), (UPLINK, ExitCode.UNVERIFIED)])
+def test_disabling_trunk_negotiation_passes_only_towards_a_host(check, port, expected):
+    assert check({"left.cfg": f"{LEFT}{port} switchport nonegotiate\n"})[0] is expected
+
+
+@pytest.mark.parametrize(
+    ("source", "expected"), [("192.0.2.0", ExitCode.PASSED), ("10.9.0.0", ExitCode.UNVERIFIED)]
+)
+def test_blocking_ssh_from_another_subnet_of_the_nodes_is_unverified(check, source, expected):
+    stanza = "auto {0}\niface {0} inet static\n  address {1}/24\n"
+    interfaces = stanza.format("eno1", "10.40.0.11") + stanza.format("eno2", "10.9.0.11")
+    rule = f"-A INPUT -s {source}/24 -p tcp -m tcp --dport 22 -j DROP\n"
+    old = {"n1.interfaces": interfaces, "n1.iptables": FIREWALL.format("")}
+    assert check({"n1.iptables": FIREWALL.format(rule)}, old)[0] is expected

@@ -471,10 +471,9 @@ class ChangeCheck:
         yield from host_findings(
             self._pairing.devices, sites, inventory, has_workload=has_workload, cluster=cluster
         )
+        nodes = inventory.node_addresses if self._today.cluster else None
         for old, new in self._pairing.firewalls:
-            yield from unverified_rules(
-                old, new, inventory.node_addresses, is_simulated=has_workload and self._is_modelled(new)
-            )
+            yield from unverified_rules(old, new, nodes, is_simulated=has_workload and self._is_modelled(new))
 
     def _has_workload(self, comparisons: Sequence[Comparison]) -> bool:
         """Return whether the cluster's real traffic was simulated conclusively, both before and after the

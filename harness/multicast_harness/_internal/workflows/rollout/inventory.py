@@ -81,14 +81,14 @@ class Inventory:
 
     @cached_property
     def node_addresses(self) -> tuple[str, ...]:
-        """The IP addresses of the cluster's nodes.
+        """The IP addresses of the cluster's nodes, including the other addresses in their host files.
 
         The tuple is empty if any address is unknown, or if the nodes may also use addresses in other
         networks.
         """
         nodes = self.cluster.nodes
         is_known = not self.is_routed and all(node.address and not node.has_made_up_address for node in nodes)
-        return tuple(node.address for node in nodes) if is_known else ()
+        return tuple(sorted(self.host_addresses)) if is_known else ()
 
     @cached_property
     def index(self) -> PortIndex:

@@ -151,7 +151,8 @@ def _settings(configuration: Configuration, outputs: Collection[int]) -> Iterato
     if configuration.platform.name == "corosync":
         sections = _corosync_contexts(ledger.lines)
     for line, fate, note in ledger:
-        impact, clauses, subjects = ledger.impact(line), ledger.clauses(line), ledger.subjects(line)
+        impact = ledger.impact(line) if is_switch else ledger.change_impact(line)
+        clauses, subjects = ledger.clauses(line), ledger.subjects(line)
         if line.number in outputs or (fate is LineStatus.WITHOUT_INFLUENCE and impact is Impact.NONE):
             continue
         if is_switch and not clauses and (fate is LineStatus.USED or ledger.is_continuation(line)):

@@ -183,10 +183,10 @@ class ChangeReport:
         yield from self.notes
         if self.result.assumptions:
             yield "Assumptions:"
-            yield from (
-                f"  {line}"
-                for line in summarize(self.result.assumptions, limit=None if show_all else MAX_SHOWN)
-            )
+            lines = list(summarize(self.result.assumptions, limit=None if show_all else MAX_SHOWN))
+            if not show_all and len(lines) > MAX_SHOWN:
+                lines[-1] += "; use --all to list them"
+            yield from (f"  {line}" for line in lines)
         yield from _listing("Accepted without evaluation:", self.accepted, show_all=show_all)
         yield from _listing("Not evaluated:", self.unverified, show_all=show_all)
         yield self.verdict
@@ -220,7 +220,7 @@ class ChangeReport:
         if self.result.comparisons or self.result.cluster is not None:
             return "PASSED: no host loses traffic that it receives today"
         qualifier = "other change" if self.accepted else "change"
-        return f"PASSED: no {qualifier} affects traffic within a VLAN"
+        return f"PASSED: no {qualifier} removes a path that a host may use"
 
 
 def location(item: Unverified | Culprit) -> str:

@@ -181,6 +181,11 @@ class LineCoverage:
             return self._impacts.get(self._follows.get(line.number, line.number), Impact.NONE)
         return Impact.NONE if fate is LineStatus.USED else Impact.UNMODELLED
 
+    def change_impact(self, line: Line) -> Impact:
+        """Like ``impact``, but include settings that share a line with a simulated one, as in YAML."""
+        is_used = self.fate(line) is LineStatus.USED
+        return self._impacts.get(line.number, Impact.NONE) if is_used else self.impact(line)
+
     def set_topic(self, line: Line, topic: AssumptionTopic | None) -> None:
         """Record the topic to use if a configuration line is later reported as an assumption.
 

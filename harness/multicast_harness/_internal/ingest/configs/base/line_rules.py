@@ -48,6 +48,8 @@ class Effect(Enum):
     """The statement declares an edge port, to which the switch's default BPDU guard or filter applies."""
     BLOCKS_BPDUS = auto()
     """The statement disables or blocks a port that receives a BPDU."""
+    STOPS_NEGOTIATION = auto()
+    """The statement stops a port from negotiating its trunk mode, on which only another switch may rely."""
     FILTERS_BPDUS = auto()
     """The statement turns the spanning tree off on a port or a switch, which allows a loop."""
     RUNS_SPANNING_TREE = auto()

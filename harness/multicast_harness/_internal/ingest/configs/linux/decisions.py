@@ -116,10 +116,9 @@ class Decision:
             self.note = self.note or _DEFAULT_REASON
         if _GATEWAY.match(self.line.text):
             self.matters_for_routing()
-        if self.fate is LineStatus.WITHOUT_INFLUENCE and self.impact is not Impact.NONE:
+        if self.fate is not LineStatus.NOT_UNDERSTOOD and self.impact is not Impact.NONE:
             ledger.assess(self.line, self.impact, self.note)
-        else:
-            ledger.note(self.line, self.fate, self.note)
+        ledger.note(self.line, self.fate, self.note)
         if self.interfaces and not self.is_host_wide:
             ledger.about(self.line, *self.interfaces)
 

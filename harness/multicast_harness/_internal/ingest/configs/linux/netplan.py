@@ -44,7 +44,7 @@ _BEGINS = re.compile(r"^(?:---|network:)(?:\s|$)")
 _PUNCTUATION = re.compile(r"(?:---|\.\.\.|[][{},\s-]*)\s*(?:#.*)?")
 _HARMLESS = frozenset(
     """
-    nameservers gateway4 gateway6 optional optional-addresses critical ignore-carrier wakeonlan emit-lldp
+    nameservers optional optional-addresses critical ignore-carrier wakeonlan emit-lldp
     dhcp6 dhcp-identifier accept-ra link-local ipv6-privacy receive-checksum-offload
     transmit-checksum-offload tcp-segmentation-offload tcp6-segmentation-offload
     generic-segmentation-offload generic-receive-offload large-receive-offload
@@ -229,6 +229,8 @@ def _other_setting(host: Host, link: Link, key: str, texts: Sequence[str]) -> Li
         return mac_address(host)
     if key == "renderer":
         return _renderer(host)
+    if key in {"gateway4", "gateway6"}:
+        return route(host, "default")
     if key in {"dhcp4-overrides", "dhcp6-overrides"}:
         return harmless_if("use-mtu" not in texts)
     if key in _HARMLESS:

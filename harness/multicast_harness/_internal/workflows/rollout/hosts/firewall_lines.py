@@ -27,14 +27,16 @@ _FORWARDS = re.compile(r"^-A FORWARD |\bhook forward\b")
 
 
 def unverified_rules(
-    old: Sequence[HostRules], new: Sequence[HostRules], nodes: Sequence[str], *, is_simulated: bool
+    old: Sequence[HostRules], new: Sequence[HostRules], nodes: Sequence[str] | None, *, is_simulated: bool
 ) -> Iterator[Unverified | Assumption]:
     """Yield the changed firewall rules that may drop more cluster traffic than before.
 
-    Adding an accept rule or removing a drop rule is harmless. Rules for TCP ports that clusters do not use
-    are yielded as assumptions instead of as unverified changes. Rules for UDP and IGMP are also yielded as
-    assumptions if ``is_simulated`` is true, which means that the firewall is simulated with the cluster's
-    traffic. ``nodes`` holds the addresses of the cluster's nodes, if all addresses are known.
+    Adding an accept rule or removing a drop rule is harmless, except that an accept rule in a NAT table skips
+    the translations after it. Rules for TCP ports that clusters do not use are yielded as assumptions instead
+    of as unverified changes. Rules for UDP and IGMP are also yielded as assumptions if ``is_simulated`` is
+    true, which means that the firewall is simulated with the cluster's traffic. ``nodes`` holds the addresses
+    of the cluster's nodes, if all addresses are known. It is None if the input has no cluster, in which case
+    any TCP service may be the purpose of the host.
     """
     before, after = list(_rules(old)), list(_rules(new))
     forwards = any(_FORWARDS.search(text) for text, *_ in (*before, *after))
@@ -44,13 +46,13 @@ def unverified_rules(
     for kind, rules, harmless in (("removed", before, _DROPS), ("added", after, _ACCEPTS)):
         available = common.copy()
         kept = []
-        for text, place, parsed in rules:
+        for text, place, parsed, table_name in rules:
             available[text] -= 1
             if available[text] >= 0:
                 kept.append((text, place))
-            elif harmless.search(text) and "policy" not in text:
+            elif harmless.search(text) and "policy" not in text and table_name != "nat":
                 continue
-            elif parsed and all(_is_unrelated_tcp(rule, nodes) for rule in parsed):
+            elif nodes is not None and parsed and all(_is_unrelated_tcp(rule, nodes) for rule in parsed):
                 yield replace(place, reason="TCP services are not checked").out_of_scope()
             elif is_simulated and parsed and all(_matches_only(rule, {UDP, IGMP}) for rule in parsed):
                 yield replace(place, reason=CLUSTER_ONLY).out_of_scope(AssumptionCode.CLUSTER_TRAFFIC_ONLY)
@@ -62,8 +64,8 @@ def unverified_rules(
             yield replace(place, change="moved")
 
 
-def _rules(listings: Sequence[HostRules]) -> Iterator[tuple[str, Unverified, list[FirewallRule]]]:
-    """Yield the text and place of each line, and the rules that were parsed from that line."""
+def _rules(listings: Sequence[HostRules]) -> Iterator[tuple[str, Unverified, list[FirewallRule], str]]:
+    """Yield the text and place of each line, the rules that were parsed from it, and its table's name."""
     reason = "the rule may affect traffic that is not simulated"
     for table in (table for rules in listings for table in listing_of(rules).tables):
         parsed: dict[int, list[FirewallRule]] = {}
@@ -71,7 +73,7 @@ def _rules(listings: Sequence[HostRules]) -> Iterator[tuple[str, Unverified, lis
             parsed.setdefault(rule.line, []).append(rule)
         for number, listed in enumerate(table.rules, start=1):
             place = Unverified(file=table.source, line=listed.line, text=quote(listed.text), reason=reason)
-            yield listed.text.strip(), place, parsed.get(number, [])
+            yield listed.text.strip(), place, parsed.get(number, []), table.key[1]
 
 
 def _matches_only(rule: FirewallRule, protocols: set[int]) -> bool:

@@ -202,7 +202,7 @@ def _firewall_findings(old: Site, new: Site) -> Iterator[Finding]:
     for (node, culprit), purposes in blocked.items():
         reason = f"the firewall of {node} drops traffic between the nodes: {', '.join(purposes)}"
         yield ConnectivityLoss(device=node, reason=reason, responsible=(culprit,))
-    addresses = sorted({str(packet.source) for packet in flows.values()})
+    addresses = sorted({str(packet.source) for packet in flows.values()}) if new.cluster else None
     has_interfaces = all(packet.interface for packet in flows.values())
     for node, firewall in after.items():
         is_simulated = node in members or (bool(members) and not node)
@@ -212,7 +212,7 @@ def _firewall_findings(old: Site, new: Site) -> Iterator[Finding]:
 
 
 def _changed_rules(
-    old: _Firewall, new: _Firewall, nodes: Sequence[str], *, is_simulated: bool
+    old: _Firewall, new: _Firewall, nodes: Sequence[str] | None, *, is_simulated: bool
 ) -> Iterator[Finding]:
     """Compare the compiled rules like those of any other firewall, and name the lines behind them."""
     # Accept rules are irrelevant in a chain that drops nothing.

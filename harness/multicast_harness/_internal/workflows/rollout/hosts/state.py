@@ -43,6 +43,7 @@ _KEYFILE_GATEWAY = re.compile(r"address\w*=[^,]+,(?P<gateway>[\da-f.:]+)")
 _ON_LINK = re.compile(r"on-?link|pointopoint|peer|scope:? link", re.IGNORECASE)
 """Matches the settings with which a gateway can be outside the subnets of a host."""
 _DEFAULT_ROUTE = re.compile(r"gateway\d?[ :=]|\bdefault\b|(?:0\.0\.0\.0|::)/0|DEFAULTGW", re.IGNORECASE)
+_SEPARATES_ROUTE = re.compile(r"(?:metric|table|vrf)[ :=]+(?!0\b)\w", re.IGNORECASE)
 _NO_DEFAULT_ROUTE = re.compile(r"DEFROUTE=\W?no|never-default=true")
 _ROUTE_ADDRESS = re.compile(r"(?!0\.0\.0\.0)\b\d+(?:\.\d+){3}(?:/\d+)?|\b[\da-f]{1,4}:[\da-f]*:[\da-f:/]*")
 _SWITCH_INDEPENDENT = frozenset({None, "active-backup", "balance-tlb", "balance-alb", "balance-slb"})
@@ -314,6 +315,17 @@ class HostComparison:
         elif lost := sorted(before - after):
             reason = f"a route is removed or changed ({', '.join(lost)}), so other subnets may be unreachable"
             yield Difference(Severity.UNVERIFIED, "", "routes", reason)
+        elif 0 < before[_DEFAULT] < after[_DEFAULT] and self._may_compete(before, after - before):
+            reason = f"{self._site.host} gets a second default route, which may replace the working one"
+            yield Difference(Severity.UNVERIFIED, "", "routes", reason)
+
+    def _may_compete(self, existing: Counter[str], added: Counter[str]) -> bool:
+        """Return whether new routes are in the address family of old ones, without a metric or table."""
+        old, new = (
+            sum(_SEPARATES_ROUTE.search(line.text) is not None for line in side.ledger.lines)
+            for side in (self._old, self._new)
+        )
+        return new <= old and not _families(existing).isdisjoint(_families(added))
 
     def _unreachable_gateway(self, removed: Counter[str], added: Counter[str]) -> str:
         """Return a new gateway outside the host's subnets that replaces one inside them, or else ""."""
@@ -506,9 +518,15 @@ def _route_terms(configuration: Configuration) -> Counter[str]:
             terms[_DEFAULT] -= 1
         elif match := _KEYFILE_GATEWAY.match(text):
             terms.update((_DEFAULT, match["gateway"]))
-        elif configuration.ledger.impact(line) is Impact.ROUTING:
+        elif configuration.ledger.change_impact(line) is Impact.ROUTING:
             terms.update(_ROUTE_ADDRESS.findall(text) + [_DEFAULT] * bool(_DEFAULT_ROUTE.search(text)))
     return +terms
+
+
+def _families(terms: Counter[str]) -> set[int]:
+    """Return the IP versions of the addresses among the terms of routes."""
+    addresses = (_parse(term.rpartition(" ")[2]) for term in terms)
+    return {address.version for address in addresses if address is not None}
 
 
 @lru_cache(maxsize=4096)

@@ -198,11 +198,12 @@ class UnstoredSettings:
             return False
         if not _is_turned_on(change):
             return effect in _HARMFUL_IF_REMOVED or (effect is Effect.LIMITS and self._remains(change, rule))
-        if effect in {Effect.MARKS_EDGE, Effect.BLOCKS_BPDUS}:
+        if effect in {Effect.MARKS_EDGE, Effect.BLOCKS_BPDUS, Effect.STOPS_NEGOTIATION}:
             return self._may_block_switch(change, effect)
-        if rule.impact is not Impact.ROUTING and (names := defined_names(change.setting.clause)):
-            return effect in _HARMFUL_IF_ADDED or self._filter_lists.isdisjoint(names)
-        return effect in _HARMFUL_IF_ADDED
+        names = defined_names(change.setting.clause)
+        if rule.impact is Impact.ROUTING:
+            return effect in _HARMFUL_IF_ADDED or not self._denied_lists.isdisjoint(names)
+        return effect in _HARMFUL_IF_ADDED or (bool(names) and self._filter_lists.isdisjoint(names))
 
     def _is_replaced(self, change: Change, rule: Rule) -> bool:
         """Return whether the change adds another statement of the same rule to the same block."""
@@ -248,7 +249,7 @@ class UnstoredSettings:
         return any((rule, subject) in self._new_statements for subject in subjects)
 
     def _may_block_switch(self, change: Change, effect: Effect) -> bool:
-        """Return whether BPDU guard or a BPDU filter may now apply to a port that leads to a switch."""
+        """Return whether a setting that suits only hosts may now apply to a port that leads to a switch."""
         switch, setting = self._switch, change.setting
         ports = ports_of(switch.pair.new.device, setting.clause, setting.subjects)
         if effect is Effect.MARKS_EDGE:
@@ -311,6 +312,13 @@ class UnstoredSettings:
             if "match" in clause.text:
                 names -= set(clause.text.lower().split())
         return names
+
+    @cached_property
+    def _denied_lists(self) -> set[str]:
+        """The lists that a denying clause of a route map matches, so that a permit entry withdraws routes."""
+        clauses = (clause for clause, _ in statements(self._switch.pair.new) if clause.context)
+        denying = (clause for clause in clauses if "deny" in clause.context[0].split())
+        return {word for clause in denying for word in clause.text.lower().split()}
 
     @cached_property
     def _disabled(self) -> set[str]:
