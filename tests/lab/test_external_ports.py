@@ -5,11 +5,13 @@ import os
 import signal
 import socket
 import subprocess
+import sys
 from contextlib import closing
 from ipaddress import IPv4Address
 
 import pytest
 from another_user import NOBODY
+from multicast_harness import open_lab
 from multicast_harness._internal.engine.netns.external import ports as module
 from multicast_harness._internal.engine.netns.external.cabling_check import CablingError, check_cabling
 from multicast_harness._internal.engine.netns.external.ports import Loss, open_ports, receive_frames
@@ -29,6 +31,16 @@ pytestmark = [
 NAMES = ("e1", "e2", "e3")
 OTHER_MAC = bytes.fromhex("525400123456")
 ARP = b"\xff" * 6 + OTHER_MAC + b"\x08\x06" + bytes(46)
+PRINT_PROBLEMS = """
+import sys
+from multicast_harness._internal.engine.netns.external.eligibility import eligible_interfaces
+from multicast_harness._internal.errors import HarnessError
+for name in sys.argv[1:]:
+    try:
+        print(eligible_interfaces([name]))
+    except HarnessError as error:
+        print(error)
+"""
 
 
 def from_switch(made, port, *frames):
@@ -138,6 +150,50 @@ def test_vlan_tag_is_reported_and_the_host_stack_is_silent():
             pytest.raises(OSError, match="buffer"),
         ):
             unmarked.sendto(ARP, ("e1", 0))
+
+
+def test_host_is_silent_while_listening_but_its_containers_are_found(monkeypatch):
+    def receive(ports, duration_s):
+        own = ARP.replace(OTHER_MAC, next(iter(ports)).mac)
+        with socket.socket(socket.AF_PACKET, socket.SOCK_RAW) as unmarked:
+            with pytest.raises(OSError, match="buffer"):
+                unmarked.sendto(own, ("e1", 0))
+            unmarked.sendto(ARP, ("e1", 0))
+        return receive_frames(ports, duration_s)
+
+    monkeypatch.setattr(module, "receive_frames", receive)
+    with (
+        bench(),
+        pytest.raises(ArgumentError, match="other hosts: 52:54:00:12:34:56 on e1"),
+        open_ports(["e1"], listen_s=0.05),
+    ):
+        pass
+
+
+@pytest.mark.usefixtures("kernel")
+def test_bond_members_and_interfaces_below_a_used_vlan_are_rejected(tmp_path):
+    (tmp_path / "one.scenario.yaml").write_text(
+        "scenario: a host\nsource: a test\nnetwork:\n  switches: {sw1: {profile: class-d}}\n"
+        "  nodes: {n: {count: 2, on: sw1}}\n"
+    )
+    commands = [f"link add e{number} type veth peer name s{number}" for number in range(1, 5)]
+    commands += ["link add bond9 type bond", "link set e1 master bond9", "link add br9 type bridge"]
+    commands += [f"link add v{number} link e{number} type vlan id 9" for number in (2, 3, 4)]
+    commands += ["addr add 192.0.2.1/24 dev v2", "link set v3 master br9"]
+    expected = {
+        "e1": "e1 belongs to bond9",
+        "bond9": "bond9 is a bond device",
+        "e2": "v2, on top of e2, has the global address 192.0.2.1",
+        "v2": "v2 has the global address 192.0.2.1",
+        "e3": "v3, on top of e3, belongs to br9",
+        "e4": "e4 is down",  # an unused VLAN device is no reason to reject its interface
+    }
+    with open_lab("one.scenario.yaml", backend="virtual", directory=tmp_path, folder=tmp_path) as lab:
+        node = lab.nodes["n1"]
+        node.run("ip", "-batch", "-", input="\n".join(commands))
+        problems = node.run(sys.executable, "-c", PRINT_PROBLEMS, *expected).stdout.splitlines()
+    for problem, start in zip(problems, expected.values(), strict=True):
+        assert problem.startswith(start)
 
 
 def in_child(work):

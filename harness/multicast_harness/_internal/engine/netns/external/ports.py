@@ -50,6 +50,8 @@ MAX_FRAMES_PER_S = 2000
 """The rate limit of each interface, which is also the size of the largest burst."""
 
 _MARK = 0x4D45
+_UNMARKED = nft.meta(nft.Meta.NFT_META_MARK), nft.compare(struct.pack("=I", _MARK), nft.Cmp.NFT_CMP_NEQ)
+_TABLE = "mcast-external-{}"
 _READ_AT_ONCE = 256
 _LINK_HEADERS = 32  # struct nlmsghdr and struct ifinfomsg
 _IFLA_CARRIER_CHANGES = 35
@@ -137,6 +139,9 @@ def open_ports(
             taps[interface.name] = stack.enter_context(_promiscuous_tap(interface.name))
         links = stack.enter_context(NetlinkSocket())
         ports = {interface.name: ExternalPort(interface, taps[interface.name], links) for interface in chosen}
+        netlink = stack.enter_context(NetlinkSocket(NETLINK_NETFILTER))
+        for interface in chosen:
+            _silence_host(interface, ports[interface.name].mac, netlink)
         own_macs = {port.mac for port in ports.values()}
         survey = evaluate_frames(receive_frames(ports.values(), listen_s), own_macs, listen_s)
         if survey.other_hosts and not (confirm is not None and confirm(survey)):
@@ -149,7 +154,6 @@ def open_ports(
             )
         if on_survey is not None:
             on_survey(survey)
-        netlink = stack.enter_context(NetlinkSocket(NETLINK_NETFILTER))
         for interface in chosen:
             _disconnect_host_stack(interface, netlink)
             taps[interface.name].socket.setsockopt(SOL_PACKET, PACKET_IGNORE_OUTGOING, 1)
@@ -199,20 +203,31 @@ def _promiscuous_tap(name: str) -> Iterator[Tap]:
         yield tap
 
 
+def _silence_host(interface: Interface, mac: bytes, netlink: NetlinkSocket) -> None:
+    """Drop the host's own frames, such as router solicitations, until the netlink socket is closed.
+
+    Frames from other addresses still pass, so that the survey finds containers without cutting them off.
+    """
+    family, table = nft.NFPROTO_NETDEV, _TABLE.format(interface.index)
+    from_host = nft.payload((len(mac), len(mac)), base=nft.Base.LINK), nft.compare(mac)
+    messages = (
+        nft.new_table(family, table, owned=True),
+        nft.new_chain(family, table, "egress", nft.Hook.NETDEV_EGRESS, 0, interface.name),
+        nft.new_rule(family, table, "egress", (*_UNMARKED, *from_host, nft.verdict(nft.DROP))),
+    )
+    netlink.transaction(messages, f"block this host's own traffic on {interface.name}", needs=EGRESS_HOOK)
+
+
 def _disconnect_host_stack(interface: Interface, netlink: NetlinkSocket) -> None:
-    """Stop the host's own traffic on an interface until the netlink socket is closed.
+    """Extend the table of ``_silence_host`` to all frames in both directions, except for the test frames.
 
     The host would otherwise answer test queries, and ARP requests for any of its addresses. Packet sockets
     receive frames before the ingress hook drops them.
     """
-    family, table = nft.NFPROTO_NETDEV, f"mcast-external-{interface.index}"
-    unmarked = nft.meta(nft.Meta.NFT_META_MARK), nft.compare(struct.pack("=I", _MARK), nft.Cmp.NFT_CMP_NEQ)
-    drop = nft.verdict(nft.DROP)
+    family, table, drop = nft.NFPROTO_NETDEV, _TABLE.format(interface.index), nft.verdict(nft.DROP)
     messages = (
-        nft.new_table(family, table, owned=True),
         nft.new_chain(family, table, "ingress", nft.Hook.NETDEV_INGRESS, 0, interface.name),
         nft.new_rule(family, table, "ingress", (drop,)),
-        nft.new_chain(family, table, "egress", nft.Hook.NETDEV_EGRESS, 0, interface.name),
-        nft.new_rule(family, table, "egress", (*unmarked, drop)),
+        nft.new_rule(family, table, "egress", (*_UNMARKED, drop)),
     )
-    netlink.transaction(messages, f"block this host's own traffic on {interface.name}", needs=EGRESS_HOOK)
+    netlink.transaction(messages, f"disconnect this host from {interface.name}")
