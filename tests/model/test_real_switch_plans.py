@@ -111,3 +111,14 @@ def test_later_run_waits_for_the_tables_to_expire_unless_the_user_sets_the_time(
     cases = ((request, False), (request, True), (chosen, True))
     times = [with_listening_time(case, follows_run=follows).real_switch.listen_s for case, follows in cases]
     assert times == [10, 260, 3]
+
+
+def test_peer_with_two_links_needs_port_names(tmp_path):
+    file = tmp_path / "parallel.scenario.yaml"
+    text = SCENARIO % ("profile: juniper-ex", DELIVERY)
+    links = "    sw2: {profile: juniper-ex}\n  spanning_tree: on\n  links: [[sw1, sw2], [sw1, sw2]]\n  nodes:"
+    file.write_text(text.replace("  nodes:", links), encoding="utf-8")
+    plan = build(load_scenario(file))
+    with pytest.raises(ArgumentError, match=r"sw2 has several links to sw1; map p\d and p\d by port name"):
+        attach(plan, "sw1:n1=e1,n2=e2,sw2=e3")
+    assert len(attach(plan, "sw1:p1=e1,p2=e2,p3=e3,p4=e4").plan.real_ports) == 4

@@ -156,11 +156,15 @@ def _mapped_ports(
 ) -> tuple[tuple[End, str], ...]:
     """Return the interface of each port. Unused keys are allowed, because they may serve other variants."""
     mapped, missing = [], []
+    label_of_key: dict[str, str] = {}
     for switch in domains:
         for port in switch.ports:
             label = port.label or port.name
             peer = plan.switch(port.peer).chassis if port.peer_kind is PeerKind.SWITCH else port.peer
             if keys := [key for key in (label, peer) if key in interfaces]:
+                if (other := label_of_key.setdefault(keys[0], label)) != label:
+                    problem = f"{peer} has several links to {switch.chassis}"
+                    raise ArgumentError("real_switch", f"{problem}; map {other} and {label} by port name")
                 mapped.append((End(device=switch.name, port=port.name), interfaces[keys[0]]))
             else:
                 missing.append(f"{label} (to {peer})")
