@@ -1,4 +1,4 @@
-"""Measured profiles in ``import``, ``fix`` and ``check-change``."""
+"""Measured profiles in ``import``, ``fix``, ``diagnose`` and ``check-change``."""
 
 from __future__ import annotations
 
@@ -76,6 +76,18 @@ def test_fix_keeps_the_commands_and_drops_the_measured_assumptions(
     assert "set protocols igmp interface vlan.44" in measured["instructions"]
     assert measured["instructions"] == shipped["instructions"]
     assert _settings(shipped) - _settings(measured) == AS_SHIPPED.keys()
+
+
+def test_measured_value_decides_the_prediction_of_a_diagnosis(capsys: pytest.CaptureFixture[str]) -> None:
+    nodes = "".join(f"node {{\nname: n{n}\nnodeid: {n}\nring0_addr: 10.0.44.{n}\n}}\n" for n in (1, 2))
+    totem = "totem {\nversion: 2\ncluster_name: a\ntransport: udp\n}\n"
+    Path("corosync.conf").write_text(f"{totem}nodelist {{\n{nodes}}}\n")
+    arguments = ("diagnose", "rack1.cfg", "corosync.conf", "--no-lab", "--within", "600")
+    shipped = _json(capsys, *arguments)
+    measured = _json(capsys, *arguments, "--profile", _profile({"unregistered": "flood"}))
+    assert "delivers no messages" in shipped["reproduction"]["predicted"]
+    assert measured["reproduction"]["predicted"] == "both nodes form one membership with quorum"
+    assert execute([*arguments, "--profile", _profile(AS_SHIPPED, base="ovs")]) == ExitCode.BAD_INPUT
 
 
 def test_configuration_overrides_a_measured_value() -> None:

@@ -4,14 +4,13 @@ from __future__ import annotations
 
 import os
 from collections.abc import Iterable
-from dataclasses import replace
 from pathlib import Path
 
 from multicast_harness._internal.api.scenarios import FilePath, store_scenario
 from multicast_harness._internal.errors import ArgumentError, ScenarioError
 from multicast_harness._internal.ingest.bundles import InputFileError
 from multicast_harness._internal.ingest.configs.read import PLATFORMS
-from multicast_harness._internal.ingest.draft.measured_profiles import assign_profiles, with_measured_profiles
+from multicast_harness._internal.ingest.draft.measured_profiles import assign_profiles
 from multicast_harness._internal.ingest.draft.model import Draft
 from multicast_harness._internal.ingest.draft.progress import named_switches
 from multicast_harness._internal.ingest.draft.reimport.updates import (
@@ -29,7 +28,7 @@ from multicast_harness._internal.workflows.valid_draft import (
     ValidDraft,
     draft_site,
     valid_draft,
-    validate_text,
+    with_profiles,
 )
 
 
@@ -100,14 +99,7 @@ def valid_network(site: Site, vlan: int | None, folder: Path | None, before: str
     """
     valid = valid_draft(draft_network(site, vlan, before), site.devices)
     measured = {**assign_profiles(_profiles_in(before, folder, site), site.switches), **site.measured}
-    if not measured:
-        return valid
-    text = scenario_text(with_measured_profiles(valid.draft, measured), (), max_speed=valid.speed)
-    if problems := validate_text(text):
-        raise ArgumentError(
-            "profile", f"the measured profile does not fit the configuration: {problems[0].message}"
-        )
-    return replace(valid, draft=with_measured_profiles(valid.draft, measured, folder))
+    return with_profiles(valid, measured, folder)
 
 
 def _profiles_in(text: str, folder: Path | None, site: Site) -> list[str]:

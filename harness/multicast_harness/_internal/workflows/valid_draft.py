@@ -6,7 +6,7 @@ assumption in the draft.
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Sequence
+from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import dataclass, replace
 from pathlib import Path
 
@@ -14,9 +14,10 @@ from multicast_harness._internal.assumptions import Assumption
 from multicast_harness._internal.engine.netns.network import device_limits
 from multicast_harness._internal.engine.runner import backends
 from multicast_harness._internal.engine.runner.limit_locations import problem
-from multicast_harness._internal.errors import Problem, ScenarioError
+from multicast_harness._internal.errors import ArgumentError, Problem, ScenarioError
 from multicast_harness._internal.ingest.configs.read import Configuration
 from multicast_harness._internal.ingest.draft import network
+from multicast_harness._internal.ingest.draft.measured_profiles import MeasuredSwitch, with_measured_profiles
 from multicast_harness._internal.ingest.draft.model import Draft
 from multicast_harness._internal.ingest.draft.redaction import redact_draft
 from multicast_harness._internal.ingest.draft.reimport.yaml_edit import paths_at
@@ -85,6 +86,20 @@ def valid_draft(draft: Draft, configurations: Sequence[Configuration]) -> ValidD
         message = f"cannot create a valid scenario from this input: {item.message}"
         errors.append(Problem(file=Path(file), line=line or 1, column=1, message=message))
     raise ScenarioError(tuple(errors))
+
+
+def with_profiles(
+    valid: ValidDraft, measured: Mapping[str, MeasuredSwitch], folder: Path | None = None
+) -> ValidDraft:
+    """Apply measured profiles, with paths relative to ``folder`` if it is given. Raises ArgumentError."""
+    if not measured:
+        return valid
+    text = scenario_text(with_measured_profiles(valid.draft, measured), (), max_speed=valid.speed)
+    if problems := validate_text(text):
+        raise ArgumentError(
+            "profile", f"the measured profile does not fit the configuration: {problems[0].message}"
+        )
+    return replace(valid, draft=with_measured_profiles(valid.draft, measured, folder))
 
 
 def _blocks_built_in_device(text: str) -> bool:

@@ -11,6 +11,7 @@ import click
 
 from multicast_harness._internal.api.diagnosing import DEFAULT_WITHIN_S, diagnose_case
 from multicast_harness._internal.cli.live.read import file_lines, painter, report_unrecognised
+from multicast_harness._internal.cli.shared.assumption_options import profile_option
 from multicast_harness._internal.cli.shared.flow_option import flow_option
 from multicast_harness._internal.cli.shared.progress import ProgressLine
 from multicast_harness._internal.errors import ExitCode
@@ -50,6 +51,7 @@ _FILE = click.Path(path_type=Path)
 @click.command(name="diagnose", help=_HELP)
 @click.argument("files", metavar="BUNDLE...", nargs=-1, required=True)
 @flow_option
+@profile_option
 @click.option("--html", "page", type=_FILE, metavar="FILE", help="Write the case as a single HTML file.")
 @click.option(
     "--scenario",
@@ -69,7 +71,7 @@ _FILE = click.Path(path_type=Path)
 @click.option("--no-lab", is_flag=True, help="Do not restore the hosts in a replica.")
 @click.option("--json", "wants_json", is_flag=True, help="Print the result as JSON.")
 @click.option("--all", "wants_all", is_flag=True, help="List all causes, events, assumptions and facts.")
-def command(
+def command(  # noqa: PLR0913  one parameter per option
     *,
     files: tuple[str, ...],
     page: Path | None,
@@ -79,6 +81,7 @@ def command(
     wants_all: bool,
     flows: tuple[str, ...] = (),
     no_lab: bool = False,
+    profile: tuple[str, ...] = (),
 ) -> ExitCode:
     """Diagnose the inputs, print the diagnosis, and write the requested files."""
     inputs = [Path(name) for name in files]
@@ -87,7 +90,12 @@ def command(
     progress = ProgressLine(sys.stderr, 1)
     try:
         case = diagnose_case(
-            files, flows=flows, within_s=within_s, lab=not no_lab, on_progress=progress.set_activity
+            files,
+            flows=flows,
+            within_s=within_s,
+            lab=not no_lab,
+            profile=profile,
+            on_progress=progress.set_activity,
         )
     except CaseInterrupt as interrupt:
         progress.clear()

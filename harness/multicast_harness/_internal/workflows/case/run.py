@@ -20,7 +20,12 @@ from multicast_harness._internal.workflows.case.report import build_report
 from multicast_harness._internal.workflows.case.simulation import MODEL, Simulation, not_attempted, simulate
 from multicast_harness._internal.workflows.case.symptom import Symptom, observe
 from multicast_harness._internal.workflows.trial import OnProgress, TimedBatch
-from multicast_harness._internal.workflows.valid_draft import ValidDraft, draft_site, valid_draft
+from multicast_harness._internal.workflows.valid_draft import (
+    ValidDraft,
+    draft_site,
+    valid_draft,
+    with_profiles,
+)
 
 if TYPE_CHECKING:
     from multicast_harness._internal.workflows.case.replication import Replication
@@ -145,7 +150,7 @@ def _simulate(
         site.check()
         # The diagnosis reports the observed faults itself.
         drafted = draft_site(site, None, site.input_assumptions) if site.devices else None
-        valid = None if drafted is None else valid_draft(drafted, site.devices)
+        valid = None if drafted is None else with_profiles(valid_draft(drafted, site.devices), site.measured)
         if valid is None or not _describes_network(valid):
             return not_attempted("the input contains no switch or node network configuration", observed)
         if not valid.draft.cluster and all(observed.probes.values()):
