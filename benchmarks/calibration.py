@@ -2,13 +2,15 @@
 
 python benchmarks/calibration.py emulated [--first 0]
 python benchmarks/calibration.py faults [--count 300] [--first 0]
+python benchmarks/calibration.py clocks [--count 300] [--first 0]
 python benchmarks/calibration.py real [--count 30] [--first 0] [--kind ovs] [--loss 2] [--scale 0.2]
 
 ``emulated`` calibrates every built-in profile on a simulated clock: by default, with snooping, and with its
-querier. ``faults`` adds 2% frame loss and a random fault to a random profile. ``real`` runs the command
-against Linux bridges and Open vSwitches with random settings, all at once and in real time, which takes 20
-minutes and needs root. Without loss, it also runs a scenario through a copy of each switch, and compares the
-run with predictions. The exit code is 1 if a measured value is wrong, or if ``emulated`` misses a value.
+querier. ``faults`` adds 2% frame loss and a random fault to a random profile. ``clocks`` gives a switch
+random timers that expire on a timer wheel or in sweeps. ``real`` runs the command against Linux bridges and
+Open vSwitches with random settings, all at once and in real time, which takes 20 minutes and needs root.
+Without loss, it also runs a scenario through a copy of each switch, and compares the run with predictions.
+The exit code is 1 if a measured value is wrong, or if ``emulated`` misses a value.
 """
 
 from __future__ import annotations
@@ -43,6 +45,11 @@ FAULTS = (
     *("loss only", "dead port", "port fails", "port flaps", "late port", "static router port"),
     *("external querier", "topology change", "restart", "interrupt"),
 )
+CLOCKS = {
+    **{f"timer wheel at {hz} Hz": emulated_bench.timer_wheel(hz) for hz in (100, 250, 300, 1000)},
+    **{f"sweep every {tick_s} s": lambda _, tick_s=tick_s: tick_s for tick_s in (1, 5, 10, 30, 60)},
+}
+TIMERS = {"membership_interval", "router_port_interval", "querier_defaults.other_querier_interval"}
 GENERIC = profiles.load("rfc-4541")
 """The base profile of the simulated calibrations, which therefore know nothing about the vendor."""
 
@@ -122,6 +129,31 @@ def faults(arguments: argparse.Namespace) -> bool:
     return not any(total["wrong"] for total in totals.values())
 
 
+def clocks(arguments: argparse.Namespace) -> bool:
+    """Calibrate switches with coarse clocks, and score the timers that the clock delays."""
+    totals, longest_s = {clock: Counter[str]() for clock in CLOCKS}, 0.0
+    for seed in range(arguments.first, arguments.first + arguments.count):
+        rng, clock = Random(seed), list(CLOCKS)[seed % len(CLOCKS)]
+        base, querier_s = profiles.load(rng.choice(("linux-bridge", "juniper-ex"))), rng.uniform(30, 290)
+        profile = replace(
+            base,
+            querier=rng.random() < 0.35,
+            membership_interval_s=rng.uniform(30, 290),
+            router_port_interval_s=querier_s,
+            querier_defaults=replace(base.querier_defaults, other_querier_interval_s=querier_s),
+        )
+        switch = EmulatedSwitch(profile)
+        with emulated_bench.coarse_clock(CLOCKS[clock]):
+            procedure = emulated_bench.calibrate(switch, Conditions(seed=seed))
+        findings, values = infer(procedure.observations, GENERIC), true_values(profile, switch)
+        totals[clock] += score(f"seed {seed}, {clock}", findings, values, observable(values) & TIMERS)
+        longest_s = max(longest_s, procedure.bench.now)
+    for clock, total in totals.items():
+        print(f"{clock}: {dict(total)}")
+    print(f"longest run {longest_s:.0f} s")
+    return not any(total["wrong"] for total in totals.values())
+
+
 def calibrate_real(switch: RandomSwitch, loss: int, folder: Path) -> dict:
     """Build a switch, and run the command against it."""
     command = [sys.executable, "-m", "multicast_harness", "calibrate", *switch.interfaces, "--json"]
@@ -183,9 +215,10 @@ def real(arguments: argparse.Namespace) -> bool:
                 result = calibrations[name].result()
                 (folder / name / "result.json").write_text(json.dumps(result))
                 longest_s = max(longest_s, result["duration_s"])
-                total["values"] += score(
-                    name, findings_of(result), switch.expected(), observable(switch.expected())
-                )
+                wanted = observable(switch.expected())
+                if switch.snooping and switch.has_querier:  # Linux repeats its start-up when it takes over
+                    wanted.add("querier_defaults.startup_interval")
+                total["values"] += score(name, findings_of(result), switch.expected(), wanted)
             if any(errors):
                 print(f"{name}: {errors}", flush=True)
                 total["values"]["errors"] += 1
@@ -208,7 +241,7 @@ def real(arguments: argparse.Namespace) -> bool:
 
 def main() -> int:
     """Run one part of the benchmark."""
-    parts = {part.__name__: part for part in (emulated, faults, real)}
+    parts = {part.__name__: part for part in (emulated, faults, clocks, real)}
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawTextHelpFormatter)
     parser.add_argument("part", choices=parts)
     parser.add_argument("--count", type=int, help="the number of seeds")

@@ -3,11 +3,14 @@
 from __future__ import annotations
 
 import math
-from collections.abc import Callable, Iterable, Mapping
+from collections.abc import Callable, Iterable, Iterator, Mapping
+from contextlib import ExitStack, contextmanager
 from dataclasses import dataclass, field, replace
 from ipaddress import IPv4Address, ip_address
 from random import Random
+from unittest import mock
 
+from multicast_harness._internal.net.protocols import election, learning, snooping
 from multicast_harness._internal.net.protocols.dialect import Dialect
 from multicast_harness._internal.net.protocols.effects import Effect, ForwardingMode, Send, TableChange
 from multicast_harness._internal.net.protocols.forwarding_rules import ForwardingTables
@@ -30,6 +33,7 @@ UPLINK = "uplink"
 """A port of the switch that is not cabled to the calibration."""
 
 _MAC = "02:00:00:00:00:01"
+_BROADCAST = b"\xff" * 6
 _UDP = 17
 _DATAGRAM_FIELDS = {Dialect.IGMP: (23, 26, 4), Dialect.MLD: (20, 22, 16)}
 """The offsets of the protocol and the source address in a frame, and the length of an address."""
@@ -65,6 +69,9 @@ class EmulatedSwitch:
 
     def receive(self, ingress: str, frame: bytes, now: float) -> None:
         """Forward or snoop a frame."""
+        if frame.startswith(_BROADCAST):
+            self.sent += [Send(port=port, frame=frame) for port in PORTS if port != ingress]
+            return
         dialect = Dialect.of_frame(frame)
         assert dialect is not None
         protocol_at, source_at, size = _DATAGRAM_FIELDS[dialect]
@@ -75,6 +82,27 @@ class EmulatedSwitch:
             for port in PORTS:
                 if port != ingress and self._tables[dialect].rule(group, source, port).passes:
                     self.sent.append(Send(port=port, frame=frame))
+
+
+def timer_wheel(hz: int) -> Callable[[float], float]:
+    """Return the tick of a Linux timer as a function of its length (kernel/time/timer.c)."""
+    return lambda length_s: 8 ** max(0, math.floor(math.log(length_s * hz / 63, 8)) + 1) / hz
+
+
+@contextmanager
+def coarse_clock(tick_of: Callable[[float], float]) -> Iterator[None]:
+    """Delay the expiry of members, router ports and other queriers to the next tick of the switch's clock."""
+
+    def deadline_after(now: float, interval_s: float) -> float:
+        if not interval_s:
+            return math.inf
+        tick_s = tick_of(interval_s)
+        return ((now + interval_s) // tick_s + 1) * tick_s
+
+    with ExitStack() as stack:
+        for module in (election, learning, snooping):
+            stack.enter_context(mock.patch.object(module, "deadline_after", deadline_after))
+        yield
 
 
 @dataclass(kw_only=True)

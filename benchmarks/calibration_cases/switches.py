@@ -164,6 +164,7 @@ class LinuxBridge(RandomSwitch):
             "querier_defaults.query_interval": float(self.query_s),
             "querier_defaults.max_response": float(self.response_s),
             "querier_defaults.robustness": 2,
+            "querier_defaults.startup_interval": max(self.query_s / 4, 1.0),
             "querier_defaults.other_querier_interval": float(self.querier_s),
             "querier_defaults.zero_address_wins": True,
         }

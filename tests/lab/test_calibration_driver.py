@@ -42,3 +42,19 @@ def test_host_that_appears_while_listening_prevents_all_queries():
     assert (quiet.prunes, quiet.unregistered) == (False, {"e1", "e2", "e3"})
     assert relayed
     assert not any(is_general_query(frame.data) for frame in relayed)
+
+
+@pytest.mark.parametrize(
+    ("fault", "problem"),
+    [
+        (lambda made, _: made.on_switch("link set s2 down", "link set s2 up"), "e2 lost its carrier"),
+        (lambda made, _: made.on_host("link del e2"), "e2 no longer exists"),
+        (lambda _, ports: ports["e2"].send(bytes(2000)), "1 frames on e2 exceeded the interface's MTU"),
+    ],
+)
+def test_local_fault_stops_the_run_before_it_affects_an_observation(fault, problem):
+    with bench(bridge="mcast_snooping 1") as made, open_ports(["e1", "e2", "e3"], listen_s=0) as ports:
+        procedure = Procedure(Bench({name: port.mac for name, port in ports.items()}, Random(0)), 1.0)
+        run_procedure(procedure, ports, confirm=lambda _: False, on_progress=lambda: fault(made, ports))
+    assert procedure.observations.problems == [f"stopped while {Stage.LISTENING.value}: {problem}"]
+    assert (procedure.is_finished, procedure.observations.quiet) == (False, None)

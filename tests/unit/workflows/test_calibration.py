@@ -11,15 +11,26 @@ from random import Random
 import pytest
 from multicast_harness import predict, scenario_from_data
 from multicast_harness._internal.scenario import profiles
-from multicast_harness._internal.workflows.calibration import inference
+from multicast_harness._internal.workflows.calibration import inference, timers
 from multicast_harness._internal.workflows.calibration.bench import Bench
 from multicast_harness._internal.workflows.calibration.inference import Finding, infer
 from multicast_harness._internal.workflows.calibration.procedure import Procedure, Stage
 from multicast_harness._internal.workflows.calibration.profile_file import Measurement, format_profile
 
-from tests.emulated_bench import Conditions, EmulatedSwitch, calibrate, observable, true_values, wrong_values
+from tests.emulated_bench import (
+    Conditions,
+    EmulatedSwitch,
+    calibrate,
+    coarse_clock,
+    observable,
+    timer_wheel,
+    true_values,
+    wrong_values,
+)
 
 GENERIC = profiles.load("rfc-4541")
+OTHER_QUERIER = "querier_defaults.other_querier_interval"
+TIMERS = {"membership_interval", "router_port_interval", OTHER_QUERIER}
 
 
 def _measured(findings: dict[str, Finding]) -> set[str]:
@@ -70,12 +81,76 @@ def test_every_observable_value_is_recovered_despite_frame_loss(name: str, queri
 
 
 def test_irregular_query_interval_is_stored_as_an_unverified_estimate(monkeypatch, tmp_path):
-    monkeypatch.setattr(inference, "_TOLERANCE", -1)  # no two intervals agree
+    monkeypatch.setattr(timers, "_agreed", lambda _: None)  # no two intervals agree
     findings = _findings("cisco-catalyst", Conditions(), querier=True)
     assert not findings[inference.QUERY_INTERVAL].measured
     written = _written(findings, "linux-bridge", tmp_path)
     assert written.value_of(inference.QUERY_INTERVAL) == pytest.approx(60, rel=0.05)
     assert not written.source_of(inference.QUERY_INTERVAL).verified
+
+
+def _with_coarse_clock(tick_of, membership_s: float, querier_s: float) -> dict[str, Finding]:
+    """Calibrate a Linux bridge whose timers expire late, and check the measured values and the duration."""
+    base = profiles.load("linux-bridge")
+    profile = replace(
+        base,
+        membership_interval_s=membership_s,
+        router_port_interval_s=querier_s,
+        querier_defaults=replace(base.querier_defaults, other_querier_interval_s=querier_s),
+    )
+    switch = EmulatedSwitch(profile)
+    with coarse_clock(tick_of):
+        procedure = calibrate(switch, Conditions())
+    findings = infer(procedure.observations, GENERIC)
+    assert wrong_values(findings, true_values(profile, switch)) == {}
+    assert procedure.bench.now < 20 * 60
+    return findings
+
+
+@pytest.mark.parametrize(
+    ("hz", "membership_s", "querier_s"),
+    [(250, 260.0, 255.0), (1000, 260.0, 255.0), (250, 90.0, 160.0), (250, 260.0, 50.0)],
+)
+def test_timers_on_a_timer_wheel_are_measured(hz: int, membership_s: float, querier_s: float):
+    assert _measured(_with_coarse_clock(timer_wheel(hz), membership_s, querier_s)) >= TIMERS
+
+
+def test_timer_that_a_slow_sweep_leaves_imprecise_is_stored_as_an_estimate(tmp_path: Path):
+    findings = _with_coarse_clock(lambda _: 30.0, 260.0, 180.0)
+    assert findings["membership_interval"].measured
+    assert findings[OTHER_QUERIER].note.endswith("the samples do not bound it within 5%")
+    written = _written(findings, "linux-bridge", tmp_path)
+    assert written.value_of(OTHER_QUERIER) == pytest.approx(180, abs=15)
+    assert not written.source_of(OTHER_QUERIER).verified
+
+
+def test_router_port_timer_is_measured_if_members_never_expire():
+    assert _findings("vmware-vds", Conditions())["router_port_interval"].measured
+
+
+def test_querier_intervals_are_measured_despite_general_queries_after_leaves():
+    profile = replace(profiles.load("linux-bridge"), querier=True)
+    seen = calibrate(EmulatedSwitch(profile), Conditions()).observations
+    last = seen.general_queries(0, seen.listened_until_s)[-1]
+    seen.messages += [
+        replace(last, port=seen.leaving_port, at_s=seen.listened_until_s + s) for s in (1.5, 3.5, 5.5)
+    ]
+    findings = infer(seen, GENERIC)
+    found = [findings[f"querier_defaults.{name}_interval"] for name in ("query", "startup")]
+    assert [(finding.value, finding.measured) for finding in found] == [
+        (125, True),
+        (pytest.approx(31.25, rel=0.01), True),
+    ]
+
+
+def test_ports_that_block_all_flooding_are_calibrated_without_predicting_a_flood(tmp_path: Path):
+    profile = profiles.load("linux-bridge")
+    switch = EmulatedSwitch(profile, no_unregistered_ports=frozenset("abcd"), spared_all_floods=True)
+    findings = infer(calibrate(switch, Conditions()).observations, GENERIC)
+    assert wrong_values(findings, true_values(profile, switch) | {inference.LINK_LOCAL: False}) == {}
+    assert _measured(findings) >= {"unregistered", "fast_leave", *TIMERS}
+    assert findings["flood_until"].note.startswith("the ports block flooding")
+    assert "flood_until" in _written(findings, "linux-bridge", tmp_path).unverified()
 
 
 def test_switch_without_snooping_yields_no_snooping_values():
@@ -122,8 +197,8 @@ def test_link_flap_does_not_shorten_a_timer(port: str, at_s: float):
 def test_lost_query_does_not_lengthen_the_other_querier_interval():
     profile = replace(profiles.load("linux-bridge"), querier=True)
     seen = calibrate(EmulatedSwitch(profile), Conditions()).observations
-    assert seen.querying_until_s is not None
-    for received in seen.general_queries(seen.querying_until_s + 1, seen.querying_until_s + 260)[:2]:
+    from_s = seen.silences[0].from_s
+    for received in seen.general_queries(from_s + 1, from_s + 260)[:2]:
         seen.messages.remove(received)
     findings = infer(seen, GENERIC)
     assert findings["querier"].value is True

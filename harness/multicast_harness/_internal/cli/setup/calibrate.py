@@ -18,7 +18,7 @@ from typing import TYPE_CHECKING
 
 import click
 
-from multicast_harness._internal.cli.setup.profiles import format_value, load_profile
+from multicast_harness._internal.cli.setup.profiles import describe_value, load_profile
 from multicast_harness._internal.cli.shared.other_hosts import allow_other_hosts_option, confirmation
 from multicast_harness._internal.cli.shared.progress import ProgressLine
 from multicast_harness._internal.errors import ArgumentError, ExitCode, HostError
@@ -42,7 +42,7 @@ _HELP = """Measure how a switch handles multicast, and write a profile for it.
 
 Cable three or four interfaces without addresses to access ports of a VLAN that has no other ports. Enable
 snooping in that VLAN, and disable its querier unless you want to measure the querier. The command sends
-queries, reports and test traffic, and needs root. With standard timers it takes 13 to 19 minutes. Ctrl-C ends
+queries, reports and test traffic, and needs root. With standard timers it takes 12 to 20 minutes. Ctrl-C ends
 it early and keeps the values that have been measured.
 
 \b
@@ -259,13 +259,13 @@ def _report(
         finding = findings.get(setting)
         if finding is None:
             continue
-        shown = finding.note if finding.value is None else format_value(setting, finding.value)
+        shown = finding.note if finding.value is None else describe_value(setting, finding.value)
         if finding.measured:
             values.append(f"{setting:{width}}  {shown}")
         else:
             doubts.append(f"{setting:{width}}  {finding.note}")
         if differs(finding, base):
-            before = format_value(setting, base.value_of(setting))
+            before = describe_value(setting, base.value_of(setting))
             status = base.source_of(setting).verification_status
             estimate = "" if finding.measured else " (not measured)"
             differences.append(

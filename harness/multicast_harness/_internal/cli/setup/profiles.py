@@ -122,11 +122,11 @@ def load_profile(name: str) -> Profile:
 
 
 def _shown(profile: Profile, setting: str) -> str:
-    return format_value(setting, profile.value_of(setting))
+    return describe_value(setting, profile.value_of(setting))
 
 
-def format_value(setting: str, value: Value) -> str:
-    """Format a setting's value for display, for example ``on``, ``260 s`` or ``for ever``."""
+def describe_value(setting: str, value: Value) -> str:
+    """Describe a setting's value for display, for example ``on``, ``260 s`` or ``for ever``."""
     match value:
         case bool():
             return "on" if value else "off"

@@ -32,6 +32,7 @@ LEARNING_S = 0.5
 """The time that a switch may take to act on a message."""
 
 _ALL_HOSTS = IPv4Address("224.0.0.1")
+_BROADCAST = b"\xff" * ethernet.MAC_LENGTH
 _COPIES = 3
 """The number of copies of a message, so that frame loss does not hide a stimulus."""
 _PROBES = 6
@@ -39,6 +40,7 @@ _ATTEMPTS = 3
 _PROBE_GAP_S = 0.02
 _TRANSIT_S = 0.1
 _MIN_POLL_S = 0.2
+_PAUSE_S = 0.25
 _TOKEN_BYTES = 18
 """The length of the unique bytes that end each probe. An IPv4 probe of this length needs no padding."""
 _UDP = struct.Struct("!HHHH")
@@ -91,6 +93,7 @@ class Bench:
         self._groups = count(1)
         self._sequence = count()
         self._arrivals: dict[bytes, set[str]] = {}
+        self._broadcasts_controls = False
 
     def receive(self, port: str, frame: bytes, at_s: float) -> None:
         """Process an untagged frame that arrived on a port."""
@@ -111,6 +114,10 @@ class Bench:
     def sleep(self, duration_s: float) -> Experiment[None]:
         """Wait for a duration."""
         yield self.now + duration_s
+
+    def sleep_randomly(self, shortest_s: float, longest_s: float) -> Experiment[None]:
+        """Wait for a random duration."""
+        return self.sleep(self._rng.uniform(shortest_s, longest_s))
 
     def together(self, *experiments: Experiment[Any]) -> Experiment[None]:
         """Run experiments concurrently until all of them have finished."""
@@ -211,8 +218,8 @@ class Bench:
         """Return the ports that receive the frames that ``build`` creates from a sending port and a token.
 
         A port receives the frames if most of them arrive, and does not if none arrives. Each probe is
-        followed by a control, a datagram to 224.0.0.1, which must arrive. Raises InconclusiveError if
-        repeated attempts give no clear answer, or if the answer depends on the sender.
+        followed by a control datagram, which must arrive. Raises InconclusiveError if repeated attempts give
+        no clear answer, or if the answer depends on the sender.
         """
         paths = [(sender, receiver) for sender in ports for receiver in ports if sender != receiver]
         for _ in range(_ATTEMPTS):
@@ -220,7 +227,7 @@ class Bench:
             for _ in range(_PROBES):
                 for port in ports:
                     probes.append((port, self._probe(port, build)))
-                    controls.append((port, self._probe_group(port, _ALL_HOSTS)))
+                    controls.append((port, self._probe(port, self._control)))
                 yield from self.sleep(_PROBE_GAP_S)
             yield from self.sleep(_TRANSIT_S)
             probed, controlled = self._count(probes), self._count(controls)
@@ -229,9 +236,10 @@ class Bench:
             unclear = [path for path in paths if path[1] in reached and probed[path] < _PROBES / 2]
             if not broken and not unclear:
                 return reached
+            self._broadcasts_controls |= not controlled
         sender, receiver = (broken or unclear)[0]
         problem = "control frames do not pass" if broken else "multicast passes inconsistently"
-        hint = "; check that both ports are up and flood unknown multicast" if broken else ""
+        hint = "; check that the ports are up, and that all or none block unknown multicast" if broken else ""
         message = f"{problem} from {sender} to {receiver}{hint}"
         raise InconclusiveError(message)
 
@@ -245,11 +253,13 @@ class Bench:
         resolution: float,
         since_s: float | None = None,
         proceed: Callable[[], bool] = lambda: True,
+        is_paused: Callable[[], bool] = lambda: False,
     ) -> Experiment[Change]:
         """Poll a group until its delivery differs from ``expected``, which is true for receiving ports.
 
         Times count from ``since_s``, or from now. ``resolution`` is the polling interval as a fraction of the
         elapsed time. ``proceed`` is called after each poll that found no change, and can end the polling.
+        After the first poll, polling is suspended while ``is_paused`` returns True.
         """
         since_s = self.now if since_s is None else since_s
         unchanged_s = 0.0
@@ -269,6 +279,13 @@ class Bench:
             # The jitter gives concurrent samples different polling times, which refines their minimum.
             interval_s = max(_MIN_POLL_S, elapsed_s * resolution * self._rng.uniform(0.8, 1))
             yield since_s + min(elapsed_s + interval_s, limit_s + _TRANSIT_S)
+            while is_paused() and self.now < since_s + limit_s:
+                yield (self.now // _PAUSE_S + 1) * _PAUSE_S  # all paused experiments resume together
+
+    def _control(self, port: str, token: bytes) -> bytes:
+        """Build a datagram to 224.0.0.1, which is a broadcast if the switch has blocked it on all ports."""
+        frame = self.datagram(port, _ALL_HOSTS, token)
+        return _BROADCAST + frame[ethernet.MAC_LENGTH :] if self._broadcasts_controls else frame
 
     def _probe_group(self, port: str, group: Address) -> bytes:
         return self._probe(port, lambda port, token: self.datagram(port, group, token))

@@ -3,11 +3,9 @@
 from __future__ import annotations
 
 import time
-from collections import Counter
 from collections.abc import Callable, Mapping
-from contextlib import suppress
 
-from multicast_harness._internal.engine.netns.external.ports import ExternalPort, Loss, receive_frames
+from multicast_harness._internal.engine.netns.external.ports import ExternalPort, receive_frames
 from multicast_harness._internal.engine.netns.external.survey import (
     ALLOW_OTHER_HOSTS,
     Survey,
@@ -33,6 +31,9 @@ def run_procedure(
 
     The first stage listens for much longer than ``open_ports`` does. If it reveals other hosts, ``confirm``
     decides whether queries may be sent, and ArgumentError is raised if they may not.
+
+    The run stops early if a port loses its carrier or this host loses a frame, because either could look like
+    a reaction of the switch. The observations then contain only the results from before that fault.
     """
     bench, seen = procedure.bench, procedure.observations
     own_macs = {port.mac for port in ports.values()}
@@ -40,33 +41,41 @@ def run_procedure(
     is_listening = True
     carrier_changes = {name: port.carrier_changes() for name, port in ports.items()}
     bench.now = started_s = time.monotonic()
+    for resume_s in procedure.run():
+        if is_listening and procedure.stage is not Stage.LISTENING:
+            is_listening = False
+            _confirm_hosts(evaluate_frames(foreign, own_macs, round(bench.now - started_s)), confirm)
+            for port in ports.values():
+                port.losses()  # no experiment needs the frames that were lost during the prompt
+        for send in bench.outbox:
+            ports[send.port].send(send.frame)
+        bench.outbox.clear()
+        while True:
+            wait_s = min(resume_s - time.monotonic(), _PROGRESS_INTERVAL_S)
+            for frame in receive_frames(ports.values(), wait_s):
+                is_foreign = frame.data[MAC_LENGTH : 2 * MAC_LENGTH] not in own_macs
+                if is_listening and is_foreign and len(foreign) < _MAX_SURVEYED_FRAMES:
+                    foreign.append(frame)
+                if not frame.vlan:
+                    bench.receive(frame.port, frame.data, frame.at_s)
+            bench.now = time.monotonic()
+            on_progress()
+            for name, port in ports.items():
+                if fault := _fault(port, carrier_changes[name]):
+                    seen.problems.append(f"stopped while {procedure.stage.value}: {fault}")
+                    return
+            if bench.now >= resume_s:
+                break
+
+
+def _fault(port: ExternalPort, carrier_changes: int) -> str:
+    """Describe a port's fault, or return an empty string. ``carrier_changes`` is the count before the run."""
     try:
-        for resume_s in procedure.run():
-            if is_listening and procedure.stage is not Stage.LISTENING:
-                is_listening = False
-                _confirm_hosts(evaluate_frames(foreign, own_macs, round(bench.now - started_s)), confirm)
-            for send in bench.outbox:
-                ports[send.port].send(send.frame)
-            bench.outbox.clear()
-            while True:
-                wait_s = min(resume_s - time.monotonic(), _PROGRESS_INTERVAL_S)
-                for frame in receive_frames(ports.values(), wait_s):
-                    is_foreign = frame.data[MAC_LENGTH : 2 * MAC_LENGTH] not in own_macs
-                    if is_listening and is_foreign and len(foreign) < _MAX_SURVEYED_FRAMES:
-                        foreign.append(frame)
-                    if not frame.vlan:
-                        bench.receive(frame.port, frame.data, frame.at_s)
-                bench.now = time.monotonic()
-                on_progress()
-                if bench.now >= resume_s:
-                    break
-    finally:
-        losses = sum((port.losses() for port in ports.values()), Counter[Loss]())
-        seen.problems += [f"{count} frames {loss}" for loss, count in losses.items()]
-        for name, port in ports.items():
-            with suppress(HarnessError, OSError):  # the interface may have been removed
-                if port.carrier_changes() != carrier_changes[name]:
-                    seen.problems.append(f"{name} lost its carrier during the run")
+        if port.carrier_changes() != carrier_changes:
+            return f"{port.name} lost its carrier"
+    except (HarnessError, OSError):
+        return f"{port.name} no longer exists"
+    return ", ".join(f"{count} frames on {port.name} {loss}" for loss, count in port.losses().items())
 
 
 def _confirm_hosts(survey: Survey, confirm: Callable[[Survey], bool]) -> None:

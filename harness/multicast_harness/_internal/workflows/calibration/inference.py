@@ -7,21 +7,15 @@ from __future__ import annotations
 
 import math
 import statistics
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterator
 from dataclasses import dataclass
-from itertools import pairwise
 
 from multicast_harness._internal.net.protocols.snooping_config import FloodUntil, HeaderCheck
 from multicast_harness._internal.net.wire.membership import Query
 from multicast_harness._internal.scenario.profiles.model import Profile, Value
-from multicast_harness._internal.workflows.calibration.bench import LEARNING_S, Change
-from multicast_harness._internal.workflows.calibration.observations import (
-    Expiry,
-    Observations,
-    Role,
-    Round,
-    Trial,
-)
+from multicast_harness._internal.workflows.calibration.bench import LEARNING_S
+from multicast_harness._internal.workflows.calibration.observations import Observations, Role, Round, Trial
+from multicast_harness._internal.workflows.calibration.timers import TIMER_SLACK, Bounds, Timers
 
 LINK_LOCAL = "floods_ipv4_link_local"
 MLD_VERSION = "newest_mld_version"
@@ -32,11 +26,7 @@ _RELAY = {Role.ROUTER: "router-ports", Role.ROUTER | Role.BYSTANDER: "all"}
 _MIN_SILENCE_S = 260.0
 """The time without queries that shows that there is no querier: two standard query intervals and a margin."""
 QUERY_INTERVAL = "querier_defaults.query_interval"
-_TIMER_SLACK = 1.15
-"""The factor by which samples of one timer may differ, because Linux rounds timers up by up to an eighth."""
-_TYPICAL_LATENESS = 0.04
-"""The correction for a single sample of such a timer, which leaves an error of -4% to +8%."""
-_TOLERANCE = 0.04
+_OTHER_QUERIER_INTERVAL = "querier_defaults.other_querier_interval"
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -50,6 +40,7 @@ class Finding:
     value: Value | None
     measured: bool
     note: str = ""
+    is_lower_bound: bool = False
 
 
 def _measured(setting: str, value: Value) -> Finding:
@@ -150,42 +141,22 @@ def _leave_values(results: Round) -> dict[str, Value | None]:
     return values
 
 
-def _rounded(latest_s: float) -> float:
-    """Return the roundest number that is at most 1% below an upper bound."""
-    for unit in (10, 5, 1, 0.5):
-        value = float((latest_s + 0.02) // unit * unit)
-        if latest_s - value <= max(0.01 * latest_s, 0.25):
-            return value
-    return round(latest_s, 1)
-
-
-def _timer(setting: str, changes: Sequence[Change], lateness: float = 0.0) -> Finding:
-    """Combine the samples of a timer, which can expire late but never early.
-
-    ``lateness`` is the fraction by which the shortest sample is assumed to be late.
-    """
-    shortest = min(changes, key=lambda change: change.latest_s)
-    if not shortest.happened:
-        bound_s = float(math.floor(min(change.earliest_s for change in changes)))
-        return _undetermined(setting, f"at least {bound_s:g} s, which is as long as the run waited", bound_s)
-    is_precise = shortest.latest_s - shortest.earliest_s <= max(_TOLERANCE * shortest.latest_s, 0.25)
-    agree = all(change.earliest_s <= _TIMER_SLACK * shortest.latest_s + 1 for change in changes)
-    if shortest.earliest_s and is_precise and agree:
-        return _measured(setting, _rounded(shortest.latest_s * (1 - lateness)))
-    return _undetermined(setting, "the samples of the timer are imprecise or disagree")
-
-
-def _agreed(values: Sequence[float]) -> float | None:
-    """Return the shortest duration if another one confirms it, or None. Frame loss lengthens durations."""
-    if len(values) < 2:
-        return None
-    shortest, second = sorted(values)[:2]
-    return shortest if second - shortest <= _TOLERANCE * shortest else None
-
-
-def _ends_after(first: Expiry, second: Expiry) -> bool:
-    """Return whether ``first`` was still unchanged after ``second`` had changed."""
-    return first.since_s + first.change.earliest_s > second.since_s + second.change.latest_s
+def _timer(setting: str, bounds: Bounds | None) -> Iterator[Finding]:
+    """Yield the finding for a timer, unless it has no valid sample."""
+    if bounds is None:
+        return
+    shortest_s, longest_s = bounds.shortest_s, bounds.longest_s
+    if bounds.is_precise:
+        yield _measured(setting, bounds.value_s)
+    elif longest_s == math.inf:
+        bound_s = float(math.floor(shortest_s))
+        note = f"at least {bound_s:g} s, which is as long as the run waited"
+        yield Finding(setting=setting, value=bound_s, measured=False, note=note, is_lower_bound=True)
+    elif bounds.is_consistent:
+        note = f"between {shortest_s:.0f} s and {longest_s:.0f} s; the samples do not bound it within 5%"
+        yield _undetermined(setting, note, bounds.value_s)
+    else:
+        yield _undetermined(setting, "the samples of the timer disagree")
 
 
 class _Inference:
@@ -198,17 +169,12 @@ class _Inference:
         self._own_querier = own_querier
         # While the calibration is the querier, a switch may repeat its queries under the switch's address.
         self._before = seen.general_queries(-math.inf, seen.querying_from_s or math.inf)
-        self._after = seen.general_queries(
-            (seen.querying_until_s or math.inf) + 1, seen.silent_until_s or math.inf
-        )
+        self._silence = seen.silences[0]
+        self._after = seen.general_queries(self._silence.from_s + 1, self._silence.until_s)
         self._has_querier = bool(self._before or self._after)
         self._was_silent = seen.listened_s >= _MIN_SILENCE_S and not self._has_querier
         self._answers_leaves = bool(seen.leave_queries)
-        # Only the membership timer has enough samples to show whether timers are late by more than a second.
-        changes = [sample.change for sample in seen.membership if sample.change.happened]
-        shortest_s = min((change.latest_s for change in changes), default=0.0)
-        is_coarse = any(change.earliest_s > shortest_s + 1 for change in changes)
-        self._lateness = _TYPICAL_LATENESS if is_coarse else 0.0
+        self._timers = Timers(seen)
 
     def _value(self, setting: str) -> Value | None:
         finding = self.findings.get(setting)
@@ -232,30 +198,13 @@ class _Inference:
 
     def timers(self) -> Iterator[Finding]:
         """Yield the lifetimes of members and router ports."""
-        seen = self._seen
-        if seen.membership and all(sample.state.prunes for sample in seen.membership):
-            yield _timer("membership_interval", [sample.change for sample in seen.membership])
-        samples, canary = seen.router_ports.samples, seen.router_ports.canary
-        # A port that kept receiving may be a static router port, or the switch may have resumed flooding.
-        expired_ports = self._expired_ports()
-        expired = {port: samples[port] for port in expired_ports if port not in samples[port].state.routers}
-        first = expired.pop(seen.router, None)
-        second = next(iter(expired.values()), None)
-        # A flushed table ends both samples at once, and a link flap ends the canary too. Open vSwitch has no
-        # members on router ports, so the two samples must agree instead.
-        if first and second and not _ends_after(second, first):
-            return
-        if first and canary and _ends_after(canary, first):
-            yield _timer("router_port_interval", [first.change], self._lateness)
-        elif first and second and _agreed([first.change.latest_s, second.change.latest_s]):
-            yield _timer("router_port_interval", [first.change, second.change], self._lateness)
-        elif len(samples) == 2 and not expired_ports and all(item.state.prunes for item in samples.values()):
-            yield _timer("router_port_interval", [sample.change for sample in samples.values()])
+        yield from _timer("membership_interval", self._timers.membership())
+        yield from _timer("router_port_interval", self._timers.router_port())
 
     def flooding(self) -> Iterator[Finding]:
         """Yield the behaviour without a querier."""
         seen, setting = self._seen, "flood_until"
-        quiet, expired, canary = seen.quiet, seen.expired, seen.router_ports.canary
+        quiet, expired = seen.quiet, seen.expired
         unregistered = self._value("unregistered")
         if quiet is None or unregistered is None:
             return
@@ -267,15 +216,12 @@ class _Inference:
                 estimate = "querier" if expired is None or expired.routers else None
                 yield _undetermined(setting, "flooding was not seen to resume after the queries", estimate)
                 return
-            yield _measured(setting, "querier")
-            # A restart would also resume the flooding, but not after the first router port has expired.
-            is_gradual = self._value("router_port_interval") is not None
-            if is_gradual and canary and not canary.state.prunes and seen.querying_until_s:
-                delay_s = seen.querying_until_s - canary.since_s
-                change = Change(
-                    earliest_s=canary.change.earliest_s - delay_s, latest_s=canary.change.latest_s - delay_s
-                )
-                yield _timer("querier_defaults.other_querier_interval", [change], self._lateness)
+            if quiet.is_blocked:
+                note = "the ports block flooding, so that even members receive nothing without a querier"
+                yield _undetermined(setting, note, "never")
+            else:
+                yield _measured(setting, "querier")
+            yield from _timer(_OTHER_QUERIER_INTERVAL, self._timers.other_querier())
         elif expired is not None and not expired.routers and expired != quiet:
             yield _undetermined(setting, "the switch forwarded differently before and after the queries")
         elif quiet.unregistered == set(seen.ports) and unregistered != "flood":
@@ -355,43 +301,14 @@ class _Inference:
         for received in seen.leave_queries[:1]:
             assert isinstance(received.frame.message, Query)
             yield _measured("last_member_interval", float(received.frame.message.max_response_s))
-        yield from self._querier_timers()
-
-    def _querier_timers(self) -> Iterator[Finding]:
-        """Yield the intervals of the querier. Each port is a separate sample, because it may lose queries."""
-        seen = self._seen
-        end_s = seen.querying_from_s or self._before[-1].at_s
-        intervals, pauses = [], []
-        all_gaps: list[float] = []
-        for port in seen.ports:
-            times = [received.at_s for received in self._before if received.port == port]
-            gaps = [later - earlier for earlier, later in pairwise(times)]
-            all_gaps += gaps
-            # Only the last gaps count, because a querier starts with shorter intervals.
-            interval_s = _agreed(gaps[-2:])
-            if interval_s is not None and end_s - times[-1] <= _TIMER_SLACK * interval_s + 1:
-                intervals.append(interval_s)
-            resumed = [
-                received.at_s
-                for received in self._after
-                if received.port == port and received.frame.source == self._before[-1].frame.source
-            ]
-            if resumed and seen.querying_until_s is not None:
-                pauses.append(resumed[0] - seen.querying_until_s)
-        interval_s, pause_s = _agreed(intervals), _agreed(pauses)
-        if interval_s is None:
-            estimate_s = _rounded(statistics.median(all_gaps)) if all_gaps else None
+        timers = self._timers
+        if (interval := timers.query_interval()) is None:
+            gaps = timers.query_gaps()
+            estimate_s = round(statistics.median(gaps), 1) if gaps else None
             yield _undetermined(QUERY_INTERVAL, "the queries were too few or too irregular", estimate_s)
-            return
-        yield _measured(QUERY_INTERVAL, _rounded(interval_s))
-        # A restart would also start the querier, but it would end the canary.
-        canary = seen.router_ports.canary
-        if pause_s is not None and seen.querying_until_s and canary and not canary.change.happened:
-            # A querier that did not yield to the calibration would have kept to its interval.
-            last_s = seen.general_queries(-math.inf, seen.querying_until_s + 1)[-1].at_s
-            if seen.querying_until_s + pause_s - last_s > _TIMER_SLACK * interval_s:
-                change = Change(earliest_s=pause_s, latest_s=pause_s)
-                yield _timer("querier_defaults.other_querier_interval", [change], self._lateness)
+        yield from _timer(QUERY_INTERVAL, interval)
+        yield from _timer("querier_defaults.startup_interval", timers.startup_interval())
+        yield from _timer(_OTHER_QUERIER_INTERVAL, timers.other_querier())
 
     def zero(self) -> Iterator[Finding]:
         """Yield the reactions to PIM hellos and to queries from 0.0.0.0."""
@@ -399,22 +316,19 @@ class _Inference:
         learned = dict(seen.becomes_router)
         if state and state.prunes and seen.expired and not (seen.expired.prunes and seen.expired.routers):
             # This result replaces the later one, in which the query had to compete with another querier.
-            is_static = not seen.expired.prunes and seen.router not in self._expired_ports()
+            is_static = not seen.expired.prunes and seen.router not in self._silence.expired_ports()
             if not is_static:
                 learned["learn_router_from_zero"] = seen.router in state.routers
         for setting, value in learned.items():
             yield _measured(setting, value)
         if state is None:
             return
-        if self._value("flood_until") == "querier":
+        is_blocked = seen.quiet is not None and seen.quiet.is_blocked and seen.quiet == seen.expired
+        if is_blocked or self._value("flood_until") == "querier":
             yield _measured("querier_defaults.zero_address_wins", state.prunes)
         elif isinstance(interval_s := self._value(QUERY_INTERVAL), float) and self._after:
-            from_s, until_s = (seen.silent_until_s or math.inf) + 1, seen.zero_queries_until_s
-            if until_s - from_s > _TIMER_SLACK * interval_s:
+            from_s, until_s = self._silence.until_s + 1, seen.zero_queries_until_s
+            if until_s - from_s > TIMER_SLACK * interval_s:
                 yield _measured(
                     "querier_defaults.zero_address_wins", not seen.general_queries(from_s, until_s)
                 )
-
-    def _expired_ports(self) -> set[str]:
-        samples = self._seen.router_ports.samples
-        return {port for port, sample in samples.items() if sample.change.happened}

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import math
 from dataclasses import dataclass, field
 from enum import Enum, Flag, auto
 
@@ -48,19 +49,31 @@ class Snapshot:
 
     ``routers`` are the ports that receive groups without joining them, and ``unregistered`` are the ports
     that receive a group without members. ``prunes`` is false if every port receives every group.
+    ``is_blocked`` means that the ports block this flooding, so that no port receives any group.
     """
 
     prunes: bool
     routers: frozenset[str]
     unregistered: frozenset[str]
+    is_blocked: bool = False
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
-class Expiry:
-    """A change of forwarding after the stimulus at ``since_s``, and the state of the switch afterwards."""
+class Sample:
+    """A change in the switch after the stimulus at ``since_s``."""
 
     since_s: float
     change: Change
+
+    def ends_after(self, other: Sample) -> bool:
+        """Return whether this sample was still unchanged after the other sample had changed."""
+        return self.since_s + self.change.earliest_s > other.since_s + other.change.latest_s
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class Expiry(Sample):
+    """A change of forwarding, and the state of the switch afterwards."""
+
     state: Snapshot
 
 
@@ -89,6 +102,18 @@ class TimerSamples:
 
 
 @dataclass(slots=True, kw_only=True)
+class Silence(TimerSamples):
+    """The time after the calibration's last query, with samples of the router port timer, keyed by port."""
+
+    from_s: float = math.inf
+    until_s: float = math.inf
+
+    def expired_ports(self) -> list[str]:
+        """Return the ports that stopped receiving."""
+        return [port for port, sample in self.samples.items() if sample.change.happened]
+
+
+@dataclass(slots=True, kw_only=True)
 class Observations:
     """Everything that a calibration has observed so far."""
 
@@ -98,26 +123,24 @@ class Observations:
     """The reasons why experiments were inconclusive."""
     has_other_hosts: bool = False
     listened_s: float = 0.0
+    listened_until_s: float = math.inf
     quiet: Snapshot | None = None
     """The state after listening, before the calibration sent any query."""
     leave_queries: list[Received] = field(default_factory=list)
     """The group-specific queries that answered leaves from ``leaving_port`` after listening."""
     leaving_port: str = ""
     querying_from_s: float | None = None
-    querying_until_s: float | None = None
-    silent_until_s: float | None = None
-    """The end of the silence that follows the calibration's last query at ``querying_until_s``."""
     rounds: list[Round] = field(default_factory=list)
     membership: list[Expiry] = field(default_factory=list)
     """The samples of the membership timer, which are recorded only if their canary survived."""
-    router_ports: TimerSamples = field(default_factory=TimerSamples)
-    """The samples are keyed by port. The canary is on the port of the first sample, ``router``."""
+    silences: list[Silence] = field(default_factory=lambda: [Silence()])
+    """The first silence, and its repetitions. The first sample and the canary are on the port ``router``."""
     router: str = ""
     expired: Snapshot | None = None
-    """The state after the calibration's querier has been silent for a long time."""
+    """The state at the end of the first silence."""
     after_zero_query: Snapshot | None = None
     zero_queries_until_s: float = 0.0
-    """The end of the queries from 0.0.0.0, which start at ``silent_until_s``."""
+    """The end of the queries from 0.0.0.0, which follow the first silence."""
     becomes_router: dict[str, bool] = field(default_factory=dict)
     """Whether a stimulus made its port a router port, keyed by the profile setting for the stimulus."""
 

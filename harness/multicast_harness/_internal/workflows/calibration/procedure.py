@@ -11,7 +11,8 @@ from collections.abc import Callable, Mapping
 from enum import Enum
 from functools import partial
 from ipaddress import IPv4Address
-from typing import TypeVar
+from itertools import permutations
+from typing import Any, TypeVar
 
 from multicast_harness._internal.net.protocols.dialect import Dialect
 from multicast_harness._internal.net.wire.membership import Address, Query
@@ -26,9 +27,12 @@ from multicast_harness._internal.workflows.calibration.observations import (
     Observations,
     Role,
     Round,
+    Sample,
+    Silence,
     Snapshot,
     TimerSamples,
 )
+from multicast_harness._internal.workflows.calibration.timers import Timers
 from multicast_harness._internal.workflows.calibration.trials import Trials
 
 _Result = TypeVar("_Result")
@@ -42,12 +46,14 @@ _FAST_QUERY_INTERVAL_S = 2.0
 _SETTLE_S = _RESPONSE_S + 2
 """The time for which a switch may keep flooding after the first query, with a margin."""
 _STAGGER = 0.115
-"""The span of the start times of a timer's samples, as a fraction of the longest timer.
-
-Linux rounds long timers up by as much as an eighth, so only the shortest of several samples is accurate.
-"""
-_MEMBERSHIP_SAMPLES = 8
-_COARSE, _FINE = 0.025, 0.007
+"""The span of the start times of a timer's samples, as a fraction of the longest timer."""
+_MEMBERSHIP_SAMPLES = 16
+_COARSE, _FINE = 0.025, 0.003
+_TIME_LIMIT = 3.7
+"""The time by which repeated experiments must end, as a multiple of the longest timer."""
+_MAX_SILENCES = 5
+_SNAPSHOT_S = 4.0
+"""The time to notice a change and take a snapshot, with a margin."""
 
 
 class Stage(Enum):
@@ -57,6 +63,7 @@ class Stage(Enum):
     TRIALS = "testing forwarding, reports and leaves"
     ROUTER_TIMERS = "waiting for router ports and the querier to expire"
     MEMBERSHIP = "waiting for members to expire"
+    REPETITIONS = "repeating the timers that are still imprecise"
     ROUTER_LEARNING = "testing the learning of router ports"
 
 
@@ -77,6 +84,7 @@ class Procedure:
             Stage.TRIALS: 60.0,
             Stage.ROUTER_TIMERS: timer_s + 30,
             Stage.MEMBERSHIP: timer_s + _SETTLE_S,
+            Stage.REPETITIONS: 0.0,
             Stage.ROUTER_LEARNING: 20.0,
         }
         self._router, self._member, self._bystander = bench.ports[:3]
@@ -97,6 +105,7 @@ class Procedure:
         self.is_finished = True
 
     def _stages(self) -> Experiment[None]:
+        seen, end_s = self.observations, self.bench.now + _TIME_LIMIT * self._max_timer_s
         self._enter(Stage.LISTENING)
         yield from self._listen()
         self._enter(Stage.TRIALS)
@@ -104,11 +113,15 @@ class Procedure:
         if not (yield from self._run_trials()):
             return
         self._enter(Stage.ROUTER_TIMERS)
-        yield from self._time_router_ports()
+        seen.router = self._router
+        yield from self._time_silence(seen.silences[0], self._stagger_s, self._max_timer_s)
+        seen.expired = yield from self._snapshot()
+        seen.silences[0].until_s = self.bench.now
         yield from self._attempt(self._query_from_zero())
         if self._durations_s[Stage.MEMBERSHIP]:
             self._enter(Stage.MEMBERSHIP)
             yield from self._attempt(self._time_membership_with_querier())
+        yield from self._repeat_silence(end_s)
         self._enter(Stage.ROUTER_LEARNING)
         yield from self._as_querier(self._learn_router_ports())
 
@@ -139,6 +152,10 @@ class Procedure:
             for port, group in self._groups.items():
                 reached[port] = yield from bench.reach(group, ports)
             unregistered = yield from bench.reach(self._unregistered, ports)
+            if not unregistered and not any(reached.values()):
+                return Snapshot(
+                    prunes=False, routers=frozenset(ports), unregistered=unregistered, is_blocked=True
+                )
             routers = frozenset(ports).intersection(*(found | {port} for port, found in reached.items()))
             # The groups of router ports are ignored, because Open vSwitch learns no members on these ports.
             hosts = [port for port in ports if port not in routers]
@@ -205,28 +222,22 @@ class Procedure:
 
         return self.bench.repeating(query, _FAST_QUERY_INTERVAL_S, experiment)
 
-    def _expiry(
-        self,
-        group: Address,
-        sender: str,
-        expected: Mapping[str, bool],
-        *,
-        limit_s: float,
-        resolution: float,
-        proceed: Callable[[], bool] = lambda: True,
-    ) -> Experiment[Expiry]:
-        """Time the effect of the stimulus that was just sent."""
+    def _watch(
+        self, group: Address, sender: str, expected: Mapping[str, bool], **polling: Any
+    ) -> Experiment[Sample]:
+        """Time the effect of the stimulus that was just sent. ``polling`` is passed to ``Bench.watch``."""
         bench, since_s = self.bench, self.bench.now
         yield from bench.sleep(LEARNING_S)
-        change = yield from bench.watch(
-            group, sender, expected, since_s=since_s, limit_s=limit_s, resolution=resolution, proceed=proceed
-        )
-        return Expiry(since_s=since_s, change=change, state=(yield from self._snapshot()))
+        change = yield from bench.watch(group, sender, expected, since_s=since_s, **polling)
+        return Sample(since_s=since_s, change=change)
+
+    def _expiry(self, sample: Sample) -> Experiment[Expiry]:
+        return Expiry(since_s=sample.since_s, change=sample.change, state=(yield from self._snapshot()))
 
     def _canary(
-        self, timer: TimerSamples, ports: tuple[str, str, str], resolution: float, samples: float = math.inf
+        self, timer: TimerSamples, ports: tuple[str, str, str], resolution: float, proceed: Callable[[], bool]
     ) -> Experiment[None]:
-        """Watch a membership that is renewed after each poll, until the timer has a number of samples.
+        """Watch a membership that is renewed after each poll, for as long as ``proceed`` returns True.
 
         ``ports`` are the member, the sender and a port that must not receive the group.
         """
@@ -235,15 +246,15 @@ class Procedure:
 
         def renew() -> bool:
             self.bench.join(member, group)
-            ends_s = [sample.since_s + sample.change.earliest_s for sample in timer.samples.values()]
-            return len(ends_s) < samples or self.bench.now < max(ends_s) + resolution * self._max_timer_s * 2
+            return proceed()
 
         renew()
         limit_s = (self._max_timer_s + self._stagger_s) + 2
         expected = {member: True, other: False}
-        timer.canary = yield from self._expiry(
+        sample = yield from self._watch(
             group, sender, expected, limit_s=limit_s, resolution=resolution, proceed=renew
         )
+        timer.canary = yield from self._expiry(sample)
 
     # --- stages ---------------------------------------------------------------------------------------------
 
@@ -258,34 +269,60 @@ class Procedure:
             self._durations_s[Stage.ROUTER_TIMERS] += self._max_timer_s / 2
             yield started_s + 1.25 * self._max_timer_s  # three queries at the standard interval
         seen.quiet = yield from self._snapshot()
-        seen.listened_s = bench.now - started_s
+        seen.listened_s, seen.listened_until_s = bench.now - started_s, bench.now
         seen.has_other_hosts |= bench.saw_pim_router
         self._assign_roles(seen.quiet)
         seen.leaving_port = self._member
         seen.leave_queries = yield from self._trials().queries_after_leaves()
 
     def _time_membership(self) -> Experiment[None]:
-        bench, timer = self.bench, TimerSamples()
+        """Time members on separate groups, whose start times cover the phases of the switch's clock.
+
+        Two ports share the samples, because some switches limit the groups of a port to 32.
+        """
+        bench, ports = self.bench, (self._member, self._bystander)
+        timers = {port: TimerSamples() for port in ports}
+        ended: list[Sample] = []
 
         def sample(number: int) -> Experiment[None]:
-            yield from bench.sleep(self._stagger_s * number / (_MEMBERSHIP_SAMPLES - 1))
-            group, expected = bench.new_group(), {self._member: True, self._bystander: False}
-            bench.join(self._member, group)
-            timer.samples[str(group)] = yield from self._expiry(
-                group, self._router, expected, limit_s=self._max_timer_s, resolution=_COARSE
+            # The gaps between the samples shrink, so that they suit both slow and fast clocks.
+            yield from bench.sleep(self._stagger_s * (1 - (1 - number / (_MEMBERSHIP_SAMPLES - 1)) ** 2))
+            group, member = bench.new_group(), ports[number % 2]
+            bench.join(member, group)
+            result = yield from self._watch(
+                group,
+                self._router,
+                {port: port == member for port in ports},
+                limit_s=self._max_timer_s,
+                resolution=_FINE,
+                is_paused=lambda: number > 0 and not ended,  # no sample expires before the first
             )
+            ended.append(result)
+            timers[member].samples[str(group)] = yield from self._expiry(result)
 
-        ports = (self._member, self._router, self._bystander)
-        experiments = [self._canary(timer, ports, _COARSE, _MEMBERSHIP_SAMPLES)]
+        def is_running() -> bool:
+            if len(ended) < _MEMBERSHIP_SAMPLES:
+                return True
+            last_s = ended[-1].since_s + ended[-1].change.earliest_s
+            return bench.now < last_s + _COARSE * self._max_timer_s * 2
+
+        experiments = [
+            self._canary(timers[member], (member, self._router, other), _COARSE, is_running)
+            for member, other in permutations(ports)
+        ]
         experiments += map(sample, range(_MEMBERSHIP_SAMPLES))
         yield from bench.together(*map(self._attempt, experiments))
-        if len(timer.samples) == _MEMBERSHIP_SAMPLES and timer.canary and not timer.canary.change.happened:
-            self.observations.membership = list(timer.samples.values())
+        valid = []
+        for timer in timers.values():
+            if timer.canary and not timer.canary.change.happened:
+                valid += [result for result in timer.samples.values() if result.change.earliest_s]
+        if len(valid) == _MEMBERSHIP_SAMPLES:
+            self.observations.membership = valid
             self._durations_s[Stage.MEMBERSHIP] = 0.0
 
     def _time_membership_with_querier(self) -> Experiment[None]:
         """Time members with as few queries as possible, because some switches count unanswered queries."""
-        timer = self.observations.router_ports
+        timer = self.observations.silences[0]
         expiries = [*timer.samples.values(), *([timer.canary] if timer.canary else [])]
         lifetime_s = min((expiry.change.earliest_s for expiry in expiries), default=0.0)
         interval_s = min(_QUERY_INTERVAL_S, max(_FAST_QUERY_INTERVAL_S, 0.4 * lifetime_s))
@@ -330,6 +367,8 @@ class Procedure:
         """Run the trials. Each round swaps two roles and uses another max response time."""
         rounds = self.observations.rounds
         results = Round(state=(yield from self._snapshot()), response_s=len(rounds) + 1.0)
+        if results.state.is_blocked:
+            raise InconclusiveError("the ports block unknown multicast, and no group passes; enable snooping")
         routers = results.state.routers & {self._member, self._bystander, self._router}
         if results.state.prunes and routers != {self._router}:
             message = f"the switch does not treat {self._router}, and only that port, as a router port"
@@ -340,35 +379,63 @@ class Procedure:
         rounds.append(results)
         self._member, self._bystander = self._bystander, self._member
 
-    def _time_router_ports(self) -> Experiment[None]:
-        """Move the querier to a second port, and then stop it.
+    def _time_silence(self, silence: Silence, stagger_s: float, limit_s: float) -> Experiment[None]:
+        """Move the querier to a second port for ``stagger_s``, and then stop it for up to ``limit_s``.
 
         The first port thus expires while the switch still knows a querier and prunes multicast.
         """
-        bench, seen = self.bench, self.observations
-        timer, group = seen.router_ports, self._groups[self._member]
-        seen.router = self._router
+        bench, quiet, group = self.bench, self.observations.quiet, self._groups[self._member]
+        end_s = bench.now + stagger_s + limit_s
 
         def sample(port: str, querying_s: float) -> Experiment[None]:
             query = partial(self._query, port=port)
             yield from bench.repeating(query, _FAST_QUERY_INTERVAL_S, bench.sleep(querying_s))
             query()
-            seen.querying_until_s = bench.now
-            timer.samples[port] = yield from self._expiry(
-                group, self._member, {port: True}, limit_s=self._max_timer_s, resolution=_FINE
+            silence.from_s = bench.now
+            result = yield from self._watch(
+                group, self._member, {port: True}, limit_s=limit_s, resolution=_FINE, proceed=is_running
             )
+            silence.samples[port] = yield from self._expiry(result)
+
+        def is_running() -> bool:
+            # Once the switch floods as it did at the start, only the second port has yet to expire.
+            first, canary = silence.samples.get(self._router), silence.canary
+            if first and canary and not canary.state.prunes and canary.state == quiet:
+                return bench.now < min(end_s, silence.from_s + first.change.latest_s)
+            return bench.now < end_s + 2
+
+        def wait() -> Experiment[None]:
+            while is_running():
+                yield from bench.sleep(1.0)
 
         experiments = (
             sample(self._router, 0.0),
-            sample(self._bystander, self._stagger_s),
-            self._canary(timer, (self._router, self._bystander, self._member), _FINE),
+            sample(self._bystander, stagger_s),
+            self._canary(silence, (self._router, self._bystander, self._member), _FINE, is_running),
+            wait(),
         )
         renew = partial(bench.join, self._member, group)
-        end_s = bench.now + self._stagger_s + self._max_timer_s
         yield from bench.repeating(renew, 3.0, bench.together(*map(self._attempt, experiments)))
-        yield end_s
-        seen.expired = yield from self._snapshot()
-        seen.silent_until_s = bench.now
+
+    def _repeat_silence(self, end_s: float) -> Experiment[None]:
+        """Sample the router port and querier timers again while they are imprecise and there is time."""
+        bench, silences = self.bench, self.observations.silences
+        while len(silences) < _MAX_SILENCES:
+            timers = Timers(self.observations)
+            if (length_s := timers.imprecise_s()) is None:
+                return
+            # The two ports must expire on different ticks, and each repetition needs another phase.
+            tick_s = timers.expected_tick_s(length_s)
+            stagger_s, limit_s = tick_s + _SNAPSHOT_S, length_s + tick_s + _SNAPSHOT_S
+            duration_s = _SETTLE_S + tick_s + stagger_s + limit_s
+            if bench.now + duration_s > end_s:
+                return
+            self._durations_s[Stage.REPETITIONS] = duration_s
+            self._enter(Stage.REPETITIONS)
+            yield from self._as_querier(bench.sleep_randomly(_SETTLE_S, _SETTLE_S + tick_s))
+            silences.append(Silence())
+            yield from self._time_silence(silences[-1], stagger_s, limit_s)
+            silences[-1].until_s = bench.now
 
     def _query_from_zero(self) -> Experiment[None]:
         """Send queries from 0.0.0.0 while the switch knows no other querier than possibly its own."""

@@ -8,9 +8,10 @@ from collections.abc import Mapping
 from dataclasses import dataclass
 from datetime import date
 
+from multicast_harness._internal.scenario.profiles.alternatives import format_value
 from multicast_harness._internal.scenario.profiles.loader import QUERIER, SETTINGS, on_off
 from multicast_harness._internal.scenario.profiles.model import Profile, Value
-from multicast_harness._internal.workflows.calibration.inference import QUERY_INTERVAL, Finding
+from multicast_harness._internal.workflows.calibration.inference import Finding
 
 _SECTION = "querier_defaults."
 _PARSERS = {key: parse for key, (_, parse) in SETTINGS.items()}
@@ -34,12 +35,12 @@ class Measurement:
 
 
 def differs(finding: Finding, base: Profile) -> bool:
-    """Return whether a finding contradicts the base profile. An estimated timeout is a lower bound."""
+    """Return whether a finding contradicts the base profile."""
     if finding.value is None or finding.setting not in _PARSERS:
         return False
     expected = base.value_of(finding.setting)
     if isinstance(expected, float) and isinstance(finding.value, float):
-        if not finding.measured and finding.setting != QUERY_INTERVAL:
+        if finding.is_lower_bound:
             return 0 < expected < finding.value
         return not math.isclose(finding.value, expected, rel_tol=_TIMER_TOLERANCE)
     if isinstance(expected, tuple) and isinstance(finding.value, tuple):
@@ -67,7 +68,9 @@ def format_profile(findings: Mapping[str, Finding], base: Profile, measurement: 
         if not finding.measured:
             sources.append(f"  {source}: {_quoted(f'Not measured: {finding.note}')}")
         fixed = ", fixed: true" if base.source_of(finding.setting).fixed else ""
-        value, verified = _yaml(finding.setting, finding.value), json.dumps(finding.measured)
+        is_true_or_false = isinstance(finding.value, bool) and _PARSERS[finding.setting] is not on_off
+        value = json.dumps(finding.value) if is_true_or_false else format_value(finding.value)
+        verified = json.dumps(finding.measured)
         line = f"{key}: {{value: {value}, source: {source}, verified: {verified}{fixed}}}"
         if key == finding.setting:
             settings.append(line)
@@ -99,17 +102,3 @@ def _behaviour_class(measured: Mapping[str, Value | None]) -> str:
 
 def _quoted(text: str) -> str:
     return json.dumps(text, ensure_ascii=False)
-
-
-def _yaml(setting: str, value: Value) -> str:
-    match value:
-        case bool() if _PARSERS[setting] is on_off:
-            return "on" if value else "off"
-        case bool():
-            return json.dumps(value)
-        case float():
-            return f"{value:g}s"
-        case tuple():
-            return f"[{', '.join(value)}]"
-        case _:
-            return str(value)
