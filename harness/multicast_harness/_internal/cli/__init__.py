@@ -87,6 +87,11 @@ _GROUPS = {
 }
 """The headings in ``mcast --help``, each with the names of the commands listed under it."""
 
+_GC_THRESHOLD = 20_000
+"""The number of new objects that starts a garbage collection.
+
+Parsed configurations and run records stay alive, so Python's default of 700 scans them repeatedly in vain.
+"""
 _HELP = """Reproduce, explain and fix multicast faults in cluster networks.
 
 A scenario file (*.scenario.yaml) describes a network. The scenario runs in a lab of real Linux network
@@ -153,6 +158,7 @@ def main(arguments: list[str] | None = None) -> None:
     the interpreter does not collect the imported objects when it exits.
     """
     gc.disable()
+    gc.set_threshold(_GC_THRESHOLD)
     os.environ.setdefault("PYDANTIC_DISABLE_PLUGINS", "__all__")
     sys.excepthook = _internal_error
     streams.prepare()

@@ -53,10 +53,11 @@ The traceback is in the lab's log.
 """
 _READ_SIZE = 1 << 16
 _MAX_REASON_BYTES = 1024
-_FULL_GC_THRESHOLD = 1000
-"""The garbage collector's threshold for full collections in a lab process. Python's default is 10.
+_GC_THRESHOLDS = (700, 10, 1000)
+"""The garbage collector's thresholds in a lab process.
 
-The threshold is high because a full collection scans all of the run's records and would delay the lab.
+The first two are Python's defaults, which keep each collection short. The third is 100 times the default,
+because a full collection scans all of the run's records and would delay the lab.
 """
 
 
@@ -272,7 +273,7 @@ def _child(
     code = _CRASHED
     try:
         gc.freeze()  # do not finalise objects inherited from the parent
-        gc.set_threshold(*gc.get_threshold()[:2], _FULL_GC_THRESHOLD)
+        gc.set_threshold(*_GC_THRESHOLDS)
         die_with_parent(parent)
         os.setpgid(0, 0)
         _redirect(log)

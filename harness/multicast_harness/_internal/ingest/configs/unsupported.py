@@ -5,7 +5,7 @@ from __future__ import annotations
 import re
 from functools import cache
 
-from multicast_harness._internal.ingest.configs.base.platform import compile_mark
+from multicast_harness._internal.ingest.configs.base.platform import Mark
 
 UCI_SECTION = re.compile(
     r"^config (?:interface|device|bridge-vlan|switch(?:_vlan)?|globals|defaults|zone|rule)(?: \S+)?[ \t\r]*\n"
@@ -50,12 +50,12 @@ def unsupported_format(text: str) -> str:
 
 def unsupported_switch(text: str) -> str:
     """Return the name of the unsupported platform that a configuration comes from, or an empty string."""
-    if _any_mark().search(text):
-        return next(name for name, mark in _SWITCH_MARKS.items() if compile_mark(mark).search(text))
+    if any(_any_mark().matches(text)):
+        return next(name for name, mark in _SWITCH_MARKS.items() if any(Mark(mark).matches(text)))
     header = _RANCID_TYPE.search(text)
     return header["type"] if header and not _SUPPORTED_TYPES.match(header["type"]) else ""
 
 
 @cache
-def _any_mark() -> re.Pattern[str]:
-    return compile_mark("|".join(_SWITCH_MARKS.values()))
+def _any_mark() -> Mark:
+    return Mark("|".join(_SWITCH_MARKS.values()))

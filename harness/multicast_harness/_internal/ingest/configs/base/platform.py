@@ -3,9 +3,10 @@
 from __future__ import annotations
 
 import re
-from collections.abc import Callable
+from collections.abc import Callable, Iterator
 from dataclasses import dataclass
 from functools import cached_property
+from itertools import islice
 
 from multicast_harness._internal.ingest.configs.base.line_coverage import LineCoverage
 from multicast_harness._internal.site.devices import STANDARD_MTU, Device
@@ -24,6 +25,20 @@ _MAX_MATCHES = 50
 
 Further matches add no evidence.
 """
+
+
+class Mark:
+    """A pattern that matches at the start of a line, after any prompt and indentation."""
+
+    def __init__(self, pattern: str) -> None:
+        # The regular expression engine finds a literal line feed much faster than the anchor "^".
+        self._pattern = re.compile(
+            rf"\n(?=(?P<line>{_PROMPT}[^\S\n]*(?:{pattern})))", re.MULTILINE | re.IGNORECASE
+        )
+
+    def matches(self, text: str) -> Iterator[str]:
+        """Yield the matching text of each line that matches."""
+        return (match["line"] for match in self._pattern.finditer(f"\n{text}"))
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -47,15 +62,14 @@ class Platform:
     packet: int = STANDARD_MTU
 
     @cached_property
-    def _patterns(self) -> tuple[re.Pattern[str], ...]:
-        return tuple(map(compile_mark, self.marks))
+    def _patterns(self) -> tuple[Mark, ...]:
+        return tuple(map(Mark, self.marks))
 
     def match_score(self, text: str) -> int:
         """Return a score for how closely the input matches this platform, or 0 if no pattern matches."""
         found = 0
         for weight, pattern in zip(_WEIGHTS, self._patterns, strict=False):
-            matches = pattern.finditer(text)
-            found += weight * sum(1 for _ in zip(range(_MAX_MATCHES), matches, strict=False))
+            found += weight * sum(1 for _ in islice(pattern.matches(text), _MAX_MATCHES))
         return found
 
     def evidence(self, text: str) -> dict[str, int]:
@@ -66,14 +80,9 @@ class Platform:
         """
         found: dict[str, int] = {}
         for weight, pattern in zip(_WEIGHTS, self._patterns, strict=False):
-            for match in pattern.finditer(text):
-                found.setdefault(without_numbers(match[0]), weight)
+            for match in pattern.matches(text):
+                found.setdefault(without_numbers(match), weight)
         return found
-
-
-def compile_mark(mark: str) -> re.Pattern[str]:
-    """Compile a pattern that matches at the start of a line, after any prompt and indentation."""
-    return re.compile(rf"^{_PROMPT}[^\S\n]*(?:{mark})", re.MULTILINE | re.IGNORECASE)
 
 
 def without_numbers(text: str) -> str:
