@@ -180,17 +180,16 @@ inherits: class-c
 about: <<manual>>
 """
 VALIDATED = """
-    address address6 asmping by cluster count default_route destination discovery except fast_leave_ports
-    found group groups heals link link_down link_up load mac matrix mcfirst mesh mld_querier
-    mld_router_ports no_unregistered_ports node omping on_port others port primary querier queries quorate
-    receivers refused_groups repair reports reports_to restart_switch ring root router router_ports server
-    silence sources ssmping start_mld_querier start_querier starts static_groups stop_mld_querier
-    stop_querier stops storm_control stream subnet subnet6 switch votes
-    auto_tie_breaker boot crash delay fenced longest_pause power_off power_on shutdown tie_breaker
-    exits kill_program pause_program program resume_program start_program stop_program
-    heal partition pause resume
+    address address6 asmping auto_tie_breaker boot by cluster count crash date default_route delay destination
+    discovery except exits fast_leave_ports fenced found group groups heal heals kill_program link link_down
+    link_up load longest_pause mac matrix mcfirst mesh mld_querier mld_router_ports no_unregistered_ports node
+    omping on_port others partition pause pause_program port power_off power_on primary program querier
+    queries quorate receivers refused_groups repair reports reports_to restart_switch resume resume_program
+    ring root router router_ports server shutdown silence sources ssmping start_mld_querier start_program
+    start_querier starts static_groups stop_mld_querier stop_program stop_querier stops storm_control stream
+    subnet subnet6 switch tie_breaker votes
 """
-"""Keys that take an address, a number, or a name that is defined by another key."""
+"""Keys that take an address, a number, a date, or a name that is defined by another key."""
 PLACEHOLDER = re.compile(r"<<(\w+)>>|<(\w+)>")
 OWN_WORDS = ("red", "old", "big", "low", "far", "few", "own", "key", "day", "top")
 
