@@ -2,10 +2,11 @@
 
 from __future__ import annotations
 
+import json
 import os
 import subprocess
-from collections.abc import Iterator
-from contextlib import contextmanager
+from collections.abc import Iterator, Sequence
+from contextlib import closing, contextmanager
 from dataclasses import dataclass
 
 from multicast_harness._internal.engine.netns.linux.namespaces import (
@@ -13,7 +14,6 @@ from multicast_harness._internal.engine.netns.linux.namespaces import (
     inside,
     quiet_namespace,
 )
-from multicast_harness._internal.net.sockets.interfaces import interfaces
 from multicast_harness._internal.net.sockets.loop import Loop
 
 
@@ -31,18 +31,28 @@ class Bench:
         _ip(self.switch, commands)
 
     def wait_for_carrier(self, *names: str, running: bool = True) -> None:
-        def is_reached() -> bool:
-            return all(one.running == running for one in interfaces() if one.name in names)
-
-        loop = Loop()
-        with inside(self.host):
-            loop.wait_for(is_reached, 10, lambda: f"the carrier of {names}")
-        loop.close()
+        _wait_for_carrier(self.host, names, running=running)
 
 
-def _ip(namespace: int, commands: tuple[str, ...]) -> None:
+def _wait_for_carrier(namespace: int, names: Sequence[str], *, running: bool) -> None:
+    """Wait until the operational state of interfaces is UP, or is no longer UP.
+
+    IFF_RUNNING is not sufficient. A new veth has this flag in the state UNKNOWN, but discards all frames
+    until the kernel has processed its carrier, which can take a second.
+    """
+
+    def is_reached() -> bool:
+        # Unlike a dump, a request for one interface makes recent kernels process its carrier at once.
+        output = _ip(namespace, [f"link show dev {name}" for name in names])
+        return all((json.loads(line)[0]["operstate"] == "UP") == running for line in output.splitlines())
+
+    with closing(Loop()) as loop:
+        loop.wait_for(is_reached, 10, lambda: f"the carrier of {names}")
+
+
+def _ip(namespace: int, commands: Sequence[str]) -> str:
     with inside(namespace):
-        subprocess.run(["ip", "-batch", "-"], input="\n".join(commands), text=True, check=True)
+        return subprocess.check_output(["ip", "-json", "-batch", "-"], input="\n".join(commands), text=True)
 
 
 @contextmanager
@@ -59,6 +69,7 @@ def bench(ports: int = 3, bridge: str | None = "mcast_snooping 0") -> Iterator[B
             made.on_switch(f"link add br0 up type bridge {bridge}")
         master = "" if bridge is None else "master br0"
         made.on_switch(*(f"link set s{number} up {master}" for number in numbers))
+        _wait_for_carrier(made.switch, [f"s{number}" for number in numbers], running=True)
         made.wait_for_carrier(*(f"e{number}" for number in numbers))
         with inside(made.host):
             yield made
