@@ -7,9 +7,10 @@ python benchmarks/calibration.py real [--count 30] [--first 0] [--kind ovs] [--l
 
 ``emulated`` calibrates every built-in profile on a simulated clock: by default, with snooping, and with its
 querier. ``faults`` adds 2% frame loss and a random fault to a random profile. ``clocks`` gives a switch
-random timers that expire on a timer wheel or in sweeps. ``real`` runs the command against Linux bridges and
-Open vSwitches with random settings, all at once and in real time, which takes 20 minutes and needs root.
-Without loss, it also runs a scenario through a copy of each switch, and compares the run with predictions.
+random timers that expire on a timer wheel or in sweeps, and makes the test host slow in half of the runs.
+``real`` runs the command against Linux bridges and Open vSwitches with random settings, all at once and in
+real time, which takes 20 minutes and needs root. Without loss, it also runs a scenario through a copy of each
+switch, and compares the run with predictions.
 The exit code is 1 if a measured value is wrong, or if ``emulated`` misses a value.
 """
 
@@ -49,6 +50,7 @@ CLOCKS = {
     **{f"timer wheel at {hz} Hz": emulated_bench.timer_wheel(hz) for hz in (100, 250, 300, 1000)},
     **{f"sweep every {tick_s} s": lambda _, tick_s=tick_s: tick_s for tick_s in (1, 5, 10, 30, 60)},
 }
+LAGS_S = (0.0, 0.0, 0.05, 0.3)
 TIMERS = {"membership_interval", "router_port_interval", "querier_defaults.other_querier_interval"}
 GENERIC = profiles.load("rfc-4541")
 """The base profile of the simulated calibrations, which therefore know nothing about the vendor."""
@@ -144,7 +146,7 @@ def clocks(arguments: argparse.Namespace) -> bool:
         )
         switch = EmulatedSwitch(profile)
         with emulated_bench.coarse_clock(CLOCKS[clock]):
-            procedure = emulated_bench.calibrate(switch, Conditions(seed=seed))
+            procedure = emulated_bench.calibrate(switch, Conditions(seed=seed, lag_s=rng.choice(LAGS_S)))
         findings, values = infer(procedure.observations, GENERIC), true_values(profile, switch)
         totals[clock] += score(f"seed {seed}, {clock}", findings, values, observable(values) & TIMERS)
         longest_s = max(longest_s, procedure.bench.now)

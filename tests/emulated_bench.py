@@ -113,6 +113,8 @@ class Conditions:
     seed: int = 0
     loss: float = 0.0
     """The probability that a frame is lost, on each link and in each direction."""
+    lag_s: float = 0.0
+    """The mean delay with which a busy test host resumes the calibration."""
     blocked: Callable[[str, float], bool] = lambda _port, _now: False
     """Whether a port passes no frames at a time."""
     events: list[tuple[float, Callable[[SnoopingSwitch, float], Iterable[Effect]]]] = field(
@@ -165,6 +167,8 @@ def calibrate(switch: EmulatedSwitch, conditions: Conditions) -> Procedure:  # n
             resume_s = next(experiment, math.inf)
             if resume_s == math.inf:
                 break
+            if conditions.lag_s:
+                resume_s += rng.expovariate(1 / conditions.lag_s)
             for send in bench.outbox:
                 if passes(send.port):
                     switch.receive(send.port, send.frame, now)

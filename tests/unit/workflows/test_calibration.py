@@ -89,7 +89,7 @@ def test_irregular_query_interval_is_stored_as_an_unverified_estimate(monkeypatc
     assert not written.source_of(inference.QUERY_INTERVAL).verified
 
 
-def _with_coarse_clock(tick_of, membership_s: float, querier_s: float) -> dict[str, Finding]:
+def _with_coarse_clock(tick_of, membership_s: float, querier_s: float, **conditions) -> dict[str, Finding]:
     """Calibrate a Linux bridge whose timers expire late, and check the measured values and the duration."""
     base = profiles.load("linux-bridge")
     profile = replace(
@@ -100,7 +100,7 @@ def _with_coarse_clock(tick_of, membership_s: float, querier_s: float) -> dict[s
     )
     switch = EmulatedSwitch(profile)
     with coarse_clock(tick_of):
-        procedure = calibrate(switch, Conditions())
+        procedure = calibrate(switch, Conditions(**conditions))
     findings = infer(procedure.observations, GENERIC)
     assert wrong_values(findings, true_values(profile, switch)) == {}
     assert procedure.bench.now < 20 * 60
@@ -113,6 +113,12 @@ def _with_coarse_clock(tick_of, membership_s: float, querier_s: float) -> dict[s
 )
 def test_timers_on_a_timer_wheel_are_measured(hz: int, membership_s: float, querier_s: float):
     assert _measured(_with_coarse_clock(timer_wheel(hz), membership_s, querier_s)) >= TIMERS
+
+
+@pytest.mark.parametrize("seed", [0, 8])
+def test_slow_test_host_does_not_mistake_a_timer_wheel_for_a_fine_clock(seed: int):
+    findings = _with_coarse_clock(timer_wheel(250), 97.0, 175.0, seed=seed, lag_s=0.3)
+    assert findings["membership_interval"].measured
 
 
 def test_timer_that_a_slow_sweep_leaves_imprecise_is_stored_as_an_estimate(tmp_path: Path):

@@ -23,11 +23,13 @@ _MAX_ERROR = 0.049
 _TOLERANCE = 0.04
 """The fraction by which two observations of the same duration may differ."""
 _WHEEL_STEP = 8
+_WHEEL_TICKS = 64
+"""On a timer wheel, a timer expires after at most this number of ticks."""
 _WHEEL_SHARE = 8 / 63
 """On a timer wheel, each level ticks eight times more slowly, up to this fraction of the timer's length."""
 _WHOLE_SECOND_S = 1.1
-_WHEEL_ABOVE_A_SECOND_S = 41.0
-"""The length from which a Linux timer has a tick of well over a second, for any value of CONFIG_HZ."""
+_LONG_TIMER_S, _LONG_TIMER_TICK_S = 41.0, 1.7
+"""A Linux timer of at least this length has at least this tick, with a CONFIG_HZ of 100, 250, 300 or 1000."""
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -96,22 +98,32 @@ def _longest_tick_s(samples: Sequence[Sample]) -> float:
     return min((separation.longest_s for separation in _separations(samples)), default=math.inf)
 
 
+def _finest_wheel_tick_s(members: Sequence[Sample]) -> float:
+    """Return the shortest tick that the membership timer can have if it runs on a timer wheel."""
+    length_s = _bounds(members).longest_s
+    return max(length_s / _WHEEL_TICKS, _LONG_TIMER_TICK_S if length_s >= _LONG_TIMER_S else 0.0)
+
+
 def _tick(members: Sequence[Sample]) -> Bounds:
-    """Return the bounds of the membership timer's tick. The lower bound is 0 if the clock is not coarse."""
+    """Return the bounds of the membership timer's tick."""
     observed = _bounds(members)
     if observed.longest_s == math.inf:
         return _UNKNOWN
     spread_s = max(0.0, observed.shortest_s - observed.longest_s)
-    # A spread that no timer wheel would have comes from polling, or from counting in whole seconds.
-    is_long = observed.longest_s >= _WHEEL_ABOVE_A_SECOND_S
-    if spread_s <= (_WHOLE_SECOND_S if is_long else observed.longest_s / 200):
+    longest_s = max(min(spread_s, observed.longest_s * _WHEEL_SHARE), _longest_tick_s(members))
+    # Slow polling hides part of the spread, so only expiries in quick succession prove that a clock is fine.
+    if spread_s <= _WHOLE_SECOND_S and longest_s < _finest_wheel_tick_s(members):
         return Bounds(shortest_s=0.0, longest_s=spread_s)
     # The tick exceeds the spread, so a separation of less than twice the spread is a single tick.
     single_ticks = [item.shortest_s for item in _separations(members) if item.longest_s < 2 * spread_s]
-    jitter_s = min(spread_s, observed.longest_s * _WHEEL_SHARE)
-    return Bounds(
-        shortest_s=max([spread_s, *single_ticks]), longest_s=max(jitter_s, _longest_tick_s(members))
-    )
+    return Bounds(shortest_s=max([spread_s, *single_ticks]), longest_s=longest_s)
+
+
+def _wheel_tick(members: Sequence[Sample], tick: Bounds) -> Bounds | None:
+    """Return the bounds of the tick if the switch has a timer wheel, or None if the samples exclude that."""
+    if tick.longest_s == math.inf or tick.longest_s < (finest_s := _finest_wheel_tick_s(members)):
+        return None
+    return Bounds(shortest_s=max(tick.shortest_s, finest_s), longest_s=tick.longest_s)
 
 
 def _wheel_factor(tick_s: float, length_s: float) -> float:
@@ -128,7 +140,7 @@ class Timers:
         self._queries = seen.general_queries(-math.inf, seen.listened_until_s)
         self._members = seen.membership if all(sample.state.prunes for sample in seen.membership) else []
         self._tick = _tick(self._members) if self._members else _UNKNOWN
-        self._is_coarse = self._tick.shortest_s > 0 and self._tick.longest_s < math.inf
+        self._wheel = _wheel_tick(self._members, self._tick)
 
     def membership(self) -> Bounds | None:
         """Return the bounds of the membership timer."""
@@ -196,11 +208,11 @@ class Timers:
     def expected_tick_s(self, length_s: float) -> float:
         """Return the longest tick that a timer wheel would have for a timer of this length.
 
-        Without a measured tick, return a small step, which bounds the timer if two samples expire in turn.
+        Without a timer wheel, return a small step, which bounds the timer if two samples expire in turn.
         """
-        if not self._is_coarse:
+        if self._wheel is None:
             return _TOLERANCE * length_s / 2
-        return self._tick.longest_s * _wheel_factor(self._tick.shortest_s, length_s)
+        return self._wheel.longest_s * _wheel_factor(self._wheel.shortest_s, length_s)
 
     def _bounded(self, samples: Sequence[Sample]) -> Bounds | None:
         """Bound a timer with few samples, allowing for both a timer wheel and a sweep with a single tick."""
@@ -209,11 +221,11 @@ class Timers:
         observed, tick_s = _bounds(samples), self._tick.longest_s
         if observed.longest_s == math.inf:
             return observed
-        if self._is_coarse:
+        if self._wheel is not None:
             length_s = max(observed.shortest_s, observed.longest_s)
             level_s = self.expected_tick_s(length_s)
             # A timer is either long enough for this level of the wheel, or on the faster level below it.
-            level_start_s = level_s * self._tick.shortest_s / tick_s / _WHEEL_SHARE
+            level_start_s = level_s * self._wheel.shortest_s / tick_s / _WHEEL_SHARE
             wheel_s = max(level_s / _WHEEL_STEP, min(level_s, length_s - level_start_s))
             tick_s = max(wheel_s, tick_s) if self._may_be_sweep() else wheel_s
         return _bounds(samples, min(tick_s, _longest_tick_s(samples)))
@@ -230,7 +242,7 @@ class Timers:
     def _periodic(self, gap_s: float) -> Bounds:
         """Return the bounds of a timer that restarts on a tick, and is therefore always equally late."""
         tick_s = self._tick.longest_s
-        lateness_s = tick_s * _wheel_factor(tick_s, gap_s) if self._is_coarse else 0.0
+        lateness_s = tick_s * _wheel_factor(tick_s, gap_s) if self._wheel is not None else 0.0
         return Bounds(shortest_s=gap_s - lateness_s, longest_s=gap_s)
 
     def _routers(self, silence: Silence) -> list[Sample]:
