@@ -130,6 +130,23 @@ def test_timer_that_a_slow_sweep_leaves_imprecise_is_stored_as_an_estimate(tmp_p
     assert not written.source_of(OTHER_QUERIER).verified
 
 
+def test_querier_timer_is_withheld_if_both_router_ports_expire_together():
+    profile = replace(profiles.load("juniper-ex"), querier=True)
+    seen = calibrate(EmulatedSwitch(profile), Conditions()).observations
+    assert OTHER_QUERIER in _measured(infer(seen, GENERIC))
+    samples = seen.silences[0].samples
+    samples.update(dict.fromkeys(samples, samples[seen.router]))
+    assert OTHER_QUERIER not in _measured(infer(seen, GENERIC))
+
+
+def test_last_member_count_is_withheld_if_a_delayed_poll_allows_a_lower_count():
+    seen = calibrate(EmulatedSwitch(profiles.load("linux-bridge")), Conditions()).observations
+    assert infer(seen, GENERIC)["last_member_count"].value == 2
+    for results in seen.rounds:
+        results.after_group_query = replace(results.after_group_query, latest_s=3 * results.response_s)
+    assert "last_member_count" not in _measured(infer(seen, GENERIC))
+
+
 def test_router_port_timer_is_measured_if_members_never_expire():
     assert _findings("vmware-vds", Conditions())["router_port_interval"].measured
 

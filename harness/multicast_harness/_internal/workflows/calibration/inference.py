@@ -134,7 +134,9 @@ def _leave_values(results: Round) -> dict[str, Value | None]:
     if query is not None and query.happened:
         count = math.floor(query.latest_s / results.response_s + 0.05)
         is_multiple = count > 0 and query.latest_s - count * results.response_s < 0.7
-        values["last_member_count"] = count if is_multiple else None
+        # A delayed poll leaves room for a lower count.
+        is_unique = query.earliest_s > (count - 0.5) * results.response_s
+        values["last_member_count"] = count if is_multiple and is_unique else None
     elif query is not None and values.get("fast_leave"):
         # Without fast leave, the switch may ignore other queriers and still count its own queries.
         values["last_member_count"] = 0

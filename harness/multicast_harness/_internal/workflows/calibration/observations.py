@@ -5,6 +5,7 @@ from __future__ import annotations
 import math
 from dataclasses import dataclass, field
 from enum import Enum, Flag, auto
+from itertools import permutations
 
 from multicast_harness._internal.net.protocols.snooping_config import HeaderCheck
 from multicast_harness._internal.net.wire.membership import Query
@@ -111,6 +112,11 @@ class Silence(TimerSamples):
     def expired_ports(self) -> list[str]:
         """Return the ports that stopped receiving."""
         return [port for port, sample in self.samples.items() if sample.change.happened]
+
+    def expired_together(self) -> bool:
+        """Return whether two ports expired at the same time, although their timers started at other times."""
+        expired = [self.samples[port] for port in self.expired_ports()]
+        return len(expired) == 2 and not any(a.ends_after(b) for a, b in permutations(expired))
 
 
 @dataclass(slots=True, kw_only=True)

@@ -287,8 +287,8 @@ class Timers:
             return [Sample(since_s=from_s, change=change)] if earliest_s > 0 else []
         period_s = self.query_period_s()
         pause_s = _agreed([times[0] - from_s for times in self._resumed(silence)])
-        # A restart would also start the querier, but it would end the canary.
-        if period_s is None or pause_s is None or canary.change.happened:
+        # A restart would also start the querier, but it would end the canary and both router ports at once.
+        if period_s is None or pause_s is None or canary.change.happened or silence.expired_together():
             return []
         # A querier that did not yield to the calibration would have kept to its interval.
         last_s = self._seen.general_queries(-math.inf, from_s + 1)[-1].at_s
