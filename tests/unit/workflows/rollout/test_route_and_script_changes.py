@@ -116,7 +116,7 @@ BGP = "router bgp 65001\n neighbor 10.0.0.1 remote-as 65000\n"
 @pytest.mark.parametrize(
     ("old", "before", "after", "status"),
     [
-        (CORE, "0.0.0.0 10.0.0.1", "0.0.0.0 10.0.0.3", "passed"),
+        (CORE, "0.0.0.0 10.0.0.1", "0.0.0.0 10.0.0.3", "unverified"),
         (CORE, "0.0.0.0 10.0.0.1", "0.0.0.0 10.0.0.14", "failed"),
         (CORE, "0.0.0.0 10.0.0.1", "0.0.0.0 Null0", "unverified"),
         (CORE, "0.0.0.0 10.0.0.1", "0.0.0.0 10.0.0.1 255", "unverified"),
@@ -146,6 +146,25 @@ def test_route_or_session_must_remain_usable(check_switches, old, before, after,
 def test_reachable_destinations_must_keep_their_route(check_switches, routes, status):
     old = f"{CORE}ip route 10.8.0.0 255.255.0.0 10.0.0.3\n"
     assert check_switches(old, CORE + "".join(f"ip route {route}\n" for route in routes)).status == status
+
+
+@pytest.mark.parametrize(
+    ("prefix", "status"),
+    [
+        ("0.0.0.0 128.0.0.0", "unverified"),
+        ("9.9.9.0 255.255.255.0", "unverified"),
+        ("192.168.0.0 255.255.0.0", "passed"),
+        ("224.0.0.0 224.0.0.0", "passed"),
+        ("44.1.0.0 255.255.0.0", "passed"),
+        ("44.2.0.0 255.255.0.0", "passed"),
+    ],
+    ids=["half of all addresses", "public", "private", "reserved", "summary", "advertised"],
+)
+def test_discard_route_below_the_default_route_passes_only_for_own_or_unused_addresses(
+    check_switches, prefix, status
+):
+    old = f"{CORE}ip route 44.1.8.0 255.255.255.0 10.0.0.3\n{BGP} network 44.2.0.0 mask 255.255.0.0\n"
+    assert check_switches(old, f"{old}ip route {prefix} Null0\n").status == status
 
 
 @pytest.mark.parametrize(("gateway", "status"), [("10.0.1.1", "failed"), ("10.0.0.254", "unverified")])
@@ -211,7 +230,7 @@ add gateway=192.0.2.1
 @pytest.mark.parametrize(
     ("before", "after", "status"),
     [
-        ("gateway=192.0.2.1", "gateway=192.0.2.254", "passed"),
+        ("gateway=192.0.2.1", "gateway=192.0.2.254", "unverified"),
         ("gateway=192.0.2.1", "gateway=192.0.3.1", "failed"),
         ("gateway=192.0.2.1", "distance=255 gateway=192.0.2.1", "unverified"),
         ("gateway=192.0.2.1", "gateway=192.0.2.1 routing-table=other", "unverified"),
@@ -232,6 +251,29 @@ add gateway=192.0.2.1
 )
 def test_routeros_routes_rules_and_lists_are_evaluated_by_their_effect(check_switches, before, after, status):
     assert check_switches(GATEWAY, GATEWAY.replace(before, after)).status == status
+
+
+@pytest.mark.parametrize(
+    ("menu", "rule", "status"),
+    [
+        ("filter", "action=drop chain=input", "unverified"),
+        ("filter", "action=drop chain=input dst-port=53 protocol=udp", "unverified"),
+        ("filter", "action=drop chain=input dst-port=22,2222 protocol=tcp", "unverified"),
+        ("filter", "action=drop chain=input dst-port=22,8291 protocol=tcp", "passed"),
+        ("filter", "action=accept chain=input dst-port=53 protocol=udp", "passed"),
+        ("nat", "action=dst-nat chain=dstnat to-addresses=10.1.0.5", "unverified"),
+        ("nat", "action=dst-nat chain=dstnat dst-port=80 protocol=tcp to-addresses=10.1.0.5", "unverified"),
+        ("nat", "action=dst-nat chain=dstnat in-interface=br0 to-addresses=10.1.0.5", "unverified"),
+        ("nat", "action=dst-nat chain=dstnat dst-address=192.0.2.9 to-addresses=10.1.0.5", "passed"),
+        (
+            "nat",
+            "action=dst-nat chain=dstnat dst-port=80 in-interface=br0 protocol=tcp to-ports=81",
+            "passed",
+        ),
+    ],
+)
+def test_new_routeros_rule_passes_only_if_it_spares_existing_traffic(check_switches, menu, rule, status):
+    assert check_switches(GATEWAY, f"{GATEWAY}/ip firewall {menu}\nadd {rule}\n").status == status
 
 
 @pytest.mark.parametrize(

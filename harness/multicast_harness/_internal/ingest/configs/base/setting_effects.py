@@ -47,6 +47,8 @@ _VTEP = r"interface (?:nve|vxlan) ?\d+"
 _MLAG_DOMAIN = r"(?:mlag configuration|vpc domain \d+|vsx|vlt[- ]domain \d+)"
 _GATEWAY_GROUP = rf"(?:standby|hsrp|vrrp|vrrp-group|{_JUNOS_UNIT} family \S+ address \S+ vrrp\S*)(?: \d+)?"
 _ROUTEROS_FILTER = r"/ip(?:v6)? firewall (?:filter|raw)"
+_ROUTEROS_LOGIN = r"(?:2[123]|80|161|443|8291|872[89])\b"
+"""Matches the ports of FTP, SSH, Telnet, WebFig, SNMP, WinBox and the API."""
 _WIRELESS = r"/(?:caps-man|interface (?:wireless|wifi|wifiwave2))"
 _STP = r"(?:spanning-tree|stp)"
 _STP_SCOPE = rf"{_STP}(?: (?:vlan(?:-id)?|mst|instance|ethernet))?(?: [\w/,-]*\d[\w/,-]*)?"
@@ -57,7 +59,7 @@ _LINK = "link settings are not modelled"
 _DHCP = "DHCP settings are not modelled"
 _SYSTEM = "this system setting is not modelled"
 _GATEWAY = "gateway redundancy is not modelled"
-_FIREWALL = "firewall rules for routed traffic are not modelled"
+_FIREWALL = "the rules of the router's firewall are not modelled"
 _RADIO = "wireless settings are not modelled"
 _STORM_CONTROL = "storm control for broadcast and unicast is not modelled"
 _CONTROL = AssumptionTopic.MULTICAST_CONTROL
@@ -88,12 +90,21 @@ _EXCEPTIONS = (
     ),
     _setting(Effect.ENABLES, "hosts may use this name server", r"/ip dns allow-remote-requests=yes"),
     _setting(
-        Effect.TUNES,  # rules for the router itself, and the default rules for invalid or unsolicited packets
+        Effect.TUNES,  # rules for management access, and the default rules for invalid or unsolicited packets
         _FIREWALL,
-        r"/ip(?:v6)? firewall filter(?= .*(?:chain=input|connection-state=invalid |=!dstnat))",
+        r"/ip(?:v6)? firewall filter(?= .*(?:connection-state=invalid |=!dstnat))",
+        rf"/ip(?:v6)? firewall filter(?= .*chain=input)(?=.* dst-port=(?:{_ROUTEROS_LOGIN},?)+(?!\S))",
+        r"/ip firewall filter(?= .*chain=input)(?=.* protocol=icmp(?!\S))",
         r"/ip(?:v6)? firewall \S+(?= .*action=(?:log|passthrough|fasttrack-connection|change-mss))",
     ),
     _setting(Effect.RESTRICTS, _FIREWALL, rf"{_ROUTEROS_FILTER}(?= .*action=(?:drop|reject|tarpit))"),
+    _setting(
+        Effect.INTERRUPTS,  # a port forwarding names its public address, or its port and its uplink
+        "this NAT rule also diverts traffic that is addressed to other hosts",
+        r"/ip(?:v6)? firewall nat(?= .*chain=dstnat)(?=.*action=(?:dst-nat|redirect|netmap))"
+        r"(?!.* dst-address(?:-list|-type)?=(?!!|0\.0\.0\.0/0))"
+        r"(?!(?=.* dst-port=).* in-interface(?:-list)?=(?!!))",
+    ),
     _setting(Effect.ENABLES, _FIREWALL, rf"{_ROUTEROS_FILTER}(?= .*action=accept)"),
     _setting(
         Effect.INTERRUPTS,

@@ -12,7 +12,7 @@ from typing import NamedTuple
 from multicast_harness._internal.ingest.configs.base.classify import is_negated
 from multicast_harness._internal.ingest.configs.base.line_coverage import Clause
 from multicast_harness._internal.ingest.configs.read import Configuration
-from multicast_harness._internal.site.access_lists import ANY_ADDRESS
+from multicast_harness._internal.site.access_lists import ANY_ADDRESS, MULTICAST
 from multicast_harness._internal.site.devices import RoutedInterface
 from multicast_harness._internal.site.names import is_management_port
 from multicast_harness._internal.workflows.rollout.switches.spanning_tree import statements
@@ -27,6 +27,7 @@ _UNUSABLE = re.compile(r"(?<!tag|ack)(?<!metric) 255(?!\S)")
 _TUNNEL_SOURCE = re.compile(r"(?:interface (?:nve|vxlan).* |\bvtep-)source-interface (\S+(?: \d+)?)", re.I)
 _TUNNEL_PEERS = re.compile(r"vtep|peer-ip|neighbor|rp[ -]address|vxlan")
 _PROTOCOL = re.compile(r"\b(?:bgp|ospf|isis|rip|eigrp)\b")
+_SHORTEST_ALLOCATION = 8
 _SITE_PREFIX_LENGTH = 16
 """The tunnel endpoints of switches that are not in the input are assumed to be this close to a known one."""
 
@@ -70,10 +71,7 @@ class StaticRoutes:
         return any(hop in subnet for hop in self.next_hops.get(destination, ()) for subnet in subnets)
 
     def forwards(self, destination: Destination) -> bool:
-        """Return whether a destination has a route with a next hop, or is a part of a connected subnet.
-
-        A covering default route does not count, because unused summaries and bogons are routinely discarded.
-        """
+        """Return whether a connected subnet or a route other than the default covers a destination."""
         subnets = [
             route.prefix
             for route, hops in self.next_hops.items()
@@ -81,6 +79,23 @@ class StaticRoutes:
         ]
         is_routed = bool(self.next_hops.get(destination)) or any(map(destination.prefix.subnet_of, subnets))
         return is_routed or self.is_part_of_subnet(destination)
+
+    def is_foreign(self, destination: Destination) -> bool:
+        """Return whether a destination has public addresses, and is not a summary of the site's own networks.
+
+        The site's summaries contain a connected subnet or a static route, or are advertised. They are
+        routinely discarded, and so are private and reserved addresses.
+        """
+        prefix = destination.prefix
+        if not prefix.is_global or prefix.network_address >= MULTICAST.network_address:
+            return False
+        routed = (route.prefix for route, hops in self.next_hops.items() if hops and route.prefix.prefixlen)
+        is_summary = any(subnet.subnet_of(prefix) for subnet in (*_subnets(self._interfaces), *routed))
+        advertisement = re.compile(
+            rf"\b(?:network|aggregate\S*)[ =]{re.escape(str(prefix.network_address))}\b"
+        )
+        is_summary |= any(advertisement.search(str(clause)) for clause, _ in statements(self._configuration))
+        return not is_summary or prefix.prefixlen < _SHORTEST_ALLOCATION
 
     def is_part_of_subnet(self, destination: Destination) -> bool:
         """Return whether a destination is more specific than a connected subnet, and so takes its traffic."""

@@ -130,7 +130,7 @@ class UnstoredSettings:
         if destination is None or destination not in new.next_hops or change.kind != "added":
             return None
         is_discarded = _DISCARD.search(str(change.setting.clause)) and not new.next_hops[destination]
-        if is_discarded and old.forwards(destination):
+        if is_discarded and (old.forwards(destination) or new.is_foreign(destination)):
             return change.unverified(f"the traffic to {destination.prefix} is discarded on {switch.name}")
         if destination not in old.next_hops and old.is_part_of_subnet(destination):
             return change.unverified(
@@ -159,9 +159,10 @@ class UnstoredSettings:
         is_default = destination.prefix.prefixlen == 0
         if old.is_out_of_band(destination) and new.is_out_of_band(destination) and is_default:
             return True
-        if not (is_new or destination in new.next_hops):  # a covering route may replace it
+        if not (is_new or old.is_out_of_band(destination)):
             hops = old.next_hops[destination]
-            if not (old.is_out_of_band(destination) or (hops and hops == new.lookup(destination))):
+            # A covering route may replace the route.
+            if not (hops or destination in new.next_hops) or not hops <= new.lookup(destination):
                 return False
         # A routing protocol can supply a default route, but tunnel endpoints have more specific routes.
         return (is_new and is_default) or not any(map(destination.prefix.overlaps, self._underlay()))
@@ -234,13 +235,14 @@ class UnstoredSettings:
         """Return whether a route, a routing session or a service is removed or gets another value.
 
         The files do not show whether a new relay, gateway or neighbour works. The exceptions are a longer
-        list, and a static route, whose next hop is checked separately.
+        list, and a static route that keeps its next hops.
         """
         provides_routes = rule.impact is Impact.ROUTING and rule.effect is Effect.ENABLES
         if _is_turned_on(change) or not (rule.effect is Effect.SERVES or provides_routes):
             return False
         if (destination := destination_of(change.setting.clause)) is not None:
-            return destination not in self._routes[1].next_hops
+            old, new = (routes.next_hops.get(destination) for routes in self._routes)
+            return new is None or not (old or set()) <= new
         return not self._is_extended(change)
 
     def _remains(self, change: Change, rule: Rule) -> bool:
