@@ -10,36 +10,28 @@ from __future__ import annotations
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from functools import lru_cache
 from ipaddress import IPv4Address, IPv4Network, collapse_addresses, summarize_address_range
-from itertools import compress, pairwise
+from itertools import compress, pairwise, takewhile
+from operator import eq
 from typing import NamedTuple
 
 from multicast_harness._internal.net.protocols.firewall.conditions import Field, RangeCondition
+from multicast_harness._internal.net.protocols.firewall.packet_sets import (
+    PROTOCOL_NUMBERS,
+    Packets,
+    PacketSets,
+)
 from multicast_harness._internal.site.devices import AclEntry
 
-PROTOCOL_NUMBERS = {"icmp": 1, "igmp": 2, "tcp": 6, "udp": 17, "pim": 103, "vrrp": 112}
 ANY_ADDRESS = IPv4Network("0.0.0.0/0")
 MULTICAST = IPv4Network("224.0.0.0/4")
 _IMPLICIT_DENY = AclEntry(action="deny")
 _Range = tuple[int, int]
-_FIELD_RANGES = {
-    Field.PROTOCOL: (0, 255),
-    Field.SOURCE: (0, 2**32 - 1),
-    Field.SOURCE_PORT: (0, 65535),
-    Field.DESTINATION: (0, 2**32 - 1),
-    Field.DESTINATION_PORT: (0, 65535),
-}
-_MAX_COMPARISONS = 500_000
-"""The number of times that the comparison of two lists may test an entry, which takes about a second."""
 PacketSet = Mapping[Field, _Range]
 """The inclusive range of each packet field in a set of packets. A missing field may have any value."""
 
 
-class TooComplexError(Exception):
-    """Raised when the comparison of two access lists would take too long."""
-
-
 class DeniedPackets(NamedTuple):
-    """Packets that a new access list denies, with the deciding entries of the old and the new list."""
+    """Some packets that a new access list denies, with the deciding entries of the old and the new list."""
 
     packets: PacketSet
     permit: AclEntry
@@ -142,61 +134,34 @@ def matches_everything(entry: AclEntry) -> bool:
 
 
 def newly_denied(old: Sequence[AclEntry], new: Sequence[AclEntry]) -> Iterator[DeniedPackets]:
-    """Yield disjoint sets that contain exactly the packets that ``old`` permits and ``new`` denies.
+    """Yield an example for each pair of entries with which ``old`` permits packets and ``new`` denies them.
 
-    The set of all packets is divided at the boundaries of the entries, until both lists treat a part in the
-    same way or a single entry of each list decides it. Raises TooComplexError.
+    Raises TooComplexError.
     """
-    pending: list[tuple[PacketSet, Sequence[AclEntry], Sequence[AclEntry]]] = []
-    pending += [({}, old, new)] if old != new else []
-    comparisons = 0
-    while pending:
-        packets, before, after = pending.pop()
-        comparisons += len(before) + len(after)
-        if comparisons > _MAX_COMPARISONS:
-            raise TooComplexError
-        before, after = deciding_entries(before, packets), deciding_entries(after, packets)
-        denied_before = all(entry.action == "deny" for entry in before)
-        if denied_before or before == after or all(entry.action == "permit" for entry in after):
-            continue
-        if len(before) == len(after) == 1:
-            yield DeniedPackets(packets, before[0], after[0])
-            continue
-        # Outside the entries that differ, the lists are equal, so these entries give the fewest parts.
-        common = set(before) & set(after)
-        partial = sorted((*before[:-1], *after[:-1]), key=common.__contains__)
-        pending += ((part, before, after) for part in _divide(packets, partial[0]))
+    if old == new:
+        return
+    sets = PacketSets()
+    valid = sets.valid(4)
+    matching = {
+        entry: sets.intersection(*(sets.where(found.field, found.ranges) for found in _conditions(entry)))
+        for entry in (*old, *new, _IMPLICIT_DENY)
+    }
 
+    def decided(entries: Sequence[AclEntry], packets: Packets, action: str) -> list[tuple[AclEntry, Packets]]:
+        found = []
+        for entry in (*entries, _IMPLICIT_DENY):
+            if entry.action == action and (first := sets.intersection(packets, matching[entry])):
+                found.append((entry, first))
+            packets = sets.difference(packets, matching[entry])
+        return found
 
-def _divide(packets: PacketSet, entry: AclEntry) -> Iterator[PacketSet]:
-    """Divide a set of packets into the parts that an entry does not match, and the part that it matches."""
-    for field, (low, high) in matched_packets(entry).items():
-        first, last = packets.get(field, _FIELD_RANGES[field])
-        for outside in ((first, low - 1), (high + 1, last)):
-            if outside[0] <= outside[1]:
-                yield {**packets, field: outside}
-        packets = {**packets, field: (max(first, low), min(last, high))}
-    yield packets
-
-
-def describe_packet(packets: PacketSet) -> str:
-    """Describe a packet of a set, as in "tcp from 10.0.1.1 to 10.0.2.5 port 22".
-
-    Fields that may have any value are omitted.
-    """
-    names = {number: name for name, number in PROTOCOL_NUMBERS.items()}
-    first, last = packets.get(Field.PROTOCOL, _FIELD_RANGES[Field.PROTOCOL])
-    known = (name for number, name in names.items() if first <= number <= last)
-    words = [next(known, f"protocol {first}") if Field.PROTOCOL in packets else "IP traffic"]
-    for word, address, port in (
-        ("from", Field.SOURCE, Field.SOURCE_PORT),
-        ("to", Field.DESTINATION, Field.DESTINATION_PORT),
-    ):
-        if address in packets or port in packets:
-            words.append(word)
-        if address in packets:
-            first, last = packets[address]
-            words.append(str(IPv4Address(min(first + 1, last))))  # the first address may be a network's
-        if port in packets:
-            words.append(f"port {packets[port][0] or packets[port][1]}")
-    return " ".join(words)
+    # Both lists treat a packet alike unless it matches an entry between their common start and end.
+    start = sum(1 for _ in takewhile(bool, map(eq, old, new)))
+    end = sum(1 for _ in takewhile(bool, map(eq, reversed(old[start:]), reversed(new[start:]))))
+    changed = (entry for entries in (old, new) for entry in entries[start : len(entries) - end])
+    affected = sets.intersection(valid, sets.union(*map(matching.__getitem__, changed)))
+    denied = decided(new, affected, "deny")
+    for permit, permitted in decided(old, sets.union(*(packets for _, packets in denied)), "permit"):
+        for deny, packets in denied:
+            if both := sets.intersection(permitted, packets):
+                yield DeniedPackets(sets.example(both, valid), permit, deny)

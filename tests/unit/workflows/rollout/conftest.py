@@ -28,11 +28,11 @@ def check_hosts(tmp_path, monkeypatch):
     """Compare two sets of files. A string stands for a single interfaces file."""
     monkeypatch.chdir(tmp_path)
 
-    def run(old, new):
+    def run(old, new, **options):
         for side, files in (("old", old), ("new", new)):
             for name, text in ({"interfaces": files} if isinstance(files, str) else files).items():
                 Path(side, name).parent.mkdir(parents=True, exist_ok=True)
                 Path(side, name).write_text(text, encoding="utf-8")
-        return check_change("old", "new")
+        return check_change("old", "new", **options)
 
     return run

@@ -5,9 +5,9 @@ from ipaddress import IPv4Address
 from itertools import product
 
 import pytest
+from multicast_harness._internal.net.protocols.firewall import packet_sets
 from multicast_harness._internal.net.protocols.firewall.conditions import Field
-from multicast_harness._internal.site import access_lists
-from multicast_harness._internal.site.access_lists import denies, newly_denied
+from multicast_harness._internal.site.access_lists import deciding_entries, denies, newly_denied
 from multicast_harness._internal.site.devices import AclEntry
 
 SWITCH = """\
@@ -68,7 +68,7 @@ def test_withdrawn_permit_names_a_packet_and_its_line(check_switches):
 
 
 def test_lists_that_are_too_complex_to_compare_are_unverified(check_switches, monkeypatch):
-    monkeypatch.setattr(access_lists, "_MAX_COMPARISONS", 1)
+    monkeypatch.setattr(packet_sets, "_MAX_STEPS", 1)
     assert check_switches(configuration(SSH, DNS), configuration(DNS, SSH)).status == "unverified"
 
 
@@ -89,14 +89,15 @@ def test_comparison_agrees_with_testing_every_packet(seed):
     rng = random.Random(seed)
     old = [random_entry(rng) for _ in range(5)]
     new = rng.sample([*old, random_entry(rng), random_entry(rng)], 5)
-    found = [denied.packets for denied in newly_denied(old, new)]
+    found = list(newly_denied(old, new))
     addresses = [int(IPv4Address(f"10.0.0.{last}")) for last in range(1, 5)]
     fields = (Field.PROTOCOL, Field.SOURCE, Field.DESTINATION, Field.DESTINATION_PORT)
+    pairs = set()
     for values in product((1, 6, 17), addresses, addresses, range(1, 5)):
         packet = {field: (value, value) for field, value in zip(fields, values, strict=True)}
-        sets = [
-            packets
-            for packets in found
-            if all(low <= packet[field][0] <= high for field, (low, high) in packets.items())
-        ]
-        assert len(sets) == (denies(new, packet) and not denies(old, packet))
+        if denies(new, packet) and not denies(old, packet):
+            pairs.add((*deciding_entries(old, packet), *deciding_entries(new, packet)))
+    assert {(denied.permit, denied.deny) for denied in found} == pairs
+    for denied in found:
+        assert denies(new, denied.packets)
+        assert not denies(old, denied.packets, is_certain=False)

@@ -39,7 +39,8 @@ def places(report):
         (FIREWALL + "IN DROP -source ring -p udp -dport 5404:5412\n", FAILED, 12),
         (FIREWALL + "GROUP lockdown\n", FAILED, 12),
         (FIREWALL + "[IPSET blacklist]\n10.44.0.12\n", FAILED, 13),
-        (FIREWALL + "IN DROP -p tcp -dport 3260\n", UNVERIFIED, 12),
+        (FIREWALL + "IN DROP -p tcp -dport 3260\n", PASSED, 0),
+        (FIREWALL + "OUT DROP -p tcp -dport 3260\n", UNVERIFIED, 12),
         (FIREWALL + "IN DROP -i vmbr9 -p udp\n", UNVERIFIED, 12),
         (FIREWALL + "IN DROP -source +sdn/office-all -p udp\n", UNVERIFIED, 12),
         (FIREWALL.replace("enable: 1", "enable: 1\nebtables: 0"), UNVERIFIED, 3),
@@ -76,6 +77,46 @@ def test_firewall_file_is_compared_without_a_cluster(check_hosts):
     old = {"cluster.fw": FIREWALL}
     assert check_hosts(old, {"cluster.fw": FIREWALL + "IN Ping(ACCEPT)\n"}).exit_code is PASSED
     assert check_hosts(old, {"cluster.fw": FIREWALL + "IN DROP -p udp\n"}).exit_code is UNVERIFIED
+
+
+GUEST = """\
+[OPTIONS]
+enable: 1
+dhcp: 1
+[IPSET clients]
+10.1.0.0/24
+2001:db8::/64
+[RULES]
+IN PostgreSQL(ACCEPT) -source +clients
+IN ACCEPT -source +dc/admins -p udp -dport 161 -sport 1024:2047
+GROUP undefined
+"""
+
+
+@pytest.mark.parametrize(
+    ("name", "before", "after", "expected", "place"),
+    [
+        ("101.fw", " -sport 1024:2047", "", PASSED, ""),
+        ("101.fw", "10.1.0.0/24", "10.1.0.0/23", PASSED, ""),
+        ("101.fw", "enable: 1\n", "", PASSED, ""),
+        ("101.fw", "PostgreSQL", "MySQL", FAILED, "old/101.fw:8"),
+        ("101.fw", "2001:db8::/64\n", "", FAILED, "old/101.fw:6"),
+        ("cluster.fw", "192.0.2.5", "192.0.2.6", FAILED, "old/cluster.fw:6"),
+        ("101.fw", "dhcp: 1", "dhcp: 0", UNVERIFIED, "old/101.fw:3 new/101.fw:3"),
+        ("101.fw", "dhcp: 1", "dhcp: 1\npolicy_out: DROP", UNVERIFIED, "new/101.fw:4"),
+        ("101.fw", "[RULES]", "[IPSET ipfilter-net0]\n10.2.0.9\n[RULES]", UNVERIFIED, "new/101.fw:8"),
+        ("101.fw", "[RULES]", "[RULES]\nIN ACCEPT -source +dc/typo", UNVERIFIED, "new/101.fw:8"),
+    ],
+)
+def test_firewall_of_a_guest_is_compared_by_its_effect(check_hosts, name, before, after, expected, place):
+    old = {"cluster.fw": FIREWALL, "101.fw": GUEST}
+    report = check_hosts(old, old | {name: old[name].replace(before, after)})
+    assert (report.exit_code, places(report)) == (expected, set(place.split()))
+
+
+def test_removed_rule_that_a_default_rule_may_cover_is_unverified(check_hosts):
+    old = {"cluster.fw": FIREWALL + "IN SSH(ACCEPT)\n"}
+    assert check_hosts(old, {"cluster.fw": FIREWALL}).exit_code is UNVERIFIED
 
 
 @pytest.mark.parametrize(

@@ -100,9 +100,10 @@ def test_removing_part_of_a_limit_is_unverified(check_switches):
     assert check_switches(secured + " switchport port-security maximum 9\n", secured).status == "unverified"
 
 
-def test_route_may_be_replaced_but_not_withdrawn(check_switches):
+def test_route_may_gain_a_next_hop_but_not_lose_one(check_switches):
     routed = RACK + "ip route 0.0.0.0 0.0.0.0 10.0.10.254\n"
-    assert check_switches(routed, routed.replace(".254", ".253")).status == "passed"
+    assert check_switches(routed, routed + "ip route 0.0.0.0 0.0.0.0 10.0.10.253 20\n").status == "passed"
+    assert check_switches(routed, routed.replace(".254", ".253")).status == "unverified"
     assert check_switches(routed, RACK).status == "unverified"
 
 

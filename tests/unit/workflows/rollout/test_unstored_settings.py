@@ -58,7 +58,7 @@ PEER = "   neighbor 192.0.2.{0} remote-as 65000\n   neighbor 192.0.2.{0} passwor
         (SWITCH, BGP, VTEP + BGP, "passed"),
         (SWITCH, BGP, BGP + "   neighbor 192.0.2.1 shutdown\n", "unverified"),
         (SWITCH, "   neighbor 192.0.2.1 remote-as 65000\n", "", "unverified"),
-        (SWITCH, "/24 192.0.2.1", "/24 192.0.2.2", "passed"),
+        (SWITCH, "/24 192.0.2.1", "/24 192.0.2.2", "unverified"),
         (SWITCH, "198.51.100.0", "203.0.113.0", "unverified"),
         (ROUTER, "ssid=office", "ssid=office frequency=2437", "passed"),
         (ROUTER, "ssid=office", "ssid=guests", "unverified"),
@@ -67,7 +67,7 @@ PEER = "   neighbor 192.0.2.{0} remote-as 65000\n   neighbor 192.0.2.{0} passwor
         (ROUTER, "lease-time=1d", "disabled=yes", "unverified"),
         (ROUTER, "name=lan\n", FIREWALL.format("drop", "forward"), "unverified"),
         (ROUTER, "name=lan\n", FIREWALL.format("accept", "forward"), "passed"),
-        (ROUTER, "name=lan\n", FIREWALL.format("drop", "input"), "passed"),
+        (ROUTER, "name=lan\n", FIREWALL.format("drop", "input"), "unverified"),
     ],
     ids=lambda value: value.strip()[-24:],
 )

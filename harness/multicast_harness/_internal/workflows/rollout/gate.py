@@ -42,7 +42,7 @@ from multicast_harness._internal.workflows.rollout.comparison import Comparison,
 from multicast_harness._internal.workflows.rollout.config_version import StaleVersion, stale_versions
 from multicast_harness._internal.workflows.rollout.hosts import cluster_lines
 from multicast_harness._internal.workflows.rollout.hosts.changes import host_findings
-from multicast_harness._internal.workflows.rollout.hosts.firewall_lines import unverified_rules
+from multicast_harness._internal.workflows.rollout.hosts.firewall_lines import firewall_findings
 from multicast_harness._internal.workflows.rollout.inventory import Inventory
 from multicast_harness._internal.workflows.rollout.line_diff import Change, Unverified
 from multicast_harness._internal.workflows.rollout.losses import ConnectivityLoss
@@ -473,7 +473,9 @@ class ChangeCheck:
         )
         nodes = inventory.node_addresses if self._today.cluster else None
         for old, new in self._pairing.firewalls:
-            yield from unverified_rules(old, new, nodes, is_simulated=has_workload and self._is_modelled(new))
+            yield from firewall_findings(
+                old, new, nodes, is_simulated=has_workload and self._is_modelled(new)
+            )
 
     def _has_workload(self, comparisons: Sequence[Comparison]) -> bool:
         """Return whether the cluster's real traffic was simulated conclusively, both before and after the

@@ -8,6 +8,7 @@ from __future__ import annotations
 import re
 from collections.abc import Collection, Iterable, Mapping, Sequence
 from dataclasses import dataclass, field, replace
+from pathlib import PurePath
 
 from multicast_harness._internal.ingest.cluster_inputs import choose_cluster
 from multicast_harness._internal.ingest.configs.read import Configuration
@@ -211,9 +212,14 @@ def _evidence(files: Sequence[InputFile], others: Sequence[InputFile]) -> Eviden
 
     known = {key for seen in own for key in keys(seen)}
     more = (seen for file in others for seen in file.evidence.neighbours if known.isdisjoint(keys(seen)))
-    return Evidence(
-        neighbours=[*own, *more], rules=[table for file in files for table in file.evidence.rules]
-    )
+    # If OLD and NEW have different names, a firewall that is assigned by that name would be on one side only.
+    roots = {PurePath(file.path).parent.name for file in (*files, *others) if "/" not in file.name}
+    rules = [
+        replace(table, owner_path=file.name) if len(roots) > 1 and "/" not in file.name else table
+        for file in files
+        for table in file.evidence.rules
+    ]
+    return Evidence(neighbours=[*own, *more], rules=rules)
 
 
 def _without_moved_neighbours(

@@ -130,7 +130,9 @@ def _assumptions(site: Site) -> dict[tuple[str, str], Assumption]:
     """Return a site's assumptions by the key of their file and their reason, to match the two versions."""
     unreadable = {gap.name for gap in _unreadable(site)}
     found = (*site.faults, *site.selection.assumptions, *site.conflicts)
-    return {(_key(site, entry.file), entry.reason): entry for entry in found if entry.file not in unreadable}
+    return {
+        (file_key(site, entry.file), entry.reason): entry for entry in found if entry.file not in unreadable
+    }
 
 
 def _unreadable(site: Site) -> list[Unread]:
@@ -162,7 +164,7 @@ def _unevaluated(site: Site) -> dict[str, InputFile]:
     files = {}
     for member in unevaluated_settings(site.inputs, site.selection.members):
         if member.size:
-            name = f"{_key(site, member.name)}: unevaluated"
+            name = f"{file_key(site, member.name)}: unevaluated"
             files[name] = InputFile(name=name, member=member, status=FileStatus.UNUSED, problem=problem)
     return files
 
@@ -176,10 +178,10 @@ def _entries(site: Site) -> _Entries:
     entries: _Entries = {}
     for member in _with_file_sets(site):
         name = posixpath.join(member.root, NETWORK_FILES) if isinstance(member, NetworkFiles) else member.name
-        entries[_key(site, name)] = member
+        entries[file_key(site, name)] = member
 
     def add_unused(member: Member, problem: str) -> None:
-        name = _key(site, member.name)
+        name = file_key(site, member.name)
         entries[name] = InputFile(name=name, member=member, status=FileStatus.UNUSED, problem=problem)
 
     compared = {member.host for member in selected if RUNNING_STATE.name in member.platforms}
@@ -225,7 +227,7 @@ def _fail(reason: str) -> NoReturn:
     raise InputFileError(reason)
 
 
-def _key(site: Site, name: str) -> str:
+def file_key(site: Site, name: str) -> str:
     """Return the key used to pair the old and new versions of a file.
 
     The name of a node's archive contains the collection time, so the key uses the host name instead.

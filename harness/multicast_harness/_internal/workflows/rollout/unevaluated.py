@@ -10,8 +10,11 @@ from multicast_harness._internal.ingest.bundles.file_sets import INCLUDE
 from multicast_harness._internal.ingest.configs.linux.running_state import RUNNING_STATE
 from multicast_harness._internal.ingest.host_inputs import network_files
 
-PROXMOX_FILE = re.compile(r"(?:/nodes/(?P<node>[^/]+)/)?(?P<kind>(?:cluster|host)\.fw|(?:zones|vnets)\.cfg)$")
-"""Matches the firewall and SDN files that ``host_proxmox`` compares."""
+PROXMOX_FILE = re.compile(
+    r"(?:/nodes/(?P<node>[^/]+)/)?(?P<kind>(?:cluster|host)\.fw|(?:zones|vnets)\.cfg)$"
+    r"|(?P<guest>[^/]+)(?<!cluster)(?<!host)\.fw$"
+)
+"""Matches the firewall and SDN files that ``hosts.proxmox`` compares."""
 _SETTINGS_COMMAND = re.compile(
     r"firewall-cmd |ufw |ipset |tc |(?:ip6?|eb)tables|ip(?: -\w+)* (?:route|rule|xfrm policy)\b"
 )

@@ -1,8 +1,9 @@
-"""Translate ``cluster.fw`` and ``host.fw`` of Proxmox VE into the iptables rules for a node's own traffic.
+"""Translate the firewall files of Proxmox VE into the iptables rules for the traffic of a node or a guest.
 
-The order is that of pve-firewall: the blacklist, the host's rules, the cluster's rules, the default rules for
-management and corosync, and the policy. Groups, IP sets, aliases and macros are expanded. The rules for
-established connections and for IGMP are left out, because no setting can change them.
+The order is that of pve-firewall. A node has the blacklist, the host's rules, the cluster's rules, the
+default rules for management and corosync, and the policy. A guest has the blacklist, the default rules for
+DHCP, its own rules and its policy. Groups, IP sets, aliases and macros are expanded. The rules for
+established connections are left out, because no setting can change them.
 """
 
 from __future__ import annotations
@@ -25,13 +26,22 @@ _SETTING = re.compile(
 )
 _TCP_MACROS = {"SSH": "22", "HTTP": "80", "HTTPS": "443", "Web": "80,443", "PMG": "8006", "SMTP": "25"}
 _TCP_MACROS |= {"SPICEproxy": "3128", "VNC": "5900:5999", "Ceph": "3300,6789,6800:7300", "Telnet": "23"}
-_MACROS = {name.lower(): [{"p": "tcp", "dport": ports}] for name, ports in _TCP_MACROS.items()} | {
+_TCP_MACROS |= {"BGP": "179", "FTP": "21", "Git": "9418", "IMAP": "143", "IMAPS": "993", "LDAP": "389"}
+_TCP_MACROS |= {"LDAPS": "636", "Mail": "25,465,587", "MSSQL": "1433", "MySQL": "3306", "POP3": "110"}
+_TCP_MACROS |= {"POP3S": "995", "PostgreSQL": "5432", "RDP": "3389", "Rsync": "873", "SMTPS": "465"}
+_TCP_MACROS |= {"Squid": "3128", "Submission": "587", "Webcache": "8080", "Webmin": "10000"}
+_UDP_MACROS = {"NTP": "123", "MDNS": "5353", "OpenVPN": "1194", "TFTP": "69"}
+_MACROS = {name.lower(): [{"p": "tcp", "dport": ports}] for name, ports in _TCP_MACROS.items()}
+_MACROS |= {name.lower(): [{"p": "udp", "dport": ports}] for name, ports in _UDP_MACROS.items()} | {
+    "dhcpfwd": [{"p": "udp", "sport": "67:68", "dport": "67:68"}],
     "dns": [{"p": "udp", "dport": "53"}, {"p": "tcp", "dport": "53"}],
-    "ntp": [{"p": "udp", "dport": "123"}],
     "snmp": [{"p": "udp", "dport": "161:162"}, {"p": "tcp", "dport": "161"}],
+    "syslog": [{"p": "udp", "dport": "514"}, {"p": "tcp", "dport": "514"}],
     "ping": [{"p": "icmp"}],
 }
 """The options that the common macros stand for. A rule with another macro is unresolved."""
+_MANAGEMENT_PORTS = {"IN": "22,3128,5900:5999,8006,60000:60050", "OUT": "22,3128,5900:5999,8006"}
+_ADDRESS_MATCH = re.compile(r" (?:-[sd]|--(?:src|dst)-range) (\S+)")
 
 
 @dataclass(frozen=True, slots=True)
@@ -49,6 +59,21 @@ class CompiledRule:
 
     text: str
     origins: tuple[SourceLine, ...]
+    is_restricted: bool = False
+    """Whether this default rule has a condition that the files do not show, such as the node's subnet."""
+
+    @property
+    def restricted_text(self) -> str:
+        """The text with a placeholder for the condition that the files do not show."""
+        return (
+            self.text.replace(" -j ", f" {_UNKNOWN_MATCH} default -j ") if self.is_restricted else self.text
+        )
+
+    @property
+    def version(self) -> int | None:
+        """The IP version of the rule's addresses, or None if it has no address."""
+        match = _ADDRESS_MATCH.search(self.text)
+        return None if match is None else 6 if ":" in match[1] else 4
 
 
 _Match = tuple[str, tuple[SourceLine, ...]]
@@ -56,42 +81,76 @@ _Match = tuple[str, tuple[SourceLine, ...]]
 
 def compile_firewall(cluster: Sequence[SourceLine] | None, host: Sequence[SourceLine]) -> list[CompiledRule]:
     """Return a node's rules. Without ``cluster``, the firewall is assumed to be enabled."""
-    return list(_Compiler(cluster, host).rules())
+    return list(_Compiler(cluster, host).node_rules())
+
+
+def compile_guest_firewall(
+    cluster: Sequence[SourceLine] | None, guest: Sequence[SourceLine], *, is_enabled: bool = False
+) -> list[CompiledRule]:
+    """Return a guest's rules. ``is_enabled`` applies if the guest's file has no ``enable`` option."""
+    return list(_Compiler(cluster, guest).guest_rules(is_enabled=is_enabled))
 
 
 class _Compiler:
-    def __init__(self, cluster: Sequence[SourceLine] | None, host: Sequence[SourceLine]) -> None:
+    def __init__(self, cluster: Sequence[SourceLine] | None, own: Sequence[SourceLine]) -> None:
         self._has_cluster = cluster is not None
-        self._cluster, self._host = _sections(cluster or ()), _sections(host)
-
-    def rules(self) -> Iterator[CompiledRule]:
-        options, own = (_options(sections) for sections in (self._cluster, self._host))
-        for sections in (self._host, self._cluster):
-            unknown = (line for line in sections.get("options", ()) if not _SETTING.fullmatch(line.text))
-            yield from map(_unresolved, (*sections.get("", ()), *unknown))
-        switches = tuple(found["enable"] for found in (own, options) if "enable" in found)
-        if any(line.text.endswith("0") for line in switches) or (
+        self._cluster, self._own = _sections(cluster or ()), _sections(own)
+        options = _options(self._cluster)
+        self._switches = tuple(
+            found["enable"] for found in (_options(self._own), options) if "enable" in found
+        )
+        self._is_disabled = any(line.text.endswith("0") for line in self._switches) or (
             self._has_cluster and "enable" not in options
-        ):
+        )
+
+    def node_rules(self) -> Iterator[CompiledRule]:
+        yield from self._unknown_lines(self._own)
+        yield from self._unknown_lines(self._cluster)
+        if self._is_disabled:
             return
-        for match, origins in (
-            self._addresses("+blacklist", "s") if "ipset blacklist" in self._cluster else ()
-        ):
-            yield CompiledRule(f"-A INPUT {match} -j DROP", (*origins, *switches))
-        for line in (*self._host.get("rules", ()), *self._cluster.get("rules", ())):
-            yield from self._expand(line, switches)
+        yield from self._blacklist()
+        yield from (CompiledRule(f"-A {chain} -p igmp -j ACCEPT", ()) for chain in _CHAINS.values())
+        for line in (*self._own.get("rules", ()), *self._cluster.get("rules", ())):
+            yield from self._expand(line, self._switches)
         # Unless the alias is defined, it stands for the subnet of the node.
         local = list(self._addresses("local_network", "s")) if self._alias("local_network") else [("", ())]
         managers = self._addresses("+management", "s") if "ipset management" in self._cluster else ()
         for direction, chain in _CHAINS.items():
+            ports = f"-p tcp -m multiport --dports {_MANAGEMENT_PORTS[direction]}"
             for match, origins in (*local, *managers) if direction == "IN" else [("", ())]:
-                yield CompiledRule(
-                    f"-A {chain} {match} -p tcp -m multiport --dports 22,8006 -j ACCEPT", origins
-                )
-            yield CompiledRule(f"-A {chain} -p udp --dport 5404:5405 -j ACCEPT", ())
-            policy = options.get(f"policy_{direction.lower()}")
-            if not (policy.text.endswith("ACCEPT") if policy else direction == "OUT"):
-                yield CompiledRule(f"-A {chain} -j DROP", (*filter(None, [policy]), *switches))
+                yield CompiledRule(f"-A {chain} {match} {ports} -j ACCEPT", origins, is_restricted=not match)
+            yield CompiledRule(f"-A {chain} -p udp --dport 5404:5405 -j ACCEPT", (), is_restricted=True)
+            yield from self._policy(direction, self._cluster)
+
+    def guest_rules(self, *, is_enabled: bool) -> Iterator[CompiledRule]:
+        yield from self._unknown_lines(self._own)
+        if self._is_disabled or not (is_enabled or "enable" in _options(self._own)):
+            return
+        yield from self._blacklist()
+        for title in filter(lambda title: title.startswith("ipset ipfilter-"), self._own):
+            for match, origins in self._addresses(title.replace("ipset ", "+"), "s"):
+                yield CompiledRule(f"-A OUTPUT {match} {_UNKNOWN_MATCH} {title}", origins)
+        for chain, ports in (("INPUT", "--sport 67 --dport 68"), ("OUTPUT", "--sport 68 --dport 67")):
+            yield CompiledRule(f"-A {chain} -p udp {ports} -j ACCEPT", (), is_restricted=True)
+        for line in self._own.get("rules", ()):
+            yield from self._expand(line, self._switches)
+        for direction in _CHAINS:
+            yield from self._policy(direction, self._own)
+
+    def _unknown_lines(self, sections: dict[str, list[SourceLine]]) -> Iterator[CompiledRule]:
+        yield from map(_unresolved, sections.get("", ()))
+        yield from (_inert(line) for line in sections.get("options", ()) if not _SETTING.fullmatch(line.text))
+
+    def _blacklist(self) -> Iterator[CompiledRule]:
+        for match, origins in (
+            self._addresses("+dc/blacklist", "s") if "ipset blacklist" in self._cluster else ()
+        ):
+            yield CompiledRule(f"-A INPUT {match} -j DROP", (*origins, *self._switches))
+
+    def _policy(self, direction: str, sections: dict[str, list[SourceLine]]) -> Iterator[CompiledRule]:
+        policy = _options(sections).get(f"policy_{direction.lower()}")
+        if not (policy.text.endswith("ACCEPT") if policy else direction == "OUT"):
+            yield CompiledRule(f"-A {_CHAINS[direction]} -j DROP", (*filter(None, [policy]), *self._switches))
 
     def _expand(
         self, line: SourceLine, origins: tuple[SourceLine, ...], interface: str | None = None
@@ -111,6 +170,13 @@ class _Compiler:
             for member in group:
                 yield from self._expand(member, origins, options.get("i", ""))
             return
+        sets = (value[4:].lower() for value in options.values() if value.startswith("+dc/"))
+        is_invalid = any(f"ipset {name}" not in self._cluster for name in sets) or (
+            direction == "GROUP" and group is None
+        )
+        if is_invalid and self._has_cluster:
+            yield _inert(line)  # pve-firewall skips a rule that names an undefined group or IP set
+            return
         if direction == "GROUP" or rule["action"] not in {"ACCEPT", "DROP", "REJECT"}:
             yield _unresolved(line)
             return
@@ -125,8 +191,9 @@ class _Compiler:
 
     def _addresses(self, value: str, side: str) -> Iterator[_Match]:
         """Yield the matches for a list of addresses, an alias or an IP set. ``side`` is "s" or "d"."""
-        name = value.lstrip("+").removeprefix("dc/").lower()
-        members = self._cluster.get(f"ipset {name}") if value.startswith("+") else None
+        name = value.lstrip("+").lower()
+        ipsets = (sections.get(f"ipset {bare}") for sections, bare in self._scopes(name))
+        members = next((found for found in ipsets if found is not None and value.startswith("+")), None)
         if not value:
             yield "", ()
         elif members is not None and not any(member.text.startswith(("!", "+")) for member in members):
@@ -144,8 +211,17 @@ class _Compiler:
             )
 
     def _alias(self, name: str) -> SourceLine | None:
-        lines = self._cluster.get("aliases", ())
-        return next((line for line in reversed(lines) if line.text.split()[0].lower() == name), None)
+        for sections, bare in self._scopes(name):
+            for line in reversed(sections.get("aliases", ())):
+                if line.text.split()[0].lower() == bare:
+                    return line
+        return None
+
+    def _scopes(self, name: str) -> Iterator[tuple[dict[str, list[SourceLine]], str]]:
+        """Yield the files in which a name is looked up, each with the name without its scope."""
+        if not name.startswith("dc/"):
+            yield self._own, name.removeprefix("guest/")
+        yield self._cluster, name.removeprefix("dc/")
 
 
 def _sections(lines: Sequence[SourceLine]) -> dict[str, list[SourceLine]]:
@@ -179,3 +255,8 @@ def _protocol_matches(options: dict[str, str]) -> Iterator[str]:
 def _unresolved(line: SourceLine) -> CompiledRule:
     """Return a rule that stands for a line whose effect is unknown, so that any change to it is noticed."""
     return CompiledRule(f"-A INPUT {_UNKNOWN_MATCH} {line.text} -j UNKNOWN", (line,))
+
+
+def _inert(line: SourceLine) -> CompiledRule:
+    """Like ``_unresolved``, but for a line that does not change the effect of the rules."""
+    return CompiledRule(f"-A INPUT {_UNKNOWN_MATCH} {re.sub(r'[^A-Za-z0-9]', '_', line.text)}_", (line,))

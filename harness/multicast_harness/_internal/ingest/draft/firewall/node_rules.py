@@ -106,9 +106,9 @@ def _convert(
     names = [node.name for node in nodes]
     owned: dict[str, list[Table]] = {name: [] for name in names}
     filters_bridged: dict[str, bool | None] = {}
-    listed = {source_device(output.host, output.source, names) for output in rules if output.tool in IP_TOOLS}
+    listed = {_owner(output, names) for output in rules if output.tool in IP_TOOLS}
     for output in rules:
-        owner = source_device(output.host, output.source, names)
+        owner = _owner(output, names)
         if output.tool in FRONT_ENDS and owner and owner in listed:
             continue  # The kernel's listing contains the rules of the front end.
         filters_bridged[owner] = output.filters_bridged
@@ -129,6 +129,10 @@ def _convert(
         if node.name in bridged and filters_bridged.get(node.name) is not False:
             _add_forward_rules(node.name, own, result, is_loaded=bool(filters_bridged.get(node.name)))
     return result
+
+
+def _owner(rules: HostRules, names: Sequence[str]) -> str:
+    return source_device(rules.host, rules.owner_path or rules.source, names)
 
 
 def _assume(

@@ -295,7 +295,7 @@ class _Walk:
         """
         if any(word.startswith(_MARKS) for word in rule.unsupported):
             self._uncertain_fields.add(Field.MARK)
-        if not any(word.startswith(_MAY_TERMINATE) for word in rule.unsupported):
+        if not may_terminate(rule):
             return False
         self._accepts = True
         self._drop = self._drop or rule
@@ -363,6 +363,11 @@ class _Walk:
                 return None
             results.append(is_member is not bool(negated))
         return all(results) if results else None
+
+
+def may_terminate(rule: FirewallRule) -> bool:
+    """Return whether a rule has an unsupported target or statement that may issue a verdict."""
+    return any(word.startswith(_MAY_TERMINATE) for word in rule.unsupported)
 
 
 def _is_match(word: str, rule: FirewallRule) -> bool:

@@ -10,6 +10,7 @@ from contextlib import suppress
 from dataclasses import asdict, dataclass, replace
 from ipaddress import IPv4Address
 from itertools import permutations, takewhile
+from pathlib import PurePath
 
 from multicast_harness._internal.assumptions import Assumption
 from multicast_harness._internal.ingest.bundles import Member
@@ -17,6 +18,7 @@ from multicast_harness._internal.ingest.configs.linux.proxmox_firewall import (
     CompiledRule,
     SourceLine,
     compile_firewall,
+    compile_guest_firewall,
 )
 from multicast_harness._internal.ingest.draft.evidence import HostRules
 from multicast_harness._internal.ingest.draft.hosts.uplinks import uplink_at
@@ -28,9 +30,10 @@ from multicast_harness._internal.net.protocols.firewall.rules import Ruleset
 from multicast_harness._internal.site.cluster import ClusterConfig, Transport
 from multicast_harness._internal.site.vlan_ranges import vlans
 from multicast_harness._internal.workflows.rollout.blame import Culprit
-from multicast_harness._internal.workflows.rollout.hosts.firewall_lines import unverified_rules
+from multicast_harness._internal.workflows.rollout.hosts.firewall_lines import firewall_findings
 from multicast_harness._internal.workflows.rollout.line_diff import Unverified
 from multicast_harness._internal.workflows.rollout.losses import ConnectivityLoss
+from multicast_harness._internal.workflows.rollout.snapshot_files import file_key
 from multicast_harness._internal.workflows.rollout.unevaluated import PROXMOX_FILE
 
 Finding = ConnectivityLoss | Unverified | Assumption
@@ -52,6 +55,7 @@ def proxmox_findings(old: Site, new: Site) -> Iterator[Finding]:
     """Yield the losses, the unverified lines and the assumptions for the files of Proxmox VE."""
     if _files(old, *_FIREWALLS) or _files(new, *_FIREWALLS):
         yield from dict.fromkeys(_firewall_findings(old, new))
+    yield from dict.fromkeys(_guest_findings(old, new))
     yield from _sdn_findings(old, new)
 
 
@@ -104,15 +108,11 @@ class _Flow:
 
 
 class _Firewall:
-    """The firewall of one node. A file that belongs to no known node applies to every node."""
+    """The compiled rules of one node or guest, and the lines of its files."""
 
-    def __init__(self, site: Site, node: str) -> None:
-        clusters, hosts = _files(site, "cluster.fw"), _files(site, "host.fw")
-        cluster = dict(clusters).get(node) or next((member for _, member in clusters), None)
-        lines = [line for owner, member in hosts if owner in {node, ""} for line in _lines(member)]
-        shared = _lines(cluster) if cluster else None
-        self.rules = compile_firewall(shared, lines) if cluster or lines else []
-        self.texts = {line.text for line in (*lines, *(shared or ()))}
+    def __init__(self, rules: Sequence[CompiledRule], lines: Sequence[SourceLine]) -> None:
+        self.rules = rules
+        self.texts = {line.text for line in lines}
         tables = iptables_tables("iptables", (rule.text for rule in self.rules))
         self.unresolved: list[CompiledRule] = []
         for chain in (chain for chains in tables.values() for chain in chains.values()):
@@ -130,9 +130,34 @@ class _Firewall:
                 return None, deciding
         return verdict.passes, deciding
 
+    def listing(self, host: str, source: str, version: int) -> HostRules:
+        """Return the rules of one IP version. The line number of each rule is its index in ``rules``."""
+        rules = {
+            number: rule.restricted_text
+            for number, rule in enumerate(self.rules)
+            if rule.version in {version, None}
+        }
+        start = ("*filter", ":INPUT ACCEPT", ":OUTPUT ACCEPT")
+        return HostRules(
+            host=host,
+            tool="iptables" if version == 4 else "ip6tables",
+            source=source,
+            lines=(*start, *rules.values(), "COMMIT"),
+            numbers=(*(0 for _ in start), *rules, 0),
+        )
+
     def changed_line(self, rule: CompiledRule | None, other: _Firewall) -> SourceLine | None:
         """Return the line behind a rule that another version of the files does not contain."""
         return next((line for line in (rule.origins if rule else ()) if line.text not in other.texts), None)
+
+
+def _node_firewall(site: Site, node: str) -> _Firewall:
+    """Compile the firewall of a node. A file that belongs to no known node applies to every node."""
+    clusters, hosts = _files(site, "cluster.fw"), _files(site, "host.fw")
+    cluster = dict(clusters).get(node) or next((member for _, member in clusters), None)
+    lines = [line for owner, member in hosts if owner in {node, ""} for line in _lines(member)]
+    shared = _lines(cluster) if cluster else None
+    return _Firewall(compile_firewall(shared, lines) if cluster or lines else [], (*lines, *(shared or ())))
 
 
 def _flows(site: Site) -> dict[_Flow, Packet]:
@@ -173,7 +198,7 @@ def _firewall_findings(old: Site, new: Site) -> Iterator[Finding]:
     old_flows, flows = _flows(old), _flows(new)
     members = dict.fromkeys(flow.sender for flow in flows)
     nodes = members | dict.fromkeys(owner for site in (old, new) for owner, _ in _files(site, *_FIREWALLS))
-    before, after = ({node: _Firewall(site, node) for node in nodes} for site in (old, new))
+    before, after = ({node: _node_firewall(site, node) for node in nodes} for site in (old, new))
     is_knet = new.cluster is not None and new.cluster.transport is Transport.KNET
     blocked: dict[tuple[str, Culprit], dict[str, None]] = {}
     for flow, packet in flows.items():
@@ -208,29 +233,52 @@ def _firewall_findings(old: Site, new: Site) -> Iterator[Finding]:
         is_simulated = node in members or (bool(members) and not node)
         is_simulated &= has_interfaces or not any(_INTERFACE.search(rule.text) for rule in firewall.rules)
         is_simulated &= not any(rule.text.endswith("DROP") for rule in firewall.unresolved)
-        yield from _changed_rules(before[node], firewall, addresses, is_simulated=is_simulated)
+        yield from _changed_rules(
+            node or "the nodes", before[node], firewall, addresses, is_simulated=is_simulated
+        )
+
+
+def _guest_findings(old: Site, new: Site) -> Iterator[Finding]:
+    """Compare the firewalls of guests, which also depend on the groups and IP sets of the cluster."""
+    before, after = _guest_files(old), _guest_files(new)
+    for name in before | after:
+        sides = []
+        for site, files in ((old, before), (new, after)):
+            cluster = next((_lines(member) for _, member in _files(site, "cluster.fw")), None)
+            lines = _lines(files[name]) if name in files else []
+            rules = compile_guest_firewall(cluster, lines, is_enabled=not PurePath(name).stem.isdecimal())
+            sides.append(_Firewall(rules if lines else [], (*lines, *(cluster or ()))))
+        yield from _changed_rules(PurePath(name).stem, sides[0], sides[1], None, is_simulated=False)
+
+
+def _guest_files(site: Site) -> dict[str, Member]:
+    members = (*site.inputs.members, *site.inputs.unparsed)
+    matches = ((member, PROXMOX_FILE.search(member.path or member.name)) for member in members)
+    return {file_key(site, member.name): member for member, match in matches if match and match["guest"]}
 
 
 def _changed_rules(
-    old: _Firewall, new: _Firewall, nodes: Sequence[str] | None, *, is_simulated: bool
+    name: str, old: _Firewall, new: _Firewall, nodes: Sequence[str] | None, *, is_simulated: bool
 ) -> Iterator[Finding]:
     """Compare the compiled rules like those of any other firewall, and name the lines behind them."""
-    # Accept rules are irrelevant in a chain that drops nothing.
-    dropping = {rule.text.split()[1] for rule in new.rules if rule.text.endswith("DROP")}
-    sides, listings = {"removed": (old, new), "added": (new, old)}, []
-    for change, (firewall, _) in sides.items():
-        rules = {
-            number: rule.text
-            for number, rule in enumerate(firewall.rules)
-            if rule.origins and (rule.text.split()[1] in dropping or not rule.text.endswith("ACCEPT"))
-        }
-        lines, numbers = ("*filter", *rules.values(), "COMMIT"), (0, *rules, 0)
-        listings.append([HostRules(host="", tool="iptables", source=change, lines=lines, numbers=numbers)])
-    for found in unverified_rules(listings[0], listings[1], nodes, is_simulated=is_simulated):
-        firewall, other = sides[found.file]
-        rule = firewall.rules[found.line]
-        line = firewall.changed_line(rule, other) or rule.origins[0]
-        yield replace(found, file=line.file, line=line.line, text=quote(line.text))
+    sides, reported = {"removed": (old, new), "added": (new, old)}, set()
+    for version in (4, 6):
+        before, after = ([firewall.listing(name, side, version)] for side, (firewall, _) in sides.items())
+        for found in firewall_findings(before, after, nodes, is_simulated=is_simulated):
+            place = found.responsible[0] if isinstance(found, ConnectivityLoss) else found
+            firewall, other = sides[place.file]
+            rule = firewall.rules[place.line]
+            line = firewall.changed_line(rule, other)
+            # A line that has no verdict and remains in its file disappears only with a disabled firewall.
+            if line is None and rule.origins and (place.file == "added" or " -j " in rule.text):
+                line = rule.origins[0]
+            if line is None or (version == 6 and rule.version != 6) or (line, type(found)) in reported:
+                continue
+            reported.add((line, type(found)))
+            if isinstance(found, ConnectivityLoss):
+                yield replace(found, responsible=(_culprit(line, found.responsible[0].change),))
+            else:
+                yield replace(found, file=line.file, line=line.line, text=quote(line.text))
 
 
 # --- SDN ----------------------------------------------------------------------------------------------------

@@ -6,10 +6,9 @@ from collections.abc import Iterator, Sequence
 from dataclasses import dataclass
 from ipaddress import ip_network
 
+from multicast_harness._internal.net.protocols.firewall.packet_sets import TooComplexError, describe_packet
 from multicast_harness._internal.site.access_lists import (
-    TooComplexError,
     denies,
-    describe_packet,
     matched_packets,
     matches_everything,
     newly_denied,

@@ -17,10 +17,10 @@ from multicast_harness._internal.diagnostics.diagnosis.facts import (
     TrunkLacks,
 )
 from multicast_harness._internal.net.protocols.firewall.conditions import Field
+from multicast_harness._internal.net.protocols.firewall.packet_sets import PROTOCOL_NUMBERS
 from multicast_harness._internal.secrets import redact
 from multicast_harness._internal.site.access_lists import (
     MULTICAST,
-    PROTOCOL_NUMBERS,
     address_range,
     denied_groups,
     denies,

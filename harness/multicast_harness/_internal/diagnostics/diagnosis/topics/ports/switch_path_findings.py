@@ -25,7 +25,8 @@ from multicast_harness._internal.diagnostics.diagnosis.topics.firewall.flows imp
 )
 from multicast_harness._internal.diagnostics.diagnosis.topics.ports.port_findings import membership
 from multicast_harness._internal.net.protocols.firewall.conditions import Field
-from multicast_harness._internal.site.access_lists import PROTOCOL_NUMBERS, PacketSet, deciding_entries
+from multicast_harness._internal.net.protocols.firewall.packet_sets import PROTOCOL_NUMBERS
+from multicast_harness._internal.site.access_lists import PacketSet, deciding_entries
 from multicast_harness._internal.site.devices import Port
 from multicast_harness._internal.site.link_rules import UNTAGGED
 from multicast_harness._internal.site.port_index import member_vlans
