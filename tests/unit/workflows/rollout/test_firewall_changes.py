@@ -53,6 +53,7 @@ def check(check_hosts):
         (IPTABLES, "services", "public"),
         (IPTABLES, ":INPUT DROP", ":INPUT ACCEPT"),
         (IPTABLES, "COMMIT", "-A INPUT -m limit --limit 5/min -j LOG\n-A INPUT -j REJECT\nCOMMIT"),
+        (IPTABLES.replace(WEB, "-A services -p tcp --dport 22 -m recent --set\n"), "/16", "/8"),
         (NFT, "{ 80, 443 }", "{ 80, 443, 8080 }"),
         (NFT, "192.0.2.6", "192.0.2.6, 192.0.2.7"),
     ],
@@ -63,6 +64,7 @@ def check(check_hosts):
         "renamed",
         "open policy",
         "final reject",
+        "unrelated side effect",
         "more ports",
         "set element",
     ],
@@ -103,15 +105,36 @@ def test_traffic_that_loses_its_accept_rule_fails(check, old, before, after, lin
         (IPTABLES, JUMP, f"-A INPUT -s 203.0.113.7 -j DROP\n{JUMP}"),
         (IPTABLES, "-s 10.1.0.0/16", "-m set --match-set clients src"),
         (IPTABLES.replace(":INPUT DROP", ":INPUT ACCEPT"), ":INPUT ACCEPT", ":INPUT DROP"),
-        (IPTABLES.replace(":INPUT DROP [0:0]\n", ""), WEB, ""),
+        (IPTABLES.replace(":INPUT DROP [0:0]\n", "").replace(BLOCK, ""), WEB, ""),
         (IPTABLES.replace(BLOCK, "-A services -j MARK --set-mark 1\n"), "-i eno1", "-i eno+"),
         (NFT, ", 192.0.2.6", ""),
         (NFT, "hook input", "hook output"),
+        (NFT.replace("type filter hook input priority filter; policy drop;", ""), "80, 443", "80"),
+        (NFT.replace(" policy drop;", ""), "80, 443", "80"),
     ],
-    ids=["order", "ban", "unknown set", "policy", "no policy", "marks", "set element", "hook"],
+    ids=[
+        "order",
+        "ban",
+        "unknown set",
+        "policy",
+        "no policy",
+        "marks",
+        "set element",
+        "hook",
+        "fragment",
+        "no nft policy",
+    ],
 )
 def test_change_that_may_drop_unnamed_traffic_is_unverified(check, old, before, after):
     assert check(old, old.replace(before, after)).status == "unverified"
+
+
+def test_variables_of_an_nft_script_are_expanded(check):
+    variables = "define tls = 443\ndefine web = {\n    80, # redirects\n    $tls,\n}\nflush ruleset\n"
+    old = variables + NFT.replace("{ 80, 443 }", "$web")
+    assert check(old, old.replace("dport $web", "dport { $web, 8080 }")).status == "passed"
+    [loss] = check(old, old.replace("tls = 443", "tls = 8443")).losses
+    assert loss.reason.endswith("no longer accepts tcp to port 443")
 
 
 def test_firewall_that_is_too_complex_to_compare_is_unverified(check, monkeypatch):

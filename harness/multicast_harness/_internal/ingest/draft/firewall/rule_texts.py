@@ -26,6 +26,7 @@ from multicast_harness._internal.ingest.outputs.firewall.listings import (
     leading_output,
     parse_listings,
 )
+from multicast_harness._internal.ingest.outputs.firewall.nft_variables import expand_variables
 from multicast_harness._internal.site.firewall import ListedRule, Listing
 
 PROXMOX = "pve-firewall"
@@ -71,6 +72,8 @@ def read(lines: Sequence[Line], first: int, host: str, source: str, command: str
         texts = tuple(line.text.partition("#")[0].strip() for line in used)
         return reading(len(taken), used, texts, host, source, tool)
     taken = leading_output(lines_from(lines, first))
+    if lines[first].text.startswith("table"):
+        taken = expand_variables(taken, lines[:first])
     rules: list[HostRules] = []
     listings = list(parse_listings(taken, command, source))
     assumptions = tuple(_assumptions(taken, listings, source))

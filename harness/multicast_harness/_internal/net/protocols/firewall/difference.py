@@ -9,7 +9,6 @@ from __future__ import annotations
 from collections import defaultdict
 from collections.abc import Collection, Iterator
 from dataclasses import dataclass, field
-from itertools import product
 
 from multicast_harness._internal.net.protocols.firewall.conditions import (
     AnyOf,
@@ -53,8 +52,9 @@ _SIDE_EFFECTS = frozenset({Action.SET_MARK, Action.NO_TRACKING, Action.UNKNOWN})
 class DroppedTraffic:
     """Packets that only the new table drops.
 
-    ``was_permitted`` is true if the example is certainly dropped, and had an accept rule that was removed or
-    no longer passes anything. Such a rule shows that hosts may send these packets.
+    ``example`` is empty if the result depends on unknown matches. ``was_permitted`` is true if the example
+    had an accept rule that was removed or no longer passes anything. Such a rule shows that hosts may send
+    these packets.
     """
 
     example: str
@@ -66,8 +66,9 @@ class TableDifference:
     """The newly dropped traffic that the changed lines of a table match, by line number.
 
     ``unexplained`` holds the lines of the new table that match dropped traffic which no removed or added line
-    matches, as after a reordering. Line 0 is present if there is any such traffic. ``is_exact`` is false if
-    rules do more than decide, so that a change may be harmful although this table drops nothing more.
+    matches, as after a reordering. Line 0 is present if there is any such traffic. ``is_exact`` is false if a
+    change may be harmful although the table drops nothing more: other packets are marked or translated, or
+    the table has a chain that only another file can use.
     """
 
     removed: dict[int, DroppedTraffic] = field(default_factory=dict)
@@ -85,28 +86,31 @@ def compare_tables(
     """
     chains = [chain for tables in (old, new) for table in tables.values() for chain in table.values()]
     families = {family for family, _ in (*old, *new)}
-    if not families <= {"ip", "ip6", "inet"} or any(
-        c.translates or c.hook not in {"", *_HOOKS} for c in chains
-    ):
+    if not families <= {"ip", "ip6", "inet"} or any(chain.hook not in {"", *_HOOKS} for chain in chains):
         return None
     rules = [rule for chain in chains for rule in chain.rules]
-    result = TableDifference(is_exact=not any(map(_has_hidden_effect, rules)))
+    result = TableDifference(is_exact=not any(map(_has_unused_rules, (*old.values(), *new.values()))))
     sets, rulesets = PacketSets(), (Ruleset(old), Ruleset(new))
     try:
-        for version, hook in product((4, 6), _HOOKS):
-            if rulesets[1].base_chains(version, hook):
-                matcher = _Matcher(sets, version, rules)
+        for version in (4, 6):
+            matcher = _Matcher(sets, version, rules)
+            for hook in _HOOKS:
                 before, after = (_Traversal(matcher, ruleset, hook) for ruleset in rulesets)
+                result.is_exact &= before.side_effects == after.side_effects
                 _add_dropped_traffic(result, matcher, before, after, removed=removed, added=added)
     except (TooComplexError, RecursionError):
         return None
     return result
 
 
-def _has_hidden_effect(rule: FirewallRule) -> bool:
-    """Return whether a rule changes packets or state, or depends on a set that was not resolved."""
-    is_stateful = any("recent" in word for word in rule.unsupported)
-    return rule.action in _SIDE_EFFECTS or is_stateful or (bool(rule.unsupported) and "@" in rule.text)
+def has_side_effect(rule: FirewallRule) -> bool:
+    """Return whether a rule may change packets, or the state on which other rules depend."""
+    return rule.action in _SIDE_EFFECTS or any("recent" in word for word in rule.unsupported)
+
+
+def _has_unused_rules(chains: dict[str, Chain]) -> bool:
+    targets = {rule.target for chain in chains.values() for rule in chain.rules}
+    return any(chain.rules and not chain.hook and name not in targets for name, chain in chains.items())
 
 
 class _Matcher:
@@ -146,9 +150,9 @@ class _Matcher:
     def describe(self, packets: Packets) -> str:
         """Describe one packet of a set."""
         example = self.sets.example(packets, self._valid)
-        # The kind of the destination limits its address, even if no rule tests either field.
-        if example.get(Field.DESTINATION) == (0, _MULTICAST[self.version][0] - 1):
-            del example[Field.DESTINATION]
+        for key in (Field.SOURCE, Field.DESTINATION):
+            if example.get(key, (1,))[0] == 0:  # such a range holds the addresses that no rule names
+                del example[key]
         text = describe_packet(example, self.version)
         for key, label in (
             (Field.IN_INTERFACE, "on"),
@@ -197,20 +201,23 @@ class _Traversal:
     """The result of sending all packets through the chains of one hook.
 
     ``matched`` holds the packets that each line acts on, and ``permitted`` those of the accept rules that
-    have conditions.
+    have conditions, all of which are known. ``side_effects`` holds the packets of each rule that has a side
+    effect, by its text.
     """
 
     def __init__(self, matcher: _Matcher, ruleset: Ruleset, hook: str) -> None:
         self._matcher, self._sets, self._visits = matcher, matcher.sets, 0
         self.matched: dict[int, Packets] = defaultdict(lambda: NO_PACKETS)
         self.permitted: dict[int, Packets] = defaultdict(lambda: NO_PACKETS)
+        self.side_effects: dict[str, Packets] = {}
         self.passed = matcher.possible
         for chain, chains in ruleset.base_chains(matcher.version, hook):
             self._accepted: list[Packets] = []
             undecided = self._walk(chain, chains, self.passed)
             self._record(self.matched, chain.policy_line, undecided)
-            if chain.accepts:
-                self._accepted.append(undecided)
+            if chain.accepts:  # without a stated policy, the chain keeps the policy that it had
+                policy = ALL_PACKETS if chain.policy_text else matcher.unknown(f"policy of {chain.name}")
+                self._accepted.append(self._sets.intersection(undecided, policy))
             self.passed = self._sets.union(*self._accepted)
 
     def _record(self, lines: dict[int, Packets], line: int, packets: Packets) -> None:
@@ -223,16 +230,18 @@ class _Traversal:
             self._visits += 1
             if self._visits > _MAX_VISITS:
                 raise TooComplexError
-            if rule.action not in _VERDICTS and not may_terminate(rule):
-                continue
             matching = self._matcher.matching(rule)
-            if (found := sets.intersection(packets, matching)) == NO_PACKETS:
+            found = sets.intersection(packets, matching)
+            if found and has_side_effect(rule):
+                self.side_effects[rule.text] = sets.union(self.side_effects.get(rule.text, NO_PACKETS), found)
+            if not found or not (rule.action in _VERDICTS or may_terminate(rule)):
                 continue
             packets = sets.difference(packets, matching)
             self._record(self.matched, rule.line, found)
             if rule.action is Action.ACCEPT:
                 self._accepted.append(found)
-                self._record(self.permitted, rule.line, found if rule.conditions else NO_PACKETS)
+                if rule.conditions and not rule.unsupported:
+                    self._record(self.permitted, rule.line, found)
             elif rule.action is Action.JUMP:
                 packets = sets.union(packets, self._walk(chains[rule.target], chains, found))
             elif rule.action is Action.GOTO:
@@ -263,7 +272,8 @@ def _add_dropped_traffic(
         for line, packets in old.permitted.items()
         if line in removed or sets.intersection(packets, matcher.ordinary, new.passed) == NO_PACKETS
     ]
-    lost = sets.certain(sets.intersection(dropped, matcher.ordinary, sets.union(*withdrawn)))
+    never_passed = sets.certain(sets.difference(matcher.possible, new.passed))
+    lost = sets.intersection(dropped, never_passed, matcher.ordinary, sets.union(*withdrawn))
     changed = [{line: side.matched[line] for line in lines} for side, lines in ((old, removed), (new, added))]
     unexplained = sets.difference(dropped, sets.union(*changed[0].values(), *changed[1].values()))
     for found, lines, scope in (
@@ -275,5 +285,6 @@ def _add_dropped_traffic(
             packets = sets.intersection(scope, matched)
             permitted = sets.intersection(packets, lost)
             if packets and (line not in found or (permitted and not found[line].was_permitted)):
-                example = matcher.describe(permitted or packets)
+                certain = permitted or sets.certain(packets)
+                example = matcher.describe(certain) if certain else ""
                 found[line] = DroppedTraffic(example=example, was_permitted=bool(permitted))

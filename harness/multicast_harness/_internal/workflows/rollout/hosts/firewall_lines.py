@@ -19,6 +19,7 @@ from multicast_harness._internal.net.protocols.firewall.difference import (
     DroppedTraffic,
     TableDifference,
     compare_tables,
+    has_side_effect,
 )
 from multicast_harness._internal.net.protocols.firewall.packet import IGMP, UDP
 from multicast_harness._internal.net.protocols.firewall.rules import Action, FirewallRule
@@ -87,7 +88,7 @@ def firewall_findings(
             yield replace(place, reason="TCP services are not checked").out_of_scope()
         elif is_simulated and line.rules and all(_matches_only(rule, {UDP, IGMP}) for rule in line.rules):
             yield replace(place, reason=CLUSTER_ONLY).out_of_scope(AssumptionCode.CLUSTER_TRAFFIC_ONLY)
-        elif dropped is not None:
+        elif dropped is not None and dropped.example:
             yield replace(place, reason=f"{place.reason}, such as {dropped.example}")
         else:
             yield place
@@ -140,7 +141,11 @@ def _differences(
             for lines in (before, after)
         )
         differences[identity] = None
-        if len(old) <= 1 and len(new) == 1 and all(map(_is_complete, (*old, *new))):
+        if (
+            len(old) <= 1
+            and len(new) == 1
+            and all(table.chains and table.is_complete for table in (*old, *new))
+        ):
             own = [line for line in changes if _identity(line.table) == identity]
             removed, added = (
                 {line.number for line in own if line.place.change == change}
@@ -149,13 +154,6 @@ def _differences(
             tables = ((side and side[0].parsed) or {} for side in (old, new))
             differences[identity] = compare_tables(*tables, removed=removed, added=added)
     return differences
-
-
-def _is_complete(table: Table) -> bool:
-    """Return whether a table was parsed, and is not an excerpt that lacks its end or its policies."""
-    if not table.chains or not table.is_complete:
-        return False
-    return table.tool == "nft" or all(c.policy_text for c in table.chains.values() if c.hook and c.rules)
 
 
 def _dropped_by(line: _Line, difference: TableDifference) -> DroppedTraffic | None:
@@ -178,10 +176,14 @@ def _only_accepts_more(line: _Line) -> bool:
 
 def _is_covered(line: _Line, difference: TableDifference) -> bool:
     """Return whether the comparison of a table shows every effect of a line."""
-    if not difference.is_exact:
+    if not difference.is_exact or (line.place.change == "moved" and any(map(has_side_effect, line.rules))):
         return False
     if not line.rules:
-        return _STRUCTURE.fullmatch(line.text) is not None and not difference.unexplained
+        rules = (rule for chain in line.table.chains.values() for rule in chain.rules)
+        has_unresolved_set = any(rule.unsupported and "@" in rule.text for rule in rules)
+        return _STRUCTURE.fullmatch(line.text) is not None and not (
+            difference.unexplained or has_unresolved_set
+        )
     is_unknown = any(rule.action is Action.NOTHING and rule.unsupported for rule in line.rules)
     return not is_unknown or _LOGS.search(line.text) is not None
 
