@@ -82,12 +82,17 @@ class RandomSwitch:
             run(f"ip link add e{number} type veth peer name s{number}")
             run(f"ip link set e{number} up", f"ip link set s{number} up")
         if loss_percent:
-            run("nft add table netdev loss")
+            # A drop would report an error to the sender, which a lossy cable does not.
+            run(
+                "nft add table netdev loss",
+                "ip link add sink up type veth peer name drain",
+                "ip link set drain up",
+            )
             for number in range(1, PORTS + 1):
                 for name in (f"e{number}", f"s{number}"):
                     hook = f"{{ type filter hook egress device {name} priority 10 ; }}"
                     run(f"nft add chain netdev loss {name} {hook}")
-                    run(f"nft add rule netdev loss {name} numgen random mod 100 < {loss_percent} drop")
+                    run(f"nft add rule netdev loss {name} numgen random mod 100 < {loss_percent} fwd to sink")
         with ExitStack() as stack:
             self.configure(stack)
             time.sleep(2)  # the kernel reports carrier changes once a second
