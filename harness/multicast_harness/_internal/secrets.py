@@ -65,7 +65,7 @@ _POSITIONAL = re.compile(
     re.IGNORECASE,
 )
 """Matches commands that take a secret as a positional argument, with no keyword before the secret."""
-_COMMENT = re.compile(r"^\s*(?:[#!;]+|//)|\s(?:#+|!|;;;)(?=\s)|\s#(?=[^\d\s])|/\*|<!--")
+_COMMENT = re.compile(r"^\s*(?:[#!;]+|//)|\s(?:#+|!(?! --?[a-z])|;;;)(?=\s)|\s#(?=[^\d\s])|/\*|<!--")
 _ATTACHED = re.compile(r"\s-[pP](?=[^\s-])|^\s*(?:shared|private|exec_[\w-]+)(?=:)")
 """Matches the start of a secret that is not separated from its keyword by a space.
 

@@ -34,7 +34,9 @@ def places(report):
     [
         (FIREWALL + "IN ACCEPT -source 192.0.2.6 -p tcp -dport 9100\nIN Rsync(ACCEPT)\n", PASSED, 0),
         (FIREWALL + "|IN DROP\nIN DROP -p udp -dport 69\nIN Telnet(DROP)\n", PASSED, 0),
-        (FIREWALL.replace("192.0.2.5", "192.0.2.7").replace("ring", "nodes"), PASSED, 0),
+        (FIREWALL.replace("ring", "nodes"), PASSED, 0),
+        (FIREWALL.replace("[IPSET", "local_network 10.44.0.0/28\n[IPSET"), UNVERIFIED, 5),
+        (FIREWALL + "OUT DROP -p tcp -dport 6800:7300\n", UNVERIFIED, 12),
         (FIREWALL.replace("enable: 1", "enable: 0"), PASSED, 0),
         (FIREWALL + "IN DROP -source ring -p udp -dport 5404:5412\n", FAILED, 12),
         (FIREWALL + "GROUP lockdown\n", FAILED, 12),
@@ -112,6 +114,12 @@ def test_firewall_of_a_guest_is_compared_by_its_effect(check_hosts, name, before
     old = {"cluster.fw": FIREWALL, "101.fw": GUEST}
     report = check_hosts(old, old | {name: old[name].replace(before, after)})
     assert (report.exit_code, places(report)) == (expected, set(place.split()))
+
+
+def test_withdrawn_login_is_unverified_even_if_the_cluster_does_not_need_it(check_hosts):
+    old = {"corosync.conf": CLUSTER, "cluster.fw": FIREWALL}
+    report = check_hosts(old, old | {"cluster.fw": FIREWALL.replace("192.0.2.5", "192.0.2.7")})
+    assert (report.exit_code, places(report)) == (UNVERIFIED, {"old/cluster.fw:6"})
 
 
 def test_removed_rule_that_a_default_rule_may_cover_is_unverified(check_hosts):

@@ -140,8 +140,9 @@ def test_route_or_session_must_remain_usable(check_switches, old, before, after,
         (["10.8.0.0 255.255.0.0 10.0.0.3", "10.0.0.0 255.0.0.0 Null0"], "passed"),
         (["10.8.0.0 255.255.0.0 10.0.0.3", "10.8.1.0 255.255.255.0 Null0"], "unverified"),
         (["10.8.0.0 255.255.0.0 10.0.0.3", "10.0.0.1 255.255.255.255 Null0"], "unverified"),
+        (["10.8.0.0 255.255.0.0 10.0.0.3", "10.8.1.0 255.255.255.0 10.0.0.4"], "unverified"),
     ],
-    ids=["wider mask", "narrower mask", "floating", "summary", "routed prefix", "gateway"],
+    ids=["wider mask", "narrower mask", "floating", "summary", "routed prefix", "gateway", "diverted part"],
 )
 def test_reachable_destinations_must_keep_their_route(check_switches, routes, status):
     old = f"{CORE}ip route 10.8.0.0 255.255.0.0 10.0.0.3\n"
@@ -261,6 +262,7 @@ def test_routeros_routes_rules_and_lists_are_evaluated_by_their_effect(check_swi
         ("filter", "action=drop chain=input dst-port=22,2222 protocol=tcp", "unverified"),
         ("filter", "action=drop chain=input dst-port=22,8291 protocol=tcp", "passed"),
         ("filter", "action=accept chain=input dst-port=53 protocol=udp", "passed"),
+        ("nat", "action=accept chain=srcnat src-address=192.0.2.0/24", "unverified"),
         ("nat", "action=dst-nat chain=dstnat to-addresses=10.1.0.5", "unverified"),
         ("nat", "action=dst-nat chain=dstnat dst-port=80 protocol=tcp to-addresses=10.1.0.5", "unverified"),
         ("nat", "action=dst-nat chain=dstnat in-interface=br0 to-addresses=10.1.0.5", "unverified"),
@@ -274,6 +276,15 @@ def test_routeros_routes_rules_and_lists_are_evaluated_by_their_effect(check_swi
 )
 def test_new_routeros_rule_passes_only_if_it_spares_existing_traffic(check_switches, menu, rule, status):
     assert check_switches(GATEWAY, f"{GATEWAY}/ip firewall {menu}\nadd {rule}\n").status == status
+
+
+@pytest.mark.parametrize(("port", "status"), [(443, "unverified"), (8443, "passed")])
+def test_new_port_forwarding_must_not_compete_with_an_existing_one(check_switches, port, status):
+    rule = (
+        "add action=dst-nat chain=dstnat dst-port={} in-interface=br0 protocol=tcp to-addresses=10.1.0.{}\n"
+    )
+    start, existing = f"{GATEWAY}/ip firewall nat\n", rule.format(443, 5)
+    assert check_switches(start + existing, start + rule.format(port, 6) + existing).status == status
 
 
 @pytest.mark.parametrize(

@@ -17,6 +17,7 @@ from multicast_harness._internal.ingest.draft.neighbours import containerlab, ne
 from multicast_harness._internal.ingest.draft.neighbours import details as neighbour_details
 from multicast_harness._internal.ingest.draft.neighbours import tables as neighbour_tables
 from multicast_harness._internal.ingest.outputs.base.text import Line, parse_prompt
+from multicast_harness._internal.ingest.outputs.firewall.nft_variables import expanded_definitions
 
 _READERS = (neighbour_tables, neighbour_columns, neighbour_details, rule_texts)
 _ANY = re.compile("|".join(f"(?:{reader.BEGINS.pattern})" for reader in _READERS), re.MULTILINE)
@@ -56,6 +57,11 @@ def outputs(lines: Sequence[Line], source: str, command: str = "") -> Outputs:
             evidence.rules.extend(reading.rules)
             used |= reading.used
             theirs.update(line.number for line in part)
+        nft = [rules for rules in evidence.rules if rules.tool == "nft"]
+        if nft and not any("$" in line for rules in nft for line in rules.lines):
+            definitions = expanded_definitions(lines, theirs)
+            used |= definitions
+            theirs |= definitions
         theirs.update(line.number for line in lines if _LEGEND.match(line.text))
     return Outputs(evidence=evidence, used=frozenset(used), lines=frozenset(theirs))
 

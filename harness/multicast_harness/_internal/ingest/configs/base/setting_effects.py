@@ -105,6 +105,11 @@ _EXCEPTIONS = (
         r"(?!.* dst-address(?:-list|-type)?=(?!!|0\.0\.0\.0/0))"
         r"(?!(?=.* dst-port=).* in-interface(?:-list)?=(?!!))",
     ),
+    _setting(
+        Effect.INTERRUPTS,
+        "this rule exempts traffic from the NAT rules after it",
+        r"/ip(?:v6)? firewall nat(?= .*action=(?:accept|return|jump))",
+    ),
     _setting(Effect.ENABLES, _FIREWALL, rf"{_ROUTEROS_FILTER}(?= .*action=accept)"),
     _setting(
         Effect.INTERRUPTS,

@@ -52,6 +52,11 @@ class SourceLine:
     line: int
     text: str
 
+    @property
+    def key(self) -> tuple[bool, str]:
+        """The value that identifies the line in both versions of the files of a node or a guest."""
+        return self.file.endswith("cluster.fw"), self.text
+
 
 @dataclass(frozen=True, slots=True)
 class CompiledRule:

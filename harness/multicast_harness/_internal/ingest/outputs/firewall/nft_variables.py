@@ -3,8 +3,10 @@
 from __future__ import annotations
 
 import re
-from collections.abc import Sequence
+from bisect import bisect
+from collections.abc import Container, Sequence
 from dataclasses import replace
+from itertools import accumulate
 
 from multicast_harness._internal.ingest.outputs.base.text import Line
 
@@ -13,6 +15,8 @@ _DEFINITION = re.compile(
 )
 _REFERENCE = re.compile(r"\$(\w+)")
 _COMMENT = re.compile(r"#.*")
+_OTHER_USE = re.compile(r"[^#]*\$")
+_INCLUDE = re.compile(r"^\s*include\b", re.MULTILINE)
 _MAX_LENGTH = 20_000
 """The length up to which a text is expanded. Variables that refer to each other can grow exponentially."""
 
@@ -25,6 +29,20 @@ def expand_variables(lines: Sequence[Line], earlier: Sequence[Line]) -> list[Lin
     for match in _DEFINITION.finditer("\n".join(_COMMENT.sub("", line.text) for line in earlier)):
         values[match["name"]] = _expand(" ".join(match["value"].split()), values)
     return [replace(line, text=_expand(line.text, values)) for line in lines]
+
+
+def expanded_definitions(lines: Sequence[Line], parsed: Container[int]) -> set[int]:
+    """Return the numbers of the lines that define variables, if only the ``parsed`` lines can use them."""
+    text = "\n".join(_COMMENT.sub("", line.text) for line in lines)
+    starts = list(accumulate((len(line) + 1 for line in text.split("\n")), initial=0))
+    numbers = {
+        line.number
+        for match in _DEFINITION.finditer(text)
+        for line in lines[bisect(starts, match.start()) - 1 : bisect(starts, match.end())]
+        if line.number not in parsed
+    }
+    others = (line.text for line in lines if line.number not in parsed and line.number not in numbers)
+    return set() if any(_OTHER_USE.match(other) for other in others) or _INCLUDE.search(text) else numbers
 
 
 def _expand(text: str, values: dict[str, str]) -> str:

@@ -18,7 +18,7 @@ from multicast_harness._internal.net.protocols.firewall.conditions import (
     RangeCondition,
 )
 from multicast_harness._internal.net.protocols.firewall.outcomes import may_terminate
-from multicast_harness._internal.net.protocols.firewall.packet import AddressType, State
+from multicast_harness._internal.net.protocols.firewall.packet import ICMP, ICMPV6, AddressType, State
 from multicast_harness._internal.net.protocols.firewall.packet_sets import (
     ALL_PACKETS,
     FIELDS,
@@ -42,6 +42,7 @@ _MAX_VISITS = 50_000
 """The number of rules that one traversal may visit. Repeated jumps can take exponential time."""
 _ALIASES = {Field.SOURCE_PORT_BYTES: Field.SOURCE_PORT, Field.DESTINATION_PORT_BYTES: Field.DESTINATION_PORT}
 _MULTICAST = {4: (0xE0 << 24, (0xF0 << 24) - 1), 6: (0xFF << 120, 2**128 - 1)}
+_ICMP = {4: ICMP, 6: ICMPV6}
 _OTHER = "\0"
 """Stands for every name, or every ending of a name, that no rule mentions."""
 _VERDICTS = frozenset({Action.ACCEPT, Action.DROP, Action.RETURN, Action.JUMP, Action.GOTO})
@@ -149,7 +150,14 @@ class _Matcher:
 
     def describe(self, packets: Packets) -> str:
         """Describe one packet of a set."""
+        # Users recognise TCP, UDP and ICMP more easily than the lowest protocol number.
+        common = (
+            self.sets.where(Field.PROTOCOL, [(number, number)]) for number in (6, 17, _ICMP[self.version])
+        )
+        preferred = (self.sets.intersection(packets, protocol) for protocol in common)
         example = self.sets.example(packets, self._valid)
+        if Field.PROTOCOL in example:
+            example = self.sets.example(next(filter(None, preferred), packets), self._valid)
         for key in (Field.SOURCE, Field.DESTINATION):
             if example.get(key, (1,))[0] == 0:  # such a range holds the addresses that no rule names
                 del example[key]

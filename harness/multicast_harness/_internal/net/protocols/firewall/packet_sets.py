@@ -179,7 +179,8 @@ def describe_packet(packets: Mapping[Field, _Range], version: int = 4) -> str:
     Fields that may have any value are omitted.
     """
     first, last = packets.get(Field.PROTOCOL, (0, 255))
-    known = (name for name, number in PROTOCOL_NUMBERS.items() if first <= number <= last)
+    names = PROTOCOL_NUMBERS if version == 4 else {"tcp": 6, "udp": 17, "icmpv6": 58}
+    known = (name for name, number in names.items() if first <= number <= last)
     words = [next(known, f"protocol {first}") if Field.PROTOCOL in packets else "IP traffic"]
     for word, address, port in (
         ("from", Field.SOURCE, Field.SOURCE_PORT),

@@ -26,6 +26,8 @@ from multicast_harness._internal.net.protocols.firewall.rules import (
 )
 
 _COUNTERS = re.compile(r"^\[\d+:\d+\]\s*")
+_DEFINITION = re.compile(r"define\s+(\w+)")
+_VARIABLE = re.compile(r"(?<=[\s{,=])\$(\w+)")
 _TERMINAL_TARGETS = frozenset({"ACCEPT", "DROP", "RETURN"})
 _HIDDEN = "its rules are not shown"
 
@@ -110,6 +112,9 @@ def nft_ruleset(text: str) -> Ruleset:
 def nft_tables(text: str) -> Tables:
     """Like ``nft_ruleset``, but return the tables."""
     tables: Tables = {}
+    # A variable from another file is read as an unknown set, which affects only the rules that use it.
+    defined = set(_DEFINITION.findall(text))
+    text = _VARIABLE.sub(lambda match: match[0] if match[1] in defined else f"@{match[1]}", text)
     nft = _Nft(tables)
     nft.gather([text])
     nft.run(text)

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import re
 from collections import Counter
 from collections.abc import Iterator, Sequence
 from dataclasses import replace
@@ -63,6 +64,8 @@ def host_findings(
     """
     yield from proxmox_findings(*sites)
     sources = {id(found): file for site in sites for file in site.files for found in file.configurations}
+    rules = (line for file in sites[1].files for table in file.evidence.rules for line in table.lines)
+    firewall_words = {word for line in rules for word in re.split(r"[^\w.-]", line)}
     for pair in pairs:
         if pair.old is pair.new or pair.old.platform.profile:
             continue
@@ -82,9 +85,8 @@ def host_findings(
         names = [name for name in possible_host_names(pair.old) if name != Path(sites[0].arguments[0]).name]
         name = next(iter(names), "localhost")
         host = _HostChange(pair, sources[id(pair.old)], sources[id(pair.new)])
-        yield from host.findings(
-            changes, _surroundings(name, pair, pairs, inventory), is_routed=inventory.is_routed
-        )
+        site = replace(_surroundings(name, pair, pairs, inventory), firewall_words=firewall_words)
+        yield from host.findings(changes, site, is_routed=inventory.is_routed)
 
 
 def _surroundings(

@@ -21,6 +21,7 @@ from multicast_harness._internal.net.protocols.firewall.difference import (
     compare_tables,
     has_side_effect,
 )
+from multicast_harness._internal.net.protocols.firewall.outcomes import ANYTHING
 from multicast_harness._internal.net.protocols.firewall.packet import IGMP, UDP
 from multicast_harness._internal.net.protocols.firewall.rules import Action, FirewallRule
 from multicast_harness._internal.site.firewall import Table
@@ -31,6 +32,7 @@ from multicast_harness._internal.workflows.rollout.switches.access_lists import 
 
 _ACCEPTS = re.compile(r"(?: -j ACCEPT|\baccept)(?: comment .*)?$")
 _DROPS = re.compile(r"(?: -j (?:DROP|REJECT.*)|\b(?:drop|reject.*))$")
+_MAY_BE_INVALID = re.compile(rf"{ANYTHING}|--[sd]ports?$|-[sd] ")
 _LOGS = re.compile(r" -j (?:NF)?LOG\b|\blog\b")
 _STRUCTURE = re.compile(
     r"[*:].*|COMMIT|(?:table \w+|chain|set) \S+ \{|type [\w .]+;?"
@@ -71,27 +73,33 @@ def firewall_findings(
     host = next((rules.host or PurePath(rules.source).name for rules in (*new, *old)), "")
     changes = list(_changes(before, after))
     differences = _differences(before, after, changes)
+    losses: dict[str, list[Culprit]] = {}
     for line in changes:
         place, difference = line.place, differences[_identity(line.table)]
         dropped = None if difference is None else _dropped_by(line, difference)
         if dropped is not None and dropped.was_permitted:
             change = "changed" if place.change == "moved" else place.change
-            yield ConnectivityLoss(
-                device=host,
-                port="firewall",
-                reason=f"the firewall of {host} no longer accepts {dropped.example}",
-                responsible=(Culprit(file=place.file, line=place.line, change=change, text=place.text),),
+            culprit = Culprit(file=place.file, line=place.line, change=change, text=place.text)
+            losses.setdefault(dropped.example, []).append(culprit)
+        elif place.change == "added" and any(
+            _MAY_BE_INVALID.match(word) for rule in line.rules for word in rule.unsupported
+        ):
+            yield replace(
+                place, reason="the rule was not understood; an invalid rule prevents the file from loading"
             )
         elif _only_accepts_more(line) or (difference and not dropped and _is_covered(line, difference)):
             continue
-        elif nodes is not None and line.rules and all(_is_unrelated_tcp(rule, nodes) for rule in line.rules):
+        elif nodes is not None and _is_unrelated_line(line, nodes, drops_more=dropped is not None):
             yield replace(place, reason="TCP services are not checked").out_of_scope()
         elif is_simulated and line.rules and all(_matches_only(rule, {UDP, IGMP}) for rule in line.rules):
             yield replace(place, reason=CLUSTER_ONLY).out_of_scope(AssumptionCode.CLUSTER_TRAFFIC_ONLY)
         elif dropped is not None and dropped.example:
-            yield replace(place, reason=f"{place.reason}, such as {dropped.example}")
+            yield replace(place, reason=f"the firewall drops more traffic, such as {dropped.example}")
         else:
             yield place
+    for example, culprits in losses.items():
+        reason = f"the firewall of {host} no longer accepts {example}"
+        yield ConnectivityLoss(device=host, port="firewall", reason=reason, responsible=tuple(culprits))
 
 
 def _lines(listings: Sequence[HostRules]) -> Iterator[_Line]:
@@ -112,22 +120,26 @@ def _identity(table: Table) -> Hashable:
 def _changes(before: Sequence[_Line], after: Sequence[_Line]) -> Iterator[_Line]:
     """Yield the lines that are removed, added or moved. Lines in different chains or tables are distinct."""
 
+    unparsed = {_identity(line.table) for line in (*before, *after) if not line.table.chains}
+
     def key(line: _Line) -> Hashable:
-        return line.text, _identity(line.table), tuple(rule.text for rule in line.rules)
+        identity = _identity(line.table)
+        return line.text, identity, () if identity in unparsed else tuple(rule.text for rule in line.rules)
 
     common = Counter(map(key, before)) & Counter(map(key, after))
-    kept: dict[str, list[_Line]] = {"removed": [], "added": []}
-    for change, lines in zip(kept, (before, after), strict=True):
+    kept: dict[Hashable, dict[str, list[_Line]]] = {}
+    for change, lines in (("removed", before), ("added", after)):
         available = common.copy()
         for line in lines:
             available[key(line)] -= 1
             if available[key(line)] >= 0:
-                kept[change].append(line)
+                kept.setdefault(_identity(line.table), {}).setdefault(change, []).append(line)
             else:
                 yield line._replace(place=replace(line.place, change=change))
-    for was, now in zip(*kept.values(), strict=True):
-        if key(was) != key(now):
-            yield now._replace(place=replace(now.place, change="moved"))
+    for sides in kept.values():
+        for was, now in zip(*sides.values(), strict=True):
+            if key(was) != key(now):
+                yield now._replace(place=replace(now.place, change="moved"))
 
 
 def _differences(
@@ -186,6 +198,12 @@ def _is_covered(line: _Line, difference: TableDifference) -> bool:
         )
     is_unknown = any(rule.action is Action.NOTHING and rule.unsupported for rule in line.rules)
     return not is_unknown or _LOGS.search(line.text) is not None
+
+
+def _is_unrelated_line(line: _Line, nodes: Sequence[str], *, drops_more: bool) -> bool:
+    """Return whether a line concerns only TCP traffic outside the cluster, and withdraws no permission."""
+    withdraws = drops_more and line.place.change == "removed"
+    return bool(line.rules) and not withdraws and all(_is_unrelated_tcp(rule, nodes) for rule in line.rules)
 
 
 def _matches_only(rule: FirewallRule, protocols: set[int]) -> bool:

@@ -111,8 +111,8 @@ class _Firewall:
     """The compiled rules of one node or guest, and the lines of its files."""
 
     def __init__(self, rules: Sequence[CompiledRule], lines: Sequence[SourceLine]) -> None:
-        self.rules = rules
-        self.texts = {line.text for line in lines}
+        self.rules, self.lines = rules, lines
+        self.keys = {line.key for line in lines}
         tables = iptables_tables("iptables", (rule.text for rule in self.rules))
         self.unresolved: list[CompiledRule] = []
         for chain in (chain for chains in tables.values() for chain in chains.values()):
@@ -148,7 +148,7 @@ class _Firewall:
 
     def changed_line(self, rule: CompiledRule | None, other: _Firewall) -> SourceLine | None:
         """Return the line behind a rule that another version of the files does not contain."""
-        return next((line for line in (rule.origins if rule else ()) if line.text not in other.texts), None)
+        return next((line for line in (rule.origins if rule else ()) if line.key not in other.keys), None)
 
 
 def _node_firewall(site: Site, node: str) -> _Firewall:
@@ -207,7 +207,7 @@ def _firewall_findings(old: Site, new: Site) -> Iterator[Finding]:
         if passes or rule is None or not old_flows:
             continue
         passed, old_rule = was.decide(flow.direction, old_flows[flow]) if flow in old_flows else (True, None)
-        if passed is False or (now.texts == was.texts and passed is None):
+        if passed is False or (now.keys == was.keys and passed is None):
             continue
         added, removed = now.changed_line(rule, was), was.changed_line(old_rule, now)
         culprit = _culprit(
@@ -228,14 +228,21 @@ def _firewall_findings(old: Site, new: Site) -> Iterator[Finding]:
         reason = f"the firewall of {node} drops traffic between the nodes: {', '.join(purposes)}"
         yield ConnectivityLoss(device=node, reason=reason, responsible=(culprit,))
     addresses = sorted({str(packet.source) for packet in flows.values()}) if new.cluster else None
+    reported = {(culprit.file, culprit.line) for _, culprit in blocked}
     has_interfaces = all(packet.interface for packet in flows.values())
     for node, firewall in after.items():
         is_simulated = node in members or (bool(members) and not node)
         is_simulated &= has_interfaces or not any(_INTERFACE.search(rule.text) for rule in firewall.rules)
         is_simulated &= not any(rule.text.endswith("DROP") for rule in firewall.unresolved)
-        yield from _changed_rules(
-            node or "the nodes", before[node], firewall, addresses, is_simulated=is_simulated
-        )
+        name = node or "the nodes"
+        for found in _changed_rules(name, before[node], firewall, addresses, is_simulated=is_simulated):
+            # A file that applies to several nodes is reported once.
+            lines = (
+                {(c.file, c.line) for c in found.responsible} if isinstance(found, ConnectivityLoss) else None
+            )
+            if lines is None or not lines <= reported:
+                reported |= lines or set()
+                yield found
 
 
 def _guest_findings(old: Site, new: Site) -> Iterator[Finding]:
@@ -262,23 +269,40 @@ def _changed_rules(
 ) -> Iterator[Finding]:
     """Compare the compiled rules like those of any other firewall, and name the lines behind them."""
     sides, reported = {"removed": (old, new), "added": (new, old)}, set()
+
+    def locate(side: str, number: int, version: int) -> Culprit | None:
+        """Return the line behind a compiled rule, or None if the rule is irrelevant."""
+        firewall, other = sides[side]
+        rule = firewall.rules[number]
+        line = firewall.changed_line(rule, other)
+        # A rule without a verdict whose line remains in its file disappears only with a disabled firewall.
+        if (version == 6 and rule.version != 6) or (
+            line is None and side == "removed" and " -j " not in rule.text
+        ):
+            return None
+        if line is not None:
+            return _culprit(line, side)
+        # Another line has changed the rule or its position, as an alias can for a default rule.
+        added = next((line for line in new.lines if line.key not in old.keys), None)
+        line = added or next(iter(rule.origins), None)
+        return line and _culprit(line, "added" if added else "changed")
+
     for version in (4, 6):
         before, after = ([firewall.listing(name, side, version)] for side, (firewall, _) in sides.items())
         for found in firewall_findings(before, after, nodes, is_simulated=is_simulated):
-            place = found.responsible[0] if isinstance(found, ConnectivityLoss) else found
-            firewall, other = sides[place.file]
-            rule = firewall.rules[place.line]
-            line = firewall.changed_line(rule, other)
-            # A line that has no verdict and remains in its file disappears only with a disabled firewall.
-            if line is None and rule.origins and (place.file == "added" or " -j " in rule.text):
-                line = rule.origins[0]
-            if line is None or (version == 6 and rule.version != 6) or (line, type(found)) in reported:
-                continue
-            reported.add((line, type(found)))
-            if isinstance(found, ConnectivityLoss):
-                yield replace(found, responsible=(_culprit(line, found.responsible[0].change),))
-            else:
-                yield replace(found, file=line.file, line=line.line, text=quote(line.text))
+            places = found.responsible if isinstance(found, ConnectivityLoss) else (found,)
+            located = dict.fromkeys(
+                filter(None, (locate(place.file, place.line, version) for place in places))
+            )
+            culprits = tuple(culprit for culprit in located if (culprit, type(found)) not in reported)
+            reported.update((culprit, type(found)) for culprit in culprits)
+            if culprits and isinstance(found, ConnectivityLoss):
+                yield replace(found, responsible=culprits)
+            elif culprits and isinstance(found, Unverified):
+                change = culprits[0].change.replace("changed", "moved")
+                yield _unverified(replace(culprits[0], change=change), found.reason)
+            elif culprits and isinstance(found, Assumption):
+                yield replace(found, file=culprits[0].file, line=culprits[0].line, text=culprits[0].text)
 
 
 # --- SDN ----------------------------------------------------------------------------------------------------

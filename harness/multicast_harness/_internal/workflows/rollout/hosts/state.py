@@ -122,6 +122,8 @@ class Surroundings:
     taken: Collection[str] = ()
     max_packet: int | None = None
     simulated_bridges: Collection[str] = ()
+    firewall_words: Collection[str] = ()
+    """The words in the firewall rules after the change, which include the names of interfaces."""
 
 
 class HostComparison:
@@ -151,11 +153,11 @@ class HostComparison:
         yield from self._find_loops()
         for old, new in self.renamed.items():
             reason = f"{old} is now {new}; guests, firewall rules and services must use the new name"
-            is_in_hook = any(
+            is_in_use = old in self._site.firewall_words or any(
                 self._new.ledger.impact(line) is Impact.UNMODELLED and old in re.split(r"[^\w.-]", line.text)
                 for line in self._new.ledger.lines
             )
-            yield Difference(Severity.UNVERIFIED if is_in_hook else Severity.ASSUMED, old, "name", reason)
+            yield Difference(Severity.UNVERIFIED if is_in_use else Severity.ASSUMED, old, "name", reason)
 
     @cached_property
     def renamed(self) -> dict[str, str]:

@@ -25,6 +25,7 @@ from multicast_harness._internal.workflows.rollout.switches.change import Switch
 from multicast_harness._internal.workflows.rollout.switches.fabric import is_enabled
 from multicast_harness._internal.workflows.rollout.switches.loss_findings import Finding
 from multicast_harness._internal.workflows.rollout.switches.routeros_items import (
+    competes_with_nat_rule,
     is_firewall_rule,
     list_name,
     list_users,
@@ -80,6 +81,8 @@ class UnstoredSettings:
                 or self._is_harmless_list_entry(change)
             ):
                 yield change.unverified(_NO_PATH_REMOVED).out_of_scope()
+            elif change.kind == "added" and competes_with_nat_rule(self._switch.pair.new, setting.clause):
+                yield change.unverified("this NAT rule may take the traffic of another rule")
             elif rule is not None and rule.effect is Effect.SERVES and (lost := self._lost_route(change)):
                 yield lost
             elif rule is not None and rule.effect is Effect.SERVES and self._is_unrelated_route(change):
@@ -132,10 +135,9 @@ class UnstoredSettings:
         is_discarded = _DISCARD.search(str(change.setting.clause)) and not new.next_hops[destination]
         if is_discarded and (old.forwards(destination) or new.is_foreign(destination)):
             return change.unverified(f"the traffic to {destination.prefix} is discarded on {switch.name}")
-        if destination not in old.next_hops and old.is_part_of_subnet(destination):
-            return change.unverified(
-                f"the route to {destination.prefix} diverts a part of a connected subnet"
-            )
+        is_diverted = old.forwards(destination) and not old.lookup(destination) & new.next_hops[destination]
+        if destination not in old.next_hops and (is_diverted or old.is_part_of_subnet(destination)):
+            return change.unverified(f"the route to {destination.prefix} diverts a part of a subnet or route")
         if (
             not old.is_connected(destination)
             or new.is_connected(destination)
