@@ -141,9 +141,7 @@ def test_variables_of_an_nft_script_are_expanded(check):
 
 
 def test_undefined_nft_variable_affects_only_the_rules_that_use_it(check):
-    old = NFT.replace("ip saddr @admins tcp dport 22 accept", "").replace(
-        "}\n}", "    ip saddr $others drop\n}\n}"
-    )
+    old = NFT.replace("@admins", "$admins")
     assert check(old, old.replace("80, 443", "80, 443, 8080")).status == "passed"
 
 

@@ -10,7 +10,7 @@ from multicast_harness._internal.ingest.draft.model import DraftNode
 from multicast_harness._internal.ingest.draft.outputs import outputs
 from multicast_harness._internal.ingest.outputs.base.text import numbered_lines
 from multicast_harness._internal.ingest.outputs.read import read
-from multicast_harness._internal.workflows.rollout.hosts.firewall_lines import unverified_rules
+from multicast_harness._internal.workflows.rollout.hosts.firewall_lines import firewall_findings
 from multicast_harness._internal.workflows.rollout.line_diff import Unverified
 
 IGMP = "host-firewall-igmp"
@@ -155,7 +155,7 @@ def test_importer_keeps_a_negated_interface_match_if_the_cluster_interface_is_un
     ],
 )
 def test_change_check_classifies_a_rule_by_its_parsed_conditions(rule, is_unverified):
-    (found,) = unverified_rules(imported(nft()), imported(nft(rule)), ["10.4.0.1"], is_simulated=False)
+    (found,) = firewall_findings(imported(nft()), imported(nft(rule)), ["10.4.0.1"], is_simulated=False)
     assert isinstance(found, Unverified) is is_unverified
 
 

@@ -190,6 +190,8 @@ def _is_covered(line: _Line, difference: TableDifference) -> bool:
     """Return whether the comparison of a table shows every effect of a line."""
     if not difference.is_exact or (line.place.change == "moved" and any(map(has_side_effect, line.rules))):
         return False
+    if line.rules and line.table.key[1] == "nat":
+        return False  # programs such as Docker add their translations at run time
     if not line.rules:
         rules = (rule for chain in line.table.chains.values() for rule in chain.rules)
         has_unresolved_set = any(rule.unsupported and "@" in rule.text for rule in rules)
