@@ -143,7 +143,7 @@ def test_importer_keeps_a_negated_interface_match_if_the_cluster_interface_is_un
 @pytest.mark.parametrize(
     ("rule", "is_unverified"),
     [
-        ("tcp dport 6800-7300 drop", False),
+        ("tcp dport 9000-9300 drop", False),
         ("tcp dport 5000-6000 drop", True),
         ("tcp dport 32768-60999 drop", True),
         ("tcp dport != 443 drop", True),
