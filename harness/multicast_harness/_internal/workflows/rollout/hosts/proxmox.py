@@ -268,7 +268,8 @@ def _changed_rules(
     name: str, old: _Firewall, new: _Firewall, nodes: Sequence[str] | None, *, is_simulated: bool
 ) -> Iterator[Finding]:
     """Compare the compiled rules like those of any other firewall, and name the lines behind them."""
-    sides, reported = {"removed": (old, new), "added": (new, old)}, set()
+    sides = {"removed": (old, new), "added": (new, old)}
+    reported: set[tuple[Culprit, type]] = set()
 
     def locate(side: str, number: int, version: int) -> Culprit | None:
         """Return the line behind a compiled rule, or None if the rule is irrelevant."""
@@ -285,7 +286,7 @@ def _changed_rules(
         # Another line has changed the rule or its position, as an alias can for a default rule.
         added = next((line for line in new.lines if line.key not in old.keys), None)
         line = added or next(iter(rule.origins), None)
-        return line and _culprit(line, "added" if added else "changed")
+        return None if line is None else _culprit(line, "added" if added else "changed")
 
     for version in (4, 6):
         before, after = ([firewall.listing(name, side, version)] for side, (firewall, _) in sides.items())
