@@ -19,20 +19,14 @@ from multicast_harness._internal.net.protocols.totem.effects import GatherReason
 from multicast_harness._internal.net.protocols.totem.program import RingLost
 from multicast_harness._internal.net.wire.membership import Address
 from multicast_harness._internal.plan.workloads.corosync import PlanCorosync
+from multicast_harness._internal.site import corosync_messages as messages
 from multicast_harness._internal.site.cluster import Transport
 
-_FORMED = re.compile(
-    r"\bA new membership \((?P<ring>[0-9a-f]+\.[0-9a-f]+)\) was formed\. Members"
-    r"(?: joined:(?P<joined>(?: [0-9]+)*))?(?: left:(?P<left>(?: [0-9]+)*))?"
-)
 _QUORUM = re.compile(r"^votequorum: quorate=(?P<quorate>yes|no) votes=(?P<votes>\d+) expected=(?P<all>\d+)$")
-_LINK = re.compile(r"\[KNET *\] \w+: host: (?P<node>\d+) link: (?P<link>\d) is (?P<state>up|down)$")
-_MTU = re.compile(r"\[KNET *\] pmtud: Global data MTU changed to: (?P<size>\d+)")
 _HOST = re.compile(r"^application: host (?P<name>\S+)$")
 _PEERS = re.compile(r"^application: peers (?P<addresses>[0-9a-f.: ]+)$")
 _SENDING = re.compile(r"^application: sending seq=(?P<number>\d+)$")
 _DEVICE_EXITED = re.compile(r"^qdevice: exited status=(?P<status>-?\d+)$")
-_BOUND = re.compile(r"\[TOTEM *\] The network interface \[.*\] is now up")
 _RACE = re.compile(r"\borf_token_rtr: Assertion `range < QUEUE_RTR_ITEMS_SIZE_MAX' failed")
 """The failed assertion that results from a race in corosync's udp transport.
 
@@ -42,8 +36,8 @@ numbers (``message_handler_orf_token`` in exec/totemsrp.c). A lab triggers the r
 once.
 """
 _LOST = {
-    "A processor failed, forming new configuration": GatherReason.TOKEN_LOST,
-    "FAILED TO RECEIVE": GatherReason.FAILED_TO_RECEIVE,
+    messages.TOKEN_LOST: GatherReason.TOKEN_LOST,
+    messages.RECEIVE_FAILED: GatherReason.FAILED_TO_RECEIVE,
 }
 """The log messages that explain why corosync left a ring. They appear even if debug logging is off."""
 
@@ -128,7 +122,7 @@ class CorosyncLines:
         return None
 
     def _parse_log(self, line: str) -> Event | None:
-        if found := _FORMED.search(line):
+        if found := messages.MEMBERSHIP.search(line):
             self._members -= set(map(int, (found["left"] or "").split()))
             self._members |= set(map(int, (found["joined"] or "").split()))
             hosts = {self._hosts.get(node) for node in self._members}
@@ -137,10 +131,11 @@ class CorosyncLines:
             return RingLogged(ring=found["ring"], members=members)
         if self._may_race and _RACE.search(line):
             return _StartAborted()
-        if (found := _LINK.search(line)) and (peer := self._hosts.get(int(found["node"]))):
-            return LinkLogged(peer=peer, link=int(found["link"]), up=found["state"] == "up")
-        if found := _MTU.search(line):
+        found = messages.LINK_UP.search(line) or messages.LINK_DOWN.search(line)
+        if found and (peer := self._hosts.get(int(found["peer"]))):
+            return LinkLogged(peer=peer, link=int(found["link"]), up=found.re is messages.LINK_UP)
+        if found := messages.DATA_MTU.search(line):
             return MtuLogged(size=int(found["size"]))
-        if self._group is not None and _BOUND.search(line):
+        if self._group is not None and messages.INTERFACE_UP.search(line):
             return Join(group=self._group)
-        return next((RingLost(why=why) for text, why in _LOST.items() if text in line), None)
+        return next((RingLost(why=why) for pattern, why in _LOST.items() if pattern.search(line)), None)

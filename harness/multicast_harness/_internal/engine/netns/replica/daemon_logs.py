@@ -8,10 +8,9 @@ from collections.abc import Mapping
 from dataclasses import dataclass, field
 from typing import ClassVar
 
-_MEMBERS = re.compile(r"\[QUORUM\] Members\[\d+\]:([ \d]*)")
-_QUORUM = re.compile(r"This node is within the (non-)?primary component")
-_LINK = re.compile(r"host: (\d+) link: (\d+) is (up|down)")
-_RING_EVENT = re.compile(r"A new membership|A processor failed|unable to form a cluster|FAILED TO RECEIVE")
+from multicast_harness._internal.site import corosync_messages as messages
+
+_RING_EVENTS = (messages.MEMBERSHIP, messages.TOKEN_LOST, messages.CANNOT_FORM, messages.RECEIVE_FAILED)
 _VRRP_STATE = re.compile(r"\((\S+)\):? Entering (MASTER|BACKUP|FAULT) STATE")
 
 
@@ -31,16 +30,16 @@ class DaemonState:
 
     def update(self, line: str) -> bool:
         """Apply a log line, and return whether it reports a change or a disturbance."""
-        if found := _MEMBERS.search(line):
-            self.members = frozenset(map(int, found[1].split()))
-        elif found := _QUORUM.search(line):
-            self.is_quorate = not found[1]
-        elif found := _LINK.search(line):
-            change = self.links.add if found[3] == "up" else self.links.discard
-            change((int(found[1]), int(found[2])))
+        if found := messages.MEMBERS.search(line):
+            self.members = frozenset(map(int, found["members"].split()))
+        elif found := messages.QUORUM_GAINED.search(line) or messages.QUORUM_LOST.search(line):
+            self.is_quorate = found.re is messages.QUORUM_GAINED
+        elif found := messages.LINK_UP.search(line) or messages.LINK_DOWN.search(line):
+            change = self.links.add if found.re is messages.LINK_UP else self.links.discard
+            change((int(found["peer"]), int(found["link"])))
         elif found := _VRRP_STATE.search(line):
             self.roles[found[1]] = found[2]
-        return bool(found or _RING_EVENT.search(line))
+        return found is not None or any(pattern.search(line) for pattern in _RING_EVENTS)
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)

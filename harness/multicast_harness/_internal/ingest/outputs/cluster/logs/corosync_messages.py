@@ -22,18 +22,22 @@ from multicast_harness._internal.ingest.outputs.cluster.logs.rules import (
     rule,
     warning,
 )
+from multicast_harness._internal.site import corosync_messages as shared
+from multicast_harness._internal.site.corosync_messages import NODE_IDS, PEER_LINK
 
-_PEER_LINK = r"host: (?P<peer>\d{1,10}) link: (?P<link>\d)"
 _ADDRESS = r"(?P<address>[0-9A-Fa-f.:]{3,45})"
 _SOCKET_CALL = (
     r"(?:bind token socket failed|(?:\w+: )?Unable to bind |join ipv[46] multicast group failed"
     r"|cannot select interface for multicast|Could not create socket for new member)"
 )
-_IDS = r"(?: \d{1,10})+"
 
 _LINKS = (
-    *rule(K.LINK_DOWN, rf"\w+: {_PEER_LINK} is down", r"Marking (?:seqid \d+ )?ringid (?P<link>\d) .*FAULTY"),
-    *rule(K.LINK_UP, rf"\w+: {_PEER_LINK} is up", r"Automatically recovered ring (?P<link>\d)"),
+    *rule(
+        K.LINK_DOWN,
+        rf"\w+: {shared.LINK_DOWN.pattern}",
+        r"Marking (?:seqid \d+ )?ringid (?P<link>\d) .*FAULTY",
+    ),
+    *rule(K.LINK_UP, rf"\w+: {shared.LINK_UP.pattern}", r"Automatically recovered ring (?P<link>\d)"),
     *rule(K.MTU_RESET, r"link: Resetting MTU for link (?P<link>\d) because host (?P<peer>\d{1,10}) joined"),
     *rule(K.LINK_CONFIGURED, r"Configured link number (?P<link>\d)(?!: local addr: (?:127\.|::1,))"),
     *rule(K.NO_LINKS, r"host: host: (?P<peer>\d{1,10}) has (?:no|0) active links"),
@@ -43,11 +47,11 @@ _LINKS = (
         r"for host (?P<peer>\d{1,10}) link (?P<link>\d)",
         detail="{size} bytes",
     ),
-    *rule(K.MTU_BLACK_HOLE, rf"pmtud: Invalid MTU detected for {_PEER_LINK}"),
+    *rule(K.MTU_BLACK_HOLE, rf"pmtud: Invalid MTU detected for {PEER_LINK}"),
     # The scanner turns an increase into MTU_RAISED.
     *rule(
         K.MTU_REDUCED,
-        rf"pmtud: PMTUD link change for {_PEER_LINK} from (?P<old>\d{{1,6}}) to (?P<new>\d{{1,6}})",
+        rf"pmtud: PMTUD link change for {PEER_LINK} from (?P<old>\d{{1,6}}) to (?P<new>\d{{1,6}})",
         detail="from {old} to {new}",
     ),
     # Neither message shows that traffic was lost. Since kronosnet 1.31, the second is only a trace message.
@@ -104,11 +108,11 @@ _SOCKETS = (
 
 _TOTEM = (
     *rule(K.RETRANSMIT, r"Retransmit List: "),
-    *rule(K.RECEIVE_FAILED, r"FAILED TO RECEIVE"),
+    *rule(K.RECEIVE_FAILED, shared.RECEIVE_FAILED),
     *rule(K.TOKEN_DELAYED, r"Token has not been received in \d", r"Incrementing problem counter"),
-    *rule(K.TOKEN_LOST, r"A processor failed|The token was lost in the"),
+    *rule(K.TOKEN_LOST, shared.TOKEN_LOST, r"The token was lost in the"),
     *rule(K.CONSENSUS_TIMEOUT, r"The consensus timeout expired"),
-    *rule(K.CANNOT_FORM, r"Totem is unable to form a cluster"),
+    *rule(K.CANNOT_FORM, shared.CANNOT_FORM),
     *rule(
         K.LOOPBACK,
         r"A new membership \(127\.0\.0\.1:|The network interface (?:\[127\.0\.0\.1\] is now up|is down)",
@@ -124,19 +128,14 @@ _TOTEM = (
         r"(?P<address>127\.0\.1\.1)\b",
         detail="{address}",
     ),
-    *rule(
-        K.MEMBERSHIP,
-        r"A new membership \((?P<ring>[0-9A-Fa-f.:]{1,70})\) was formed\. Members"
-        rf"(?: joined:(?P<joined>{_IDS}))?(?: left:(?P<left>{_IDS}))?",
-        detail="{ring}",
-    ),
+    *rule(K.MEMBERSHIP, shared.MEMBERSHIP, detail="{ring}"),
     *rule(K.MEMBERSHIP, r"\w+: pcmk_peer_update: lost: \S+(?P<left> \d{1,10})"),
-    *rule(K.MEMBERSHIP, rf"Sync left\[\d+\]:(?P<left>{_IDS})"),
-    *rule(K.MEMBER_FAILED, rf"Failed to receive the leave message\. failed:(?P<left>{_IDS})"),
-    *rule(Handling.MEMBERS, rf"Members\[\d+\]:(?P<members>{_IDS})$"),
-    *rule(Handling.NEXT_MEMBERS, rf"Sync members\[\d+\]:(?P<members>{_IDS})$"),
-    *rule(K.QUORUM_LOST, r"This (?:node|processor) is within the non-primary component|quorum lost, block"),
-    *rule(K.QUORUM_GAINED, r"This (?:node|processor) is within the primary component|quorum regained"),
+    *rule(K.MEMBERSHIP, rf"Sync left\[\d+\]:(?P<left>{NODE_IDS})"),
+    *rule(K.MEMBER_FAILED, rf"Failed to receive the leave message\. failed:(?P<left>{NODE_IDS})"),
+    *rule(Handling.MEMBERS, shared.MEMBERS),
+    *rule(Handling.NEXT_MEMBERS, rf"Sync members\[\d+\]:(?P<members>{NODE_IDS})$"),
+    *rule(K.QUORUM_LOST, shared.QUORUM_LOST, r"quorum lost, block"),
+    *rule(K.QUORUM_GAINED, shared.QUORUM_GAINED, r"quorum regained"),
     *rule(K.QDEVICE_LOST, r"lost contact with quorum device"),
 )
 
@@ -217,7 +216,7 @@ _ROUTINE = routine(
     r"Service engine (?:un)?loaded: |server name: \w+|withdrawing server sockets|Using quorum provider",
     r"Initializing transmit/receive security|Transmit security set to|totemknet initialized",
     r"kronosnet crypto (?:initialized|reconfigured)|Configuring link \d",
-    r"The network interface \[\S+\] is now up|(?:adding new|removing) UDPU member|Marking UDPU member",
+    rf"{shared.INTERFACE_UP.pattern}|(?:adding new|removing) UDPU member|Marking UDPU member",
     r"Config reload requested by node|CMAN \d\S* .*started|Corosync successfully moved to root cgroup",
     r"(?:Starting|Stopping|Signaling|Waiting for) (?:Corosync Cluster Engine|corosync services)",
     r"Opened '\S+' on fd|Local nozzle \w+ address is|nozzle script dir is|Removed nozzle device",
@@ -246,7 +245,7 @@ _ROUTINE = routine(
     r"common: \S+ (?:has been loaded from|is a symlink to)|handle: Default onwire version",
     r"\w+: host: \d+ link: \d+ new connection established",
     r"host: host: \d+ (?:\(passive\) best link|has [1-9]\d* active links)",
-    r"pmtud: (?:Global data MTU changed|MTU manually set) to",
+    rf"{shared.DATA_MTU.pattern}|pmtud: MTU manually set to",
     r"pmtud: This can be caused by this node interface MTU|\w+: Unable to notify PMTUd to reschedule",
     r"rx: It is highly recommended to check|opensslcrypto: additional error: ",
 )

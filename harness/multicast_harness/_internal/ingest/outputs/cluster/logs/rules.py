@@ -73,7 +73,9 @@ class MessageRule:
     detail: str = ""
 
 
-def rule(meaning: EventKind | Handling, *patterns: str, detail: str = "") -> tuple[MessageRule, ...]:
+def rule(
+    meaning: EventKind | Handling, *patterns: str | re.Pattern[str], detail: str = ""
+) -> tuple[MessageRule, ...]:
     """Return one rule for each pattern, all with the same classification."""
     return tuple(MessageRule(pattern=re.compile(text), meaning=meaning, detail=detail) for text in patterns)
 

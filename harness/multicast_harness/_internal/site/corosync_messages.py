@@ -1,0 +1,30 @@
+"""Patterns for the log messages in which corosync 1.4 to 3.1 reports its ring, its links and quorum.
+
+The diagnosis of logs, the labs that run the installed corosync and the replicas all use these patterns. Each
+pattern starts at the text after the subsystem. ``peer`` is a node ID, and ``members``, ``joined`` and
+``left`` are lists of node IDs.
+"""
+
+from __future__ import annotations
+
+import re
+
+NODE_IDS = r"(?: \d{1,10})+"
+PEER_LINK = r"host: (?P<peer>\d{1,10}) link: (?P<link>\d)"
+
+LINK_DOWN = re.compile(rf"{PEER_LINK} is down")
+LINK_UP = re.compile(rf"{PEER_LINK} is up")
+DATA_MTU = re.compile(r"pmtud: Global data MTU changed to: (?P<size>\d{1,6})")
+INTERFACE_UP = re.compile(r"The network interface \[\S+\] is now up")
+
+TOKEN_LOST = re.compile(r"A processor failed")
+RECEIVE_FAILED = re.compile(r"FAILED TO RECEIVE")
+CANNOT_FORM = re.compile(r"Totem is unable to form a cluster")
+MEMBERSHIP = re.compile(
+    r"A new membership \((?P<ring>[0-9A-Fa-f.:]{1,70})\) was formed\. Members"
+    rf"(?: joined:(?P<joined>{NODE_IDS}))?(?: left:(?P<left>{NODE_IDS}))?"
+)
+
+MEMBERS = re.compile(rf"Members\[\d+\]:(?P<members>{NODE_IDS})$")
+QUORUM_LOST = re.compile(r"This (?:node|processor) is within the non-primary component")
+QUORUM_GAINED = re.compile(r"This (?:node|processor) is within the primary component")
