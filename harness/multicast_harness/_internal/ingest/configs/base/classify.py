@@ -20,11 +20,9 @@ from multicast_harness._internal.ingest.configs.base.line_rules import (
     Impact,
     Rule,
 )
-from multicast_harness._internal.ingest.configs.base.setting_effects import (
-    DESCRIPTIONS,
-    PORT_AUTHENTICATION,
-    RULES,
-)
+from multicast_harness._internal.ingest.configs.base.setting_effects import RULES
+from multicast_harness._internal.ingest.configs.base.setting_effects.exceptions import DESCRIPTIONS
+from multicast_harness._internal.ingest.configs.base.setting_effects.filters import PORT_AUTHENTICATION
 from multicast_harness._internal.ingest.outputs.base.text import Line
 
 _NEGATION = re.compile(r"^(?:no|undo|default) ")

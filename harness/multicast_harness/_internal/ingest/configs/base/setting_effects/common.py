@@ -1,0 +1,35 @@
+"""The constructors and the parts of patterns that several topics share."""
+
+from __future__ import annotations
+
+from multicast_harness._internal.assumptions import AssumptionTopic
+from multicast_harness._internal.ingest.configs.base.line_rules import Effect, Impact, Rule
+
+JUNOS_PORT = r"interfaces (?:interface-range )?\S+"
+JUNOS_UNIT = rf"{JUNOS_PORT} unit \S+"
+JUNOS_OPTIONS = rf"{JUNOS_PORT} (?:gig|fast|aggregated-)?ether-options"
+JUNOS_ANY = r"(?:interfaces|vlans|protocols|\S+-options) (?:\S+ )*"
+JUNOS_VRF = r"(?:routing-instances \S+ )?"
+ROUTEROS_BRIDGE = r"/interface bridge(?: port)?"
+VTEP = r"interface (?:nve|vxlan) ?\d+"
+GATEWAY_GROUP = rf"(?:standby|hsrp|vrrp|vrrp-group|{JUNOS_UNIT} family \S+ address \S+ vrrp\S*)(?: \d+)?"
+
+
+def irrelevant(reason: str, *patterns: str) -> Rule:
+    """Return a rule for statements that cannot affect forwarding."""
+    return Rule(Impact.NONE, Effect.NONE, reason, patterns)
+
+
+def routing(effect: Effect, *patterns: str) -> Rule:
+    """Return a rule for statements that affect only routed traffic."""
+    return Rule(Impact.ROUTING, effect, "routing between subnets is not modelled", patterns)
+
+
+def setting(effect: Effect, reason: str, *patterns: str) -> Rule:
+    """Return a rule for statements that drop no traffic on a working network."""
+    return Rule(Impact.ON_CHANGE, effect, reason, patterns)
+
+
+def unmodelled(effect: Effect, feature: str, *patterns: str, topic: AssumptionTopic | None = None) -> Rule:
+    """Return a rule for statements that may drop traffic on a working network."""
+    return Rule(Impact.UNMODELLED, effect, f"{feature} is not modelled", patterns, topic)

@@ -1,0 +1,93 @@
+"""Statements whose effect differs from the effect of the feature that they belong to."""
+
+from multicast_harness._internal.ingest.configs.base.line_rules import Effect
+from multicast_harness._internal.ingest.configs.base.setting_effects.common import (
+    GATEWAY_GROUP,
+    JUNOS_OPTIONS,
+    JUNOS_PORT,
+    JUNOS_UNIT,
+    JUNOS_VRF,
+    VTEP,
+    irrelevant,
+    setting,
+    unmodelled,
+)
+
+_PROTOCOL = rf"(?:router (?:bgp|ospf\S*|isis)|{JUNOS_VRF}protocols (?:bgp|ospf3?|isis))"
+_MLAG_DOMAIN = r"(?:mlag configuration|vpc domain \d+|vsx|vlt[- ]domain \d+)"
+_ROUTEROS_FILTER = r"/ip(?:v6)? firewall (?:filter|raw)"
+_ROUTEROS_LOGIN = r"(?:2[123]|80|161|443|8291|872[89])\b"
+"""Matches the ports of FTP, SSH, Telnet, WebFig, SNMP, WinBox and the API."""
+_FIREWALL = "the rules of the router's firewall are not modelled"
+
+DESCRIPTIONS = irrelevant(
+    "description",
+    r"description|remark|comment|/\S+(?: [^\s=]+)* comment",
+    rf"(?:{JUNOS_PORT}|{JUNOS_UNIT}|(?:vlans|routing-instances) \S+) description",
+)
+
+EXCEPTIONS = (
+    setting(
+        Effect.RESTRICTS,
+        "this statement turns a function off",
+        rf"(?:{_PROTOCOL}|{VTEP}|{_MLAG_DOMAIN}|{GATEWAY_GROUP}|vrf|evpn) (?:\S+ )*shutdown",
+        rf"{_PROTOCOL}(?: (?:group|neighbor|area|interface) \S+)* disable|{GATEWAY_GROUP} disabled?",
+        r"/ip settings ip-forward=no|/ipv6 settings (?:disable-ipv6=yes|forward=no)",
+        r"/ip dhcp-server lease block-access=yes|/ip settings rp-filter=(?:strict|loose)",
+        r"system processes \S+ disable|/system package disabled=yes",
+    ),
+    setting(Effect.ENABLES, "hosts may use this name server", r"/ip dns allow-remote-requests=yes"),
+    setting(
+        Effect.TUNES,  # rules for management access, and the default rules for invalid or unsolicited packets
+        _FIREWALL,
+        r"/ip(?:v6)? firewall filter(?= .*(?:connection-state=invalid |=!dstnat))",
+        rf"/ip(?:v6)? firewall filter(?= .*chain=input)(?=.* dst-port=(?:{_ROUTEROS_LOGIN},?)+(?!\S))",
+        r"/ip firewall filter(?= .*chain=input)(?=.* protocol=icmp(?!\S))",
+        r"/ip(?:v6)? firewall \S+(?= .*action=(?:log|passthrough|fasttrack-connection|change-mss))",
+    ),
+    setting(Effect.RESTRICTS, _FIREWALL, rf"{_ROUTEROS_FILTER}(?= .*action=(?:drop|reject|tarpit))"),
+    setting(
+        Effect.INTERRUPTS,  # a port forwarding names its public address, or its port and its uplink
+        "this NAT rule also diverts traffic that is addressed to other hosts",
+        r"/ip(?:v6)? firewall nat(?= .*chain=dstnat)(?=.*action=(?:dst-nat|redirect|netmap))"
+        r"(?!.* dst-address(?:-list|-type)?=(?!!|0\.0\.0\.0/0))"
+        r"(?!(?=.* dst-port=).* in-interface(?:-list)?=(?!!))",
+    ),
+    setting(
+        Effect.INTERRUPTS,
+        "this rule exempts traffic from the NAT rules after it",
+        r"/ip(?:v6)? firewall nat(?= .*action=(?:accept|return|jump))",
+    ),
+    setting(Effect.ENABLES, _FIREWALL, rf"{_ROUTEROS_FILTER}(?= .*action=accept)"),
+    setting(
+        Effect.INTERRUPTS,
+        "scripts can change any setting",
+        r"event manager|event-options|event-handler|kron|schedule|scheduler (?:job|schedule)|system scripts",
+        r"/system (?:script|scheduler)|/tool traffic-monitor|/\S+(?: [^\s=]+)* (?:[\w-]*script|on-[\w-]+)=.*",
+    ),
+    unmodelled(Effect.INTERRUPTS, "a default for all ports", r"switchport default|interface defaults"),
+    setting(
+        Effect.TUNES,
+        "the source of a mirror session keeps forwarding",
+        r"monitor session \d+$|monitor session \S+ (?:source|filter)|\S+-options analyzer \S+ input",
+        r"mirroring-group \d+ (?:local|mirroring-port)",
+    ),
+    setting(
+        Effect.TUNES,
+        "this setting matters only during a failure or a restart",
+        rf"{_MLAG_DOMAIN} (?:reload-delay|dual-primary|heartbeat-interval|peer-address heartbeat)",
+        rf"{_MLAG_DOMAIN} (?:delay[ -]restore|auto-recovery|linkup-delay-timer|ip(?:v6)? \S+ synchronize)",
+        rf"{_MLAG_DOMAIN} (?:role |primary-)priority|link tracking group \S+(?: recovery delay \d+)?$",
+        rf"{GATEWAY_GROUP} (?:priority(?:-level)?|preempt|track(?:ed-object)?)",
+        r"redundancy(?: mode sso| protocol sso)?$|chassis redundancy|protocols \S+ nonstop-bridging",
+        r"(?:switch|stack member) \d+ priority|virtual-chassis member \d+ (?:location|mastership-priority)",
+        # In aggressive mode, some switches disable a port whose neighbour does not run UDLD.
+        r"udld (?:enable|port$|message)|errdisable (?:detect|flap-setting)",
+    ),
+    setting(
+        Effect.TUNES,
+        "this statement restates a default or opens a block",
+        rf"{VTEP} vxlan udp-port 4789|control-plane$|copp profile strict|vdc \S+ id 1(?:$| limit-resource)",
+        rf"(?:lacp|port-channel) min-links 1$|{JUNOS_OPTIONS} minimum-links 1$",
+    ),
+)

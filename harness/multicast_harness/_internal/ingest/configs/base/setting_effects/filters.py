@@ -1,0 +1,129 @@
+"""Features that drop traffic."""
+
+from multicast_harness._internal.assumptions import AssumptionTopic
+from multicast_harness._internal.ingest.configs.base.line_rules import Effect
+from multicast_harness._internal.ingest.configs.base.setting_effects.common import (
+    JUNOS_ANY,
+    JUNOS_PORT,
+    JUNOS_UNIT,
+    VTEP,
+    irrelevant,
+    setting,
+    unmodelled,
+)
+
+_ACL_ENTRY = r"(?:access-list \S+ |(?:seq(?:uence)? |rule )?\d+ |rule )?"
+_STORM_CONTROL = "storm control for broadcast and unicast is not modelled"
+_CONTROL = AssumptionTopic.MULTICAST_CONTROL
+
+PORT_AUTHENTICATION = unmodelled(
+    Effect.LIMITS,
+    "port authentication",
+    r"aaa (?:authentication )?port-access|dot1x (?:port-control|pae|enable|port-method)|dot1x$",
+    r"authentication (?:port-control|order|host-mode)|access-session (?:port-control|closed)|mab",
+    r"mac-authentication|protocols dot1x|port-access(?! port-security)|/interface dot1x",
+)
+
+FILTERS = (
+    PORT_AUTHENTICATION,
+    unmodelled(
+        Effect.LIMITS,
+        "port security",
+        r"(?:switchport |port-access )?port[- ]security|mac-limit|mac-address max-mac-count|mac-learning",
+        rf"{JUNOS_ANY}(?:secure-access-port|interface-mac-limit|mac-limit|no-mac-learning)",
+    ),
+    unmodelled(
+        Effect.INTERRUPTS,
+        "port isolation",
+        r"switchport (?:protected(?:-port)?|isolated?|private-vlan|block multicast)|private-vlan|pvlan",
+        r"port-isolate|protected-port|filter source-port|portfilter|isolate-list",
+    ),
+    unmodelled(Effect.RESTRICTS, "disabling layer 2 switching", r"route-only"),
+    unmodelled(
+        Effect.RESTRICTS,
+        "port mirroring",
+        r"monitor session|switchport monitor|port monitor|mirror(?:-port|ing-group)?|observe-port",
+        r"remote-span|\S+-options analyzer",
+    ),
+    irrelevant("filters only the management port", r"apply access-list \S+ \S+ control-plane vrf mgmt"),
+    setting(
+        Effect.INTERRUPTS,
+        "control plane protection is not modelled",
+        r"control-plane|system control-plane|copp|cpu-defend|system qos|interfaces lo0 (?:\S+ )*filter",
+        r"apply access-list \S+ \S+ control-plane",
+    ),
+    unmodelled(
+        Effect.RESTRICTS,
+        "traffic filtering",
+        r"(?:ip |ipv6 |mac )?(?:port )?(?:access-group|traffic-filter)|packet-filter|apply access-list",
+        r"vlan filter|service-acl|filter multicast|ip multicast boundary",
+        r"mac[- ]address[- ]table static .* drop|mac-address blackhole|lockout-mac",
+        rf"(?:{JUNOS_UNIT} family \S+|vlans \S+(?: forwarding-options)?) filter|{_ACL_ENTRY}deny",
+        topic=_CONTROL,
+    ),
+    unmodelled(Effect.ENABLES, "traffic filtering", rf"{_ACL_ENTRY}permit", topic=_CONTROL),
+    unmodelled(Effect.INTERRUPTS, "traffic filtering", r"vlan access-map", topic=_CONTROL),
+    unmodelled(
+        Effect.RESTRICTS,
+        "IGMP filtering",
+        r"ip igmp (?:snooping )?(?:filter|access-group|max-groups?|limit|report-policy)",
+        r"igmp-snooping (?:group-policy|group-limit|source-deny|router-port-deny)",
+        topic=_CONTROL,
+    ),
+    setting(
+        Effect.RESTRICTS,
+        _STORM_CONTROL,
+        r"storm-control action (?:shut|err|block)\S*|switchport block unicast",
+        r"(?:storm-control |rate-limit )?(?:broadcast|bcast|(?:unknown-)?unicast)\S* (?:\D+ )?0+(?:\.0+)?$",
+    ),
+    setting(
+        Effect.TUNES,
+        _STORM_CONTROL,
+        r"storm-control (?:broadcast|unicast|unknown-unicast|action)(?!.*multicast)",
+        r"(?:broadcast|unicast)-suppression|(?:broadcast|unknown-unicast) limit",
+        r"rate-limit (?:bcast|broadcast|unknown-unicast|icmp)",
+    ),
+    unmodelled(
+        Effect.RESTRICTS,
+        "rate limiting",
+        r"storm-control|storm-constrain|rate-limit|service-policy|qos (?:apply|lr|car)|traffic-policy",
+        r"service-profile|apply policy|shape|traffic-shape|srr-queue bandwidth (?:limit|shape)",
+        r"\S+-options storm-control\S*",
+        r"(?:(?:mls )?qos|\S*tx-queue|class-of-service) (?:\S+ )*(?:\S*policer?|shap\S+|rate-limit)",
+        r"/queue \S+ (?:max-limit|\S+-rate)",
+    ),
+    unmodelled(
+        Effect.RESTRICTS,
+        "source address validation",
+        r"ip (?:arp inspection vlan|verify source|source check)|arp[- ](?:protect|detection|inspection)",
+        rf"ip source-lockdown|{JUNOS_ANY}(?:arp-inspection|ip-source-guard)",
+    ),
+    unmodelled(
+        Effect.INTERRUPTS,
+        "VLAN translation",
+        r"switchport (?:vlan (?:mapping|translation)|dot1q)|qinq|vlan (?:mapping|translate)",
+        r"port vlan-mapping|switchport trunk native vlan tag|vlan dot1q tag native",
+        rf"encapsulation|{JUNOS_PORT} (?:encapsulation|(?:flexible-)?vlan-tagging)",
+    ),
+    unmodelled(
+        Effect.ENABLES,
+        "VXLAN",
+        r"interface vxlan ?\d+ vxlan (?:(?:vlan|vrf) \S+ vni|(?:vlan \S+ )?flood|virtual-router)",
+        r"evpn$|nv overlay evpn",
+        r"interface nve ?\d+ member vni",
+        r"vn-segment|evpn vni|vlans \S+ vxlan|protocols evpn (?:extended-vni-list|vni-options)",
+        topic=AssumptionTopic.VXLAN,
+    ),
+    unmodelled(
+        Effect.INTERRUPTS,
+        "VXLAN",
+        rf"{VTEP}|vxlan|evpn|overlay-gateway|{JUNOS_ANY}(?:vxlan|evpn)",
+        r"switch-options (?:vtep-source-interface|route-distinguisher|vrf-\S+)",
+        topic=AssumptionTopic.VXLAN,
+    ),
+    unmodelled(
+        Effect.INTERRUPTS,
+        "multi-chassis link aggregation",
+        r"vpc|mlag|vsx|vlt|vlt-domain|m-lag|dfs-group|multi-chassis",
+    ),
+)

@@ -1,0 +1,123 @@
+"""Settings of the spanning tree and of physical links."""
+
+from multicast_harness._internal.ingest.configs.base.line_rules import Effect
+from multicast_harness._internal.ingest.configs.base.setting_effects.common import (
+    JUNOS_OPTIONS,
+    JUNOS_PORT,
+    ROUTEROS_BRIDGE,
+    setting,
+)
+
+_JUNOS_STP = r"protocols (?:stp|rstp|mstp|vstp(?: vlan \S+)?)"
+_STP = r"(?:spanning-tree|stp)"
+_STP_SCOPE = rf"{_STP}(?: (?:vlan(?:-id)?|mst|instance|ethernet))?(?: [\w/,-]*\d[\w/,-]*)?"
+"""Matches the start of a spanning tree statement, with its optional list of VLANs, instances or ports."""
+_SPANNING_TREE = "spanning tree settings are not modelled"
+_LINK = "link settings are not modelled"
+
+SPANNING_TREE_SETTINGS = (
+    setting(
+        Effect.TUNES,
+        _SPANNING_TREE,
+        rf"{_STP} (?:\S+ ){{0,3}}(?:(?:bpdu-?(?:guard|filter)|portfast) disable|guard none)",
+        rf"{_STP_SCOPE} (?:(?:port-)?priority|(?:path-?)?cost|root (?:primary|secondary))",
+        rf"{_STP_SCOPE} (?:link-type|point-to\S+)|/interface bridge port (?:point-to-point|edge=(?:no|auto))",
+        rf"{_STP_SCOPE} (?:hello-time|forward-(?:time|delay)|max-(?:age|hops)|timer|transmit|auto-edge\S*)",
+        rf"{_STP} (?:extend|logging|log|trap|(?:uplink|backbone)fast|etherchannel guard|pathcost\S*)",
+        rf"{_STP} (?:loopguard|guard loop|loop-guard|tcn-guard|optimize|root super|port type normal)",
+        # These modes interoperate. Cisco's "mst" blocks a boundary port if a PVST neighbour is the root.
+        rf"{_STP} mode (?:(?:rapid-)?pvst|rstp|mstp)",
+        rf"{_JUNOS_STP}(?: msti \S+)? (?:bridge-priority|hello-time|forward-delay|max-age)",
+        rf"{_JUNOS_STP} interface \S+ (?:cost|priority|mode)",
+        rf"{ROUTEROS_BRIDGE} (?:priority|(?:internal-)?path-cost|port-cost-mode)",
+        r"/interface bridge (?:forward-delay|max-message-age|transmit-hold-count|protocol-mode=r?stp)",
+        r"loop-protect|loop\w*-detect(?:ion)?|/interface \S+ loop-protect\S*",
+    ),
+    setting(
+        Effect.FILTERS_BPDUS,
+        _SPANNING_TREE,
+        rf"{_STP} (?:\S+ )*bpdu-?filter|{_STP} (?:mode none|disable)|{_JUNOS_STP}(?: interface \S+)? disable",
+        r"/interface bridge protocol-mode=none",
+    ),
+    setting(
+        Effect.BLOCKS_BPDUS,
+        _SPANNING_TREE,
+        rf"{_STP} (?:\S+ )*(?:bpdu-?(?:guard|protection)|guard root|root-?(?:guard|protect\S*))",
+        r"stp-bpdu-guard",
+        r"(?:\S+-options|protocols layer2-control) bpdu-block",
+        rf"{_JUNOS_STP} (?:\S+ )*(?:bpdu-block\S*|no-root-port)",
+        r"/interface bridge port (?:bpdu-guard|restricted-role)=yes",
+    ),
+    setting(
+        Effect.MARKS_EDGE,
+        _SPANNING_TREE,
+        rf"{_STP} (?:\S+ )*(?:portfast(?! network)|edged?-port|admin-edge\S*|type edge)",
+        rf"{_JUNOS_STP} interface \S+ edge|switchport host|/interface bridge port edge",
+    ),
+    setting(
+        Effect.RUNS_SPANNING_TREE,
+        _SPANNING_TREE,
+        rf"{_STP}(?: vlan(?:-id)? [\d,-]+| (?:global )?enable| 802-1w)?$|{_JUNOS_STP}(?: interface \S+)?$",
+    ),
+    setting(
+        Effect.INTERRUPTS,
+        _SPANNING_TREE,
+        r"spanning-tree|stp|mstp|rstp|global-stp|protocol spanning-tree|/interface bridge msti",
+        r"protocols (?:stp|rstp|mstp|vstp|layer2-control)|/interface bridge (?:protocol-mode|region-\S+)",
+    ),
+)
+
+LINK_SETTINGS = (
+    setting(
+        Effect.TUNES,
+        _LINK,
+        r"flow-?control|priority-flow-control|link-debounce|link debounce|carrier-delay|keepalive|eee|delay",
+        r"dampening|green-mode|energy-efficient-ethernet|hold-queue|mdix auto|speed auto$|duplex auto$",
+        r"errdisable recovery|error-down auto-recovery|error-disable recovery|auto-recovery",
+        r"transceiver (?:qsfp default-mode 4x10G|type all|monitor\S*)|switchport trunk encapsulation dot1q",
+        r"lacp (?:rate|timer|timeout|period|(?:port|system)-priority)|hashing-mode|hash|load-balance",
+        r"port-channel (?:load-\S+|linktrap|resilient-hashing|hash\S*)|lag (?:load-balance|resilient\S+)",
+        r"link-aggregation (?:global )?load-sharing|forwarding-options (?:enhanced-)?hash-key",
+        rf"{JUNOS_PORT} hold-time|{JUNOS_OPTIONS} (?:(?:no-)?flow-control|lacp periodic)",
+        r"/interface ethernet (?:[rt]x-flow-control|disable-running-check|(?:orig-)?mac-address)",
+        r"/interface bridge (?:port hw|fast-forward)",
+        r"/interface bonding (?:transmit-hash-policy|lacp-rate|mii-interval|primary|(?:up|down)-delay)",
+    ),
+    setting(
+        Effect.ENABLES,
+        _LINK,
+        r"(?:allow|service)[ -]unsupported-transceiver|lacp fallback|port-channel lacp fallback",
+        r"chassis aggregated-devices|voice vlan|switchport voice|\S+-options voip|switchport phone",
+    ),
+    setting(
+        Effect.RESTRICTS,
+        _LINK,
+        r"udld|dldp|uld|errdisable|error-down|error-disable|(?:lacp|port-channel) (?:min-links|max-bundle)",
+        rf"{JUNOS_OPTIONS} minimum-links|/interface bonding min-links",
+        r"/interface bridge(?: port)? ingress-filtering=yes|autostate",
+    ),
+    setting(Effect.STOPS_NEGOTIATION, _LINK, r"switchport nonegotiate"),
+    setting(Effect.ENABLES, _LINK, r"/interface bridge(?: port)? ingress-filtering=no"),
+    setting(
+        Effect.INTERRUPTS,
+        _LINK,
+        r"speed|duplex|speed-duplex|(?:auto-)?negotiat(?:e|ion)|mdix|mdi|mdix-mode|media-type|medium|fec|phy",
+        r"link|error-correction|gig-default|transceiver|combo|(?:interface )?breakout|lacp|chassis",
+        r"port-channel (?:lacp|system)|lag system|primary-port|deploy",
+        r"switchport (?:trunk encapsulation|autostate)|mac-address \S+$|port-type",
+        rf"mac security|macsec|mka|{JUNOS_PORT} (?:speed|link-mode)",
+        rf"{JUNOS_OPTIONS} (?:(?:no-)?auto-negotiation|fec|link-\S+|speed)",
+        r"/interface ethernet (?:speed|advertise|auto-negotiation|full-duplex|sfp-\S+|fec-mode)",
+    ),
+    setting(
+        Effect.RESTRICTS,
+        "power over Ethernet is not modelled",
+        r"power inline (?:never|\S*(?: )?(?:max|consumption))",
+        r"poe (?:\S+ )*disabled?|/interface \S+ (?:poe )?poe-out=off",
+    ),
+    setting(
+        Effect.ENABLES,
+        "power over Ethernet is not modelled",
+        r"power inline|poe|power-over-ethernet|inline power|/interface ethernet (?:poe )?poe-\S+",
+    ),
+)
