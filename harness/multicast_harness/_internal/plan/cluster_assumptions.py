@@ -20,12 +20,12 @@ from multicast_harness._internal.plan.workloads.corosync import PlanCorosync
 from multicast_harness._internal.scenario.cluster_config.audit import audit
 from multicast_harness._internal.scenario.cluster_config.cmap import literal_address
 from multicast_harness._internal.scenario.cluster_config.gaps import SECOND_LINK, Audit, Gap, quote
-from multicast_harness._internal.scenario.cluster_config.keys import ONLY_KNET
 from multicast_harness._internal.scenario.loader import LoadedVariant
 from multicast_harness._internal.scenario.sections.cluster_options import KnetKeys
 from multicast_harness._internal.scenario.sections.tools import CorosyncSettings, CorosyncUse
 from multicast_harness._internal.scenario.source import FilePosition, Mapping, Node, Scalar
 from multicast_harness._internal.site.cluster import Transport
+from multicast_harness._internal.site.corosync_keys import ONLY_KNET
 
 _DEFAULT_KNET = "no transport is set, so knet is assumed, as in corosync 3 (corosync 2 would use multicast)"
 _DEFAULT_UDP = (

@@ -8,6 +8,7 @@ from dataclasses import replace
 from ipaddress import ip_interface
 
 from multicast_harness._internal.diagnostics.diagnosis.cluster_location import parse_ip_address
+from multicast_harness._internal.diagnostics.diagnosis.corosync_settings import corosync_settings
 from multicast_harness._internal.diagnostics.diagnosis.fact_types.traffic import (
     ClusterLayout,
     ConfiguredLink,
@@ -29,9 +30,8 @@ from multicast_harness._internal.ingest.configs.base.line_coverage import LineSt
 from multicast_harness._internal.ingest.configs.linux.bridge_settings import parse_unsigned
 from multicast_harness._internal.ingest.configs.linux.links import OVS, PEER_PORT
 from multicast_harness._internal.ingest.configs.read import Configuration
-from multicast_harness._internal.ingest.outputs.cluster.daemon_state import corosync_settings
-from multicast_harness._internal.scenario.cluster_config.keys import ONLY_KNET
 from multicast_harness._internal.site.cluster import ClusterConfig, Transport
+from multicast_harness._internal.site.corosync_keys import ONLY_KNET
 from multicast_harness._internal.site.devices import (
     Bridge,
     Device,

@@ -5,18 +5,23 @@ from __future__ import annotations
 import hashlib
 import re
 from collections import Counter
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import dataclass, field, replace
 from itertools import islice
 from pathlib import Path
 
 from multicast_harness._internal.assumptions import Assumption, AssumptionCode
 from multicast_harness._internal.diagnostics.collect.allowlists import scrub_hosts
+from multicast_harness._internal.diagnostics.diagnosis.corosync_settings import (
+    corosync_settings,
+    unloaded_settings,
+)
 from multicast_harness._internal.ingest.bundles import Member
 from multicast_harness._internal.ingest.kernel_state.rule_lines import block_range
 from multicast_harness._internal.scenario.cluster_config import cmap, sections
 from multicast_harness._internal.scenario.cluster_config.corosync_safety import LAB_SETTINGS, classify_lines
 from multicast_harness._internal.secrets import HIDDEN, scrub_configuration
+from multicast_harness._internal.site.corosync_keys import HEADER, Trait, has_trait, split_key
 from multicast_harness._internal.site.firewall import count_open_braces
 from multicast_harness._internal.site.kernel_state import HostState
 
@@ -25,16 +30,8 @@ COROSYNC = "/etc/corosync/corosync.conf"
 AUTHKEY = "/etc/corosync/authkey"
 KEEPALIVED = "/etc/keepalived/keepalived.conf"
 
-_IRRELEVANT_KEY = re.compile(
-    r"(?:logging|system|resources|uidgid|qb|amf|aisexec|service|compatibility)\b"
-    r"|totem\.(?:key|keyfile|cluster_uuid)$"
-)
-_NOT_IN_VERSION_3 = re.compile(r"totem\.(?:secauth|crypto_\w+|rrp_mode)|nodelist\.node\.ring[1-7]_addr")
-"""Matches the keys of corosync 2 that corosync 3 accepts only with the knet transport."""
 _VERSION_2_DEFAULTS = {"transport": "udp", "token": "1000", "ip_version": "ipv4"}
-_RUNNING_KEY = re.compile(r"(?m)^((?:totem|quorum|nodelist\.node)\.\S+) \(\w+\) = (.*)$")
-_NEVER_ADDED = re.compile(r"totem\.(?:token|transport|netmtu|secauth)|nodelist\.node\.\d+\.ring\d_addr")
-"""Matches important keys that a running corosync has only if its configuration file had them."""
+_RUNNING_KEY = re.compile(r"(?m)^((?:totem|quorum|nodelist\.node)\.\S+) \(\w+\) = (.*?) *$")
 
 _KEEPALIVED_TOKEN = re.compile(r"[{}]|(?:\"[^\"]*\"|\$\{\w+\}|[^{}])+")
 _KEEPALIVED_BLOCK = re.compile(
@@ -65,9 +62,11 @@ class _Files:
     documents: dict[str, str] = field(default_factory=dict)
     assumptions: list[Assumption] = field(default_factory=list)
 
-    def note(self, member: Member, reason: str, line: int = 0, *, is_stand_in: bool = False) -> None:
+    def note(
+        self, member: Member, reason: str, line: int = 0, *, is_stand_in: bool = False, **parameters: str
+    ) -> None:
         code = AssumptionCode.REPLICA_STAND_IN if is_stand_in else AssumptionCode.STATE_NOT_RESTORED
-        self.assumptions.append(code.assumption(file=member.name, line=line, reason=reason))
+        self.assumptions.append(code.assumption(file=member.name, line=line, reason=reason, **parameters))
 
     def output(self, pattern: str) -> str:
         found = (member for member in self.members if re.fullmatch(pattern, member.command))
@@ -127,15 +126,22 @@ def _read_corosync(files: _Files, member: Member) -> None:
     root = sections.parse(text, Path(member.name), [])
     settings = cmap.flatten(root)
     running = files.output("corosync-cmapctl")
-    if changed := ", ".join(islice(_changed_keys(settings, running), 4)):
+    version = re.search(r"version '(\d)", files.output("corosync -v"))
+    is_old = version[1] in "12" if version else "totem.rrp_mode" in settings or ".pg.mrp." in running
+    if changed := ", ".join(islice(_changed_keys(settings, running, 2 if is_old else 3), 4)):
         files.note(member, f"the replica uses this file, but the running corosync differs in {changed}")
     lines, added = _allowed_corosync_lines(files, member, text), dict(LAB_SETTINGS)
-    version = re.search(r"version '(\d)", files.output("corosync -v"))
-    if version[1] in "12" if version else "totem.rrp_mode" in settings or ".pg.mrp." in running:
-        files.note(member, "the configuration is translated for corosync 3, without encryption and ring 1")
+    if is_old:
+        files.note(
+            member,
+            "the configuration is translated for corosync 3, without encryption and ring 1",
+            effect="none",
+        )
         defaults = _VERSION_2_DEFAULTS.items()
         added["totem"] = {key: value for key, value in defaults if f"totem.{key}" not in settings}
-        settings = {key: entry for key, entry in settings.items() if not _NOT_IN_VERSION_3.fullmatch(key)}
+        settings = {
+            key: entry for key, entry in settings.items() if not has_trait(*split_key(key), Trait.NEEDS_KNET)
+        }
         _remove_version_2_settings(lines, root)
     for section, values in added.items():
         lines += [f"{section} {{", *(f"  {key}: {value}" for key, value in values.items()), "}"]
@@ -157,13 +163,18 @@ def _allowed_corosync_lines(files: _Files, member: Member, text: str) -> list[st
     depth = 0
     for number, name, is_allowed in classify_lines(text):
         line = lines[number - 1]
-        if _IRRELEVANT_KEY.match(name):
+        if has_trait(name, HEADER, Trait.OMITTED) or has_trait(*split_key(name), Trait.OMITTED):
             continue
         if is_allowed and HIDDEN not in line.partition("#")[0]:
             kept[number - 1] = line
             depth += ("{" in line) - (line.strip() == "}")
         elif name == "quorum.device" and "{" in line:
-            files.note(member, "the replica has no quorum device, so the device's votes are missing", number)
+            files.note(
+                member,
+                "the replica has no quorum device, so the device's votes are missing",
+                number,
+                effect="none",
+            )
         elif not name.startswith("quorum.device") and (line.strip() != "}" or name == "}"):
             files.note(member, "the line is not a known network or quorum setting of corosync", number)
     if depth:
@@ -175,7 +186,7 @@ def _allowed_corosync_lines(files: _Files, member: Member, text: str) -> list[st
 
 def _remove_version_2_settings(lines: list[str], root: sections.Section) -> None:
     for number, name, _ in classify_lines("\n".join(lines)):
-        if _NOT_IN_VERSION_3.fullmatch(name):
+        if has_trait(*split_key(name), Trait.NEEDS_KNET):
             lines[number - 1] = ""
     for totem in root.named("totem"):
         for interface in filter(cmap.link_number, totem.named("interface")):
@@ -183,16 +194,11 @@ def _remove_version_2_settings(lines: list[str], root: sections.Section) -> None
                 lines[index] = ""
 
 
-def _changed_keys(settings: cmap.Cmap, running: str) -> Iterator[str]:
-    """Yield the keys whose values differ in the output of corosync-cmapctl."""
-    values = dict(_RUNNING_KEY.findall(running))
-    for key, entry in settings.items() if values else ():
-        is_compared = key.startswith(("totem.", "quorum.", "nodelist.")) and HIDDEN not in entry.value
-        # Corosync consumes the link number, and replaces bindnetaddr with the node's own address.
-        is_compared &= not key.endswith(("number", "bindnetaddr"))
-        if is_compared and values.get(key, "").strip() not in {entry.value, HIDDEN}:
-            yield key
-    yield from (key for key in values if key not in settings and _NEVER_ADDED.fullmatch(key))
+def _changed_keys(settings: cmap.Cmap, running: str, major_version: int) -> Iterable[str]:
+    """Return the keys whose values differ in the output of corosync-cmapctl."""
+    file = corosync_settings(((key, entry.value) for key, entry in settings.items()), is_running=False)
+    daemon = corosync_settings(_RUNNING_KEY.findall(running), is_running=True)
+    return unloaded_settings(file, daemon, major_version)
 
 
 def _stand_in_key(fingerprint: str) -> str:

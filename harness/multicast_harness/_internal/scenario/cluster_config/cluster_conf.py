@@ -16,7 +16,6 @@ from xml.parsers import expat
 from multicast_harness._internal.errors import Problem, ScenarioError
 from multicast_harness._internal.net.protocols.totem.group import PORT
 from multicast_harness._internal.net.wire.membership import Address
-from multicast_harness._internal.scenario.cluster_config import keys
 from multicast_harness._internal.scenario.cluster_config.cmap import or_default, read_times, with_group
 from multicast_harness._internal.scenario.source.suggestions import closest
 from multicast_harness._internal.site.cluster import (
@@ -28,6 +27,7 @@ from multicast_harness._internal.site.cluster import (
     Times,
     Transport,
 )
+from multicast_harness._internal.site.corosync_keys import CMAN_ROOT, find_key, key_names
 
 _YES = frozenset({"yes", "on", "1", "true"})
 _MAX_DEPTH = 50
@@ -59,6 +59,12 @@ class Element:
             if child.name == name:
                 yield child
             yield from child.find(name)
+
+    def walk(self, path: str = CMAN_ROOT) -> Iterator[tuple[str, Element]]:
+        """Yield the dotted path and the content of this element and of all its descendants."""
+        yield path, self
+        for child in self.children:
+            yield from child.walk(f"{path}.{child.name}")
 
 
 def read(text: str, file: Path) -> ClusterConfig:
@@ -138,9 +144,9 @@ class _Reader:
         name, transport = root.attributes.get("name", ""), self._transport(cman)
         nodes = tuple(self._node(element) for element in root.find("clusternode"))
         first = Ring(port=_number(cman, "port"), group="broadcast" if is_broadcast else "")
-        rings = [_ring(first, multicast)]
+        rings = [_first_ring(first, multicast)]
         if any(node.altname for node in nodes):
-            rings.append(_ring(Ring(number=1), next(cman.find("altmulticast"), nothing)))
+            rings.append(self._second_ring(next(cman.find("altmulticast"), nothing)))
         return ClusterConfig(
             program=Program.CMAN,
             name=name,
@@ -197,23 +203,25 @@ class _Reader:
             self._add_error(multicast, f"addr: {group} is not a multicast address")
         return group
 
+    def _second_ring(self, multicast: Element) -> Ring:
+        self._group(multicast)
+        port, ttl = self._integer(multicast, "port", 2, 65535), self._integer(multicast, "ttl", 0, 255)
+        return Ring(number=1, group=multicast.attributes.get("addr", ""), port=port, ttl=ttl)
+
     def _times(self, totem: Element) -> Times:
         times = read_times(lambda key: self._integer(totem, key, 1, 1 << 31), token_coefficient_s=0.0)
         retransmits = times.retransmits_before_loss or _RETRANSMITS
         return replace(times, token_s=times.token_s or _TOKEN_S, retransmits_before_loss=retransmits)
 
-    def _look_for_unknown_attributes(self, element: Element) -> None:
-        known = keys.CMAN.get(element.name)
-        for key in element.attributes if known is not None else ():
-            if known is not None and key not in known:
-                message = (
-                    f"cman does not recognise the attribute {key} in <{element.name}>{closest(key, known)}"
-                )
-                self._remarks.append(
-                    Problem(file=self._file, line=element.line, column=element.column, message=message)
-                )
-        for child in element.children:
-            self._look_for_unknown_attributes(child)
+    def _look_for_unknown_attributes(self, root: Element) -> None:
+        for path, element in root.walk():
+            for key in element.attributes if find_key(path) else ():
+                if find_key(path, key) is None:
+                    hint = closest(key, key_names(path))
+                    message = f"cman does not recognise the attribute {key} in <{element.name}>{hint}"
+                    self._remarks.append(
+                        Problem(file=self._file, line=element.line, column=element.column, message=message)
+                    )
 
     def _integer(self, element: Element, key: str, least: int, most: int) -> int | None:
         written = element.attributes.get(key)
@@ -234,8 +242,8 @@ def _number(element: Element, key: str) -> int | None:
     return int(written) if re.fullmatch(r"[0-9]{1,20}", written) else None
 
 
-def _ring(ring: Ring, multicast: Element) -> Ring:
-    """Return a ring with the settings of its ``multicast`` or ``altmulticast`` element."""
+def _first_ring(ring: Ring, multicast: Element) -> Ring:
+    """Return a ring with the settings of its ``multicast`` element."""
     group = ring.group or multicast.attributes.get("addr", "")
     port = _number(multicast, "port") or ring.port
     return replace(ring, group=group, port=port, ttl=_number(multicast, "ttl"))

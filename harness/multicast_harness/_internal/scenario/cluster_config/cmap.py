@@ -13,7 +13,6 @@ from ipaddress import IPv4Address, IPv6Address, ip_address
 from typing import Any
 
 from multicast_harness._internal.net.protocols.totem.group import group_of
-from multicast_harness._internal.scenario.cluster_config import keys
 from multicast_harness._internal.scenario.cluster_config.sections import Entry, Section
 from multicast_harness._internal.site.cluster import (
     ClusterConfig,
@@ -27,13 +26,18 @@ from multicast_harness._internal.site.cluster import (
     Times,
     Transport,
 )
+from multicast_harness._internal.site.corosync_keys import (
+    NETWORK_SECTIONS,
+    Trait,
+    has_trait,
+    key_names,
+    split_key,
+)
 
 Cmap = Mapping[str, Entry]
 """The entries of a corosync.conf by key, such as ``totem.interface.1.mcastport``."""
 
 _INTEGER = re.compile(r"[+-]?[0-9]{1,20}")
-_INDEX = re.compile(r"\.[0-9]+(?=\.)")
-_PRIVATE = frozenset({"totem.key", "totem.keyfile"})
 _PLAIN_VALUE = re.compile(r"[\w.: +-]{1,255}")
 
 
@@ -61,12 +65,6 @@ def link_number(interface: Section) -> int:
     """Return the number of the link that an ``interface`` section configures."""
     entry = interface.last("linknumber") or interface.last("ringnumber")
     return max(0, integer(entry) or 0)
-
-
-def split_key(key: str) -> tuple[str, str]:
-    """Split a key into its section, without link or node numbers, and its name."""
-    section, _, name = _INDEX.sub("", key).rpartition(".")
-    return section, name
 
 
 def integer(entry: Entry | None) -> int | None:
@@ -116,13 +114,14 @@ def text(cmap: Cmap, key: str) -> str:
 
 def public_settings(cmap: Cmap) -> tuple[tuple[str, str], ...]:
     """Return the recognised totem and quorum settings, without secrets, paths or commands."""
-    return tuple(
-        (key, entry.value)
-        for key, entry in cmap.items()
-        for section, name in (split_key(key),)
-        if section != "nodelist.node" and name in keys.COROSYNC.get(section, ())
-        if key not in _PRIVATE and _PLAIN_VALUE.fullmatch(entry.value)
-    )
+    settings = []
+    for key, entry in cmap.items():
+        section, name = split_key(key)
+        is_known = section in NETWORK_SECTIONS and name in key_names(section)
+        is_private = has_trait(section, name, Trait.SECRET | Trait.OMITTED)
+        if is_known and not is_private and _PLAIN_VALUE.fullmatch(entry.value):
+            settings.append((key, entry.value))
+    return tuple(settings)
 
 
 def encryption(cmap: Cmap) -> tuple[str, str]:

@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import re
 from collections.abc import Iterator
 from dataclasses import replace
 from ipaddress import ip_address
@@ -11,7 +10,6 @@ from pathlib import Path
 from multicast_harness._internal.errors import Problem, ScenarioError
 from multicast_harness._internal.net.protocols.totem.group import PORT
 from multicast_harness._internal.net.wire.membership import Address
-from multicast_harness._internal.scenario.cluster_config import keys
 from multicast_harness._internal.scenario.cluster_config.cmap import (
     Cmap,
     flatten,
@@ -40,8 +38,7 @@ from multicast_harness._internal.site.cluster import (
     Times,
     Transport,
 )
-
-_RING_ADDRESS = re.compile(r"ring[0-7]_addr")
+from multicast_harness._internal.site.corosync_keys import NETWORK_SECTIONS, ONLY_KNET, key_names
 
 
 def read(text: str, file: Path) -> ClusterConfig:
@@ -157,16 +154,12 @@ class _Reader:
     def _look_for_unknown_keys(self) -> None:
         for entry in self._root.entries:
             self._add_warning(entry, f"{entry.key} is outside any section, so corosync ignores it")
-        for path, section in _walk(self._root):
-            known = keys.COROSYNC.get(path)
-            if known is None:
-                continue
-            for entry in section.entries:
-                if entry.key in known or (path == "nodelist.node" and _RING_ADDRESS.fullmatch(entry.key)):
-                    continue
-                candidates = known | {"ring0_addr"} if path == "nodelist.node" else known
-                hint = closest(entry.key, candidates)
-                self._add_warning(entry, f"corosync ignores the unknown key {entry.key} in {path}{hint}")
+        for path, section in self._root.walk():
+            known = key_names(path)
+            for entry in section.entries if path in {*NETWORK_SECTIONS, "nodelist.node"} else ():
+                if entry.key not in known:
+                    hint = closest(entry.key, known)
+                    self._add_warning(entry, f"corosync ignores the unknown key {entry.key} in {path}{hint}")
 
     # --- values -------------------------------------------------------------------------------------------
 
@@ -180,7 +173,7 @@ class _Reader:
             written = {
                 entry.key for section in (totem, *totem.named("interface")) for entry in section.entries
             }
-            return Transport.UDP if old and not written & keys.ONLY_KNET else Transport.KNET
+            return Transport.UDP if old and not written & ONLY_KNET else Transport.KNET
         try:
             return Transport(entry.value)
         except ValueError:
@@ -255,13 +248,6 @@ def _members(totem: Section) -> Iterator[ClusterNode]:
         for member in interface.named("member"):
             if (address := member.last("memberaddr")) is not None:
                 yield ClusterNode(address=address.value)
-
-
-def _walk(section: Section, path: str = "") -> Iterator[tuple[str, Section]]:
-    for child in section.sections:
-        name = f"{path}.{child.name}" if path else child.name
-        yield name, child
-        yield from _walk(child, name)
 
 
 def _text(section: Section, key: str) -> str:

@@ -10,17 +10,14 @@ from collections.abc import Iterator
 
 from multicast_harness._internal.errors import ScenarioError
 from multicast_harness._internal.net.protocols.totem.config import TOKEN_COEFFICIENT_S, TOKEN_S
-from multicast_harness._internal.scenario.cluster_config import keys
 from multicast_harness._internal.scenario.cluster_config.cmap import (
     Cmap,
     entries,
     integer,
     link_number,
     literal_address,
-    split_key,
     text,
 )
-from multicast_harness._internal.scenario.cluster_config.keys import _words
 from multicast_harness._internal.scenario.cluster_config.sections import Entry, Section
 from multicast_harness._internal.scenario.source.suggestions import closest
 from multicast_harness._internal.site.cluster import (
@@ -29,54 +26,11 @@ from multicast_harness._internal.site.cluster import (
     QuorumOptions,
     Transport,
 )
+from multicast_harness._internal.site.corosync_keys import find_key, key_names, split_key
 
 REJECTED = "corosync would not start, because "
 
 _COROSYNC_2_HINT = 'if this file is for corosync 2, add "rrp_mode: none" to the totem section'
-_YES_NO = ("yes", "no")
-_CHOICES = {
-    "totem.link_mode": ("active", "passive", "rr"),
-    "totem.ip_version": ("ipv4", "ipv6", "ipv4-6", "ipv6-4"),
-    "totem.crypto_model": ("nss", "openssl", "gcrypt"),
-    "totem.crypto_cipher": ("none", "aes128", "aes192", "aes256"),
-    "totem.crypto_hash": ("none", "md5", "sha1", "sha256", "sha384", "sha512"),
-    "totem.knet_compression_model": ("zlib", "lz4", "lz4hc", "lzo2", "lzma", "bzip2", "zstd"),
-    "totem.interface.knet_transport": ("udp", "sctp"),
-    "quorum.provider": ("corosync_votequorum", "corosync_ykd", "quorum_cman"),
-    "system.qb_ipc_type": ("native", "shm", "socket"),
-    "system.sched_rr": _YES_NO,
-    "system.move_to_root_cgroup": (*_YES_NO, "auto"),
-    "system.allow_knet_handle_fallback": _YES_NO,
-}
-_BITS = {
-    f"{section}.{name}": bits
-    for section, bits, names in (
-        (
-            "totem",
-            32,
-            """
-            version nodeid threads token token_coefficient token_retransmit token_warning hold
-            token_retransmits_before_loss_const join send_join consensus merge downcheck fail_recv_const
-            seqno_unchanged_const rrp_token_expired_timeout rrp_problem_count_timeout
-            rrp_problem_count_threshold rrp_problem_count_mcast_threshold rrp_autorecovery_check_timeout
-            heartbeat_failures_allowed max_network_delay window_size max_messages miss_count_const
-            knet_pmtud_interval knet_mtu knet_compression_threshold netmtu
-            """,
-        ),
-        ("totem", 64, "config_version"),
-        ("totem.interface", 8, "linknumber ttl knet_link_priority"),
-        ("totem.interface", 16, "mcastport"),
-        ("totem.interface", 32, "knet_ping_interval knet_ping_timeout knet_ping_precision knet_pong_count"),
-        ("nodelist.node", 32, "nodeid quorum_votes"),
-        ("quorum", 8, "two_node wait_for_all last_man_standing auto_tie_breaker"),
-        ("quorum", 8, "allow_downscale expected_votes_tracking"),
-        ("quorum", 32, "expected_votes votes last_man_standing_window leaving_timeout"),
-        ("quorum.device", 8, "master_wins"),
-        ("quorum.device", 32, "timeout sync_timeout votes"),
-    )
-    for name in _words(names)
-}
-"""The width in bits of each setting that corosync reads as an unsigned integer."""
 _MIN_TIMEOUT_MS = 30
 _MIN_HOLD_MS = 14
 _JOIN_MS = 50
@@ -161,18 +115,14 @@ def quorum_conflicts(
 def _invalid_values(root: Section) -> Iterator[_Rejection]:
     for key, entry in entries(root):
         section, name = split_key(key)
-        plain = f"{section}.{name}"
-        if plain in _CHOICES and entry.value not in _CHOICES[plain]:
-            choices = _CHOICES[plain]
-            yield entry, f"{name} must be one of {', '.join(choices)}{closest(entry.value, choices)}"
-        elif (
-            plain in _BITS
-            and not 0 <= (-1 if (value := integer(entry)) is None else value) < 1 << _BITS[plain]
-        ):
-            is_flag = section == "quorum" and _BITS[plain] == 8
+        row, number = find_key(section, name), integer(entry)
+        if row is not None and row.choices and entry.value not in row.choices:
+            yield entry, f"{name} must be one of {', '.join(row.choices)}{closest(entry.value, row.choices)}"
+        elif row is not None and row.bits and (number is None or not 0 <= number < 1 << row.bits):
+            is_flag = section == "quorum" and row.bits == 8
             yield (
                 entry,
-                f"{name} must be {'0 or 1' if is_flag else f'a number from 0 to {(1 << _BITS[plain]) - 1}'}",
+                f"{name} must be {'0 or 1' if is_flag else f'a number from 0 to {(1 << row.bits) - 1}'}",
             )
         elif section == "uidgid" and name not in {"uid", "gid"}:
             yield entry, "uidgid may contain only uid and gid"
@@ -231,7 +181,7 @@ def _invalid_transport(cmap: Cmap, config: ClusterConfig) -> Iterator[tuple[str,
 def _invalid_interfaces(cmap: Cmap, config: ClusterConfig) -> Iterator[tuple[str, str]]:
     for key, entry in cmap.items():
         section, name = split_key(key)
-        if section != "totem.interface" or name not in keys.COROSYNC[section]:
+        if section != "totem.interface" or name not in key_names(section):
             continue
         value = integer(entry)
         if name == "ttl" and value != 1 and config.transport is not Transport.UDP:

@@ -8,7 +8,7 @@ from __future__ import annotations
 import re
 from collections.abc import Iterator
 
-from multicast_harness._internal.scenario.cluster_config import keys
+from multicast_harness._internal.site.corosync_keys import HEADER, Trait, has_trait
 
 LAB_SETTINGS = {
     "logging": {"to_stderr": "yes", "to_syslog": "no", "to_logfile": "no", "blackbox": "off"},
@@ -16,15 +16,6 @@ LAB_SETTINGS = {
 }
 """The settings that keep corosync from affecting the host. These keys must not have other values."""
 
-_ALLOWED_KEYS = {
-    "totem": keys.COROSYNC["totem"] - {"key", "keyfile"},
-    "totem.interface": keys.COROSYNC["totem.interface"],
-    "nodelist": frozenset[str](),
-    "nodelist.node": keys.COROSYNC["nodelist.node"] | {f"ring{link}_addr" for link in range(8)},
-    "quorum": keys.COROSYNC["quorum"] - {"expected_votes_tracking"},  # Tracking writes a file.
-    "logging": frozenset({"timestamp", "debug"}),
-    "system": frozenset[str](),
-}
 _PRINTABLE = re.compile(r"[\t -~]*")
 
 
@@ -45,11 +36,11 @@ def classify_lines(text: str) -> Iterator[tuple[int, str, bool]]:
         name = f"{section}.{key}" if section else key
         is_plain = in_allowed and "." not in key and _PRINTABLE.fullmatch(content) is not None
         if separator == "{":
-            opened.append((name[:255], is_plain and name in _ALLOWED_KEYS and not value))
+            opened.append((name[:255], is_plain and has_trait(name, HEADER, Trait.SAFE) and not value))
             yield number, *opened[-1]
         elif separator:
             is_lab_setting = LAB_SETTINGS.get(section, {}).get(key) == value.strip()
-            yield number, name, is_plain and (is_lab_setting or key in _ALLOWED_KEYS.get(section, ()))
+            yield number, name, is_plain and (is_lab_setting or has_trait(section, key, Trait.SAFE))
         elif content == "}" and opened:
             yield number, *opened.pop()
         else:

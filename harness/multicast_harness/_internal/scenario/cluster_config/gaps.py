@@ -7,7 +7,9 @@ from collections.abc import Mapping
 from dataclasses import dataclass, field
 
 from multicast_harness._internal.assumptions import AssumptionKind
+from multicast_harness._internal.scenario.source.suggestions import closest
 from multicast_harness._internal.site.cluster import ClusterNode
+from multicast_harness._internal.site.corosync_keys import NETWORK_SECTIONS, Use, find_key, key_names
 
 SECOND_LINK = "only the first link of the cluster is modelled"
 NOT_MODELLED = "this cluster setting is not modelled"
@@ -71,3 +73,16 @@ def quote(key: str, value: str = "") -> str:
     if not _SAFE_NAME.fullmatch(key):
         return ""
     return f"{key}: {value}" if _SAFE_VALUE.fullmatch(value) and not _SECRET_KEY.search(key) else key
+
+
+def setting_gap(section: str, name: str, setting: Setting, noun: str = "key") -> Gap | None:
+    """Return the gap for an unknown or unmodelled setting of either file format, or None if there is none."""
+    key = find_key(section, name)
+    if key is None:
+        # The value of an unknown key is never quoted, because it may be a secret under a misspelt name.
+        reason = f"this {noun} is not recognised, so it was ignored{closest(name, key_names(section))}"
+        return Gap(line=setting.line, text=quote(name), reason=reason, kind=AssumptionKind.NOT_PARSED)
+    if key.use_of(setting.value) is not Use.UNMODELLED:
+        return None
+    text = quote(name, setting.value)
+    return Gap(line=setting.line, text=text, reason=NOT_MODELLED, is_passed_on=section in NETWORK_SECTIONS)

@@ -42,6 +42,13 @@ class Section:
         """Yield the direct subsections with the given name."""
         yield from (section for section in self.sections if section.name == name)
 
+    def walk(self, path: str = "") -> Iterator[tuple[str, Section]]:
+        """Yield the dotted path and the content of each section below this one, in the order of the file."""
+        for child in self.sections:
+            child_path = f"{path}.{child.name}" if path else child.name
+            yield child_path, child
+            yield from child.walk(child_path)
+
     def last(self, key: str) -> Entry | None:
         """Return the last entry for a key, which is the one that corosync uses, or None."""
         return next((entry for entry in reversed(self.entries) if entry.key == key), None)

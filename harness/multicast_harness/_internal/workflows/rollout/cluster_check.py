@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import re
 from collections.abc import Callable, Iterator, Mapping
 from dataclasses import dataclass, field, replace
 from functools import cached_property, partial
@@ -11,10 +10,12 @@ from multicast_harness._internal.analysis.verdicts import phrases
 from multicast_harness._internal.assumptions import Assumption, AssumptionCode, AssumptionKind
 from multicast_harness._internal.engine.batch.coordinator import Batch
 from multicast_harness._internal.errors import ScenarioError
+from multicast_harness._internal.ingest.configs.linux.cluster import clause_key
 from multicast_harness._internal.ingest.draft.model import Draft
 from multicast_harness._internal.net.protocols.totem.config import TOKEN_S
 from multicast_harness._internal.plan.cluster_assumptions import short_consensus
 from multicast_harness._internal.site.cluster import ClusterConfig, Program, Transport
+from multicast_harness._internal.site.corosync_keys import ChangeEffect, find_key
 from multicast_harness._internal.workflows.rollout.blame import Culprit
 from multicast_harness._internal.workflows.rollout.cluster_trials import (
     ClusterResult,
@@ -32,17 +33,6 @@ from multicast_harness._internal.workflows.rollout.cluster_trials import (
 from multicast_harness._internal.workflows.rollout.line_diff import Change
 from multicast_harness._internal.workflows.rollout.site import Deployment
 
-_SETTING_KEYS = frozenset(
-    {"token", "token_coefficient", "consensus", "knet_ping_interval", "knet_ping_timeout", "knet_pong_count"}
-    | {"link_mode", "knet_link_priority", "interface", "linknumber", "ringnumber", "quorum_votes"}
-    | {"two_node", "expected_votes", "wait_for_all", "auto_tie_breaker", "auto_tie_breaker_node"}
-    | {"algorithm", "tie_breaker", "votes", "timeout", "sync_timeout"}
-)
-"""The corosync.conf keys that are evaluated by simulating single failures."""
-_SHRINKING_KEYS = frozenset({"last_man_standing", "last_man_standing_window"})
-"""The keys that can cause split brain after several failures, unless wait_for_all is set."""
-_SIZE_KEYS = frozenset({"knet_mtu", "knet_pmtud_interval"})
-_KEY = re.compile(r"\w*")
 _MIN_PING_TIMEOUT_S = 1.0
 _NOTABLE_S = 3.0
 _LOAD = "shorter timers make the cluster sensitive to load on its nodes, which is not simulated"
@@ -52,6 +42,12 @@ _MIXED = (
 )
 
 IsRepaired = Callable[[Deployment], bool]
+
+
+def change_effect(change: Change) -> ChangeEffect:
+    """Return the behaviour that a changed cluster setting affects. It is unknown unless the line is used."""
+    key = find_key(*clause_key(change.setting.clause))
+    return key.change if key is not None and change.setting.is_used else ChangeEffect.UNKNOWN
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -66,14 +62,13 @@ class ClusterComparison:
     remarks: tuple[str, ...] = ()
     doubt: str = ""
     error: str = ""
-    evaluated_keys: frozenset[str] = frozenset()
+    evaluated: frozenset[ChangeEffect] = frozenset()
     responsible: tuple[Culprit, ...] = ()
     assumptions: tuple[Assumption, ...] = ()
 
     def covers(self, change: Change) -> bool:
         """Return whether a changed line of corosync.conf is one of the simulated settings."""
-        key = _KEY.match(change.setting.clause.text)
-        return change.setting.is_used and key is not None and key[0] in self.evaluated_keys
+        return change_effect(change) in self.evaluated
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -107,7 +102,7 @@ class ClusterCheck:
         except ScenarioError as error:
             return ClusterComparison(error=f"the cluster cannot be simulated: {error.problems[0].message}")
         if _behaviour(old) == _behaviour(new):
-            found = replace(found, evaluated_keys=found.evaluated_keys | _SETTING_KEYS)
+            found = replace(found, evaluated=found.evaluated | {ChangeEffect.FAILOVER})
         return replace(found, assumptions=self._assumptions())
 
     @cached_property
@@ -164,7 +159,7 @@ class ClusterCheck:
         faults = tuple(f"{what} does not work for all nodes after the change" for what in _faults(after, new))
         return ClusterComparison(
             remarks=faults or ("all links and votes still work after the change",),
-            evaluated_keys=_SIZE_KEYS if after.is_whole and not faults else frozenset(),
+            evaluated=frozenset({ChangeEffect.PACKET_SIZE} if after.is_whole and not faults else ()),
         )
 
     def _with_failures(
@@ -212,9 +207,9 @@ class ClusterCheck:
             plan = network.mixed_plan(old, new)
             doubts += [] if self.batch.answer(measure_cluster, plan).is_whole else [_MIXED]
         doubts += [_LOAD] if _has_tighter_timers(old, new) else []
-        keys = _SETTING_KEYS | (_SHRINKING_KEYS if new.quorum.wait_for_all else frozenset())
+        effects = {ChangeEffect.FAILOVER} | ({ChangeEffect.SHRINKING} if new.quorum.wait_for_all else set())
         return ClusterComparison(
-            remarks=tuple(remarks), doubt=next(iter(doubts), ""), evaluated_keys=found.evaluated_keys | keys
+            remarks=tuple(remarks), doubt=next(iter(doubts), ""), evaluated=found.evaluated | effects
         )
 
 

@@ -133,7 +133,7 @@ def test_harmful_line_is_not_understood_and_has_a_reason(kind, setting):
         ("ovs", "type: system", Impact.NONE),
         ("corosync", "config_version: 7", Impact.NONE),
         ("corosync", "secauth: on", Impact.ON_CHANGE),
-        ("cman", '<heuristic program="ping -c1 192.0.2.1"/>', Impact.ON_CHANGE),
+        ("cman", '<quorumd><heuristic program="ping -c1 192.0.2.1"/></quorumd>', Impact.ON_CHANGE),
         (
             "cman",
             '<fencedevices>\n<fencedevice name="apc"\n  ipaddr="192.0.2.9"/></fencedevices>',

@@ -4,12 +4,14 @@ from __future__ import annotations
 
 from collections.abc import Container, Iterator
 
+from multicast_harness._internal.diagnostics.diagnosis.corosync_settings import unloaded_settings
 from multicast_harness._internal.diagnostics.diagnosis.fact_index import FactIndex
 from multicast_harness._internal.diagnostics.diagnosis.fact_types.hosts import (
     CorosyncSettings,
     CorosyncUnreachable,
     RouteTable,
 )
+from multicast_harness._internal.diagnostics.diagnosis.fact_types.traffic import CorosyncVersion
 from multicast_harness._internal.diagnostics.diagnosis.facts import Fact
 from multicast_harness._internal.diagnostics.diagnosis.findings import join_names
 from multicast_harness._internal.diagnostics.diagnosis.review.gaps import Gap, GapKind
@@ -25,6 +27,7 @@ from multicast_harness._internal.diagnostics.diagnosis.topics.hosts.host_state i
 )
 from multicast_harness._internal.site.hosts import TUNNELS, is_for_guests
 
+_MAX_LISTED = 3
 _OFF_PATH = "which the cluster does not appear to use"
 
 
@@ -75,11 +78,15 @@ def _is_spare(case: FactIndex, host: HostState, name: str) -> bool:
 
 def _unloaded_file(host: HostState) -> Iterator[Gap]:
     configs = host.all(CorosyncSettings)
-    running = {dict(config.settings).get("totem.config_version") for config in configs if config.is_running}
-    for config in configs:
-        if running and dict(config.settings).get("totem.config_version") not in running:
-            reason = "corosync is running with another config_version than this file has"
-            yield Gap(kind=GapKind.UNEXPLAINED, reason=reason, at=config.at)
+    major = min((version.major for version in host.all(CorosyncVersion)), default=None)
+    daemons = [config for config in configs if config.is_running]
+    for file in (config for config in configs if not config.is_running):
+        # Outputs from several times can include one from before a reload.
+        differences = (unloaded_settings(file, daemon, major) for daemon in daemons)
+        if differing := min(differences, key=len, default=None):
+            details = [f"{key} is {loaded} instead of {own}" for key, (own, loaded) in differing.items()]
+            reason = f"the running corosync differs from this file: {', '.join(details[:_MAX_LISTED])}"
+            yield Gap(kind=GapKind.UNEXPLAINED, reason=reason, at=file.at)
 
 
 def _anomalies(host: HostState, used: Container[str]) -> Iterator[tuple[str, Fact, str]]:

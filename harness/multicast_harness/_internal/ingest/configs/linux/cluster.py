@@ -2,106 +2,60 @@
 
 The parser builds on ``scenario.cluster_config`` and records a status for every line. A line that corosync or
 cman would reject is marked as not understood, and the remaining lines are still used.
+
+Each setting is recorded as a clause, whose context is its section, its name, and the node or link that it
+belongs to. ``clause_key`` returns the first two.
 """
 
 from __future__ import annotations
 
 import re
+from bisect import bisect_right
 from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import replace
+from html import escape
 from pathlib import Path
 
 from multicast_harness._internal.errors import Problem, ScenarioError
 from multicast_harness._internal.ingest.configs.base.line_coverage import (
+    Clause,
     LineCoverage,
-    LineStatus,
-    worst_status,
 )
 from multicast_harness._internal.ingest.configs.base.line_rules import Impact
-from multicast_harness._internal.ingest.configs.linux.decisions import harmless_if, used_if
 from multicast_harness._internal.ingest.configs.linux.links import Host
 from multicast_harness._internal.ingest.outputs.base.networks import is_group
 from multicast_harness._internal.ingest.outputs.base.text import Line
 from multicast_harness._internal.scenario.cluster_config import cluster_conf, corosync_conf
 from multicast_harness._internal.scenario.cluster_config.cluster_conf import Element
-from multicast_harness._internal.scenario.cluster_config.corosync_audit import (
-    MODELLED_VALUES,
-    PLANNED,
-    TIMERS,
-)
 from multicast_harness._internal.scenario.cluster_config.gaps import NOT_MODELLED
 from multicast_harness._internal.scenario.cluster_config.sections import Section, parse
 from multicast_harness._internal.site.cluster import ClusterConfig
+from multicast_harness._internal.site.corosync_keys import CMAN_ROOT, HEADER, Use, find_key
 
 _FILE = Path("cluster")
-_OLD = frozenset({"compatibility"})
-"""Top-level keys that appear in the configuration files of corosync 1 and have no effect on the model."""
 _DECLARATION = re.compile(r"<\?xml[^>]{0,200}>")
 """Matches the XML declaration of a cluster.conf file.
 
 The declaration is valid only at the very start of a file, and is irrelevant once the text has been decoded.
 """
-_USED = re.compile(
-    "|".join(
-        (
-            *(
-                rf"{re.escape(section)}\.(?:{'|'.join(sorted(names))})=.*"
-                for section, names in PLANNED.items()
-            ),
-            *(
-                rf"(?:totem|quorum)[\w.]*\.{key}=(?:{values.pattern})"
-                for key, values in MODELLED_VALUES.items()
-            ),
-            r"(?:totem\.(?:rrp_mode|ip_version|interface\.bindnetaddr)|quorum\.device\.model)=.*|totem\.version=2",
-        )
-    )
-)
-"""Matches the corosync.conf settings that the cluster model uses, written as ``section.key=value``."""
-_HARMLESS = re.compile(
-    r"(?:(?:logging|uidgid)\..*|totem\.(?:config_version|cluster_uuid|token_warning)|compatibility)=.*"
-    r"|resources\.watchdog_device=(?:off)?"
-)
-"""Matches the corosync.conf settings that do not affect cluster traffic.
-
-These are logging, access to the local daemon, a disabled watchdog, and the version of the file.
-"""
-_ON_CHANGE = re.compile(
-    r"(?:totem\.(?:secauth|crypto_\w+|keyfile|threads|clear_node_high_bit)|(?:service|aisexec|amf|system)\..*)=.*"
-    r"|quorum\.device\.heuristics\.exec_.*"
-    r"|quorum\.device\.net\.(?:tls|force_ip_version)=.*"
-)
-"""Matches the corosync.conf settings that matter only when they are changed.
-
-These are encryption, process settings and quorum heuristics. A change can prevent a node from joining the
-cluster.
-"""
-_USED_SECTIONS = frozenset({"totem", "interface", "member", "nodelist", "node", "quorum", "device", "net"})
-_ATTRIBUTES = {
-    "cluster": re.compile("name|config_version|alias"),
-    "cman": re.compile("transport|broadcast|port|expected_votes|two_node|keyfile|debug"),
-    "multicast": re.compile("addr|ttl|port"),
-    "altmulticast": re.compile("addr|ttl|port"),
-    "totem": re.compile("|".join(("version", "netmtu", "rrp_mode", "token_coefficient", *TIMERS))),
-    "clusternode": re.compile("name|nodeid|votes"),
-    "altname": re.compile("name"),
+_IDENTIFYING_KEYS = {
+    "nodelist.node": ("name", "nodeid", "ring0_addr"),
+    "totem.interface": ("linknumber", "ringnumber"),
 }
-"""Maps each cluster.conf element that the parser uses to a pattern for the element's known attributes.
-
-A known attribute is either stored or has no effect on cluster traffic.
-"""
-_HARMLESS_ELEMENTS = frozenset(
-    {"fence", "unfence", "fencedevices", "fence_daemon", "fence_xvmd", "logging", "rm", "dlm", "gfs_controld"}
-)
-"""The cluster.conf elements that do not affect cluster traffic, including everything nested in them.
-
-They configure fencing, logging and the services on top of the membership layer.
-"""
-_COMMENT = re.compile(r"<!--.*?(?:-->|\Z)", re.DOTALL)
+"""The keys that tell repeated sections of corosync.conf apart, in order of preference."""
+_ATTRIBUTE = re.compile(r"""([^\s=<>"']+)\s*=\s*(?:"[^"]*"|'[^']*')|>""")
+"""Matches an attribute or the end of a start tag."""
 _CLUSTER_SUBJECT = "cluster configuration"
 """The name recorded instead of an interface name for the lines of a cluster configuration.
 
 Cluster settings apply to no particular interface. The planner reports the cluster settings that it ignores.
 """
+
+
+def clause_key(clause: Clause) -> tuple[str, str]:
+    """Return the section and the name of a cluster setting. Both are empty for a line that was not parsed."""
+    section, name = clause.context[:2] if len(clause.context) > 1 else ("", "")
+    return section, name
 
 
 def read_corosync(host: Host, lines: Sequence[Line]) -> None:
@@ -110,9 +64,8 @@ def read_corosync(host: Host, lines: Sequence[Line]) -> None:
     root = parse("\n".join(line.text for line in lines), _FILE, problems)
     config = corosync_conf.examine(root, _FILE, problems)
     _corosync_lines(host.ledger, lines, root)
-    remarks = [
-        remark for remark in config.remarks if lines[remark.line - 1].text.split(":")[0].strip() not in _OLD
-    ]
+    known = {entry.line for entry in root.entries if find_key("", entry.key)}  # Only corosync 1 reads them.
+    remarks = [remark for remark in config.remarks if remark.line not in known]
     _report_problems(host.ledger, lines, (*problems, *remarks, *_invalid_groups(root)))
     rejections = tuple(replace(rule, line=lines[rule.line - 1].number) for rule in config.rejections)
     _take(host, lines, replace(config, rejections=rejections))
@@ -135,22 +88,40 @@ def _corosync_lines(ledger: LineCoverage, lines: Sequence[Line], root: Section) 
     for line in lines:
         if line.text.strip() == "}" or line.text.lstrip().startswith("#"):
             ledger.mark_irrelevant(line)
-    waiting = [("", root)]
-    for path, section in waiting:
-        waiting.extend((f"{path}{below.name}.", below) for below in section.sections)
-        if path:
-            is_used = section.name in _USED_SECTIONS
-            ledger.note(lines[section.line - 1], LineStatus.USED if is_used else LineStatus.WITHOUT_INFLUENCE)
+    for path, section in (("", root), *root.walk()):
+        identity = next(filter(None, map(section.last, _IDENTIFYING_KEYS.get(path, ()))), None)
+        label = "0" if identity is None else identity.value
+        if path and _use(path, HEADER) is Use.MODELLED:
+            header = Clause((path, HEADER, label), f"{section.name} {{")
+            _record(ledger, lines[section.line - 1], [(header, Use.MODELLED)])
+        elif path:
+            ledger.mark_irrelevant(lines[section.line - 1])
         for entry in section.entries:
-            setting, line = f"{path}{entry.key}={entry.value}", lines[entry.line - 1]
-            if _ON_CHANGE.fullmatch(setting):
-                ledger.assess(line, Impact.ON_CHANGE, NOT_MODELLED)
-            elif _USED.fullmatch(setting):
-                ledger.mark_used(line)
-            elif _HARMLESS.fullmatch(setting):
-                ledger.mark_irrelevant(line)
-            else:
-                ledger.mark_not_understood(line, NOT_MODELLED)
+            # The names of all nodes share a context, so that a change in their order is detected.
+            owner = () if path == "nodelist.node" and entry is identity else (label,)
+            clause = Clause((path, entry.key, *owner), f"{entry.key}: {entry.value}")
+            _record(ledger, lines[entry.line - 1], [(clause, _use(path, entry.key, entry.value))])
+
+
+def _use(section: str, name: str, value: str = "") -> Use:
+    key = find_key(section, name)
+    return Use.UNMODELLED if key is None else key.use_of(value)
+
+
+def _record(ledger: LineCoverage, line: Line, settings: Sequence[tuple[Clause, Use]]) -> None:
+    """Record the settings of a line, and give the line the status of the least supported setting."""
+    for clause, use in settings:
+        if use is not Use.IRRELEVANT:
+            ledger.record(line, clause.text, clause.context)
+    uses = {use for _, use in settings}
+    if Use.UNMODELLED in uses:
+        ledger.mark_not_understood(line, NOT_MODELLED)
+    elif Use.MODELLED in uses:
+        ledger.mark_used(line)
+    elif Use.NEUTRAL in uses:
+        ledger.assess(line, Impact.ON_CHANGE, NOT_MODELLED)
+    else:
+        ledger.mark_irrelevant(line)
 
 
 def _report_problems(ledger: LineCoverage, lines: Sequence[Line], problems: Iterable[Problem]) -> None:
@@ -202,43 +173,39 @@ def read_cman(host: Host, lines: Sequence[Line]) -> None:
         _report_problems(host.ledger, lines, error.problems)
         return
     config = cluster_conf.examine(root, _FILE, problems)
-    _element_lines(host.ledger, lines, root)
-    for line in (lines[heuristic.line - 1] for heuristic in root.find("heuristic")):
-        if len(re.findall(r"<\w", line.text)) == 1:
-            host.ledger.assess(line, Impact.ON_CHANGE, NOT_MODELLED)
+    _element_lines(host.ledger, lines, root, text)
     _report_problems(host.ledger, lines, (*problems, *config.remarks))
     _take(host, lines, config)
 
 
-def _element_fates(root: Element) -> Iterator[tuple[int, LineStatus]]:
-    """Yield the line number and the coverage status of each XML element in cluster.conf."""
-    waiting = [(root, False)]
-    for element, is_inside_harmless in waiting:
-        is_harmless = is_inside_harmless or element.name in _HARMLESS_ELEMENTS
-        waiting.extend((child, is_harmless) for child in element.children)
-        known = None if is_harmless else _ATTRIBUTES.get(element.name)
-        if known is None:
-            yield element.line, harmless_if(is_harmless or element.name == "clusternodes")
-        else:
-            yield element.line, used_if(all(map(known.fullmatch, element.attributes)))
+def _element_lines(ledger: LineCoverage, lines: Sequence[Line], root: Element, text: str) -> None:
+    """Record each attribute of cluster.conf on the line on which it appears."""
+    settings: dict[int, list[tuple[Clause, Use]]] = {}
+    starts = [0, *(match.end() for match in re.finditer("\n", text))]
+    node = ""
+    for path, element in root.walk():
+        node = element.attributes.get("name", "") if element.name == "clusternode" else node
+        owner = (node,) if path.startswith(f"{CMAN_ROOT}.clusternodes.") else ()
+        if not element.attributes and find_key(path) is None:
+            unknown = Clause((path, HEADER, *owner), f"<{element.name}/>")
+            settings.setdefault(element.line, []).append((unknown, Use.UNMODELLED))
+        numbers = _attribute_lines(text, starts, element)
+        for name, value in element.attributes.items():
+            # The names of all nodes share a context, so that a change in their order is detected.
+            context = (
+                (path, name) if (element.name, name) == ("clusternode", "name") else (path, name, *owner)
+            )
+            clause = Clause(context, f'<{element.name} {name}="{escape(value)}"/>')
+            settings.setdefault(numbers.get(name, element.line), []).append((clause, _use(path, name, value)))
+    for number, line in enumerate(lines, 1):
+        _record(ledger, line, settings.get(number, ()))
 
 
-def _element_lines(ledger: LineCoverage, lines: Sequence[Line], root: Element) -> None:
-    """Record the coverage status of each line of cluster.conf.
-
-    If a start tag spans several lines, all of them get the status of the first line.
-    """
-    fates: dict[int, LineStatus] = {}
-    for number, fate in _element_fates(root):
-        fates[number] = worst_status((fate, fates.get(number, fate)))
-    text = _COMMENT.sub(lambda comment: "\n" * comment[0].count("\n"), "\n".join(line.text for line in lines))
-    above: Line | None = None
-    for number, (line, code) in enumerate(zip(lines, text.split("\n"), strict=True), 1):
-        if above is not None and number not in fates and code.partition("<")[0].strip():
-            ledger.mark_continuation(line, above)
-            continue
-        fate = fates.get(number, LineStatus.WITHOUT_INFLUENCE)
-        if above is not None and "=" in code.partition("<")[0]:
-            fate = worst_status((fate, ledger.fate(above)))
-        ledger.note(line, fate, NOT_MODELLED if fate is LineStatus.NOT_UNDERSTOOD else "")
-        above = line if number in fates else above
+def _attribute_lines(text: str, starts: Sequence[int], element: Element) -> dict[str, int]:
+    """Return the line number of each attribute. ``starts`` holds the offset of each line in the text."""
+    numbers = {}
+    for match in _ATTRIBUTE.finditer(text, starts[element.line - 1] + element.column - 1):
+        if match[1] is None:
+            break
+        numbers[match[1]] = bisect_right(starts, match.start())
+    return numbers

@@ -8,19 +8,22 @@ from collections.abc import Iterator, Sequence
 from dataclasses import replace
 
 from multicast_harness._internal.assumptions import Assumption
+from multicast_harness._internal.ingest.configs.linux.cluster import clause_key
 from multicast_harness._internal.ingest.configs.read import Configuration
+from multicast_harness._internal.ingest.draft.progress import quote
+from multicast_harness._internal.secrets import redact_lines
 from multicast_harness._internal.site.cluster import ClusterConfig, Transport
-from multicast_harness._internal.workflows.rollout.cluster_check import ClusterComparison
+from multicast_harness._internal.site.corosync_keys import CMAN_ROOT, HEADER, ChangeEffect
+from multicast_harness._internal.workflows.rollout.cluster_check import ClusterComparison, change_effect
 from multicast_harness._internal.workflows.rollout.line_diff import Change, Unverified
 
 _SNOOPING = re.compile(r"(?:mc|multicast[-_ .]?|mcast[-_])(?:vlan[-_])?(?:snoop|querier)", re.IGNORECASE)
-_WORKLOAD = re.compile(r"(?:transport|mcastaddr|mcastport|netmtu) ?:")
 _DEFAULT_TOKEN_MS = {"corosync": 3000, "cman": 10_000}
 """The default token timeout of corosync and cman, in milliseconds.
 
 Each value is the longest default in any release of the program.
 """
-_TOKEN = re.compile(r'token ?: *\d+|<totem token="\d+" ?/>')
+_TOKEN_KEYS = frozenset({("totem", "token"), (f"{CMAN_ROOT}.totem", "token")})
 _NOT_EVALUATED = "this cluster setting is not evaluated"
 
 
@@ -31,9 +34,22 @@ def is_snooping_change(change: Change) -> bool:
     return change.setting.is_used and _SNOOPING.search(change.setting.clause.text) is not None
 
 
-def is_workload_change(change: Change) -> bool:
-    """Whether a line of corosync.conf sets the transport, the group, the port or the packet size."""
-    return change.setting.is_used and _WORKLOAD.match(change.setting.clause.text) is not None
+def _is_workload_change(change: Change) -> bool:
+    return change_effect(change) is ChangeEffect.TRAFFIC
+
+
+def _changed_clauses(changes: Sequence[Change]) -> Iterator[Change]:
+    """Yield the changes, with only the changed attributes for a line of cluster.conf.
+
+    If one attribute changes the status of its line, the others appear as both removed and added.
+    """
+    kinds = {(change.kind, change.setting.clause) for change in changes}
+    for change in changes:
+        clause = change.setting.clause
+        if not clause_key(clause)[0].startswith(CMAN_ROOT):
+            yield change
+        elif not {("removed", clause), ("added", clause)} <= kinds:
+            yield replace(change, text=quote(redact_lines([clause.text])[0]))
 
 
 def unverified_cluster_lines(
@@ -49,6 +65,7 @@ def unverified_cluster_lines(
     ``has_workload`` is true if the old and new configurations were both simulated with the cluster's real
     traffic. ``cluster`` is the result of simulating corosync itself.
     """
+    changes = list(_changed_clauses(changes))
     if cluster is not None and not cluster.error and (added := _lines_of_new_links(old, new, changes)):
         yield from (
             change.unverified("a new corosync link only adds a path").out_of_scope() for change in added
@@ -60,12 +77,12 @@ def unverified_cluster_lines(
             yield from (change.unverified(cluster.doubt) for change in changes if cluster.covers(change))
         changes = [change for change in changes if not cluster.covers(change)]
         new = replace(new, device=replace(new.device, cluster=old.device.cluster))
-    if has_workload and old.device.cluster is not None and any(map(is_workload_change, changes)):
+    if has_workload and old.device.cluster is not None and any(map(_is_workload_change, changes)):
         reason = "all nodes must be restarted together to use the new setting"
         yield from (
-            change.unverified(reason).out_of_scope() for change in changes if is_workload_change(change)
+            change.unverified(reason).out_of_scope() for change in changes if _is_workload_change(change)
         )
-        changes = [change for change in changes if not is_workload_change(change)]
+        changes = [change for change in changes if not _is_workload_change(change)]
         new = replace(new, device=replace(new.device, cluster=old.device.cluster))
     if (
         cluster is None
@@ -73,7 +90,7 @@ def unverified_cluster_lines(
         and new.device.cluster
         and _raises_token(old.device.cluster, new.device.cluster, new)
     ):
-        changes = [change for change in changes if not _TOKEN.fullmatch(change.setting.clause.text)]
+        changes = [change for change in changes if clause_key(change.setting.clause) not in _TOKEN_KEYS]
         times = replace(new.device.cluster.times, token_s=old.device.cluster.times.token_s)
         unchanged = replace(new.device.cluster, token_ms=old.device.cluster.token_ms, times=times)
         new = replace(new, device=replace(new.device, cluster=unchanged))
@@ -95,14 +112,16 @@ def _lines_of_new_links(old: Configuration, new: Configuration, changes: Sequenc
         return []
     complete = set.intersection(*({number for number, _ in node.addresses} for node in after.nodes))
     numbers = complete - {number for node in before.nodes for number, _ in node.addresses}
-    patterns = [
-        re.compile(rf"ring{number}_addr ?:|interface {number} (?:interface \{{|linknumber ?:)")
-        for number in numbers
-    ]
-    added = (change for change in changes if change.kind == "added")
-    return [
-        change for change in added if any(pattern.search(str(change.setting.clause)) for pattern in patterns)
-    ]
+    addresses = {("nodelist.node", f"ring{number}_addr") for number in numbers}
+    sections = {
+        ("totem.interface", name, str(number)) for number in numbers for name in (HEADER, "linknumber")
+    }
+    added = []
+    for change in changes:
+        clause = change.setting.clause
+        if change.kind == "added" and (clause_key(clause) in addresses or clause.context in sections):
+            added.append(change)
+    return added
 
 
 def _raises_token(old: ClusterConfig, new: ClusterConfig, file: Configuration) -> bool:
@@ -111,7 +130,7 @@ def _raises_token(old: ClusterConfig, new: ClusterConfig, file: Configuration) -
     A longer token timeout only delays failure detection. Return False if the file sets a consensus timeout,
     because that timeout would also have to increase.
     """
-    if any("consensus" in line.text for line in file.ledger.lines):
+    if new.times.consensus_s is not None:
         return False
     default_ms = _DEFAULT_TOKEN_MS.get(file.platform.name, math.inf)
     return (new.token_ms or 0) > (old.token_ms or default_ms)

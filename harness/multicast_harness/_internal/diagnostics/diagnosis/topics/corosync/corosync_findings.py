@@ -2,13 +2,16 @@
 
 from __future__ import annotations
 
-import re
 from collections import Counter
 from collections.abc import Iterator, Mapping, Sequence
 
-from multicast_harness._internal.diagnostics.diagnosis.canonical import canonical_settings
 from multicast_harness._internal.diagnostics.diagnosis.cause_types import FaultSite
 from multicast_harness._internal.diagnostics.diagnosis.cluster_location import parse_ip_address
+from multicast_harness._internal.diagnostics.diagnosis.corosync_settings import (
+    canonical_settings,
+    compare_settings,
+    setting_row,
+)
 from multicast_harness._internal.diagnostics.diagnosis.fact_index import FactIndex
 from multicast_harness._internal.diagnostics.diagnosis.fact_types.event_kinds import EventKind
 from multicast_harness._internal.diagnostics.diagnosis.fact_types.hosts import (
@@ -40,13 +43,10 @@ from multicast_harness._internal.diagnostics.diagnosis.topics.hosts.host_paths i
     stopped_units,
 )
 from multicast_harness._internal.diagnostics.diagnosis.topics.hosts.host_state import HostState, host_states
+from multicast_harness._internal.site.corosync_keys import Trait
 
 _VERSION = "totem.config_version"
 _CRYPTO = ("totem.crypto_cipher", "totem.crypto_hash")
-_SEPARATING = re.compile(
-    r"totem\.(?:transport|cluster_name|ip_version|config_version|interface\..*)|node\..*\.ring\d_addr"
-)
-"""Matches the settings for which a mismatch can keep a node out of the cluster or keep a link down."""
 _MAX_LISTED = 3
 
 
@@ -93,7 +93,7 @@ def _differences(
             groups, key=lambda key: (len({config.where for config in groups[key]}), _version(dict(key)))
         )
         for settings, members in groups.items():
-            if differing := _compare(dict(settings), dict(usual)):
+            if differing := compare_settings(dict(settings), dict(usual)):
                 found += [(config, groups[usual], differing) for config in members]
     return found
 
@@ -102,15 +102,9 @@ def _version(settings: Mapping[str, str]) -> int:
     return int(settings[_VERSION]) if settings.get(_VERSION, "").isdecimal() else 0
 
 
-def _compare(own: Mapping[str, str], usual: Mapping[str, str]) -> dict[str, tuple[str, str]]:
-    """Return the values that differ. Sections missing from either side are skipped as not pasted."""
-    sections = {key.partition(".")[0] for key in own} & {key.partition(".")[0] for key in usual}
-    keys = sorted(key for key in own.keys() | usual.keys() if key.partition(".")[0] in sections)
-    return {
-        key: (own.get(key, "not set"), usual.get(key, "not set"))
-        for key in keys
-        if own.get(key) != usual.get(key)
-    }
+def _is_separating(key: str) -> bool:
+    row = setting_row(key)
+    return row is not None and Trait.SEPARATING in row.traits
 
 
 def _has_lost_contact(case: FactIndex, name: str) -> bool:
@@ -151,7 +145,7 @@ def find_differing_settings(case: FactIndex) -> Iterator[Graded]:
     """Find nodes whose corosync configuration differs from the majority, ignoring encryption settings."""
     for config, usual, differing in case.derived(_differences):
         plain = {key: values for key, values in differing.items() if key not in _CRYPTO}
-        is_separating = any(map(_SEPARATING.fullmatch, plain))
+        is_separating = any(map(_is_separating, plain))
         is_affected = any(_has_lost_contact(case, other.where) for other in (config, *usual))
         if is_separating or (plain and not config.is_running):
             weight = (Weight.PROVES if is_affected else Weight.POINTS) if is_separating else Weight.SUGGESTS
