@@ -8,7 +8,7 @@ from multicast_harness import shipped
 from multicast_harness._internal.reporting.html.vocabulary import WORD_LIST, words_in
 
 ROOT = WORD_LIST.parents[2]
-NOT_IN_REPORTS = {"cli", "diagnostics", "ingest", "kernels", "secrets.py"}
+NOT_IN_REPORTS = {"cli", "diagnostics", "ingest", "kernels", "secrets"}
 """The packages and modules whose strings never appear in an anonymised report."""
 FORMAT_MODULES = {"re", "struct"}
 """The modules whose arguments are patterns, not text."""

@@ -11,7 +11,7 @@ from multicast_harness._internal.ingest.kernel_state.documents import (
     share_unknown_keys,
 )
 from multicast_harness._internal.scenario.cluster_config.corosync_safety import unsafe_lines
-from multicast_harness._internal.secrets import scrub_firewall
+from multicast_harness._internal.secrets import redact_rules
 
 NFT, SAVE, NODE = "nft list ruleset", "iptables-nft-save -c", "commands/node.json"
 
@@ -98,12 +98,12 @@ def test_documents_contain_no_free_text():
     "line",
     [
         "create a hash:ip family inet comment bucketsize 12",
-        '-A INPUT -j LOG --log-prefix "rule # 4 "',
-        'log prefix "no comment here" drop',
+        'iifname "a # b" drop',
+        'ct helper "no comment here" drop',
     ],
 )
 def test_scrubbing_keeps_flags_and_other_strings(line):
-    assert scrub_firewall(line) == line
+    assert redact_rules(line) == line
 
 
 @pytest.mark.parametrize(

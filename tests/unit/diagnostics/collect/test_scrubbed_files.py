@@ -9,11 +9,11 @@ from multicast_harness._internal.ingest.configs.base.line_coverage import LineSt
 from multicast_harness._internal.ingest.configs.read import read
 from multicast_harness._internal.secrets import (
     redact,
-    scrub_configuration,
-    scrub_firewall,
-    scrub_interfaces,
-    scrub_log,
-    scrub_messages,
+    redact_links,
+    redact_log,
+    redact_output,
+    redact_rules,
+    redact_settings,
 )
 
 SECRET = "hunter2"
@@ -47,7 +47,7 @@ KEY = "yAnz5TFlXXJte14tji3zlMNqhd2rYUIgJBgB3fBmk0A="
     ids=lambda text: text[:20],
 )
 def test_configuration_secrets_are_removed(text):
-    result = scrub_configuration(text)
+    result = redact_settings(text)
     assert SECRET not in result
     assert KEY[:8] not in result
     assert result.count("\n") == text.count("\n")
@@ -69,12 +69,12 @@ def test_configuration_secrets_are_removed(text):
     ids=lambda text: text[:20],
 )
 def test_other_settings_are_unchanged(text):
-    assert scrub_configuration(text) == text
+    assert redact_settings(text) == text
 
 
 def test_settings_after_a_secret_are_kept():
-    assert scrub_configuration("KEY=a\nMTU=9000") == "KEY=<hidden>\nMTU=9000"
-    assert scrub_configuration(" key: a\n   token: 1") == " key: <hidden>\n   token: 1"
+    assert redact_settings("KEY=a\nMTU=9000") == "KEY=<hidden>\nMTU=9000"
+    assert redact_settings(" key: a\n   token: 1") == " key: <hidden>\n   token: 1"
 
 
 def test_netplan_remains_valid_yaml():
@@ -96,7 +96,7 @@ network:
         - keys: {{public: abc, shared: {SECRET}}}
           endpoint: 10.0.0.1:51820
 """
-    result = scrub_configuration(text)
+    result = redact_settings(text)
     assert SECRET not in result
     network = yaml.safe_load(result)["network"]
     assert network["wifis"]["wlan0"]["mtu"] == 1400
@@ -120,7 +120,7 @@ network:
     ],
 )
 def test_log_secrets_are_removed(message):
-    result = scrub_log(f"first\nMar  1 10:00:00 n1 daemon[7]: {message}\nlast\n")
+    result = redact_output(f"first\nMar  1 10:00:00 n1 daemon[7]: {message}\nlast\n")
     assert SECRET not in result
     assert result.startswith("first\nMar  1 10:00:00 n1 daemon[7]: ")
     assert result.endswith("\nlast\n")
@@ -139,21 +139,21 @@ def test_log_secrets_are_removed(message):
 )
 def test_other_log_messages_are_unchanged(message):
     line = f"2026-03-01T10:00:00.123456+0100 secrets-01 corosync[7]:   {message}\n"
-    assert scrub_log(line) == line
+    assert redact_output(line) == line
 
 
 def test_interface_aliases_are_removed_from_both_formats():
     links = [{"ifname": "bond0", "ifalias": f'a "{SECRET}"', "xmit_hash_policy": "layer2", "actor_key": 9}]
-    assert json.loads(scrub_interfaces(json.dumps(links))) == [{**links[0], "ifalias": "<hidden>"}]
-    assert scrub_interfaces(f"2: eth0: <UP>\n    alias {SECRET}\n") == "2: eth0: <UP>\n    alias <hidden>\n"
+    assert json.loads(redact_links(json.dumps(links))) == [{**links[0], "ifalias": "<hidden>"}]
+    assert redact_links(f"2: eth0: <UP>\n    alias {SECRET}\n") == "2: eth0: <UP>\n    alias <hidden>\n"
 
 
 def test_firewall_rules_keep_their_meaning():
     rule = "-A INPUT -p udp -m comment --comment {} -j DROP\n# Completed\n"
     for comment in (SECRET, f'"password {SECRET}"'):
-        assert scrub_firewall(rule.format(comment)) == rule.format('"<hidden>"')
-    assert scrub_firewall(f'udp dport 1 drop comment "{SECRET}"') == 'udp dport 1 drop comment "<hidden>"'
-    assert scrub_firewall(f"22 ALLOW IN Anywhere # {SECRET}") == "22 ALLOW IN Anywhere # <hidden>"
+        assert redact_rules(rule.format(comment)) == rule.format('"<hidden>"')
+    assert redact_rules(f'udp dport 1 drop comment "{SECRET}"') == 'udp dport 1 drop comment "<hidden>"'
+    assert redact_rules(f"22 ALLOW IN Anywhere # {SECRET}") == "22 ALLOW IN Anywhere # <hidden>"
 
 
 HOSTS, INTERFACES = "/etc/hosts", "/etc/network/interfaces"
@@ -240,8 +240,8 @@ def test_moscow_time_zone_is_not_mistaken_for_key():
 )
 def test_arguments_of_command_lines_in_logs_are_hidden(message, expected):
     line = f"Mar  1 10:00:00 n1 Keepalived_vrrp[7]: {message.format(SECRET)}"
-    assert scrub_messages(line).endswith(expected)
-    assert SECRET not in scrub_messages(line) + redact(line)
+    assert redact_log(line).endswith(expected)
+    assert SECRET not in redact_log(line) + redact(line)
 
 
 @pytest.mark.parametrize(
@@ -257,9 +257,9 @@ def test_arguments_of_command_lines_in_logs_are_hidden(message, expected):
 )
 def test_log_messages_without_arguments_are_unchanged(message):
     line = f"Mar  1 10:00:00 n1 daemon[7]: {message}"
-    assert scrub_messages(line) == line
+    assert redact_log(line) == line
 
 
 @pytest.mark.parametrize("value", ['"/opt/up -a {}"', "$(lookup {})", "`lookup {}`"])
 def test_arguments_of_command_lines_in_settings_are_hidden(value):
-    assert SECRET not in scrub_configuration(f"POST_UP={value.format(SECRET)}")
+    assert SECRET not in redact_settings(f"POST_UP={value.format(SECRET)}")

@@ -46,7 +46,7 @@ OWN = (
 IN_ZIP_FILES = (
     "__init__.py",
     "files.py",
-    "secrets.py",
+    "secrets",
     "terminal.py",
     "text.py",
     "assumptions.py",

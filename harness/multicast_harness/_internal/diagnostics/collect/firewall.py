@@ -12,7 +12,7 @@ from dataclasses import replace
 
 from multicast_harness._internal.diagnostics.collect.items import Ask, Command, Item, run_commands
 from multicast_harness._internal.diagnostics.collect.node import Node
-from multicast_harness._internal.secrets import scrub_firewall
+from multicast_harness._internal.secrets import redact_rules
 
 _Skipped = tuple[str, str] | None
 _TOOLS = ("iptables", "ip6tables", "ebtables")
@@ -39,7 +39,7 @@ def collect_firewall(ask: Ask, node: Node) -> Iterator[Item]:
 
 
 def _command(name: str, line: str, skipped: _Skipped) -> Command:
-    return Command(name=name, line=line, scrub=scrub_firewall, skipped=skipped)
+    return Command(name=name, line=line, scrub=redact_rules, skipped=skipped)
 
 
 def _skip_unless_loaded(node: Node, *modules: str) -> _Skipped:

@@ -8,7 +8,7 @@ from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass, field
 from typing import Any
 
-from multicast_harness._internal.secrets import scrub_log
+from multicast_harness._internal.secrets import redact_output
 
 Message = dict[str, Any]
 Ask = Callable[[list[Message]], list[Message]]
@@ -51,7 +51,7 @@ class Command:
 
     name: str
     line: str
-    scrub: Scrubber = scrub_log
+    scrub: Scrubber = redact_output
     environment: Mapping[str, str] = field(default_factory=dict)
     accepted_codes: tuple[int, ...] = (0,)
     is_cluster_tool: bool = False
@@ -81,7 +81,7 @@ def file_texts(reply: Message) -> dict[str, str]:
 
 def summarise(message: str) -> str:
     """Return an error message as one short line without secrets."""
-    return " ".join(scrub_log(message).split())[:_MAX_DETAIL]
+    return " ".join(redact_output(message).split())[:_MAX_DETAIL]
 
 
 def file_items(pattern: str, reply: Message, scrub: Scrubber) -> list[Item]:

@@ -23,7 +23,7 @@ from multicast_harness._internal.diagnostics.collect.items import (
     summarise,
 )
 from multicast_harness._internal.diagnostics.collect.node import Node
-from multicast_harness._internal.secrets import scrub_messages
+from multicast_harness._internal.secrets import redact_log
 
 _TIMEOUT_S = 60.0
 _SYSLOG_FILES = ("/var/log/syslog", "/var/log/messages")
@@ -145,7 +145,7 @@ def _read(ask: Ask, node: Node, path: str, source: _Source, since: datetime, lim
         recent = _oldest_first(text) if is_journal else _lines_since(text, since, node.time)
         if source.file and len(recent) < len(text):  # only lines older than --since were cut
             status, detail = "ok", ""
-        text = scrub_messages(recent)
+        text = redact_log(recent)
     return Item(
         path=path,
         file=source.file,

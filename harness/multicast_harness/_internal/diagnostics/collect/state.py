@@ -8,12 +8,6 @@ import shlex
 from collections.abc import Iterator, Sequence
 from dataclasses import replace
 
-from multicast_harness._internal.diagnostics.collect.allowlists import (
-    scrub_firewall_file,
-    scrub_hosts,
-    scrub_interfaces_file,
-    scrub_keepalived,
-)
 from multicast_harness._internal.diagnostics.collect.items import (
     Ask,
     Command,
@@ -26,37 +20,14 @@ from multicast_harness._internal.diagnostics.collect.items import (
     run_commands,
 )
 from multicast_harness._internal.diagnostics.collect.node import Node
-from multicast_harness._internal.secrets import scrub_configuration, scrub_interfaces
+from multicast_harness._internal.secrets import FILE_FORMATS, redact_links, redact_settings
 
-_CONFIGURATIONS = (
-    "/etc/corosync/corosync.conf",
-    "/etc/pve/corosync.conf",
-    "/etc/pve/ha/resources.cfg",
-    "/etc/netplan/*.yaml",
-    "/etc/systemd/network/*.network",
-    "/etc/systemd/network/*.netdev",
-    "/etc/systemd/network/*.link",
-    "/etc/systemd/network/*.d/*.conf",
-    "/etc/NetworkManager/system-connections/*",
-    "/etc/sysconfig/network-scripts/ifcfg-*",
-    "/etc/sysconfig/network/ifcfg-*",
-)
 _KERNEL_FILES = (
     *(f"/proc/net/{name}" for name in ("igmp", "igmp6", "mcfilter", "mcfilter6", "snmp", "snmp6")),
     *(f"/proc/net/{name}" for name in ("udp", "udp6", "softnet_stat", "dev", "vlan/config", "bonding/*")),
     *(f"/proc/{name}" for name in ("uptime", "loadavg", "meminfo", "pressure/*")),
 )  # fmt: skip
-_FILES: dict[str, Scrubber] = {
-    **dict.fromkeys(_CONFIGURATIONS, scrub_configuration),
-    "/etc/pve/firewall/cluster.fw": scrub_firewall_file,
-    "/etc/pve/local/host.fw": scrub_firewall_file,
-    "/etc/network/interfaces": scrub_interfaces_file,
-    "/etc/network/interfaces.d/*": scrub_interfaces_file,
-    "/etc/keepalived/keepalived.conf": scrub_keepalived,
-    "/etc/keepalived/conf.d/*.conf": scrub_keepalived,
-    "/etc/hosts": scrub_hosts,
-    **dict.fromkeys(_KERNEL_FILES, str),
-}
+_FILES: dict[str, Scrubber] = {**FILE_FORMATS, **dict.fromkeys(_KERNEL_FILES, str)}
 _SYSCTLS = (
     "net/core/*mem_*", "net/core/netdev_max_backlog", "net/core/netdev_budget",
     "net/ipv4/igmp_*", "net/ipv4/icmp_echo_ignore_*", "net/ipv4/ip_forward", "net/ipv4/ip_no_pmtu_disc",
@@ -161,7 +132,7 @@ def collect_sysctls(ask: Ask, patterns: Sequence[str]) -> Item:
 
 def collect_network(ask: Ask, node: Node) -> Iterator[Item]:
     """Yield the state of the interfaces, bridges, routes, sockets and adapters."""
-    commands = [Command(name=name, line=line, scrub=scrub_interfaces) for name, line in _IPROUTE.items()]
+    commands = [Command(name=name, line=line, scrub=redact_links) for name, line in _IPROUTE.items()]
     while commands:
         items = run_commands(ask, commands)
         retries = [_older_form(command, item) for command, item in zip(commands, items, strict=True)]
@@ -217,13 +188,13 @@ def collect_cluster(ask: Ask, node: Node) -> list[Item]:
         Command(
             name="corosync-cmapctl.txt",
             line="corosync-cmapctl",
-            scrub=scrub_configuration,
+            scrub=redact_settings,
             is_cluster_tool=True,
         ),
         Command(
             name="corosync-qdevice-tool.txt",
             line="corosync-qdevice-tool -s -v",
-            scrub=scrub_configuration,
+            scrub=redact_settings,
             is_cluster_tool=True,
             skipped=None if has_device else ("absent", "corosync.conf has no quorum device"),
         ),

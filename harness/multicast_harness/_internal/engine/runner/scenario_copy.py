@@ -14,9 +14,8 @@ from collections.abc import Iterator
 from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
-from multicast_harness._internal.plan.serialize.keys import redact_file
 from multicast_harness._internal.scenario.source.decoding import decode, normalise_pasted_text
-from multicast_harness._internal.secrets import HIDDEN, redact, redact_command
+from multicast_harness._internal.secrets import HIDDEN, redact, redact_command, redact_file
 
 if TYPE_CHECKING:
     import yaml

@@ -10,7 +10,7 @@ from multicast_harness._internal.assumptions import Assumption
 from multicast_harness._internal.ingest.configs.base.line_coverage import LineCoverage
 from multicast_harness._internal.ingest.configs.read import Configuration
 from multicast_harness._internal.ingest.draft.model import Draft, DraftNode, DraftSwitch
-from multicast_harness._internal.secrets import HIDDEN, redact, redact_lines
+from multicast_harness._internal.secrets import HIDDEN, redact, redact_lines, redact_rules
 
 _CABLING_WORD = re.compile(
     r"(?:eth|eno|enp|ens|em|bond|vmbr|nic|lan|ilo|port|po|ae|ge|xe|gi|te)-?\d[\d/.fsp]{0,9}|\d{1,2}|[-=<>#*|/]+"
@@ -22,9 +22,6 @@ _KEYWORDS = re.compile(
     r"|interface \S+(?: [\d/.:]+$)?|(?:no |undo |set )?/?[a-z][a-z-]*\d?(?: [a-z][a-z-]*){0,2}(?=[\s;=]|$))?"
 )
 _DESCRIBES_VLANS = frozenset({"comware", "comware-5", "huawei"})
-_LOG_PREFIX = re.compile(
-    r'(--(?:nf|u)?log-prefix|(?<= )prefix) +(?:"(?:[^"\\\n]|\\.)*"|[^\s"]+(?= -|$))', re.MULTILINE
-)
 _PUNCTUATION = "\"'()[]<>,;:*="
 _QUOTED = re.compile(r"""(?<!\w)(['"])(.+?)(?:\1(?!\w)|$)""")
 
@@ -140,15 +137,14 @@ def redact_draft(draft: Draft, configurations: Sequence[Configuration]) -> Draft
         )
 
     def host(node: DraftNode) -> DraftNode:
-        firewall = _without_log_prefixes(node.firewall)
+        firewall = _redact_firewall(node.firewall)
         return replace(node, why=comment(node.why), firewall=firewall, nics=tuple(map(host, node.nics)))
 
     return replace(
         draft,
         why_vlan=without_vlan_description(draft.why_vlan),
         switches=tuple(
-            replace(_without_forward_log_prefixes(switch), why=comment(switch.why))
-            for switch in draft.switches
+            replace(_redact_forward_firewall(switch), why=comment(switch.why)) for switch in draft.switches
         ),
         nodes=tuple(map(host, draft.nodes)),
         servers=tuple(map(host, draft.servers)),
@@ -157,15 +153,15 @@ def redact_draft(draft: Draft, configurations: Sequence[Configuration]) -> Draft
     )
 
 
-def _without_log_prefixes(firewall: Mapping[str, str]) -> dict[str, str]:
-    return {tool: _LOG_PREFIX.sub(r'\1 "hidden"', rules) for tool, rules in firewall.items()}
+def _redact_firewall(firewall: Mapping[str, str]) -> dict[str, str]:
+    return {tool: redact_rules(rules) for tool, rules in firewall.items()}
 
 
-def _without_forward_log_prefixes(switch: DraftSwitch) -> DraftSwitch:
+def _redact_forward_firewall(switch: DraftSwitch) -> DraftSwitch:
     firewall = switch.settings.get("forward_firewall")
     if not isinstance(firewall, Mapping):
         return switch
-    texts = _without_log_prefixes({key: value for key, value in firewall.items() if isinstance(value, str)})
+    texts = _redact_firewall({key: value for key, value in firewall.items() if isinstance(value, str)})
     return replace(switch, settings={**switch.settings, "forward_firewall": {**firewall, **texts}})
 
 

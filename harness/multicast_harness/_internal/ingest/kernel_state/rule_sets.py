@@ -19,7 +19,7 @@ from multicast_harness._internal.ingest.outputs.firewall.iptables_listing import
     convert_listing,
     without_padding,
 )
-from multicast_harness._internal.secrets import HIDDEN, scrub_firewall
+from multicast_harness._internal.secrets import HIDDEN, redact_rules
 from multicast_harness._internal.site.firewall import count_open_braces
 from multicast_harness._internal.site.kernel_state import HostState, LinuxCommand, Step, command
 from multicast_harness._internal.site.linux_commands import check_command
@@ -30,10 +30,9 @@ OWNER_MARK = "# flags owner"
 _XTABLES_COMMAND = re.compile(r"((?:ip6?|eb)tables(?:-nft|-legacy)?)(?:(-save)| (?:-t (\w+) )?-[nvx]*L)")
 _MAX_QUOTE = 300
 _FREE_TEXT = re.compile(
-    rf'(?: -m comment --|\s)comment "{HIDDEN}"(?: \d+\b)?'
-    r'|(?:(?<=log) prefix| --(?:nf|u)?log-prefix) +(?:"(?:[^"\\]|\\.)*"|\S+)'
+    rf'(?: -m comment --|\s)comment "{HIDDEN}"(?: \d+\b)?|(?: prefix| --(?:nf|u)?log-prefix) +"{HIDDEN}"'
 )
-"""Matches a comment or a log prefix. Older archives hide the option that follows "comment" in an IP set."""
+"""Matches a hidden comment or log prefix. Older archives hide the option after "comment" in an IP set."""
 _LOG_OPTION = r"(?:level|group|snaplen|queue-threshold) \w+|flags (?:tcp |ip )?[\w,]+"
 _REWRITES = {
     "nft": (
@@ -111,7 +110,7 @@ def rule_tool(step: Step) -> str:
 def without_free_text(line: str) -> str:
     """Return a line of a listing without its comments and log prefixes, which can contain secrets."""
     text = re.sub(r"(?<=\{) # .*| # handle \d+$|^\s*#.*", "", line.rstrip())
-    return _FREE_TEXT.sub("", scrub_firewall(text))
+    return _FREE_TEXT.sub("", redact_rules(text))
 
 
 def read_rule_sets(host: str, members: Sequence[Member]) -> HostState:

@@ -36,6 +36,8 @@ def to_keys(part: Any) -> dict[str, Any]:
         if found[name] == default:
             del found[name]
     if isinstance(part, PlanHost | Action) and part.files:
+        from multicast_harness._internal.secrets import redact_file  # noqa: PLC0415  slow to import
+
         found["files"] = tuple((path, redact_file(path, text)) for path, text in part.files)
     match part:
         case PlanSwitch():
@@ -67,13 +69,6 @@ def to_keys(part: Any) -> dict[str, Any]:
         case _:
             pass
     return found
-
-
-def redact_file(path: str, text: str) -> str:
-    """Return the content of a host's file without its keys and passwords."""
-    from multicast_harness._internal.secrets import HIDDEN, redact  # noqa: PLC0415  slow to import
-
-    return redact(text) if path.endswith(("/hosts", "/hostname", ".conf")) else HIDDEN
 
 
 @cache
