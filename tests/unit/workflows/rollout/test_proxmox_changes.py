@@ -1,6 +1,7 @@
 """``check-change`` resolves the firewall files and the SDN files of Proxmox VE."""
 
 import pytest
+from multicast_harness._internal.assumptions import AssumptionCode
 from multicast_harness._internal.errors import ExitCode
 
 from tests.unit.workflows.rollout.test_host_changes import HOST, blamed
@@ -104,7 +105,11 @@ GROUP undefined
         ("101.fw", "PostgreSQL", "MySQL", FAILED, "old/101.fw:8"),
         ("101.fw", "2001:db8::/64\n", "", FAILED, "old/101.fw:6"),
         ("cluster.fw", "192.0.2.5", "192.0.2.6", FAILED, "old/cluster.fw:6"),
-        ("101.fw", "dhcp: 1", "dhcp: 0", UNVERIFIED, "old/101.fw:3 new/101.fw:3"),
+        ("101.fw", "dhcp: 1", "dhcp: 1\nmacfilter: 0\nradv: 1\nndp: 1", PASSED, ""),
+        ("101.fw", "dhcp: 1", "ipfilter: 1", UNVERIFIED, "new/101.fw:3"),
+        ("101.fw", "10.1.0.0/24", "10.1.0.0/24\n!10.1.0.64/26", FAILED, "new/101.fw:6"),
+        ("101.fw", "10.1.0.0/24", "10.1.0.0/24\n!10.0.0.0/8", PASSED, ""),
+        ("101.fw", "dhcp: 1", "dhcp: 0", UNVERIFIED, "new/101.fw:3"),
         ("101.fw", "dhcp: 1", "dhcp: 1\npolicy_out: DROP", UNVERIFIED, "new/101.fw:4"),
         ("101.fw", "[RULES]", "[IPSET ipfilter-net0]\n10.2.0.9\n[RULES]", UNVERIFIED, "new/101.fw:8"),
         ("101.fw", "[RULES]", "[RULES]\nIN ACCEPT -source +dc/typo", UNVERIFIED, "new/101.fw:8"),
@@ -114,6 +119,67 @@ def test_firewall_of_a_guest_is_compared_by_its_effect(check_hosts, name, before
     old = {"cluster.fw": FIREWALL, "101.fw": GUEST}
     report = check_hosts(old, old | {name: old[name].replace(before, after)})
     assert (report.exit_code, places(report)) == (expected, set(place.split()))
+
+
+@pytest.mark.parametrize(
+    ("before", "after", "skipped"),
+    [
+        ("-dport 161", "-dport 161 -log warn", {9}),
+        ("10.1.0.0/24", "0.0.0.0/0", {5}),
+        ("+clients", "+Clients", {8}),
+        ("[IPSET clients]", "[IPSET customers]", {8}),
+        ("[RULES]", "[RULES] # of the database", {7, 8, 9, 10}),
+    ],
+)
+def test_skipped_line_counts_as_removed_and_is_named(check_hosts, before, after, skipped):
+    old = {"cluster.fw": FIREWALL, "101.fw": GUEST}
+    report = check_hosts(old, old | {"101.fw": GUEST.replace(before, after)})
+    assert report.exit_code is FAILED
+    assert {item.line for item in report.unverified} == skipped
+
+
+def test_removing_a_skipped_line_passes_with_an_assumption(check_hosts):
+    report = check_hosts({"cluster.fw": FIREWALL + "IN ACCEPT -dport 80\n"}, {"cluster.fw": FIREWALL})
+    assert (report.exit_code, [item.line for item in report.result.assumptions]) == (PASSED, [12])
+
+
+@pytest.mark.parametrize(
+    ("before", "after", "expected"),
+    [
+        ("IN Web(ACCEPT)", "IN Web(ACCEPT) -source 0.0.0.0/0", FAILED),
+        ("IN Web(ACCEPT) -source 0.0.0.0/0", "IN Web(ACCEPT)", PASSED),
+        ("IN ACCEPT -p icmp", "IN Ping(ACCEPT)", FAILED),
+        ("IN Ping(ACCEPT)", "IN ACCEPT -p icmp", FAILED),
+        ("IN ACCEPT -p icmp -icmp-type echo-request", "IN Ping(ACCEPT)", PASSED),
+        ("IN Munin(ACCEPT)", "IN ACCEPT -p tcp -dport 4949", PASSED),
+        ("FORWARD ACCEPT -p tcp", "FORWARD DROP -p tcp", FAILED),
+    ],
+)
+def test_rules_are_compared_for_both_ip_versions(check_hosts, before, after, expected):
+    old, new = ({"cluster.fw": f"{FIREWALL}{rule}\n"} for rule in (before, after))
+    assert check_hosts(old, new).exit_code is expected
+
+
+def test_ipv6_links_of_the_cluster_are_evaluated(check_hosts):
+    old = {"corosync.conf": CLUSTER.replace("10.44.0.", "fd44::"), "cluster.fw": FIREWALL}
+    report = check_hosts(old, old | {"cluster.fw": FIREWALL + "IN DROP -source fd44::/64 -p udp\n"})
+    assert (report.exit_code, places(report)) == (FAILED, {"new/cluster.fw:12"})
+
+
+def test_guest_uses_the_cluster_file_of_its_own_site(check_hosts):
+    old = {"east/cluster.fw": FIREWALL, "west/cluster.fw": FIREWALL, "west/101.fw": GUEST}
+    report = check_hosts(old, old | {"west/cluster.fw": FIREWALL.replace("192.0.2.5", "192.0.2.6")})
+    assert "101" in {loss.device for loss in report.losses}
+
+
+@pytest.mark.parametrize(
+    ("name", "is_listed"), [("101.fw", False), ("web.fw", True), ("proxy-host.fw", True)]
+)
+def test_role_that_is_guessed_from_a_file_name_is_listed(check_hosts, name, is_listed):
+    old = "[OPTIONS]\nenable: 1\n[RULES]\n"
+    report = check_hosts({name: old}, {name: old + "IN Web(ACCEPT)\n"})
+    assert report.exit_code is PASSED
+    assert (AssumptionCode.FIREWALL_INPUT in {item.code for item in report.result.assumptions}) is is_listed
 
 
 def test_withdrawn_login_is_unverified_even_if_the_cluster_does_not_need_it(check_hosts):
@@ -139,12 +205,24 @@ def test_removed_rule_that_a_default_rule_may_cover_is_unverified(check_hosts):
         ("vnets.cfg", VNETS.replace("70", "71"), FAILED, "new/sdn/vnets.cfg:3"),
         ("vnets.cfg", "", FAILED, "old/sdn/vnets.cfg:1"),
         ("zones.cfg", ZONES.replace("1500", "1400"), FAILED, "new/sdn/zones.cfg:3"),
-        ("zones.cfg", ZONES + "evpn: fabric\n\tvrf-vxlan 9\n", UNVERIFIED, "new/sdn/zones.cfg:4"),
+        (
+            "zones.cfg",
+            ZONES + "\nevpn: fabric\n\tvrf-vxlan 9\n\tcontroller bgp\n",
+            UNVERIFIED,
+            "new/sdn/zones.cfg:5",
+        ),
+        ("zones.cfg", ZONES + "\nsimple: lab\n", PASSED, ""),
+        ("zones.cfg", ZONES + "simple: lab\n", UNVERIFIED, "new/sdn/zones.cfg:4"),
+        ("zones.cfg", ZONES + "\nsimple: laboratory\n", UNVERIFIED, "new/sdn/zones.cfg:5"),
+        ("vnets.cfg", VNETS + "\n" + VNETS.replace("office", "lab"), UNVERIFIED, "new/sdn/vnets.cfg:7"),
+        ("vnets.cfg", VNETS + "\nvnet: lab\n\tzone lan\n", UNVERIFIED, "new/sdn/vnets.cfg:5"),
+        ("vnets.cfg", VNETS + "\nvnet: lab\n\tzone wan\n\ttag 9\n", UNVERIFIED, "new/sdn/vnets.cfg:6"),
+        ("vnets.cfg", VNETS.replace("70", "70 # first floor"), FAILED, "old/sdn/vnets.cfg:3"),
         (
             "vnets.cfg",
-            VNETS + VNETS.replace("office", "ring").replace("70", "44"),
+            VNETS + "\n" + VNETS.replace("office", "ring").replace("70", "44"),
             UNVERIFIED,
-            "new/sdn/vnets.cfg:6",
+            "new/sdn/vnets.cfg:7",
         ),
     ],
 )

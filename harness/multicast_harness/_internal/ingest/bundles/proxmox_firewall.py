@@ -8,11 +8,17 @@ loaded rules are evaluated, so the files matter only if the snapshot does not li
 from __future__ import annotations
 
 import re
-from collections.abc import Sequence
+from collections.abc import Iterator, Sequence
 from dataclasses import replace
 
-from multicast_harness._internal.assumptions import AssumptionCode
+from multicast_harness._internal.assumptions import Assumption, AssumptionCode
 from multicast_harness._internal.ingest.bundles.model import Inputs, Member, Unread
+from multicast_harness._internal.ingest.configs.linux.proxmox_files import (
+    FirewallFile,
+    Scope,
+    parse_firewall_file,
+)
+from multicast_harness._internal.secrets import redact
 
 _FILE = re.compile(r"/etc/pve/.*\.fw")
 _COMPILED = re.compile(r":PVEFW-INPUT |table inet proxmox-firewall ")
@@ -26,17 +32,19 @@ def check_firewall_files(part: Inputs) -> Inputs:
     files = [member for member in part.members if _FILE.fullmatch(member.path)]
     members = tuple(member for member in part.members if member not in files)
     part = replace(part, members=members, unparsed=(*part.unparsed, *files))
-    enabled = _file_with_option(part.unparsed, "cluster.fw", "enable")
-    if enabled is None:
+    cluster = _parse(part.unparsed, Scope.CLUSTER, None)
+    host = _parse(part.unparsed, Scope.HOST, cluster)
+    part = replace(part, guesses=(*part.guesses, *_skipped_lines(cluster, host)))
+    if cluster.option("enable") != "1":
         return part
     listings = [member for member in members if member.command.startswith(("iptables", "nft"))]
     if any(_COMPILED.match(line) for listing in listings for line in listing.lines()):
         return part
-    tool = "nft" if _file_with_option(part.unparsed, "host.fw", "nftables") else "iptables"
+    tool = "nft" if host.option("nftables") == "1" else "iptables"
     snapshot = part.snapshots[0]
     commands = (*(listing.command for listing in listings), *snapshot.absent)
     if any(command.startswith(tool) for command in commands):
-        guess = AssumptionCode.FIREWALL_INPUT.assumption(file=enabled.name, reason=_NOT_LOADED)
+        guess = AssumptionCode.FIREWALL_INPUT.assumption(file=cluster.lines[0].file, reason=_NOT_LOADED)
         return replace(part, guesses=(*part.guesses, guess))
     name = "nftables" if tool == "nft" else tool
     reason = f"this node uses the {name} firewall, but the input does not list its rules"
@@ -44,7 +52,19 @@ def check_firewall_files(part: Inputs) -> Inputs:
     return replace(part, unread=(*part.unread, gap))
 
 
-def _file_with_option(files: Sequence[Member], name: str, option: str) -> Member | None:
-    """Return the firewall file with the given name if it enables an option, and otherwise None."""
-    setting = re.compile(rf"^\s*{option}:\s*[1-9]", re.IGNORECASE | re.MULTILINE)
-    return next((f for f in files if f.path.endswith(f"/{name}") and setting.search(f.text())), None)
+def _parse(files: Sequence[Member], scope: Scope, cluster: FirewallFile | None) -> FirewallFile:
+    """Parse cluster.fw or host.fw. A missing file is empty."""
+    for member in files:
+        if member.path.endswith(f"/{scope.value}.fw"):
+            return parse_firewall_file(member.name, member.lines(), scope, cluster)
+    return FirewallFile(scope)
+
+
+def _skipped_lines(cluster: FirewallFile, host: FirewallFile) -> Iterator[Assumption]:
+    """Yield the lines that explain why the loaded rules differ from the files."""
+    for problem in (*cluster.problems, *host.problems) if cluster.lines else ():
+        if problem.is_skipped:
+            source = problem.source
+            yield AssumptionCode.FIREWALL_NOT_PARSED.assumption(
+                file=source.file, line=source.line, text=redact(source.text), reason=str(problem)
+            )

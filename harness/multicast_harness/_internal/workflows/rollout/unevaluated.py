@@ -14,7 +14,7 @@ PROXMOX_FILE = re.compile(
     r"(?:/nodes/(?P<node>[^/]+)/)?(?P<kind>(?:cluster|host)\.fw|(?:zones|vnets)\.cfg)$"
     r"|(?P<guest>[^/]+)(?<!cluster)(?<!host)\.fw$"
 )
-"""Matches the firewall and SDN files that ``hosts.proxmox`` compares."""
+"""Matches the firewall and SDN files of Proxmox VE, which are compared separately."""
 _SETTINGS_COMMAND = re.compile(
     r"firewall-cmd |ufw |ipset |tc |(?:ip6?|eb)tables|ip(?: -\w+)* (?:route|rule|xfrm policy)\b"
 )

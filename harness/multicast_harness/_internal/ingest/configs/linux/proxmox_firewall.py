@@ -1,4 +1,4 @@
-"""Translate the firewall files of Proxmox VE into the iptables rules for the traffic of a node or a guest.
+"""Translate the parsed firewall files of Proxmox VE into the iptables rules of a node or a guest.
 
 The order is that of pve-firewall. A node has the blacklist, the host's rules, the cluster's rules, the
 default rules for management and corosync, and the policy. A guest has the blacklist, the default rules for
@@ -10,258 +10,257 @@ from __future__ import annotations
 
 import re
 from collections.abc import Iterator, Sequence
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from itertools import product
+from typing import NamedTuple
 
-_UNKNOWN_MATCH = "-m unresolved"
-"""Marks a rule whose conditions are not known."""
-_CHAINS = {"IN": "INPUT", "OUT": "OUTPUT"}
-_RULE = re.compile(
-    r"(?P<direction>(?i:IN|OUT|GROUP))\s+(?:(?P<macro>\w+)\()?(?P<action>[\w-]+)\)?"
-    r"(?P<options>(?:\s+--?(?:i|p|proto|[sd]port|source|dest|log|icmp-type) \S+)*)"
+from multicast_harness._internal.ingest.configs.linux.proxmox_files import (
+    FirewallFile,
+    Network,
+    Scope,
+    SourceLine,
+    defining_file,
 )
-_ADDRESSES = re.compile(r"[\da-f]*[.:][\da-f.:/,-]*", re.IGNORECASE)
-_SETTING = re.compile(
-    r"enable: ?[01]|policy_(?:in|out): ?(?:ACCEPT|DROP|REJECT)|\w*log_(?:level|ratelimit|nf_conntrack)\w*:.*"
-)
-_TCP_MACROS = {"SSH": "22", "HTTP": "80", "HTTPS": "443", "Web": "80,443", "PMG": "8006", "SMTP": "25"}
-_TCP_MACROS |= {"SPICEproxy": "3128", "VNC": "5900:5999", "Ceph": "3300,6789,6800:7300", "Telnet": "23"}
-_TCP_MACROS |= {"BGP": "179", "FTP": "21", "Git": "9418", "IMAP": "143", "IMAPS": "993", "LDAP": "389"}
-_TCP_MACROS |= {"LDAPS": "636", "Mail": "25,465,587", "MSSQL": "1433", "MySQL": "3306", "POP3": "110"}
-_TCP_MACROS |= {"POP3S": "995", "PostgreSQL": "5432", "RDP": "3389", "Rsync": "873", "SMTPS": "465"}
-_TCP_MACROS |= {"Squid": "3128", "Submission": "587", "Webcache": "8080", "Webmin": "10000"}
-_UDP_MACROS = {"NTP": "123", "MDNS": "5353", "OpenVPN": "1194", "TFTP": "69"}
-_MACROS = {name.lower(): [{"p": "tcp", "dport": ports}] for name, ports in _TCP_MACROS.items()}
-_MACROS |= {name.lower(): [{"p": "udp", "dport": ports}] for name, ports in _UDP_MACROS.items()} | {
-    "dhcpfwd": [{"p": "udp", "sport": "67:68", "dport": "67:68"}],
-    "dns": [{"p": "udp", "dport": "53"}, {"p": "tcp", "dport": "53"}],
-    "snmp": [{"p": "udp", "dport": "161:162"}, {"p": "tcp", "dport": "161"}],
-    "syslog": [{"p": "udp", "dport": "514"}, {"p": "tcp", "dport": "514"}],
-    "ping": [{"p": "icmp"}],
+from multicast_harness._internal.ingest.configs.linux.proxmox_names import Service
+from multicast_harness._internal.ingest.configs.linux.proxmox_rules import Endpoint, Reference, Rule
+from multicast_harness._internal.net.protocols.firewall.packet import ICMP, ICMPV6
+
+_CHAINS = {"in": "INPUT", "out": "OUTPUT", "forward": "FORWARD"}
+_MANAGEMENT_PORTS = {"in": "22,3128,5900:5999,8006,60000:60050", "out": "22,3128,5900:5999,8006"}
+_DHCP_PORTS = {4: (67, 68), 6: (547, 546)}
+"""The ports of the server and of the client, by IP version."""
+_ICMP_OPTIONS = {str(ICMP): "--icmp-type", str(ICMPV6): "--icmpv6-type"}
+_ICMP_ERRORS = {4: (str(ICMP), ("3/4", "11")), 6: (str(ICMPV6), ("1", "2", "3"))}
+"""The protocol and the types of the error messages that pass even if the policy is to drop."""
+_COMPILED_OR_HARMLESS = re.compile(r"enable|dhcp|policy_\w+|nosmurfs|log_\w+|\w+_log_level")
+_DEFAULTS = {
+    Scope.HOST: {"ebtables": "1", "nftables": "0", "nf_conntrack_allow_invalid": "0"},
+    Scope.GUEST: {"ebtables": "1", "macfilter": "1", "radv": "0"},
+    Scope.VNET: {},
 }
-"""The options that the common macros stand for. A rule with another macro is unresolved."""
-_MANAGEMENT_PORTS = {"IN": "22,3128,5900:5999,8006,60000:60050", "OUT": "22,3128,5900:5999,8006"}
-_ADDRESS_MATCH = re.compile(r" (?:-[sd]|--(?:src|dst)-range) (\S+)")
+_PERMISSIVE_VALUES = {
+    **dict.fromkeys(("ndp", "radv", "nf_conntrack_allow_invalid"), "1"),
+    **dict.fromkeys(("macfilter", "ipfilter", "ips", "tcpflags", "protection_synflood"), "0"),
+    "layer2_protocols": "",
+}
+"""The value with which each filter drops nothing. It is the default unless ``_DEFAULTS`` has the option."""
 
 
 @dataclass(frozen=True, slots=True)
-class SourceLine:
-    """A line of a file, without its comment."""
+class Match:
+    """A condition in the syntax of iptables, and the lines from which it results.
 
-    file: str
-    line: int
-    text: str
+    If ``is_known`` is false, ``text`` only identifies a condition that the files do not show.
+    """
 
-    @property
-    def key(self) -> tuple[bool, str]:
-        """The value that identifies the line in both versions of the files of a node or a guest."""
-        return self.file.endswith("cluster.fw"), self.text
+    text: str = ""
+    origins: tuple[SourceLine, ...] = ()
+    is_known: bool = True
+
+    def __str__(self) -> str:
+        return self.text if self.is_known else f"-m unresolved {self.text.encode().hex()}"
 
 
 @dataclass(frozen=True, slots=True)
 class CompiledRule:
-    """A rule in the syntax of iptables-save, and the lines from which it results."""
+    """An iptables rule, and the lines from which it results. ``accepts`` is None for an unknown verdict."""
 
-    text: str
-    origins: tuple[SourceLine, ...]
+    direction: str
+    matches: tuple[Match, ...]
+    accepts: bool | None
+    origins: tuple[SourceLine, ...] = ()
+    interface: str = ""
     is_restricted: bool = False
-    """Whether this default rule has a condition that the files do not show, such as the node's subnet."""
+    """Whether this default rule matches the cluster's traffic, but other traffic only possibly."""
 
     @property
-    def restricted_text(self) -> str:
-        """The text with a placeholder for the condition that the files do not show."""
-        return (
-            self.text.replace(" -j ", f" {_UNKNOWN_MATCH} default -j ") if self.is_restricted else self.text
-        )
+    def is_known(self) -> bool:
+        """Whether the files show all conditions of the rule for the cluster's traffic."""
+        return all(match.is_known for match in self.matches)
 
-    @property
-    def version(self) -> int | None:
-        """The IP version of the rule's addresses, or None if it has no address."""
-        match = _ADDRESS_MATCH.search(self.text)
-        return None if match is None else 6 if ":" in match[1] else 4
-
-
-_Match = tuple[str, tuple[SourceLine, ...]]
-
-
-def compile_firewall(cluster: Sequence[SourceLine] | None, host: Sequence[SourceLine]) -> list[CompiledRule]:
-    """Return a node's rules. Without ``cluster``, the firewall is assumed to be enabled."""
-    return list(_Compiler(cluster, host).node_rules())
+    def text(self, *, for_cluster: bool = False) -> str:
+        """Return the rule in the syntax of iptables-save, either for all traffic or for the cluster's."""
+        words = ["-A", _CHAINS[self.direction]]
+        if self.interface:
+            words += ["-o" if self.direction == "out" else "-i", self.interface]
+        words += map(str, sorted(self.matches, key=lambda match: not match.is_known))
+        if self.is_restricted and not for_cluster:
+            words.append(str(Match("default", is_known=False)))
+        target = {True: "ACCEPT", False: "DROP", None: "UNKNOWN"}[self.accepts]
+        return " ".join(filter(None, (*words, "-j", target)))
 
 
-def compile_guest_firewall(
-    cluster: Sequence[SourceLine] | None, guest: Sequence[SourceLine], *, is_enabled: bool = False
-) -> list[CompiledRule]:
-    """Return a guest's rules. ``is_enabled`` applies if the guest's file has no ``enable`` option."""
-    return list(_Compiler(cluster, guest).guest_rules(is_enabled=is_enabled))
+class Setting(NamedTuple):
+    """A setting that is not compiled. If ``only_restricts`` is true, removing it cannot drop a packet."""
+
+    value: str
+    origins: tuple[SourceLine, ...]
+    only_restricts: bool = False
+
+
+def is_enabled(cluster: FirewallFile | None, own: FirewallFile, *, by_default: bool) -> bool:
+    """Return whether the firewall of a node, guest or VNet is on. An unknown cluster.fw turns it on."""
+    is_on = own.option("enable", str(int(by_default))) != "0"
+    # A larger value in cluster.fw is a timestamp, and turns the firewall on for one minute only.
+    return is_on and (cluster is None or cluster.option("enable") == "1")
+
+
+def compile_firewall(cluster: FirewallFile | None, own: FirewallFile, version: int) -> list[CompiledRule]:
+    """Return the rules of an enabled firewall for one IP version."""
+    return list(_Compiler(cluster, own, version).rules())
+
+
+def uncompiled_settings(cluster: FirewallFile | None, own: FirewallFile) -> dict[str, Setting]:
+    """Return the settings of an enabled firewall that can affect traffic but have no compiled rule."""
+    settings = {}
+    options = (cluster.options if cluster else {}) | own.options
+    for name, value in (_DEFAULTS[own.scope] | {name: value for name, (value, _) in options.items()}).items():
+        if not _COMPILED_OR_HARMLESS.fullmatch(name) and value != _PERMISSIVE_VALUES.get(name):
+            origins = (options[name][1],) if name in options else ()
+            settings[name] = Setting(value, origins, only_restricts=name in _PERMISSIVE_VALUES)
+    for name in filter(lambda name: name.startswith("ipfilter-"), own.ipsets):
+        matches = [
+            match for version in (4, 6) for match in _Compiler(cluster, own, version).members(name, "s", own)
+        ]
+        origins = tuple(line for match in matches for line in match.origins)
+        settings[name] = Setting(" ".join(sorted(match.text for match in matches)), origins)
+    return settings
 
 
 class _Compiler:
-    def __init__(self, cluster: Sequence[SourceLine] | None, own: Sequence[SourceLine]) -> None:
-        self._has_cluster = cluster is not None
-        self._cluster, self._own = _sections(cluster or ()), _sections(own)
-        options = _options(self._cluster)
-        self._switches = tuple(
-            found["enable"] for found in (_options(self._own), options) if "enable" in found
-        )
-        self._is_disabled = any(line.text.endswith("0") for line in self._switches) or (
-            self._has_cluster and "enable" not in options
-        )
+    def __init__(self, cluster: FirewallFile | None, own: FirewallFile, version: int) -> None:
+        self._has_cluster, self._version = cluster is not None, version
+        self._cluster, self._own = cluster or FirewallFile(Scope.CLUSTER), own
+        files = (own, self._cluster)
+        self._switches = tuple(file.options["enable"][1] for file in files if "enable" in file.options)
 
-    def node_rules(self) -> Iterator[CompiledRule]:
-        yield from self._unknown_lines(self._own)
-        yield from self._unknown_lines(self._cluster)
-        if self._is_disabled:
-            return
-        yield from self._blacklist()
-        yield from (CompiledRule(f"-A {chain} -p igmp -j ACCEPT", ()) for chain in _CHAINS.values())
-        for line in (*self._own.get("rules", ()), *self._cluster.get("rules", ())):
-            yield from self._expand(line, self._switches)
-        # Unless the alias is defined, it stands for the subnet of the node.
-        local = list(self._addresses("local_network", "s")) if self._alias("local_network") else [("", ())]
-        managers = self._addresses("+management", "s") if "ipset management" in self._cluster else ()
-        for direction, chain in _CHAINS.items():
-            ports = f"-p tcp -m multiport --dports {_MANAGEMENT_PORTS[direction]}"
-            for match, origins in (*local, *managers) if direction == "IN" else [("", ())]:
-                yield CompiledRule(f"-A {chain} {match} {ports} -j ACCEPT", origins, is_restricted=not match)
-            yield CompiledRule(f"-A {chain} -p udp --dport 5404:5405 -j ACCEPT", (), is_restricted=True)
-            yield from self._policy(direction, self._cluster)
+    def rules(self) -> Iterator[CompiledRule]:
+        is_node = self._own.scope is Scope.HOST
+        if self._own.scope is not Scope.VNET:
+            yield from self._first_rules(is_node=is_node)
+        for rule, source in (*self._own.rules, *(self._cluster.rules if is_node else ())):
+            yield from self._expand(rule, (source,), self._own)
+        if is_node:
+            yield from self._cluster_rules()
+        for direction in ("forward",) if self._own.scope is Scope.VNET else _CHAINS:
+            yield from self._policy(direction, self._cluster if is_node else self._own)
 
-    def guest_rules(self, *, is_enabled: bool) -> Iterator[CompiledRule]:
-        yield from self._unknown_lines(self._own)
-        if self._is_disabled or not (is_enabled or "enable" in _options(self._own)):
-            return
-        yield from self._blacklist()
-        for title in filter(lambda title: title.startswith("ipset ipfilter-"), self._own):
-            for match, origins in self._addresses(title.replace("ipset ", "+"), "s"):
-                yield CompiledRule(f"-A OUTPUT {match} {_UNKNOWN_MATCH} {title}", origins)
-        for chain, ports in (("INPUT", "--sport 67 --dport 68"), ("OUTPUT", "--sport 68 --dport 67")):
-            yield CompiledRule(f"-A {chain} -p udp {ports} -j ACCEPT", (), is_restricted=True)
-        for line in self._own.get("rules", ()):
-            yield from self._expand(line, self._switches)
-        for direction in _CHAINS:
-            yield from self._policy(direction, self._own)
-
-    def _unknown_lines(self, sections: dict[str, list[SourceLine]]) -> Iterator[CompiledRule]:
-        yield from map(_unresolved, sections.get("", ()))
-        yield from (_inert(line) for line in sections.get("options", ()) if not _SETTING.fullmatch(line.text))
-
-    def _blacklist(self) -> Iterator[CompiledRule]:
-        for match, origins in (
-            self._addresses("+dc/blacklist", "s") if "ipset blacklist" in self._cluster else ()
+    def _first_rules(self, *, is_node: bool) -> Iterator[CompiledRule]:
+        """Yield the default rules that precede the rules in the files."""
+        if "blacklist" in self._cluster.ipsets:
+            for match in self._addresses(Reference("dc", "blacklist", is_set=True), "s", self._cluster):
+                yield CompiledRule("in", (match,), False, (*match.origins, *self._switches))
+        for direction, ports in (
+            ("in", _DHCP_PORTS[self._version]),
+            ("out", _DHCP_PORTS[self._version][::-1]),
         ):
-            yield CompiledRule(f"-A INPUT {match} -j DROP", (*origins, *self._switches))
+            if is_node:
+                yield CompiledRule(direction, (Match("-p igmp"),), True)
+            elif self._own.option("dhcp") != "0":
+                match = Match(f"-p udp --sport {ports[0]} --dport {ports[1]}")
+                yield CompiledRule(direction, (match,), True, is_restricted=True)
 
-    def _policy(self, direction: str, sections: dict[str, list[SourceLine]]) -> Iterator[CompiledRule]:
-        policy = _options(sections).get(f"policy_{direction.lower()}")
-        if not (policy.text.endswith("ACCEPT") if policy else direction == "OUT"):
-            yield CompiledRule(f"-A {_CHAINS[direction]} -j DROP", (*filter(None, [policy]), *self._switches))
+    def _cluster_rules(self) -> Iterator[CompiledRule]:
+        """Yield the default rules for management and corosync."""
+        local = Reference("dc", "local_network")
+        for direction, side in (("in", "s"), ("out", "d")):
+            # Unless the alias is defined, it stands for the subnet of the node.
+            has_alias = local.name in self._cluster.aliases
+            peers = list(self._addresses(local, side, self._cluster)) if has_alias else [Match()]
+            if direction == "in" and "management" in self._cluster.ipsets:
+                peers += self._addresses(Reference("dc", "management", is_set=True), side, self._cluster)
+            ports = Match(f"-p tcp -m multiport --dports {_MANAGEMENT_PORTS[direction]}")
+            for peer in peers:
+                yield CompiledRule(direction, (peer, ports), True, peer.origins, is_restricted=not peer.text)
+            yield CompiledRule(direction, (Match("-p udp --dport 5404:5405"),), True, is_restricted=True)
+
+    def _policy(self, direction: str, file: FirewallFile) -> Iterator[CompiledRule]:
+        key = f"policy_{direction}"
+        if file.option(key, "drop" if direction == "in" else "accept") != "accept":
+            protocol, kinds = _ICMP_ERRORS[self._version]
+            for kind in kinds:
+                yield CompiledRule(direction, (_service_match(Service(protocol, kind)),), True)
+            origins = (file.options[key][1],) if key in file.options else ()
+            yield CompiledRule(direction, (), False, (*origins, *self._switches))
 
     def _expand(
-        self, line: SourceLine, origins: tuple[SourceLine, ...], interface: str | None = None
+        self, rule: Rule, origins: tuple[SourceLine, ...], file: FirewallFile
     ) -> Iterator[CompiledRule]:
-        """Yield the rules for one line. ``interface`` is None unless the line belongs to a group."""
-        rule = _RULE.fullmatch(line.text)
-        if rule is None:
-            yield _unresolved(line)
-            return
-        words, direction, origins = rule["options"].split(), rule["direction"].upper(), (line, *origins)
-        options = {
-            key.lstrip("-").replace("proto", "p"): value
-            for key, value in zip(words[::2], words[1::2], strict=True)
-        }
-        group = self._cluster.get(f"group {rule['action'].lower()}")
-        if direction == "GROUP" and group is not None and interface is None:
-            for member in group:
-                yield from self._expand(member, origins, options.get("i", ""))
-            return
-        sets = (value[4:].lower() for value in options.values() if value.startswith("+dc/"))
-        is_invalid = any(f"ipset {name}" not in self._cluster for name in sets) or (
-            direction == "GROUP" and group is None
-        )
-        if is_invalid and self._has_cluster:
-            yield _inert(line)  # pve-firewall skips a rule that names an undefined group or IP set
-            return
-        if direction == "GROUP" or rule["action"] not in {"ACCEPT", "DROP", "REJECT"}:
-            yield _unresolved(line)
-            return
-        name = interface or options.get("i")
-        start = f"-A {_CHAINS[direction]}" + (f" -{direction[0].lower()} {name}" if name else "")
-        variants = _MACROS.get(rule["macro"].lower(), [{"unknown": rule["macro"]}]) if rule["macro"] else [{}]
-        sources, targets = (self._addresses(options.get(key, ""), key[0]) for key in ("source", "dest"))
-        for (source, first), (target, second), variant in product(sources, targets, variants):
-            matches = filter(None, (start, source, target, *_protocol_matches(options | variant)))
-            action = "ACCEPT" if rule["action"] == "ACCEPT" else "DROP"
-            yield CompiledRule(f"{' '.join(matches)} -j {action}", (line, *first, *second, *origins[1:]))
-
-    def _addresses(self, value: str, side: str) -> Iterator[_Match]:
-        """Yield the matches for a list of addresses, an alias or an IP set. ``side`` is "s" or "d"."""
-        name = value.lstrip("+").lower()
-        ipsets = (sections.get(f"ipset {bare}") for sections, bare in self._scopes(name))
-        members = next((found for found in ipsets if found is not None and value.startswith("+")), None)
-        if not value:
-            yield "", ()
-        elif members is not None and not any(member.text.startswith(("!", "+")) for member in members):
-            for member in members:
-                yield from ((match, (member, *rest)) for match, rest in self._addresses(member.text, side))
-        elif not value.startswith("+") and (alias := self._alias(name)):
-            yield f"-{side} {alias.text.split()[-1]}", (alias,)
-        elif _ADDRESSES.fullmatch(value):
-            option = f"-m iprange --{'src' if side == 's' else 'dst'}-range" if "-" in value else f"-{side}"
-            yield from ((f"{option} {address}", ()) for address in value.split(","))
+        """Yield the rules for the first line of ``origins``, whose names are looked up for ``file``."""
+        if rule.direction == "group" and not self._has_cluster:
+            for direction in ("in", "out"):
+                yield CompiledRule(direction, (Match(origins[0].text, is_known=False),), None, origins)
+        elif rule.direction == "group":
+            for member, source in self._cluster.groups.get(rule.action, ()):
+                for compiled in self._expand(member, (source, *origins), self._cluster):
+                    yield replace(compiled, interface=rule.interface)
         else:
-            yield (
-                f"{_UNKNOWN_MATCH} {value} {' '.join(line.text for line in members or ())}",
-                tuple(members or ()),
-            )
+            sources = self._addresses(rule.source, "s", file)
+            destinations = self._addresses(rule.destination, "d", file)
+            services = map(_service_match, rule.services.get(self._version, ()))
+            rest = Match(origins[0].text, is_known=False) if rule.unsupported else Match()
+            for matches in product(sources, destinations, services, [rest]):
+                lines = (origins[0], *matches[0].origins, *matches[1].origins, *origins[1:], *self._switches)
+                yield CompiledRule(rule.direction, matches, rule.action == "ACCEPT", lines, rule.interface)
 
-    def _alias(self, name: str) -> SourceLine | None:
-        for sections, bare in self._scopes(name):
-            for line in reversed(sections.get("aliases", ())):
-                if line.text.split()[0].lower() == bare:
-                    return line
-        return None
+    def _addresses(self, endpoint: Endpoint, side: str, file: FirewallFile) -> Iterator[Match]:
+        """Yield the alternative matches for a source or a destination. ``side`` is "s" or "d"."""
+        if not isinstance(endpoint, Reference):
+            range_option = f"-m iprange --{'src' if side == 's' else 'dst'}-range"
+            for entry in endpoint or [""]:
+                yield Match(entry and f"{range_option if '-' in entry else f'-{side}'} {entry}")
+            return
+        owner = defining_file(endpoint, file, self._cluster)
+        if owner is None:
+            yield Match(f"{side} {endpoint}", is_known=False)
+        elif endpoint.is_set:
+            yield from self.members(endpoint.name, side, owner)
+        else:
+            network, source = owner.aliases[endpoint.name]
+            if network.version == self._version:
+                yield Match(f"-{side} {network}", (source,))
 
-    def _scopes(self, name: str) -> Iterator[tuple[dict[str, list[SourceLine]], str]]:
-        """Yield the files in which a name is looked up, each with the name without its scope."""
-        if not name.startswith("dc/"):
-            yield self._own, name.removeprefix("guest/")
-        yield self._cluster, name.removeprefix("dc/")
-
-
-def _sections(lines: Sequence[SourceLine]) -> dict[str, list[SourceLine]]:
-    """Group the enabled lines by their lower-case section title. Stray lines have an empty title."""
-    sections: dict[str, list[SourceLine]] = {}
-    current = sections[""] = []
-    for line in lines:
-        if title := re.fullmatch(r"\[(options|rules|aliases|(?:ipset|group) [\w-]+)\]", line.text.lower()):
-            current = sections.setdefault(title[1], [])
-        elif line.text.startswith("["):
-            sections[""].append(line)
-        elif not line.text.startswith("|"):
-            current.append(line)
-    return sections
-
-
-def _options(sections: dict[str, list[SourceLine]]) -> dict[str, SourceLine]:
-    valid = (line for line in sections.get("options", ()) if _SETTING.fullmatch(line.text))
-    return {line.text.partition(":")[0]: line for line in valid}
-
-
-def _protocol_matches(options: dict[str, str]) -> Iterator[str]:
-    if "p" in options:
-        yield f"-p {options['p']}"
-    for key in ("sport", "dport"):
-        if key in options:
-            yield f"-m multiport --{key}s {options[key]}"
-    yield from (f"{_UNKNOWN_MATCH} {options[key]}" for key in ("unknown", "icmp-type") if key in options)
-
-
-def _unresolved(line: SourceLine) -> CompiledRule:
-    """Return a rule that stands for a line whose effect is unknown, so that any change to it is noticed."""
-    return CompiledRule(f"-A INPUT {_UNKNOWN_MATCH} {line.text} -j UNKNOWN", (line,))
+    def members(self, name: str, side: str, file: FirewallFile) -> Iterator[Match]:
+        """Yield the matches for an IP set, in which the entry with the longest prefix decides."""
+        included: list[tuple[Network, tuple[SourceLine, ...]]] = []
+        excluded: list[tuple[Network, tuple[SourceLine, ...]]] = []
+        for entry in file.ipsets[name]:
+            network, origins = entry.address, [entry.source]
+            if isinstance(network, Reference):
+                owner = defining_file(network, file, self._cluster)
+                if owner is None:
+                    lines = tuple(entry.source for entry in file.ipsets[name])
+                    yield Match(" ".join((side, *(line.text for line in lines))), lines, is_known=False)
+                    return
+                network, alias = owner.aliases[network.name]
+                origins.append(alias)
+            if network.version == self._version:
+                (excluded if entry.is_excluded else included).append((network, tuple(origins)))
+        for network, sources in included:
+            holes = [(hole, lines) for hole, lines in excluded if _contains(network, hole)]
+            hole_lines = tuple(line for _, lines in holes for line in lines)
+            for part in _without(network, [hole for hole, _ in holes]):
+                yield Match(f"-{side} {part}", (*sources, *hole_lines))
 
 
-def _inert(line: SourceLine) -> CompiledRule:
-    """Like ``_unresolved``, but for a line that does not change the effect of the rules."""
-    return CompiledRule(f"-A INPUT {_UNKNOWN_MATCH} {re.sub(r'[^A-Za-z0-9]', '_', line.text)}_", (line,))
+def _contains(outer: Network, inner: Network) -> bool:
+    return outer.prefixlen <= inner.prefixlen and inner.network_address in outer
+
+
+def _without(network: Network, holes: Sequence[Network]) -> Iterator[Network]:
+    """Yield the prefixes that cover a network, except for some of its subnets."""
+    inside = [hole for hole in holes if _contains(network, hole)]
+    if not inside:
+        yield network
+    elif network not in inside:
+        for half in network.subnets():
+            yield from _without(half, inside)
+
+
+def _service_match(service: Service) -> Match:
+    words = [f"-p {service.proto}"] if service.proto else []
+    if service.sport:
+        words.append(f"-m multiport --sports {service.sport}")
+    if service.dport:
+        words.append(f"{_ICMP_OPTIONS.get(service.proto, '-m multiport --dports')} {service.dport}")
+    return Match(" ".join(words))

@@ -25,7 +25,9 @@ from multicast_harness._internal.site.devices import Device
 from multicast_harness._internal.workflows.rollout.blame import Blame, Culprit
 from multicast_harness._internal.workflows.rollout.cluster_check import ClusterComparison
 from multicast_harness._internal.workflows.rollout.hosts.cluster_lines import unverified_cluster_lines
-from multicast_harness._internal.workflows.rollout.hosts.proxmox import Finding, proxmox_findings
+from multicast_harness._internal.workflows.rollout.hosts.proxmox_firewall import proxmox_firewall_findings
+from multicast_harness._internal.workflows.rollout.hosts.proxmox_inputs import Finding
+from multicast_harness._internal.workflows.rollout.hosts.proxmox_sdn import sdn_findings
 from multicast_harness._internal.workflows.rollout.hosts.state import (
     Difference,
     HostComparison,
@@ -62,7 +64,8 @@ def host_findings(
     ``sites`` holds the old and the new input. ``has_workload`` is true if both versions were simulated with
     the cluster's real traffic, and ``cluster`` is the result of simulating corosync itself.
     """
-    yield from proxmox_findings(*sites)
+    yield from proxmox_firewall_findings(*sites)
+    yield from sdn_findings(*sites)
     sources = {id(found): file for site in sites for file in site.files for found in file.configurations}
     rules = (line for file in sites[1].files for table in file.evidence.rules for line in table.lines)
     firewall_words = {word for line in rules for word in re.split(r"[^\w.-]", line)}
