@@ -44,7 +44,7 @@ def examples(source):
 
 def compare(platform, before, commands, after):
     editor = CiscoEditor(numbered_lines(before), platform)
-    for command in read_ticket(commands, "", ["device"], "device").commands:
+    for command in read_ticket(commands, "", {"device": platform}, "device").commands:
         editor.apply(command)
     editor.finish()
     ours, theirs = (

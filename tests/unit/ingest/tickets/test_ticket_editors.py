@@ -119,7 +119,9 @@ def routeros():
 def apply(editor, commands):
     """Return the settings that the commands remove (-) and add (+), and the uncertain commands (?)."""
     before = set(dict(editor.settings()))
-    for command in read_ticket(commands.replace("; ", "\n"), "ticket.txt", ["rack1"], "rack1").commands:
+    for command in read_ticket(
+        commands.replace("; ", "\n"), "ticket.txt", {"rack1": "cisco-ios"}, "rack1"
+    ).commands:
         editor.apply(command)
     editor.finish()
     after = set(dict(editor.settings()))
@@ -214,7 +216,10 @@ def test_ios_commands_change_the_expected_settings(commands, expected):
         "copy rcp://server/new running-config",
         "int vlan 44; ip ospf 1 area 0; ip ospf 1 area 7",
         "ipv6 access-list six; sequence 5 deny ipv6 any any",
-        "banner motd ^",
+        "interface gi1/0/1 gi1/0/3",
+        "ip access-list extended ring; no 20 permit ip any any",
+        "int gi1/0/2; no switchport access vlan 45",
+        "show vlan;no vlan 40",
     ],
 )
 def test_uncertain_ios_command_is_reported(commands):
@@ -323,6 +328,7 @@ def test_eos_commands_change_the_expected_settings(commands, expected):
         ),
         ("deactivate vlans lab", {"?deactivate vlans lab"}),
         ("rollback 3", {"?rollback 3"}),
+        ("commit at 23:00", {"?commit at 23:00"}),
         ("replace pattern ring with core", {"?replace pattern ring with core"}),
     ],
 )
@@ -388,6 +394,10 @@ def test_routeros_references_follow_a_renamed_or_removed_interface():
         "/interface ethernet disable ether1",
         ":foreach i in=[/interface find] do={/interface disable $i}",
         "/system reset-configuration",
+        "/interface bridge port pvid=30",
+        "/interface bridge port set ether3 [find interface=ether2] pvid=9",
+        "/interface bridge port remove pvid=9 [find interface=ether2]",
+        "/interface bridge port set [find interface=ether2 pvid=9",
     ],
 )
 def test_uncertain_routeros_command_is_reported(command):

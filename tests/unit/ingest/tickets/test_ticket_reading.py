@@ -2,7 +2,8 @@
 
 import pytest
 from multicast_harness._internal.ingest.bundles import InputFileError
-from multicast_harness._internal.ingest.tickets.reading import Content, classify_content, read_ticket
+from multicast_harness._internal.ingest.tickets.content import Content, classify_content
+from multicast_harness._internal.ingest.tickets.reading import read_ticket
 
 PORTS = [
     f"interface GigabitEthernet1/0/{number}\n description node{number}\n switchport access vlan 44\n"
@@ -11,11 +12,16 @@ PORTS = [
 RUNNING = "version 15.2\nhostname sw1\nvlan 44\n" + "".join(PORTS) + "end\n"
 
 
+DEVICES = {"sw1": "cisco-ios", "sw2": "cisco-ios"}
+
+
 def commands(text, device=""):
-    ticket = read_ticket(text, "ticket.txt", ["sw1", "sw2"], device)
-    return [
-        [(item.device, item.text.strip()) for item in part] for part in (ticket.commands, ticket.rollback)
-    ]
+    ticket = read_ticket(text, "ticket.txt", DEVICES, device)
+    return [entered(ticket.commands), entered(ticket.rollback)]
+
+
+def entered(section):
+    return [(item.device, item.text.strip()) for item in section if not item.may_be_output]
 
 
 @pytest.mark.parametrize(
@@ -44,16 +50,53 @@ def test_command_is_not_mistaken_for_output(before):
     assert commands(f"{before}\nshutdown\n")[0][-1] == ("sw1", "shutdown")
 
 
-def test_comment_that_may_be_a_prompt_is_listed_as_skipped():
-    ticket = read_ticket("# the lab\nvlan 9\n# no vlan 44\n", "ticket.txt", ["sw1"], "sw1")
-    assert ticket.skipped == {"ticket.txt": [3]}
+@pytest.mark.parametrize("heading", ["! sw1, sw2", "On sw1 and sw2:", "On both switches:"])
+def test_heading_may_name_several_devices(heading):
+    assert commands(f"{heading}\nvlan 8\n")[0] == [("sw1", "vlan 8"), ("sw2", "vlan 8")]
 
 
-def test_prose_is_skipped_unless_it_may_contain_a_command():
-    text = "Requested by: operations\nPlease add the lab VLAN.\nStep 1: no vlan 44\nShutdown the port.\n"
-    ticket = read_ticket(text, "ticket.txt", ["sw1"], "sw1")
-    assert ticket.skipped == {"ticket.txt": [1, 2]}
-    assert [command.line for command in ticket.commands] == [3, 4]
+@pytest.mark.parametrize(
+    "form",
+    [
+        *(
+            "1. {}",
+            "12) {}",
+            "a) {}",
+            "- {}",
+            "* `{}`",
+            "- [ ] {}",
+            "\u2022\t{}",
+            "Step 3: {}",
+            "4 {}",
+            "> {}",
+        ),
+        *("**{}**", "[2026-03-01 10:00:00.120] sw1(config)#{}", "10:00:00 sw1(config)# {}", "(config)# {}"),
+        *("# {}", "sw1: {}", "Mar  1 10:00:00: sw1(config-if)#{}", "2026-03-01T10:00:00Z {}"),
+    ],
+)
+def test_prefix_is_not_part_of_the_command(form):
+    assert commands(form.format("no vlan 44"), "sw1")[0] == [("sw1", "no vlan 44")]
+
+
+@pytest.mark.parametrize(
+    "remark",
+    [
+        "! keep the console open in case we need to roll back",
+        "! CHG-1042 - revert the trunk change from Monday",
+        "! Rollback of CHG-1042",
+        "! no rollback",
+        "! Rollback: not needed",
+        "Revert the trunk:",
+        "! Undo tagging",
+    ],
+)
+def test_mention_of_a_rollback_does_not_start_one(remark):
+    assert commands(f"vlan 8\n{remark}\nvlan 9\n", "sw1") == [[("sw1", "vlan 8"), ("sw1", "vlan 9")], []]
+
+
+def test_change_heading_ends_the_rollback():
+    text = "Backout plan:\nno vlan 8\n## Implementation\nvlan 8\n"
+    assert commands(text, "sw1") == [[("sw1", "vlan 8")], [("sw1", "no vlan 8")]]
 
 
 @pytest.mark.parametrize("heading", ["! Rollback", "Rollback plan:", "Backout", "# to undo this, enter:"])
@@ -69,6 +112,7 @@ def test_rollback_section_is_not_part_of_the_change(heading):
         "! sw1\nvlan 8\n! sw3\nvlan 9\n",
         "core(config)#vlan 8\n",
         "! sw1\nvlan 8\n! core-a\nvlan 9\n",
+        "! sw1\nvlan 8\n! cedar\nconf t\n",
         "! sw1\nvlan 8\n! now change sw2\nconf t\n",
     ],
 )
@@ -83,6 +127,8 @@ def test_command_for_an_unknown_device_is_rejected(text):
         ("conf t\nhostname sw9\nend\n", Content.COMMANDS),
         ("interface GigabitEthernet1/0/2\n shutdown\n", Content.COMMANDS),
         ("no vlan 44\n", Content.COMMANDS),
+        ("1. conf t\n2. no vlan 44\n", Content.COMMANDS),
+        ("# conf t\n# no ip igmp snooping\n", Content.COMMANDS),
         ("sw1#wr\nBuilding configuration...\n[OK]\nsw1(config)#vlan 9\n", Content.COMMANDS),
         (RUNNING + "conf t\nno vlan 44\nend\n", Content.COMPLETE),
         ("".join(PORTS) + "conf t\nno vlan 44\n", Content.COMPLETE),

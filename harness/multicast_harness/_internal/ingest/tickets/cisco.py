@@ -16,6 +16,7 @@ from multicast_harness._internal.ingest.outputs.base.text import Line
 from multicast_harness._internal.ingest.tickets import cisco_syntax as syntax
 from multicast_harness._internal.ingest.tickets.cisco_syntax import setting_key
 from multicast_harness._internal.ingest.tickets.editor import Command, CommandError, Editor, Entry
+from multicast_harness._internal.ingest.tickets.status import LineStatus
 from multicast_harness._internal.site.devices import Device, Port
 from multicast_harness._internal.site.vlan_ranges import vlans
 
@@ -29,16 +30,10 @@ _ALLOWED = "switchport trunk allowed vlan"
 _LAG_SETTING = re.compile(r"switchport(?:$| mode| access| trunk)|mtu")
 """Matches the settings that IOS and NX-OS copy from a port channel to its members."""
 _LAG_VLANS = ("switchport mode", "switchport access vlan", "switchport trunk native vlan", _ALLOWED)
-_NO_EFFECT = re.compile(
-    r"(?:do )?(?:sh(?:ow?)? .*|wr(?:ite)?(?: m\w*)?|copy r[\w-]* \S+|term\w* .*|ping .*|en(?:able)?"
-    r"|clear counters.*|reload (?:in \S+|cancel)|checkpoint .*)|configure(?: t\w*)?",
-    re.IGNORECASE,
-)
 _UNKNOWN_EFFECT = re.compile(
-    r"(?:do|reload|copy|write|erase|clear|configure|rollback|abort|vlan database|ip access-list resequence"
-    r"|no feature (?:lacp|vpc|interface-vlan|pim|nv))(?: |$)|%|vxlan .*\bremove "
+    r"(?:do|show|reload|copy|write|erase|clear|configure|commit|rollback|abort|end|exit|vlan database"
+    r"|ip access-list resequence|no feature (?:lacp|vpc|interface-vlan|pim|nv))(?: |$)|vxlan .*\bremove "
 )
-_BANNER = re.compile(r"(?:no )?banner \S+ ?(\^C|\S?)(.*)")
 _MACROS = {"switchport host": ("switchport mode access", "spanning-tree portfast", "no channel-group")}
 _ERASES = (
     (
@@ -62,7 +57,6 @@ class CiscoEditor(Editor):
         self._platform = platform
         self._modes: list[tuple[int, list[Entry]]] = []
         """The open modes, each with the indentation of its command and the blocks that it configures."""
-        self._banner_end = ""
         self._uses_indentation = False
         """Whether the commands of the open mode are indented, so that an unindented command is global."""
         self._edited_members: dict[Entry, tuple[Command, ...]] = {}
@@ -110,8 +104,6 @@ class CiscoEditor(Editor):
 
     def finish(self) -> None:
         """Report the commands that leave a member with other VLAN settings than its port channel."""
-        if self._banner_end:
-            self._doubt("the banner is not terminated, so the commands after it are banner text")
         for lag in self.entries if self._platform != _EOS else ():
             for member in self._members(lag):
                 if member in self._edited_members and _vlan_settings(member) != _vlan_settings(lag):
@@ -122,33 +114,31 @@ class CiscoEditor(Editor):
 
     # --- modes ----------------------------------------------------------------------------------------------
 
-    def _execute(self, text: str) -> None:
-        if self._banner_end:
-            self._banner_end = "" if self._banner_end in text else self._banner_end
-            return
+    def _execute(self, text: str) -> LineStatus:
         indent, typed = len(text) - len(text.lstrip()), " ".join(text.split())
         if " ; " in typed and self._platform != _IOS:
-            for part in filter(str.strip, typed.split(" ; ")):
-                self._execute(" " * indent + part)
-            return
+            parts = filter(str.strip, typed.split(" ; "))
+            return max([self._execute(" " * indent + part) for part in parts], key=list(LineStatus).index)
         # In some modes, "host" is a keyword and does not abbreviate "hostname".
         text = typed if self._modes and typed.startswith("host ") else syntax.expand_keywords(typed)
         if not text.startswith("description "):
             text = text.partition(" !")[0]
-        if _NO_EFFECT.fullmatch(typed) or _NO_EFFECT.fullmatch(text):
-            return
-        if banner := _BANNER.fullmatch(text):
-            delimiter = banner[1] or ("" if text.startswith("no ") else "EOF")
-            self._banner_end = "" if delimiter in banner[2] else delimiter
-        elif text in {"exit", "exit-address-family"}:
+        for status, pattern in syntax.WITHOUT_EFFECT.items():
+            if pattern.fullmatch(typed) or pattern.fullmatch(text):
+                return status
+        if text in {"exit", "exit-address-family"}:
             del self._modes[-1:]
-        elif text in {"end", "^Z", "commit"} or text.startswith("configure session"):
+            return LineStatus.NAVIGATION
+        if text in {"end", "^Z", "commit"} or text.startswith("configure session"):
             self._modes.clear()
             self.is_live = text == "commit" or (text in {"end", "^Z"} and self.is_live)
-        elif _UNKNOWN_EFFECT.match(text):
+            return LineStatus.SAVE if text == "commit" else LineStatus.NAVIGATION
+        if _UNKNOWN_EFFECT.match(text):
             raise CommandError("the effect of this command on the configuration is unknown")
-        else:
-            self._configure(text, indent)
+        mode = self._modes[-1] if self._modes else None
+        self._configure(text, indent)
+        enters_mode = bool(self._modes) and self._modes[-1] is not mode and not text.startswith("no ")
+        return LineStatus.NAVIGATION if enters_mode else LineStatus.NO_EFFECT
 
     def _configure(self, text: str, indent: int) -> None:
         setting = re.sub(r"^(?:no|default) ", "", text)
@@ -358,6 +348,10 @@ class CiscoEditor(Editor):
                 self._doubt("this command may replace a similar line; remove that line first if it does")
             self._put(block, key, text)
         elif _find(block, key) or syntax.is_known_setting(setting):
+            values = [entry.text for entry in _find(block, key) if not entry.text.startswith("no ")]
+            has_value = setting != key and key not in {"description", "name"}
+            if has_value and values and not any(_has_words(value, setting) for value in values):
+                self._doubt("the configuration has another value for the setting that this command removes")
             self._put(block, key, "")
         elif longer := [entry for entry in block if entry.text.startswith(f"{setting} ")]:
             self._remove(block, longer)
@@ -403,6 +397,7 @@ class CiscoEditor(Editor):
         if text.startswith("no "):
             if number:
                 matches = [entry for entry, own in zip(rules, numbers, strict=True) if own == number]
+                matches = [entry for entry in matches if _has_words(entry.text, rule)]
             else:
                 matches = [entry for entry in rules if _split_sequence(entry.text)[1] == rule]
             if not matches:
@@ -436,6 +431,15 @@ def _walk(entries: Sequence[Entry], context: tuple[str, ...] = ()) -> Iterator[t
 
 def _find(block: Sequence[Entry], key: str) -> list[Entry]:
     return [entry for entry in block if setting_key(entry.text) == key]
+
+
+def _has_words(line: str, command: str) -> bool:
+    """Return whether a line contains all words of a command, which may be abbreviated."""
+    words = line.lower().split()
+    return all(
+        word in words or (word.isalpha() and any(own.startswith(word) for own in words))
+        for word in command.lower().split()
+    )
 
 
 def _vlan_settings(port: Entry) -> set[str]:

@@ -10,6 +10,7 @@ from collections.abc import Sequence
 
 from multicast_harness._internal.ingest.configs.base.ports import parse_port_list
 from multicast_harness._internal.ingest.tickets.editor import CommandError
+from multicast_harness._internal.ingest.tickets.status import LineStatus
 
 
 def _any_of(*patterns: str) -> re.Pattern[str]:
@@ -46,6 +47,17 @@ _SNOOPING = r"(?:ip igmp|ipv6 mld) snooping(?: vlan \d+)?"
 SNOOPING_LIST = re.compile(r"((?:no |default )?(?:ip igmp|ipv6 mld) snooping vlan )(\d+[,-][\d,-]+)(.*)")
 VLAN_QUERIER = re.compile(r"(ip igmp snooping) vlan \d+( querier)")
 
+WITHOUT_EFFECT = {
+    LineStatus.NAVIGATION: re.compile(r"(?i)en(?:able)?|configure(?: t\w*)?|logout"),
+    LineStatus.READ_ONLY: re.compile(
+        r"(?i)(?:do )?(?:sh(?:ow?)?|term(?:inal)?|ping|traceroute|dir|clear counters)(?<!^sh(?! ))(?: [^;]*)?"
+    ),
+    LineStatus.SAVE: re.compile(
+        r"(?i)(?:do )?(?:wr(?:ite)?(?: m\w*)?|copy r[\w-]* \S+|reload (?:in \S+|cancel)|checkpoint [^;]*)"
+    ),
+    LineStatus.BANNER: re.compile(r"no banner \S+"),
+}
+"""Maps a status to the whole commands that do not affect the running configuration."""
 BLOCK = _any_of(
     r"interface|vlan (?:configuration )?\d[\d, -]*$|vlan access-map|router|line|route-map",
     r"(?:ip|ipv6|mac) access-list(?! resequence)|vrf (?:definition|context|instance)|ip vrf(?! forwarding)",
@@ -177,6 +189,15 @@ def _matching_keywords(words: Sequence[str], form: Sequence[Sequence[str]]) -> l
     return keywords
 
 
+def is_known_command(text: str) -> bool:
+    """Return whether a line starts with the keywords of a known command, in any case."""
+    command = re.sub(r"^(?:no|default) ", "", expand_keywords(text.lower()))
+    patterns = (BLOCK, GLOBAL, _VALUE, _REPEATABLE, ON_BY_DEFAULT, *MODE_COMMANDS.values())
+    is_setting = not command[0].isdecimal() and any(pattern.match(command) for pattern in patterns)
+    is_session = any(pattern.fullmatch(command) for pattern in WITHOUT_EFFECT.values())
+    return is_setting or is_session or command in {"end", "exit"} or command.startswith("write ")
+
+
 def setting_key(text: str) -> str:
     """Return the part of a line that identifies its setting, without the value and without ``no``."""
     text = text.removeprefix("no ")
@@ -204,6 +225,7 @@ def parse_interfaces(text: str) -> list[tuple[str, str]]:
     """
     text = _REPEATED_TYPE.sub("-", text.removeprefix("range "))
     groups = [(kind, parse_port_list(numbers.strip(", "))) for kind, numbers in _PORTS.findall(text)]
-    if not groups or _PORTS.sub("", text) or not all(numbers for _, numbers in groups):
+    has_stray_text = _PORTS.sub("", text) or re.search(r"\d ?[A-Za-z]", text)
+    if not groups or has_stray_text or not all(numbers for _, numbers in groups):
         raise CommandError("this is not a valid interface or range of interfaces")
     return [(kind, number) for kind, numbers in groups for number in numbers or ()]

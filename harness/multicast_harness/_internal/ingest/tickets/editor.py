@@ -4,7 +4,10 @@ from __future__ import annotations
 
 from abc import ABC, abstractmethod
 from collections.abc import Iterable, Iterator
-from dataclasses import dataclass, field
+from copy import deepcopy
+from dataclasses import dataclass, field, replace
+
+from multicast_harness._internal.ingest.tickets.status import LineStatus, Outcome
 
 
 class CommandError(Exception):
@@ -13,12 +16,18 @@ class CommandError(Exception):
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class Command:
-    """A line of a ticket without its prompt. ``text`` keeps its indentation."""
+    """A line of a ticket without its prompt. ``text`` keeps its indentation.
+
+    ``remark_line`` is the last line of comments or prose before the command, or 0. ``may_be_output`` is true
+    if the line follows a ``show`` command and has no prompt.
+    """
 
     file: str
     line: int
     text: str
     device: str
+    remark_line: int = 0
+    may_be_output: bool = False
 
 
 @dataclass(eq=False, kw_only=True)
@@ -47,14 +56,35 @@ class Editor(ABC):
         self.problems: dict[Command, str] = {}
         self.is_live = True
         self._causes: tuple[Command, ...] = ()
+        self._statuses: dict[Command, LineStatus] = {}
+        self._texts: list[str] = []
+        self._trial: Editor | None = None
+        """A copy that receives the lines which may be command output."""
 
     def apply(self, command: Command) -> None:
-        """Apply a command, or record why its effect is uncertain."""
+        """Apply a command, and record its outcome."""
         self._causes = (command,)
+        if command.may_be_output:
+            self._compare_output(command)
+            return
+        self._trial = None
+        before = self._texts or [text for text, _ in self.lines()]
         try:
-            self._execute(command.text)
+            status = self._execute(command.text)
         except CommandError as error:
+            status = LineStatus.NOT_APPLIED
             self._doubt(str(error))
+        # Only the configuration itself shows that a command was applied.
+        self._texts = [text for text, _ in self.lines()]
+        self._statuses[command] = status if self._texts == before else LineStatus.APPLIED
+
+    def outcome(self, command: Command) -> Outcome:
+        """Return the outcome of a command. Call ``finish`` first."""
+        status = self._statuses[command]
+        if command not in self.problems:
+            return Outcome(status)
+        is_applied = status is LineStatus.APPLIED
+        return Outcome(LineStatus.UNCERTAIN if is_applied else LineStatus.NOT_APPLIED, self.problems[command])
 
     @abstractmethod
     def finish(self) -> None:
@@ -69,8 +99,17 @@ class Editor(ABC):
         return [(entry.text, entry) for entry in self.entries if entry.text]
 
     @abstractmethod
-    def _execute(self, text: str) -> None:
-        """Apply the text of a command. Raises CommandError."""
+    def _execute(self, text: str) -> LineStatus:
+        """Apply the text of a command, and return its status if it changes nothing. Raises CommandError."""
+
+    def _compare_output(self, command: Command) -> None:
+        """Accept a line as command output if entering it would change nothing."""
+        self._trial = trial = self._trial or deepcopy(self)
+        entered = replace(command, may_be_output=False)
+        trial.apply(entered)
+        self._statuses[command] = LineStatus.OUTPUT
+        if trial._statuses[entered] in {LineStatus.APPLIED, LineStatus.NOT_APPLIED}:
+            self._doubt('this line may be a command or output; put a prompt or "conf t" before a command')
 
     def _doubt(self, reason: str, commands: Iterable[Command] | None = None) -> None:
         """Record a problem with the given commands, or by default with the current command."""

@@ -17,15 +17,23 @@ from multicast_harness._internal.ingest.configs.syntax.junos_paths import (
 from multicast_harness._internal.ingest.configs.syntax.junos_tree import Node
 from multicast_harness._internal.ingest.outputs.base.text import Line
 from multicast_harness._internal.ingest.tickets.editor import Command, CommandError, Editor, Entry
+from multicast_harness._internal.ingest.tickets.status import LineStatus
 
 _Path = tuple[str, ...]
 _VERBS = (
     *("set", "delete", "deactivate", "activate", "edit", "top", "up", "exit", "quit", "commit", "configure"),
     *("rename", "copy", "insert", "wildcard", "rollback", "show", "run", "annotate", "status", "save"),
 )
-_NO_EFFECT = re.compile(
-    r"(?:configure|show|annotate|status|save|run (?:show|ping)|load set terminal)(?: .*)?"
-    r"|edit|\^D|\{[\w:-]+\}"
+_WITHOUT_EFFECT = {
+    LineStatus.NAVIGATION: re.compile(
+        r"configure(?: private| exclusive)?|load set terminal|edit|cli|\^D|\{[\w:-]+\}"
+    ),
+    LineStatus.READ_ONLY: re.compile(r"(?:run )?(?:show|status|ping|traceroute)(?: [^;]*)?"),
+    LineStatus.SAVE: re.compile(r"save \S+"),
+    LineStatus.COMMENT: re.compile(r"annotate .*"),
+}
+_COMMIT_OPTIONS = re.compile(
+    r'(?: *(?:check|and-q\S*|sync\w*|full|conf\w*(?: \d+)?|comment (?:"[^"]*"|\S+)|\| display detail))*'
 )
 _KEYWORDS = {
     r"": ("interfaces", "vlans", "protocols", "system"),
@@ -104,6 +112,7 @@ class JunosEditor(Editor):
         for command, path in self._not_found.items():
             if not self._below(path):  # tickets often clear a statement before they set it
                 self._doubt("the configuration does not contain this statement", [command])
+        self._not_found.clear()
         for entry in self._below(("interfaces",)):
             name = "".join(entry.path[1:2])
             # Junos does not list unconfigured ports, so a port that is put into service is assumed to exist.
@@ -112,42 +121,47 @@ class JunosEditor(Editor):
                 if not any(other.origin or {"family", "802.3ad"} & {*other.path} for other in statements):
                     self._doubt(f"the configuration has no interface {name}", entry.causes)
 
-    def _execute(self, text: str) -> None:
+    def _execute(self, text: str) -> LineStatus:
         text = text.strip()
         if banner := re.fullmatch(r"(?:\{[\w:-]+\})?\[edit ?(.*)\]", text):
             self._levels.append(split_words(banner[1]))
-            return
+            return LineStatus.NAVIGATION
         first, _, rest = text.partition(" ")
         verb, words = _complete(first, _VERBS), split_words(rest)
-        if _NO_EFFECT.fullmatch(f"{verb} {rest}".strip()):
-            return
-        self.is_live = verb == "commit" and "check" not in words
+        for status, pattern in _WITHOUT_EFFECT.items():
+            if pattern.fullmatch(f"{verb} {rest}".strip()):
+                return status
+        self.is_live = verb == "commit" and words[:1] != ("check",)
+        status = LineStatus.NAVIGATION if verb in {"edit", "up", "exit", "quit"} else LineStatus.NO_EFFECT
         match verb, words:
-            case "commit", _:
+            case "commit", _ if _COMMIT_OPTIONS.fullmatch(rest):
                 self._commits += [list(self.entries)] if self.is_live else []
+                status = LineStatus.SAVE if self.is_live else LineStatus.READ_ONLY
             case "rollback", () | (_,):
                 self._roll_back(rest or "0")
             case "edit", _:
                 self._levels.append(self._path(words))
             case "top", _:
-                self._at_top(rest)
+                status = self._at_top(rest)
             case "up", () | (_,) if rest.isdecimal() or not rest:
                 self._up(int(rest[:2] or 1))
-            case "exit" | "quit", _:
-                self._levels = self._levels[:-1] or [()]
+            case "exit" | "quit", () | ("configuration-mode",):
+                self._levels = self._levels[:-1] if self._levels[1:] and not words else [()]
             case "wildcard", ("range", *_):
                 self._apply_range(rest.partition(" ")[2])
             case _:
                 self._edit(verb, words)
+        return status
 
-    def _at_top(self, command: str) -> None:
+    def _at_top(self, command: str) -> LineStatus:
         """Apply ``top``. If a command other than ``edit`` follows, the hierarchy level stays the same."""
         levels, self._levels = self._levels, [()]
-        if command:
-            try:
-                self._execute(command)
-            finally:
-                self._levels = self._levels if self._levels[-1] else levels
+        if not command:
+            return LineStatus.NAVIGATION
+        try:
+            return self._execute(command)
+        finally:
+            self._levels = self._levels if self._levels[-1] else levels
 
     def _up(self, count: int) -> None:
         path = self._levels[-1]

@@ -1,222 +1,376 @@
-"""Splits a ticket into the commands for each device, and tells commands from a complete configuration."""
+"""Splits a ticket into the commands for each device, and gives every other line a status."""
 
 from __future__ import annotations
 
 import re
-from collections import Counter
-from collections.abc import Collection, Sequence
-from dataclasses import dataclass, field
-from enum import Enum, auto
+from collections.abc import Collection, Mapping
+from dataclasses import dataclass, field, replace
 
 from multicast_harness._internal.ingest.bundles import InputFileError
-from multicast_harness._internal.ingest.configs.base.line_coverage import LineCoverage
-from multicast_harness._internal.ingest.configs.switches.routeros_tables import joined_lines
-from multicast_harness._internal.ingest.outputs.base.text import numbered_lines, parse_prompt
+from multicast_harness._internal.ingest.outputs.base.terminal_cleanup import quote_depths
+from multicast_harness._internal.ingest.outputs.base.text import Line, Prompt, numbered_lines
+from multicast_harness._internal.ingest.tickets import markup
 from multicast_harness._internal.ingest.tickets.editor import Command
+from multicast_harness._internal.ingest.tickets.markup import Item
+from multicast_harness._internal.ingest.tickets.status import PENDING, LineStatus, Outcome, TicketLine
 from multicast_harness._internal.site.names import mentions
 
-_COMMENT = re.compile(r"[!#]|//|```|[-=*_~]{3,}")
-_DECORATION = r"[\s!#=*:<>\[\]_~-]*"
-_HEADING = re.compile(
-    rf"{_DECORATION}(?:step \d+\W+)?(?P<label>(?:(?:on|for|device|switch|host|ssh):? )*)(?:[\w.-]+@)?"
-    rf"(?P<name>\w(?:[\w.-]*\w)?)(?: \(.*\)| config\w*| commands)?{_DECORATION}",
-    re.IGNORECASE,
-)
-_ROLLBACK = re.compile(r"\b(?:roll[ -]?back|back[ -]?out|revert|undo)\b(?!.*: *\w)", re.IGNORECASE)
-_ROLLBACK_TITLE = re.compile(r"[A-Z]\w+(?:[ -][A-Za-z]+){0,2}|.*:")
-_SENTENCE = re.compile(r"[A-Z][a-z]+(?:.*[.,:!?]|(?: \w+){0,2}: .*)|[A-Z]+[-#]?\d+:? .*")
-"""Matches a sentence, a field such as "Risk: low", or a title that starts with a ticket number."""
-_KEYWORD = re.compile(
-    r"(?i:^(?:no|int|sw|shut|vlan|default|set|del|deact|ip|spanning|channel)\w* )"
-    r"|\b(?:no \w|vlan \d|int(?:erface)? \S*\d|(?:switchport|shut|shutdown|delete|set|default)\b)|=|: */"
-)
-"""Matches a sentence that may contain a command, and that must therefore not be skipped."""
-_COMMAND = re.compile(r"(?:no|int|interface|switchport|shut|shutdown|vlan|set|delete|deactivate)\b|/\w")
-_SUBMODE = re.compile(r"\(config-[^)]*\)(?=#)")
-_SHOW = re.compile(r"(?:do |run )?sh(?:ow?)?(?: |$)(?<!^sh)")
-_EXPORT = re.compile(r"[/\w -]*\b(?:print|export)\b(?![=\"])")
-_RESPONSE = re.compile(
-    r"(?:Enter(?:ing)?|Exiting|Building) configuration|\[OK\]|commit complete|configuration check succeeds"
-    r"|Copy complete|\[#+\] 100%"
-)
 _UNNAMED = frozenset({"", "switch", "router", "mikrotik", "localhost", "config"})
-
-_HEADER = re.compile(
-    r"(?:set )?version \d|Current configuration|! ?Command: show|## Last c"
-    r"|# .* by RouterOS|!RANCID"
+_HOST_NAME = re.compile(r"(?!pre-|post-|step|part|phase|vlan)[a-z].*[\d-]|[A-Z-]+\d")
+_HASH = Outcome(
+    LineStatus.NOT_APPLIED,
+    '"#" was read as a comment but may be a prompt; remove it, or replace it with "!" in a comment',
 )
-_HOST_NAME = re.compile(r"(?:hostname|switchname|sysname|(?:set system )?host-name) |/system identity")
-_TYPED = re.compile(
-    r"(?:\S+[#>] ?)?(?:conf(?:ig(?:ure)?)?(?: t\w*| session.*| private| exclusive)?|wr(?:ite)?(?: mem\w*)?"
-    r"|commit.*|system-view)$|\S+\(config|copy run|(?:int|sw|shut|no shut|no int\w*|default int\w*)\b"
-    r"|no vlan \d|interface range |switchport trunk allowed vlan (?:remove|except)"
-    r"|(?:delete|edit|activate|rename|insert|wildcard) |(?:/[\w /-]+[ /])?(?:remove|disable|enable) [\w\[]"
-    r"(?!ecret|assword)",
-    re.IGNORECASE,
+_IN_TEXT = Outcome(
+    LineStatus.NOT_APPLIED,
+    'this text may contain a command; put the command on its own line, or start the line with "!"',
 )
-"""Matches a line that a user types, and that a device does not save."""
-_SETTING = re.compile(
-    r"(?:\S+# ?)?(?:(?:no )?(?:interface|vlan|ip|ipv6|spanning-tree|ntp|snmp-server|logging|username|feature)"
-    r"|set|deactivate|system) [^{]*$|(?:\[\S+@\S+\] ?>? ?)?/(?:int|ip|system)\w*[ /]"
+_DIFF = Outcome(
+    LineStatus.NOT_APPLIED,
+    'the prefix "-" may be a list marker or a removal in a diff; remove it, or write the removal command',
 )
-_BLOCK = re.compile(r"interface |vlan \d|/[\w /-]+$|end$|exit$|\}$")
-
-
-class Content(Enum):
-    """The kinds of text that a user may give as the new version of a configuration."""
-
-    COMPLETE = auto()
-    COMMANDS = auto()
-    EXCERPT = auto()
-    """Part of a saved configuration, which shows neither the whole new state nor what to remove."""
+_QUOTED = Outcome(
+    LineStatus.NOT_APPLIED,
+    'the prefix ">" may quote an earlier version of the ticket; remove the prefix or the line',
+)
+_REPEATED = Outcome(
+    LineStatus.NOT_APPLIED,
+    'no commands were applied to the other device; name all devices in a heading such as "! sw1, sw2"',
+)
+_REJECTED = Outcome(LineStatus.UNCERTAIN, "the device may have rejected the previous command")
+_OPEN_BANNER = Outcome(
+    LineStatus.UNCERTAIN, "the banner is not terminated, so the commands after it are banner text"
+)
+_SECOND_ROLLBACK = Outcome(
+    LineStatus.UNCERTAIN,
+    'the commands before this heading were also read as a rollback; put "! Change" before those that are not',
+)
 
 
 @dataclass(slots=True, kw_only=True)
 class Ticket:
     """The commands of a change and of its rollback, in the order in which they are entered.
 
-    ``skipped`` maps each file to the numbers of the lines that were taken as prose or command output.
+    ``lines`` has one item for each line of the files. A line with a command counts as not applied until the
+    outcome of that command replaces its status.
     """
 
     commands: list[Command] = field(default_factory=list)
     rollback: list[Command] = field(default_factory=list)
-    skipped: dict[str, list[int]] = field(default_factory=dict)
+    lines: list[TicketLine] = field(default_factory=list)
 
 
-def classify_content(text: str, running: Sequence[str]) -> Content:
-    """Decide whether a text replaces one of the ``running`` configurations or only contains changes.
-
-    Text of any unknown kind counts as complete, because the comparison then reports it.
-    """
-    if has_header(text):
-        return Content.COMPLETE
-    lines = _significant(text)
-    old = max(map(_significant, running), key=lambda other: (other & lines).total())
-    is_typed = any(map(_TYPED.match, lines - old))
-    names_host = any(map(_HOST_NAME.match, lines))
-    repeats_most = 2 * (old & lines).total() >= old.total()
-    if is_typed:  # commands may also be appended to a copy of the configuration
-        is_copy = repeats_most and (names_host or next(iter(lines)) in old)
-        return Content.COMPLETE if is_copy or any(map(_HOST_NAME.match, old & lines)) else Content.COMMANDS
-    # Without a host name or a header to miss, the old file is itself only an excerpt.
-    is_old_complete = any(_HEADER.match(line) or _HOST_NAME.match(line) for line in old)
-    if names_host or repeats_most or not is_old_complete:
-        return Content.COMPLETE
-    settings = [line for line in lines if not (_BLOCK.match(line) and line in old)]
-    repeated = [line for line in settings if line in old]
-    if any(line.endswith("{") and line in old for line in lines):
-        return Content.EXCERPT
-    if not any(map(_SETTING.match, lines)):
-        return Content.COMPLETE
-    # A ticket states what changes, whereas a part of a saved configuration mostly repeats the old one.
-    return Content.EXCERPT if 2 * len(repeated) > len(settings) or not settings else Content.COMMANDS
-
-
-def has_header(text: str) -> bool:
-    """Return whether a text has a line that a device prints at the start of its configuration."""
-    return any(_HEADER.match(line.strip()) for line in text.splitlines())
-
-
-def _significant(text: str) -> Counter[str]:
-    lines = (" ".join(line.split()) for line in text.splitlines())
-    return Counter(line for line in lines if line and (_HEADER.match(line) or not _COMMENT.match(line)))
-
-
-def read_ticket(text: str, file: str, devices: Collection[str], device: str = "") -> Ticket:
-    """Assign the commands in a ticket to ``devices``, whose names must be in lower case.
+def read_ticket(text: str, file: str, devices: Mapping[str, str], device: str = "") -> Ticket:
+    """Assign the commands in a ticket to ``devices``, which maps lower-case names to platforms.
 
     ``device`` receives the commands before the first prompt or heading. Raises InputFileError if the device
     of a command is unknown.
     """
-    reader = _Reader(file, devices, device)
-    for line, whole in joined_lines(LineCoverage(source=file, lines=numbered_lines(text))):
-        reader.read(line.number, whole, len(line.text) - len(line.text.lstrip()))
-    return reader.ticket
+    lines = numbered_lines(text.removesuffix("\n"))
+    ticket = _Reader(file, devices, device).read(lines)
+    if not ticket.commands and any(line.outcome == _HASH for line in ticket.lines):
+        ticket = _Reader(file, devices, device, is_hash_prompt=True).read(lines)
+    _remove_quotations(ticket, quote_depths(text))
+    return ticket
+
+
+def _remove_quotations(ticket: Ticket, depths: list[int]) -> None:
+    """Withdraw the commands that an email quotes, if it also has commands of its own."""
+    own = min((depths[command.line - 1] for command in (*ticket.commands, *ticket.rollback)), default=0)
+    for section in (ticket.commands, ticket.rollback):
+        section[:] = [command for command in section if depths[command.line - 1] == own]
+    for index, line in enumerate(ticket.lines):
+        if line.command_line and depths[line.command_line - 1] > own:
+            ticket.lines[index] = replace(line, outcome=_QUOTED, command_line=0)
+
+
+@dataclass(slots=True, kw_only=True)
+class _Output:
+    """The lines that have followed a ``show`` command so far."""
+
+    command: str
+    items: dict[int, Item] = field(default_factory=dict)
+    has_header: bool = False
 
 
 class _Reader:
-    """Reads a ticket line by line, and tracks its current device and section."""
+    """Reads a ticket line by line, and tracks its current devices and section."""
 
-    def __init__(self, file: str, devices: Collection[str], device: str) -> None:
-        self.ticket = Ticket()
-        self._file, self._devices, self._device = file, devices, device
-        self._section = self.ticket.commands
-        self._shown = ""
-        """The command whose output may follow."""
-        self._remarks: str | None = None
+    def __init__(
+        self, file: str, devices: Mapping[str, str], device: str, *, is_hash_prompt: bool = False
+    ) -> None:
+        self._ticket = Ticket()
+        self._file, self._devices, self._is_hash_prompt = file, devices, is_hash_prompt
+        self._selected = [device] if device else []
+        self._section = self._ticket.commands
+        self._outcomes: dict[int, Outcome] = {}
+        self._command_lines: dict[int, int] = {}
+        """Maps each line of a command to the first line of that command."""
+        self._output: _Output | None = None
+        self._banner_end = ""
+        self._banner_line = 0
+        self._remarks: list[str] | None = None
         """The comments since the last command, or None if the device has been named since then."""
+        self._remark_line = 0
+        self._rollback_line = 0
         self._heading_styles: set[str] = set()
+        self._may_be_diff = False
+        self._has_additions = False
 
-    def read(self, number: int, text: str, indent: int) -> None:
-        is_comment = _COMMENT.match(text) is not None
-        prompt = None if is_comment else parse_prompt(_SUBMODE.sub("(config)", text))
-        if prompt is not None and prompt.host:
-            self._select(prompt.host, number)
-            self._add(number, " " * bool(_SUBMODE.search(text)) + prompt.command)
-            # Only RouterOS, whose prompt is in brackets, prints output for "print" and "export".
-            shows = (_EXPORT if text.startswith("[") else _SHOW).match(prompt.command)
-            self._shown = prompt.command if shows else ""
-        elif _ROLLBACK.search(text) and (is_comment or _ROLLBACK_TITLE.fullmatch(text)):
-            self._section, self._shown = self.ticket.rollback, ""
-        elif name := self._heading(text):
-            self._select(name, number)
-        elif is_comment or self._is_output(text) or _is_prose(text):
-            self._remarks = None if self._remarks is None else f"{self._remarks} {text}"
-            # "#" may also be a shortened prompt.
-            if not is_comment or (text.startswith("#") and _COMMAND.match(text.lstrip("# "))):
-                self.ticket.skipped.setdefault(self._file, []).append(number)
-        elif not _RESPONSE.match(text):
-            self._add(number, " " * indent + text)
+    def read(self, lines: Collection[Line]) -> Ticket:
+        """Return the ticket. Every line receives the one outcome that ``_read_line`` returns for it."""
+        items = {line.number: markup.split_prefix(line.text) for line in lines}
+        self._has_additions = any(
+            item.marker == "+" and markup.is_command(item.text) for item in items.values()
+        )
+        in_rollback = set()
+        for line in lines:
+            outcome = self._read_line(line, items[line.number])
+            self._outcomes[line.number] = outcome if isinstance(outcome, Outcome) else Outcome(outcome)
+            if self._section is self._ticket.rollback:
+                in_rollback.add(line.number)
+        self._end_output(is_closed=False)
+        if self._banner_end:
+            self._outcomes[self._banner_line] = _OPEN_BANNER
+        self._check_instructions(items)
+        self._ticket.lines = [
+            TicketLine(
+                file=self._file,
+                line=line.number,
+                text=line.text,
+                outcome=self._outcomes[line.number],
+                is_rollback=line.number in in_rollback,
+                command_line=self._command_lines.get(line.number, 0),
+            )
+            for line in lines
+        ]
+        return self._ticket
 
-    def _is_output(self, text: str) -> bool:
-        """Return whether a line is the output of a command. Further commands may follow without a prompt."""
-        shows_settings = re.search(r"run|conf|export", self._shown) is not None
-        if _TYPED.match(text) or (_SETTING.match(text) and not shows_settings):
-            self._shown = ""
-        is_output = bool(self._shown)
+    def _read_line(self, line: Line, item: Item) -> Outcome | LineStatus:  # noqa: PLR0911  one per kind of line
+        if self._banner_end:
+            self._banner_end = "" if self._banner_end in line.text else self._banner_end
+            return LineStatus.BANNER
+        if self._continue_command(line):
+            return PENDING
+        if not item.text.strip("!#=*_~|:- "):
+            return LineStatus.BLANK
+        if prompt := markup.split_prompt(item.text, self._devices):
+            return self._read_prompt(line.number, prompt)
+        if heading := self._read_heading(line.number, item.text):
+            return heading
+        if self._is_output(line.number, item) or markup.RESPONSE.match(item.text):
+            return LineStatus.OUTPUT
+        if markup.REJECTION.match(item.text):
+            return _REJECTED
+        return self._read_text(line.number, item)
+
+    def _read_text(self, number: int, item: Item) -> Outcome | LineStatus:
+        """Read a line that has no prompt, and that is neither a heading nor output."""
+        text = item.text
+        if text.startswith("#") and not text.startswith("##"):
+            rest = text[1:].strip()
+            if self._is_hash_prompt and not markup.is_prose(rest):
+                return self._add(number, text[1:])
+            if markup.is_command(rest) and not (rest[0].isupper() or markup.has_grammar(rest)):
+                return _HASH
+        if markup.is_comment(text) or markup.is_prose(text):
+            if self._remarks is not None:
+                self._remarks.append(text)
+            self._remark_line, self._may_be_diff = number, False
+            if markup.is_comment(text):
+                return LineStatus.COMMENT
+            return _IN_TEXT if markup.contains_command(text) else LineStatus.PROSE
+        if item.marker == "-" and (self._may_be_diff or self._has_additions):
+            return _DIFF
+        self._may_be_diff = not item.marker
+        if markup.SHOW.match(text) and markup.SHOWS_SETTINGS.search(text):
+            self._remark_line = number  # its output may follow, and is then read as commands
+        return self._add(number, " " * item.indent + text)
+
+    def _read_prompt(self, number: int, prompt: Prompt) -> Outcome | LineStatus:
+        self._end_output(is_closed=True)
+        self._select([prompt.host], number)
+        command = prompt.command.strip()
+        if not command:
+            return LineStatus.NAVIGATION
+        if markup.is_comment(command):
+            self._remark_line = number
+            return LineStatus.COMMENT
+        if markup.SHOW.match(command):
+            self._output = _Output(command=command)
+        return self._add(number, prompt.command)
+
+    def _check_instructions(self, items: Mapping[int, Item]) -> None:
+        """Report the sentences that ask for a change which no command makes."""
+        commands = (*self._ticket.commands, *self._ticket.rollback)
+        numbers = set(re.findall(r"\d+(?:/\d+)*", " ".join(command.text for command in commands)))
+        unchanged = self._devices.keys() - {command.device for command in commands}
+        for number, outcome in self._outcomes.items():
+            text = items[number].text
+            if outcome.status is LineStatus.PROSE and markup.instruction_objects(text) - numbers:
+                self._outcomes[number] = _IN_TEXT
+            elif outcome.status in {LineStatus.PROSE, LineStatus.COMMENT} and markup.REPETITION.match(text):
+                names_any = re.search(r"\b(?:other|second|both|all|peer) (?:\w+ )?switch", text) is not None
+                if any(names_any or mentions(text, name) for name in unchanged):
+                    self._outcomes[number] = _REPEATED
+
+    # --- command output -------------------------------------------------------------------------------------
+
+    def _is_output(self, number: int, item: Item) -> bool:
+        """Return whether a line follows a ``show`` command. Further commands may follow without a prompt."""
+        output, text = self._output, item.text
+        if output is None:
+            return False
+        if item.marker in {"+", "-"} and re.search(r"compare|diff", output.command):
+            return True
+        is_setting = markup.is_command(text) and not markup.SHOWS_SETTINGS.search(output.command)
+        if not text[0].isupper() and (is_setting or markup.TYPED.match(text)) and not text.endswith(";"):
+            self._end_output(is_closed=False)
+            return False
+        output.has_header |= markup.HEADER.match(text) is not None
+        output.items[number] = item
         if text == "end":  # the last line of a saved configuration
-            self._shown = ""
-        return is_output
+            self._end_output(is_closed=output.has_header)
+        return True
 
-    def _heading(self, text: str) -> str:
-        """Return the device that a heading such as ``! sw1`` or ``On sw1:`` names, or an empty string.
+    def _end_output(self, *, is_closed: bool) -> None:
+        """Pass the lines that may be commands to the editor, which compares them with the configuration.
+
+        ``is_closed`` is true if a prompt or the device's own last line shows where the output ends.
+        """
+        output, self._output = self._output, None
+        if output is None or (is_closed and output.has_header):
+            return
+        for number, item in output.items.items():
+            text = item.text
+            if text == "end" or text.endswith(("{", ";")) or markup.HEADER.match(text):
+                continue
+            is_plain = re.match(r"[a-z][a-z-]+(?: |$)|/", text) is not None
+            if markup.is_command(text) or (is_plain and (not is_closed or markup.starts_with_keyword(text))):
+                self._outcomes[number] = self._add(number, " " * item.indent + text, may_be_output=True)
+            elif not is_closed and markup.is_comment(text):
+                self._outcomes[number] = (
+                    _HASH if markup.is_command(text[1:].strip()) else Outcome(LineStatus.COMMENT)
+                )
+            elif not is_closed and markup.contains_command(text):
+                self._outcomes[number] = _IN_TEXT
+
+    # --- headings -------------------------------------------------------------------------------------------
+
+    def _read_heading(self, number: int, text: str) -> LineStatus | None:
+        """Select the section or the devices that a heading names. Return None for any other line."""
+        if self._output is not None and re.fullmatch(r"[\w.-]+", text):  # such as a neighbour's name
+            return None
+        if section := markup.parse_section_heading(text, self._devices):
+            status, device = section
+            self._end_output(is_closed=False)
+            self._select([device], number)
+            is_rollback = status is LineStatus.ROLLBACK_HEADING
+            self._rollback_line = number if is_rollback and self._section is self._ticket.rollback else 0
+            self._section = self._ticket.rollback if is_rollback else self._ticket.commands
+            self._remark_line = self._remark_line if is_rollback else number
+            return status
+        if names := self._heading_names(text):
+            self._end_output(is_closed=False)
+            self._select(names, number)
+            return LineStatus.DEVICE_HEADING
+        return None
+
+    def _heading_names(self, text: str) -> list[str]:
+        """Return the devices that a heading such as ``! sw1`` or ``On sw1:`` names.
 
         A name that resembles a device is also returned, so that the commands for a missing device are not
         applied to the previous one.
         """
-        match = _HEADING.fullmatch(text)
-        if match is None and _COMMENT.match(text):  # such as "! sw1: add the VLAN"
-            match = _HEADING.fullmatch(text.partition(": ")[0])
-        if match is None:
-            return ""
-        name, style = match["name"], text.replace(match["name"], "")
-        is_similar = _without_numbers(name) in map(_without_numbers, self._devices)
-        is_styled = style in self._heading_styles and re.match(r"[a-z].*[\d-]|[A-Z-]+\d", name) is not None
-        if not (is_similar or is_styled or (match["label"] and text.endswith(":"))):
-            return ""
-        self._heading_styles.add(style)
-        return name
+        heading = markup.parse_device_heading(text)
+        if heading is None:
+            return []
+        names = heading.names
+        if names[0].lower() == "all switches" or (names[0].lower(), len(self._devices)) == (
+            "both switches",
+            2,
+        ):
+            return list(self._devices)
+        is_similar = set(map(_without_numbers, names)) <= set(map(_without_numbers, self._devices))
+        is_styled = heading.style in self._heading_styles and _HOST_NAME.match(names[0])
+        if not (is_similar or heading.has_label or (is_styled and heading.style)):
+            return []
+        self._heading_styles.add(heading.style)
+        return names
 
-    def _select(self, name: str, number: int) -> None:
-        self._shown, self._remarks = "", None
-        if name.lower() in self._devices or name.lower() not in _UNNAMED:
-            self._device = find_device(name, self._devices, f"{self._file}:{number}")
-            if all(command.device != self._device for command in self.ticket.commands):
-                self._section = self.ticket.commands  # each device has its own change and rollback
+    def _select(self, names: list[str], number: int) -> None:
+        self._may_be_diff = False
+        if names[0].lower() in self._devices or names[0].lower() not in _UNNAMED:
+            self._selected = [find_device(name, self._devices, f"{self._file}:{number}") for name in names]
+            self._remarks = None
+            if all(command.device not in self._selected for command in self._ticket.commands):
+                self._section = self._ticket.commands  # each device has its own change and rollback
 
-    def _add(self, number: int, text: str) -> None:
-        if not text.strip():
-            return
+    # --- commands -------------------------------------------------------------------------------------------
+
+    def _add(self, number: int, text: str, *, may_be_output: bool = False) -> Outcome:
+        self._check_device(number, text.strip())
+        self._remarks = []
+        if banner := markup.BANNER.fullmatch(text.strip()):
+            delimiter = banner[1] or "EOF"
+            self._banner_end = "" if may_be_output or delimiter in banner[2] else delimiter
+            self._banner_line = number
+            return Outcome(LineStatus.BANNER)
+        rollback = self._ticket.rollback
+        if (
+            self._rollback_line
+            and self._section is rollback
+            and rollback[-1:]
+            and rollback[-1].device in self._selected
+        ):
+            self._outcomes[self._rollback_line] = _SECOND_ROLLBACK
+        self._rollback_line = 0
+        self._command_lines[number] = number
+        for device in self._selected:
+            self._section.append(
+                Command(
+                    file=self._file,
+                    line=number,
+                    text=text,
+                    device=device,
+                    remark_line=self._remark_line,
+                    may_be_output=may_be_output,
+                )
+            )
+        return PENDING
+
+    def _check_device(self, number: int, text: str) -> None:
+        """Raise InputFileError unless the device of a command is certain."""
+        others = []
         # A new session after a comment about another device may be meant for that device.
-        remarks = (self._remarks or "") if text.lower().startswith("conf") else ""
-        others = [name for name in self._devices if name != self._device and mentions(remarks, name)]
-        if others or not self._device:
+        for remark in (self._remarks or ()) if text.lower().startswith("conf") else ():
+            others += [
+                name for name in self._devices if name not in self._selected and mentions(remark, name)
+            ]
+            heading = markup.parse_device_heading(remark)
+            if heading is not None and heading.style and heading.style in self._heading_styles:
+                others += heading.names
+        if others or not self._selected:
+            example = min(self._devices.keys() & others or self._devices)
             raise InputFileError(
                 f"{self._file}:{number}: the device for this command is unknown; add a heading such as "
-                f'"! {min(others or self._devices)}", or use --commands DEVICE={self._file}'
+                f'"! {example}", or use --commands DEVICE={self._file}'
             )
-        self._remarks = ""
-        self._section.append(Command(file=self._file, line=number, text=text, device=self._device))
+
+    def _continue_command(self, line: Line) -> bool:
+        """Append a line to a RouterOS command that ends in a backslash. Return False for any other line."""
+        first = self._command_lines.get(line.number - 1)
+        if not first or not line.text or not self._section[-1].text.endswith("\\"):
+            return False
+        if any(self._devices[name] != "routeros" for name in self._selected):
+            return False
+        for index in range(-len(self._selected), 0):
+            command = self._section[index]
+            self._section[index] = replace(
+                command, text=command.text[:-1] + re.sub(r"^\\\.\.\. ", "", line.text.lstrip())
+            )
+        self._command_lines[line.number] = first
+        return True
 
 
 def find_device(name: str, devices: Collection[str], place: str) -> str:
@@ -228,10 +382,6 @@ def find_device(name: str, devices: Collection[str], place: str) -> str:
         return name.lower() if name.lower() in devices else matches[0]
     known = ", ".join(sorted(devices)[:10])
     raise InputFileError(f'{place}: there is no running configuration for "{name}"; the switches are {known}')
-
-
-def _is_prose(text: str) -> bool:
-    return _SENTENCE.fullmatch(text) is not None and _KEYWORD.search(text) is None
 
 
 def _without_numbers(name: str) -> str:

@@ -10,8 +10,14 @@ from multicast_harness._internal.ingest.configs.base.line_coverage import LineCo
 from multicast_harness._internal.ingest.configs.switches.routeros_tables import WORD, joined_lines, unquote
 from multicast_harness._internal.ingest.outputs.base.text import Line
 from multicast_harness._internal.ingest.tickets.editor import Command, CommandError, Editor, Entry
+from multicast_harness._internal.ingest.tickets.status import LineStatus
 
-_VERBS = ("add", "set", "remove", "enable", "disable", "unset", "print", "export", "move", "monitor", "save")
+_WITHOUT_EFFECT = {
+    **dict.fromkeys(("print", "export", "monitor", "ping"), LineStatus.READ_ONLY),
+    "save": LineStatus.SAVE,
+    "quit": LineStatus.NAVIGATION,
+}
+_VERBS = ("add", "set", "remove", "enable", "disable", "unset", "move", *_WITHOUT_EFFECT)
 _ETHERNET = "interface ethernet"
 _INTERFACE_MENUS = (_ETHERNET, "interface bridge", "interface bonding", "interface vlan")
 _MENUS = (
@@ -79,7 +85,7 @@ class RouterOsEditor(Editor):
         super().__init__()
         self._menu = ""
         self._menus = set(_MENUS)
-        self._unused_menus: dict[str, tuple[Command, ...]] = {}
+        self._unused_menus: dict[str, list[Command]] = {}
         for line, text in joined_lines(LineCoverage(source="", lines=lines)):
             call = None if text.startswith("#") else self._parse(text)
             if call is not None and call.verb in {"add", "set"}:
@@ -143,21 +149,31 @@ class RouterOsEditor(Editor):
                 names.append(value)
         return _Call(menu=" ".join(path), verb=verb, search=search, names=names, values=values)
 
-    def _execute(self, text: str) -> None:
+    def _execute(self, text: str) -> LineStatus:
         text = text.strip().removesuffix(";")
-        if re.search(r"^:|[$;{}]|(?<!numbers)=\[", re.sub(r'"(?:[^"\\]|\\.)*"', "", text)):
+        unquoted = re.sub(r'"(?:[^"\\]|\\.)*"', "", text)
+        if re.search(r"^:|[$;{}]|(?<!numbers)=\[|\].*\[", unquoted):
             raise CommandError("scripts and computed values are not evaluated")
+        if re.search(r'["\\]', unquoted) or unquoted.count("[") != unquoted.count("]"):
+            raise CommandError("this command is incomplete")
         call = self._parse(text)
         if not call.verb:
-            if call.values or not any(
-                f"{menu} ".startswith(f"{call.menu} ".lstrip()) for menu in self._menus
-            ):
-                self._unused_menus[call.menu] = self._causes
-            return
+            if call.values or call.names or call.search:
+                raise CommandError("the effect of this command on the configuration is unknown")
+            if not any(f"{menu} ".startswith(f"{call.menu} ".lstrip()) for menu in self._menus):
+                self._unused_menus.setdefault(call.menu, []).extend(self._causes)
+            return LineStatus.NAVIGATION
         self._unused_menus.pop(call.menu, None)
-        self._call(call)
+        if call.verb not in _WITHOUT_EFFECT:
+            self._call(call)
+        return _WITHOUT_EFFECT.get(call.verb, LineStatus.NO_EFFECT)
 
     def _call(self, call: _Call) -> None:
+        has_two_selections = (
+            call.search and call.verb != "unset" and any(name[0] != "!" for name in call.names)
+        )
+        if has_two_selections or (call.values and call.verb in {"remove", "enable", "disable"}):
+            raise CommandError("this command has arguments that the device does not accept")
         if call.verb == "move" or not call.values.keys().isdisjoint({"place-before", "copy-from"}):
             raise CommandError("the position of an item depends on the live device")
         if call.verb == "add":
@@ -258,6 +274,8 @@ class RouterOsEditor(Editor):
     def _update(self, item: _Item, values: dict[str, str]) -> None:
         """Set properties of an item. An empty string removes a property."""
         self._check_references(values)
+        if all(item.get(key) == unquote(value) for key, value in values.items()):
+            return
         name = item.get("name")
         item.values = {key: value for key, value in (item.values | values).items() if value}
         self._change(item, item.format(item.values), is_cumulative=True)

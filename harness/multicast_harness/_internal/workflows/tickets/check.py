@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Collection, Iterator, Sequence
+from collections.abc import Callable, Collection, Iterator, Mapping, Sequence
 from dataclasses import dataclass, replace
 from pathlib import Path
 
@@ -10,22 +10,23 @@ from multicast_harness._internal.errors import ArgumentError, ExitCode
 from multicast_harness._internal.ingest.bundles import InputFileError, open_inputs
 from multicast_harness._internal.ingest.draft.progress import quote
 from multicast_harness._internal.ingest.load import Site, load_site
-from multicast_harness._internal.ingest.tickets.reading import (
-    Content,
-    Ticket,
-    classify_content,
-    find_device,
-    has_header,
-    read_ticket,
-)
-from multicast_harness._internal.site.vlan_ranges import format_ranges
+from multicast_harness._internal.ingest.tickets.content import Content, classify_content, has_header
+from multicast_harness._internal.ingest.tickets.editor import Command
+from multicast_harness._internal.ingest.tickets.reading import Ticket, find_device, read_ticket
+from multicast_harness._internal.ingest.tickets.status import LineStatus, Outcome, TicketLine
 from multicast_harness._internal.workflows.rollout.blame import Culprit
 from multicast_harness._internal.workflows.rollout.gate import Result
+from multicast_harness._internal.workflows.rollout.line_diff import Unverified
 from multicast_harness._internal.workflows.rollout.report import ChangeReport
-from multicast_harness._internal.workflows.tickets.planner import Check, Planner, switch_files
+from multicast_harness._internal.workflows.tickets.planner import Check, Planner, Snapshot, switch_files
 from multicast_harness._internal.workflows.tickets.report import TicketReport, report_fields
 
 Evaluate = Callable[[Result], ChangeReport]
+_UNDONE = Outcome(
+    LineStatus.UNCERTAIN,
+    "the commands before this line do not pass, and those after it override them; if the later commands "
+    'are the rollback, put "! Rollback" before them, and otherwise use --steps',
+)
 
 
 @dataclass(frozen=True, slots=True)
@@ -87,7 +88,7 @@ def _single_text(path: Path) -> str | None:
     return members[0].text() if len(members) == 1 and members[0].is_named else None
 
 
-def _read(files: Sequence[CommandFile], devices: Collection[str], default: Collection[str]) -> Ticket:
+def _read(files: Sequence[CommandFile], devices: Mapping[str, str], default: Collection[str]) -> Ticket:
     """Read several files as one ticket. A file is for the ``default`` device if there is only one."""
     ticket = Ticket()
     for file in files:
@@ -102,11 +103,57 @@ def _read(files: Sequence[CommandFile], devices: Collection[str], default: Colle
             device = min(default) if len(default) == 1 else ""
         part = read_ticket(text, name, devices, device)
         if not (part.commands or part.rollback):
-            raise InputFileError(f"{name} contains no commands")
+            unread = next(_unverified(part.lines), None)
+            hint = "" if unread is None else f"; line {unread.line}: {unread.reason}"
+            raise InputFileError(f"{name} contains no commands{hint}")
         ticket.commands += part.commands
         ticket.rollback += part.rollback
-        ticket.skipped |= part.skipped
+        ticket.lines += part.lines
     return ticket
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class _Pause:
+    """The state at a comment or prose between two commands for a device. ``command`` is the later one."""
+
+    command: Command
+    changed_settings: set[str]
+    snapshot: Snapshot
+
+
+def _apply(planner: Planner, commands: Sequence[Command]) -> list[_Pause]:
+    """Apply the commands of a change, and return the states at the text between them."""
+    pauses = []
+    previous: dict[tuple[str, str], int] = {}
+    for command in commands:
+        if 0 < previous.get((command.file, command.device), 0) <= command.remark_line:
+            settings = planner.changed_settings(command.device)
+            pauses.append(_Pause(command=command, changed_settings=settings, snapshot=planner.snapshot()))
+        planner.apply(command)
+        previous[command.file, command.device] = command.line
+    return pauses
+
+
+def _resolve(
+    lines: Sequence[TicketLine], outcomes: Mapping[Command, Outcome], undone: Collection[tuple[str, int]]
+) -> tuple[TicketLine, ...]:
+    """Give each line of a command the outcome of that command. The worst outcome of all devices counts."""
+    ranked = sorted(outcomes.items(), key=lambda item: item[1].severity)
+    worst = {(command.file, command.line): outcome for command, outcome in ranked}
+    resolved = {}
+    for line in lines:
+        outcome = worst.get((line.file, line.command_line), line.outcome)
+        place = line.file, line.line
+        resolved[place] = replace(line, outcome=_UNDONE if place in undone else outcome)
+    return tuple(resolved.values())
+
+
+def _unverified(lines: Sequence[TicketLine]) -> Iterator[Unverified]:
+    for line in lines:
+        if line.outcome.status.is_unverified and line.command_line in {0, line.line}:
+            yield Unverified(
+                file=line.file, line=line.line, text=quote(line.text), reason=line.outcome.reason
+            )
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -125,35 +172,41 @@ class TicketCheck:
         self, files: Sequence[CommandFile], rollback: Sequence[CommandFile], *, steps: bool
     ) -> TicketReport:
         """Check the state after all commands, and optionally each step and the rollback."""
-        devices = switch_files(self.site)
+        devices = {
+            name: file.configurations[0].platform.name for name, file in switch_files(self.site).items()
+        }
         if not devices:
             raise InputFileError("commands can be applied only to switches, and OLD contains no switch")
         ticket = _read(files, devices, devices)
         changed = list(dict.fromkeys(command.device for command in ticket.commands))
         names = ", ".join(dict.fromkeys(file.path.as_posix() for file in files))
         if not changed:
-            raise InputFileError(f"{names} contains only a rollback")
+            first = ticket.rollback[0]
+            raise InputFileError(
+                f"{names} contains only a rollback, which starts at {first.file}:{first.line}"
+            )
+        outcomes = {}
         if rollback:
+            outcomes = dict.fromkeys(ticket.rollback, Outcome(LineStatus.SUPERSEDED))
             separate = _read(rollback, devices, changed)
             ticket.rollback = [*separate.commands, *separate.rollback]
-            ticket.skipped |= separate.skipped
+            ticket.lines += (replace(line, is_rollback=True) for line in separate.lines)
         planner = Planner(self.site, self.check)
-        for command in ticket.commands:
-            planner.apply(command)
+        pauses = _apply(planner, ticket.commands)
+        outcomes |= planner.finish(ticket.commands)
         for device in changed:
             planner.activate(device)
-        unverified = list(planner.problems())
         result = planner.check()
+        undone = set() if steps else self._undone_harm(planner, pauses)
         notes = [
             f"The commands in {names} were applied to the running configuration of {', '.join(changed)}."
         ]
-        for name, numbers in ticket.skipped.items():
-            notes.append(f"Skipped as prose or command output: {name}:{format_ranges(numbers)}.")
         if not any(planner.differences()):
             notes.append("The configuration is the same after the last command as before the first.")
         for command in ticket.rollback:
             planner.apply(command)
-        unverified += (*result.unverified, *planner.problems())
+        lines = _resolve(ticket.lines, outcomes | planner.finish(ticket.rollback), undone)
+        unverified = [*_unverified(lines), *result.unverified]
         reports, harmful = self._steps(ticket) if steps else (None, None)
         known = {(item.file, item.line) for item in unverified}
         known.update((line.file, line.line) for line in self.evaluate(result).responsible)
@@ -164,10 +217,27 @@ class TicketCheck:
         report = self.evaluate(replace(result, unverified=tuple(unverified), notes=(*notes, *result.notes)))
         return TicketReport(
             **report_fields(report),
+            ticket_lines=lines,
             steps=reports,
             harmful_step=harmful,
             not_restored=tuple(planner.differences()) if ticket.rollback else None,
         )
+
+    def _undone_harm(self, planner: Planner, pauses: Sequence[_Pause]) -> set[tuple[str, int]]:
+        """Return the lines of text at which a change that does not pass is followed by its reversal.
+
+        A rollback under an unrecognised heading would otherwise hide the change. The text itself is not used.
+        """
+        found, checked = set(), set()
+        for pause in reversed(pauses):
+            device, interim = pause.command.device, frozenset(pause.changed_settings)
+            final = planner.changed_settings(device)
+            if len(interim - final) >= max(1, len(final - interim)) and (device, interim) not in checked:
+                checked.add((device, interim))
+                report = self.evaluate(planner.check(pause.snapshot))
+                if report.exit_code is ExitCode.FAILED or report.unverified:
+                    found.add((pause.command.file, pause.command.remark_line))
+        return found
 
     def _steps(self, ticket: Ticket) -> tuple[list[ChangeReport], Culprit | None]:
         """Check each state until one fails. Return the reports and the command that caused the failure."""

@@ -7,7 +7,7 @@ the result are then translated to the lines of the ticket and of the running con
 from __future__ import annotations
 
 import re
-from collections.abc import Callable, Iterator
+from collections.abc import Callable, Iterable, Iterator
 from dataclasses import fields, is_dataclass, replace
 from pathlib import Path
 from typing import Any
@@ -21,14 +21,15 @@ from multicast_harness._internal.ingest.tickets.cisco import CiscoEditor
 from multicast_harness._internal.ingest.tickets.editor import Command, Editor, Entry
 from multicast_harness._internal.ingest.tickets.junos import JunosEditor
 from multicast_harness._internal.ingest.tickets.routeros import RouterOsEditor
+from multicast_harness._internal.ingest.tickets.status import Outcome
 from multicast_harness._internal.workflows.rollout.blame import Culprit
 from multicast_harness._internal.workflows.rollout.gate import Result
-from multicast_harness._internal.workflows.rollout.line_diff import Unverified
 from multicast_harness._internal.workflows.rollout.networks import Network
 from multicast_harness._internal.workflows.rollout.snapshot_files import read_file
 
 Check = Callable[[Site, Site], Result]
 _Lines = list[tuple[str, Entry]]
+Snapshot = dict[str, _Lines]
 _ORDERED = re.compile(
     r"(\S* ?access-list (?:standard |extended )?\S+) (.+)|(.* term) (\S+)"
     r"|(/\S+ (?:firewall|bridge) filter) (.+)"
@@ -63,29 +64,34 @@ class Planner:
         self._editors[command.device].apply(command)
         return self._editors[command.device].is_live
 
-    def problems(self) -> Iterator[Unverified]:
-        """Yield the commands whose effect is uncertain, and forget them."""
+    def finish(self, commands: Iterable[Command]) -> dict[Command, Outcome]:
+        """End a sequence of applied commands, and return their outcomes."""
         for editor in self._editors.values():
             editor.finish()
-            for command, reason in sorted(editor.problems.items(), key=lambda item: item[0].line):
-                yield Unverified(
-                    file=command.file, line=command.line, text=quote(command.text), reason=reason
-                )
-            editor.problems.clear()
+        return {command: self._editors[command.device].outcome(command) for command in commands}
+
+    def snapshot(self) -> Snapshot:
+        """Return the configurations after the commands so far, whether or not they are active."""
+        return {device: editor.lines() for device, editor in self._editors.items()}
+
+    def changed_settings(self, device: str) -> set[str]:
+        """Return the settings of a device that have been added or removed."""
+        return self._settings[device].keys() ^ dict(self._editors[device].settings()).keys()
 
     def activate(self, device: str) -> bool:
         """Make the commands for a device take effect, and return whether its configuration has changed."""
         before, self._active[device] = self._active[device], self._editors[device].lines()
         return [text for text, _ in before] != [text for text, _ in self._active[device]]
 
-    def check(self) -> Result:
-        """Check the active configurations against the running configurations."""
+    def check(self, snapshot: Snapshot | None = None) -> Result:
+        """Check a snapshot, or by default the active configurations, against the running configurations."""
         locations = _Locations()
-        before, after = (self._site_with(lines, locations) for lines in (self._running, self._active))
+        planned = self._active if snapshot is None else self._running | snapshot
+        before, after = (self._site_with(lines, locations) for lines in (self._running, planned))
         result: Result = locations.translate(self._check(before, after))[0]
         return result
 
-    def _site_with(self, versions: dict[str, _Lines], locations: _Locations) -> Site:
+    def _site_with(self, versions: Snapshot, locations: _Locations) -> Site:
         site, edited = replace(self._site), {}
         for device, settings in versions.items():
             file = self._files[device]

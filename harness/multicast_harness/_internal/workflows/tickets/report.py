@@ -2,11 +2,13 @@
 
 from __future__ import annotations
 
-from collections.abc import Sequence
+from collections.abc import Iterator, Sequence
 from dataclasses import asdict, dataclass, fields
 from functools import cached_property
 from typing import Any
 
+from multicast_harness._internal.ingest.tickets.status import LineStatus, TicketLine
+from multicast_harness._internal.site.vlan_ranges import format_ranges
 from multicast_harness._internal.workflows.rollout.blame import Culprit
 from multicast_harness._internal.workflows.rollout.report import ChangeReport, Section, describe_change
 
@@ -23,8 +25,10 @@ class TicketReport(ChangeReport):
     ``steps`` holds the reports for the intermediate states. If the last of them has failed, ``harmful_step``
     is the command that activated that state. ``not_restored`` lists the settings that differ after the
     rollback. ``steps`` and ``not_restored`` are None if the steps or the rollback were not checked.
+    ``ticket_lines`` has the status of every line in the files of commands.
     """
 
+    ticket_lines: tuple[TicketLine, ...] = ()
     steps: Sequence[ChangeReport] | None = None
     harmful_step: Culprit | None = None
     not_restored: tuple[Culprit, ...] | None = None
@@ -34,6 +38,17 @@ class TicketReport(ChangeReport):
         """The accepted ports and VLANs that lose no connectivity in any state."""
         options = super().unmatched_losses
         return [name for name in options if all(name in step.unmatched_losses for step in self.steps or ())]
+
+    @property
+    def notes(self) -> list[str]:
+        """The notes on the comparison, followed by the status of the lines in each file."""
+        files: dict[str, list[TicketLine]] = {}
+        for line in self.ticket_lines:
+            files.setdefault(line.file, []).append(line)
+        notes = super().notes
+        for lines in files.values():
+            notes += _describe_lines(lines)
+        return notes
 
     @cached_property
     def _final_sections(self) -> tuple[Section, ...]:
@@ -70,6 +85,10 @@ class TicketReport(ChangeReport):
     def as_data(self) -> dict[str, object]:
         """Return the report as a JSON document."""
         data = super().as_data()
+        data["lines"] = [
+            {"file": line.file, "line": line.line, **asdict(line.outcome), "rollback": line.is_rollback}
+            for line in self.ticket_lines
+        ]
         if self.steps is not None:
             step = None
             if self.harmful_step is not None:
@@ -78,3 +97,16 @@ class TicketReport(ChangeReport):
         if self.not_restored is not None:
             data["rollback"] = {"differences": [asdict(line) for line in self.not_restored]}
         return data
+
+
+def _describe_lines(lines: Sequence[TicketLine]) -> Iterator[str]:
+    """Yield the line numbers of a file by status, and the lines at which a rollback starts."""
+    groups = []
+    for status in reversed(LineStatus):
+        numbers = [line.line for line in lines if line.outcome.status is status]
+        if numbers and status is not LineStatus.BLANK:
+            groups.append(f"{status.replace('-', ' ')} {format_ranges(numbers)}")
+    yield f"Lines of {lines[0].file}: {'; '.join(groups)}."
+    for previous, line in zip((None, *lines), lines, strict=False):
+        if line.is_rollback and not (previous and previous.is_rollback):
+            yield f"The rollback starts at {line.file}:{line.line}."

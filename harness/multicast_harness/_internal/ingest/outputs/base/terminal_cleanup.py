@@ -83,6 +83,12 @@ def pager_lines(text: str) -> set[int]:
     return {number for number, prompt in prompts if prompt and not re.search("END|100%", prompt[0])}
 
 
+def quote_depths(text: str) -> list[int]:
+    """Return the number of email quote markers at the start of each displayed line."""
+    markers = (_QUOTED.match(_clean_line(row)) for row in _rows(text))
+    return [match[0].count(">") if match else 0 for match in markers]
+
+
 def _rows(text: str) -> list[str]:
     found: list[str] = []
     for row in text.replace("\r\r\n", "\n").replace("\r\n", "\n").split("\n"):
