@@ -20,6 +20,7 @@ from multicast_harness._internal.diagnostics.collect.items import (
     summarise,
 )
 from multicast_harness._internal.diagnostics.collect.node import Node
+from multicast_harness._internal.site.cluster import MAX_LINKS
 
 Meet = Callable[[str | None], list[str]]
 """Announces a node's cluster address, waits for the other nodes and returns every node's address."""
@@ -56,7 +57,8 @@ def collect_probes(ask: Ask, node: Node, options: ProbeOptions, meet: Meet | Non
     """Run the probes concurrently and yield their output. ``meet`` is None if only this node is collected."""
     probes: dict[str, list[str]] = {}
     own = _own_addresses(ask, node)
-    members = node.corosync_values("ring0_addr")
+    links = (node.corosync_values(f"ring{number}_addr") for number in range(MAX_LINKS))
+    members = next(filter(None, links), [])
     if options.listen_s:
         interfaces = options.interfaces or tuple(dict.fromkeys(own.values()))
         for name in interfaces[:_MAX_INTERFACES]:

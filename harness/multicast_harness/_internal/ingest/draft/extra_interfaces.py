@@ -114,11 +114,14 @@ class PortAssigner:
         return placed[1:]
 
     def without_ports_of(
-        self, others: Iterable[DraftNode], own: DraftNode, places: Iterable[AttachmentPoint]
+        self, others: Iterable[DraftNode], own: DraftNode, places: Sequence[AttachmentPoint]
     ) -> tuple[AttachmentPoint, ...]:
-        """Return ``places`` without the ports that the interfaces in ``others`` use but ``own`` does not."""
+        """Return ``places`` without the ports that the interfaces in ``others`` use but ``own`` does not.
+
+        All places are kept if none would remain, because ``own`` was then placed by one of them.
+        """
         foreign = self._groups(others) - self._groups((own,))
-        return tuple(place for place in places if place.group not in foreign)
+        return tuple(place for place in places if place.group not in foreign) or tuple(places)
 
     def attach(
         self,

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import re
 from collections.abc import Mapping
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 
 from multicast_harness._internal.assumptions import Assumption
 
@@ -152,7 +152,7 @@ class _Cabling:
 
     ``nodes`` contains the name and address of each node. ``tags`` specifies whether a node sends tagged
     frames, for nodes whose host configuration does not show this. ``guesses`` contains the guessed switch of
-    each node whose port is unknown.
+    each node whose port is unknown. Both refer to the first cluster link, whose interface is ``first_nic``.
     """
 
     nodes: tuple[tuple[str, str], ...] = ()
@@ -160,6 +160,17 @@ class _Cabling:
     tags: Mapping[str, bool] = field(default_factory=dict)
     guesses: Mapping[str, str] = field(default_factory=dict)
     switch_cables: tuple[DraftLink, ...] = ()
+    first_nic: str = ""
+    vlans: Mapping[str, int | None] = field(default_factory=dict)
+    """The VLAN of each further link, by the name of its interface."""
+
+    def with_first_nic(self, nic: str) -> _Cabling:
+        """Return the same connections for a cluster whose lowest link number has changed."""
+        cables = dict(self.node_cables)
+        for name in self.tags.keys() | self.guesses.keys():
+            cables[f"{name}.{self.first_nic}"] = cables.get(name, ())
+            cables[name] = cables.get(f"{name}.{nic}", ())
+        return replace(self, node_cables=cables, tags={}, guesses={}, first_nic=nic)
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)

@@ -183,7 +183,7 @@ class _Placement:
         earlier: _Cabling,
         only_link: int | None,
     ) -> None:
-        self._found, self._evidence, self._earlier = found, evidence, earlier
+        self._found, self._evidence = found, evidence
         self._switches = named_switches(found)
         self._devices = devices = {name: switch.device for name, switch in self._switches.items()}
         hosts = [configuration for configuration in found if is_host(configuration)]
@@ -192,6 +192,10 @@ class _Placement:
         self._cabling = Cabling(devices, self._cables)
         self._index = self._cabling.index
         self._networks, server = cluster_networks(found, hosts, cluster)
+        self._first_nic = self._networks[0].nic if self._networks else ""
+        if self._first_nic and earlier.first_nic not in {"", self._first_nic}:
+            earlier, vlan = earlier.with_first_nic(self._first_nic), earlier.vlans.get(self._first_nic)
+        self._earlier = earlier
         identities = ((node.name, node.address) for node in (cluster.nodes if cluster is not None else ()))
         self._assigner = PortAssigner(self._networks, identities, hosts, self._cabling, earlier)
         self.vlan_choice = (
@@ -360,6 +364,8 @@ class _Placement:
             tags={node.name: node.tagged for node in site.nodes if node.why},
             guesses={node.name: node.on for node in site.nodes if not node.why},
             switch_cables=tuple(site.cables.cables),
+            first_nic=self._first_nic,
+            vlans={placed.network.nic: placed.vlan for placed in self._placed},
         )
 
     def outline(self, drafted: Draft) -> Draft:

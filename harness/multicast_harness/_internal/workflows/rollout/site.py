@@ -8,7 +8,6 @@ from __future__ import annotations
 import re
 from collections.abc import Collection, Iterable, Mapping, Sequence
 from dataclasses import dataclass, field, replace
-from pathlib import PurePath
 
 from multicast_harness._internal.ingest.cluster_inputs import choose_cluster
 from multicast_harness._internal.ingest.configs.read import Configuration
@@ -59,6 +58,13 @@ class Deployment:
     link: OtherLink | None = None
     """The corosync link whose network ``draft`` builds, or None for the first link."""
     measured: Mapping[str, MeasuredSwitch] = field(default_factory=dict)
+    earlier_cluster: ClusterConfig | None = None
+    """The cluster configuration before the change, if the change removes or replaces the first link."""
+
+    @property
+    def link_cluster(self) -> ClusterConfig | None:
+        """The cluster configuration for ``draft``, in which both sites have the same first link."""
+        return self.earlier_cluster or self.cluster
 
     @property
     def devices(self) -> dict[str, Device]:
@@ -70,7 +76,7 @@ class Deployment:
 
         The copy uses the cluster configuration, and therefore the link addresses, from ``today``.
         """
-        return replace(self, link=link, cluster=today.cluster)
+        return replace(self, link=link, cluster=today.cluster, earlier_cluster=None)
 
     def with_filters_of(self, other: Deployment) -> Deployment:
         """Return a copy of the site's configurations that uses the access lists and IGMP filters from
@@ -92,8 +98,8 @@ class Deployment:
         cabling = None if cabled is None else cabled.cabling
         found = draft(
             devices,
-            self.cluster,
-            self.cluster.text if self.cluster else "",
+            self.link_cluster,
+            self.link_cluster.text if self.link_cluster else "",
             vlan if self.link is None else self.link.first_vlan,
             self.evidence,
             cabling=cabling,
@@ -184,6 +190,7 @@ def planned_site(
     hosts = [pair.new for pair in devices if not pair.old.platform.profile]
     today = _cluster(old)
     named = loaded.identify(hosts, today and (_cluster(new) or today), evidence)
+    has_other_first_link = len({found.knet.links[0].number for found in (today, named.cluster) if found}) > 1
     return Deployment(
         switches=_without_moved_neighbours(switches, old, evidence),
         hosts=named.devices,
@@ -191,6 +198,7 @@ def planned_site(
         evidence=named.evidence,
         outages=outages,
         measured=loaded.measured,
+        earlier_cluster=loaded.identify(hosts, today, evidence).cluster if has_other_first_link else None,
     )
 
 
@@ -212,13 +220,7 @@ def _evidence(files: Sequence[InputFile], others: Sequence[InputFile]) -> Eviden
 
     known = {key for seen in own for key in keys(seen)}
     more = (seen for file in others for seen in file.evidence.neighbours if known.isdisjoint(keys(seen)))
-    # If OLD and NEW have different names, a firewall that is assigned by that name would be on one side only.
-    roots = {PurePath(file.path).parent.name for file in (*files, *others) if "/" not in file.name}
-    rules = [
-        replace(table, owner_path=file.name) if len(roots) > 1 and "/" not in file.name else table
-        for file in files
-        for table in file.evidence.rules
-    ]
+    rules = [table for file in files for table in file.evidence.rules]
     return Evidence(neighbours=[*own, *more], rules=rules)
 
 

@@ -26,6 +26,8 @@ from multicast_harness._internal.ingest.bundles.file_sets import (
 )
 from multicast_harness._internal.ingest.cluster_inputs import cluster_differences
 from multicast_harness._internal.ingest.configs.linux.running_state import RUNNING_STATE
+from multicast_harness._internal.ingest.configs.pasted import with_host
+from multicast_harness._internal.ingest.draft.hosts.uplinks import is_host, names_in_path
 from multicast_harness._internal.ingest.file_parser import FileParser, FileStatus, InputFile, digest_of
 from multicast_harness._internal.ingest.host_inputs import network_files
 from multicast_harness._internal.ingest.load import Site, load_site
@@ -36,6 +38,7 @@ from multicast_harness._internal.workflows.rollout.unevaluated import (
     unevaluated_settings,
 )
 
+UNNAMED_HOST = "localhost"
 _FILTERS_BRIDGED = re.compile(r"^net\.bridge\.bridge-nf-call-iptables ?= ?1", re.MULTILINE)
 _FILE_SET = re.compile(
     r"(?P<root>.*?)/(?:interfaces(?:\.d/[^/]+)?|ifcfg-[^/]+|(?<=system-connections/)[^/]+"
@@ -74,6 +77,8 @@ def read_snapshots(
             before[name] = read_file(name, other, planned.parser)
         else:
             before[name] = entry if isinstance(entry, InputFile) else read_file(name, entry, today.parser)
+        if isinstance(entry, Member) and isinstance(other, Member):
+            before[name] = _with_host_name(before[name], _common_name(entry, other))
         if isinstance(error := before[name].error, ScenarioError):
             raise error
     today.files, planned.files = list(before.values()), []
@@ -98,7 +103,7 @@ def read_file(name: str, member: Member, parser: FileParser, earlier: InputFile 
     """Parse one configuration file, and return it under the key ``name``.
 
     ``earlier`` is the old version of the file. Editing the configuration of a switch does not change its
-    platform, even if another platform then matches the text better.
+    platform, even if another platform then matches the text better, and a host keeps its name.
     """
     file = parser.file(member)
     platforms = {found.platform for found in earlier.configurations} if earlier else set()
@@ -109,7 +114,22 @@ def read_file(name: str, member: Member, parser: FileParser, earlier: InputFile 
     elif earlier is not None and was is not None and was.profile and file.status is FileStatus.UNRECOGNISED:
         forced = parser.file(member, was.name)  # the change may remove the lines that identified the platform
         file = forced if forced.hosts and forced.hosts == earlier.hosts else file
+    if earlier is not None and len(earlier.hosts) == 1:
+        file = _with_host_name(file, earlier.hosts[0])
     return replace(file, name=name)
+
+
+def _common_name(old: Member, new: Member) -> str:
+    """Return a name for a host whose two paths suggest different names, as OLD and NEW themselves do."""
+    before, after = names_in_path(old.name), names_in_path(new.name)
+    return "" if before[:1] == after[:1] else next((name for name in before if name in after), UNNAMED_HOST)
+
+
+def _with_host_name(file: InputFile, name: str) -> InputFile:
+    """Name the host in a file, unless it has a name."""
+    if not name or file.hosts or len(file.configurations) != 1 or not is_host(file.configurations[0]):
+        return file
+    return replace(file, configurations=(with_host(file.configurations[0], name),))
 
 
 def input_findings(old: Site, new: Site) -> Iterator[Unverified | Assumption]:

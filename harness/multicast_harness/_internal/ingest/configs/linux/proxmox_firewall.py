@@ -13,6 +13,7 @@ from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, replace
 from itertools import product
 from typing import NamedTuple
+from zlib import crc32
 
 from multicast_harness._internal.ingest.configs.linux.proxmox_files import (
     FirewallFile,
@@ -50,7 +51,8 @@ _PERMISSIVE_VALUES = {
 class Match:
     """A condition in the syntax of iptables, and the lines from which it results.
 
-    If ``is_known`` is false, ``text`` only identifies a condition that the files do not show.
+    If ``is_known`` is false, ``text`` only identifies a condition that the files do not show. Such a
+    condition is written as an IP set with unknown contents.
     """
 
     text: str = ""
@@ -58,7 +60,7 @@ class Match:
     is_known: bool = True
 
     def __str__(self) -> str:
-        return self.text if self.is_known else f"-m unresolved {self.text.encode().hex()}"
+        return self.text if self.is_known else f"-m set --match-set x{crc32(self.text.encode()):x} src"
 
 
 @dataclass(frozen=True, slots=True)

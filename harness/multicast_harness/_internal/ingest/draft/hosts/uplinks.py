@@ -143,7 +143,12 @@ def possible_host_names(one: Configuration) -> tuple[str, ...]:
     """
     if one.device.host:
         return tuple(dict.fromkeys((one.device.host, one.device.host.partition(".")[0])))
-    folder, file = ("/", *re.split(r"[/\\]", one.ledger.source))[-2:]
+    return names_in_path(one.ledger.source)
+
+
+def names_in_path(path: str) -> tuple[str, ...]:
+    """Return the words in the names of a file and of its folder that may be host names."""
+    folder, file = ("/", *re.split(r"[/\\]", path))[-2:]
     words = (word for part in (file, folder) for word in _WORDS.split(part))
     return tuple(word for word in words if word[:1].isalpha() and not _GENERIC_FILE_WORD.fullmatch(word))
 

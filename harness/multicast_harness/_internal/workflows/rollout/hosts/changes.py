@@ -7,7 +7,6 @@ from collections import Counter
 from collections.abc import Iterator, Sequence
 from dataclasses import replace
 from functools import partial
-from pathlib import Path
 
 from multicast_harness._internal.assumptions import AssumptionCode
 from multicast_harness._internal.ingest.bundles.file_sets import INCLUDE, NetworkFiles
@@ -19,6 +18,8 @@ from multicast_harness._internal.ingest.draft.hosts.uplinks import (
     possible_host_names,
     uplink,
 )
+from multicast_harness._internal.ingest.draft.progress import quote
+from multicast_harness._internal.ingest.draft.redaction import redacted_lines
 from multicast_harness._internal.ingest.file_parser import InputFile
 from multicast_harness._internal.ingest.load import Site
 from multicast_harness._internal.site.devices import Device
@@ -38,6 +39,7 @@ from multicast_harness._internal.workflows.rollout.inventory import Inventory
 from multicast_harness._internal.workflows.rollout.line_diff import Change, Unverified
 from multicast_harness._internal.workflows.rollout.losses import ConnectivityLoss
 from multicast_harness._internal.workflows.rollout.pairing import DevicePair
+from multicast_harness._internal.workflows.rollout.snapshot_files import UNNAMED_HOST
 
 _MAX_PARSES = 60
 """The limit on the partly reverted files that are parsed to find the lines behind one difference."""
@@ -84,9 +86,7 @@ def host_findings(
         yield from unverified_cluster_lines(
             pair.old, pair.new, of_cluster, has_workload=has_workload, cluster=cluster
         )
-        # The name of the OLD folder is not the name of a host.
-        names = [name for name in possible_host_names(pair.old) if name != Path(sites[0].arguments[0]).name]
-        name = next(iter(names), "localhost")
+        name = next(iter(possible_host_names(pair.old)), UNNAMED_HOST)
         host = _HostChange(pair, sources[id(pair.old)], sources[id(pair.new)])
         site = replace(_surroundings(name, pair, pairs, inventory), firewall_words=firewall_words)
         yield from host.findings(changes, site, is_routed=inventory.is_routed)
@@ -166,6 +166,15 @@ class _HostChange:
         source, reason = str(self._new.path), difference.reason
         if difference.severity is Severity.ASSUMED:
             yield AssumptionCode.CHANGE_OUT_OF_SCOPE.assumption(file=source, reason=reason)
+            return
+        for line in difference.lines:
+            member = self._new.member
+            file, number = (
+                member.locate(line.number) if isinstance(member, NetworkFiles) else (source, line.number)
+            )
+            text = quote(redacted_lines(self._pair.new.ledger).get(line.number, line.text))
+            yield Unverified(file=file, line=number, text=text, reason=reason)
+        if difference.lines:
             return
         culprits = self._blame.find(partial(self._is_repaired, difference, site), lambda _: True, _MAX_PARSES)
         if difference.severity is Severity.LOSS:

@@ -43,7 +43,7 @@ def departed_nodes(today: Deployment, planned: Deployment, network: Draft) -> di
 
 
 def _members(site: Deployment) -> dict[str, str]:
-    nodes = site.cluster.nodes if site.cluster else ()
+    nodes = site.link_cluster.nodes if site.link_cluster else ()
     return {
         node_name((node.name, node.address)): node.address
         if site.link is None

@@ -20,9 +20,15 @@ from typing import Any
 from multicast_harness._internal.ingest.configs.base.line_rules import Impact
 from multicast_harness._internal.ingest.configs.linux.links import DOWN, PEER_PORT
 from multicast_harness._internal.ingest.configs.read import Configuration
+from multicast_harness._internal.ingest.outputs.base.text import Line
 from multicast_harness._internal.site.attachments import Attachment, FrameTracer, Tags
 from multicast_harness._internal.site.devices import STANDARD_MTU, Device, State
 from multicast_harness._internal.site.vlan_ranges import MAX_VLAN_ID, format_ranges
+from multicast_harness._internal.workflows.rollout.hosts.card_names import (
+    lines_naming,
+    orphaned_cards,
+    renamed_cards,
+)
 
 _DYNAMIC = {"dhcp": "the DHCP address", "dhcp6": "the automatic IPv6 address"}
 _DEFAULT = "default"
@@ -67,6 +73,8 @@ class Difference:
     subject: str
     reason: str
     vlans: tuple[int, ...] = ()
+    lines: tuple[Line, ...] = ()
+    """The unchanged lines of the new configuration that cause the difference, if any."""
 
     def is_like(self, other: Difference) -> bool:
         """Return whether another difference has the same subject, and is at least as severe."""
@@ -137,6 +145,7 @@ class HostComparison:
         # A bridge that loses its definition is not created, even if its ports still refer to it.
         down = _down(new.device) | stopped | (_undefined(new.device) - _undefined(old.device))
         self._was, self._now = FrameTracer(old.device, _down(old.device)), FrameTracer(new.device, down)
+        self._cards = renamed_cards(self._was, self._now)
         self._undiverted = FrameTracer(new.device, down, diverts=False)
         self._old_addresses, self._new_addresses = _addresses(old, self._was), _addresses(new, self._now)
         self._used_layers: set[str] = set()
@@ -151,11 +160,16 @@ class HostComparison:
         yield from self._compare_settings()
         yield from self._find_conflicts()
         yield from self._find_loops()
+        for old, new in self._cards.items():
+            reason = f"{old} is replaced with {new}, which works only if the card is renamed at the same time"
+            yield Difference(Severity.UNVERIFIED, old, "name", reason)
+        for name in orphaned_cards(self._was, self._now):
+            reason = f"{name} is still in use, although its own definition is renamed or replaced"
+            yield Difference(Severity.UNVERIFIED, name, "name", reason, lines=lines_naming(self._new, name))
         for old, new in self.renamed.items():
             reason = f"{old} is now {new}; guests, firewall rules and services must use the new name"
             is_in_use = old in self._site.firewall_words or any(
-                self._new.ledger.impact(line) is Impact.UNMODELLED and old in re.split(r"[^\w.-]", line.text)
-                for line in self._new.ledger.lines
+                self._new.ledger.impact(line) is Impact.UNMODELLED for line in lines_naming(self._new, old)
             )
             yield Difference(Severity.UNVERIFIED if is_in_use else Severity.ASSUMED, old, "name", reason)
 
@@ -171,7 +185,9 @@ class HostComparison:
             for new in (found for found in added if found.kind == old.kind):
                 after = self._now.from_host(new.name)
                 # A bridge without an uplink can be recognised only by its addresses.
-                if before & after or (not before and not after and old.addresses == new.addresses):
+                if self._after_renaming(before) & after or (
+                    not before and not after and old.addresses == new.addresses
+                ):
                     renamed[name] = new.name
                     added.remove(new)
                     break
@@ -192,6 +208,12 @@ class HostComparison:
         bounds = {1, MAX_VLAN_ID + 1} | self._was.vlan_bounds() | self._now.vlan_bounds()
         return [range(*pair) for pair in pairwise(sorted(n for n in bounds if 0 < n <= MAX_VLAN_ID + 1))]
 
+    def _after_renaming(self, attachments: frozenset[Attachment]) -> frozenset[Attachment]:
+        """Return old attachments with the new names of the network cards."""
+        return frozenset(
+            replace(found, port=self._cards.get(found.port, found.port)) for found in attachments
+        )
+
     def _guest_vlans(self, device: Device, name: str) -> Iterator[tuple[Tags, range]]:
         """Yield the tags that the guests of an interface can have, each with the VLANs that it represents."""
         yield (), range(0)
@@ -208,7 +230,7 @@ class HostComparison:
     def _compare_addresses(self) -> Iterator[Difference]:
         without_arp = _configured_by(self._new, _NO_ARP) - _configured_by(self._old, _NO_ARP)
         for name, address in self._old_addresses:
-            before = self._was.from_host(name)
+            before = self._after_renaming(self._was.from_host(name))
             owners = [owner for owner, other in self._new_addresses if _covers(other, address)]
             after = frozenset[Attachment]().union(*map(self._now.from_host, owners))
             # Without an uplink, an address serves only the guests of its own bridge.
@@ -251,7 +273,8 @@ class HostComparison:
             affected: dict[tuple[Severity, str], list[int]] = {}
             ranges = list(self._guest_vlans(self._old.device, name))
             for tags, vlans in ranges:
-                before, after = self._was.from_guest(name, tags), self._now.from_guest(new_name, tags)
+                before = self._after_renaming(self._was.from_guest(name, tags))
+                after = self._now.from_guest(new_name, tags)
                 problems = self._compare_attachments(before, after, names_tags=not tags)
                 is_diverted = not before <= after and before <= self._undiverted.from_guest(new_name, tags)
                 # A list of all VLANs does not show which of them the guests use.
@@ -268,7 +291,7 @@ class HostComparison:
     def _compare_bare_ports(self) -> Iterator[Difference]:
         """Yield the changes to ports that are up without an address, as for macvlans or unnumbered BGP."""
         started = _started(self._new, self._now)
-        for name in _started(self._old, self._was) - {"lo"}:
+        for name in _started(self._old, self._was) - {"lo", *self._cards}:
             if self._was.interfaces[name].kind or not _is_bare(self._was, name):
                 continue
             if name not in self._now.interfaces or (name not in started and _is_bare(self._now, name)):
@@ -345,7 +368,7 @@ class HostComparison:
     # --- settings and additions -----------------------------------------------------------------------------
 
     def _compare_settings(self) -> Iterator[Difference]:
-        names = {name: self.renamed.get(name, name) for name in self._before}
+        names = {name: (self.renamed | self._cards).get(name, name) for name in self._before}
         names |= {name: name for name in self._after if name not in names.values()}
         for name, new_name in names.items():
             old, new = self._before.get(name, {}), self._after.get(new_name, {})

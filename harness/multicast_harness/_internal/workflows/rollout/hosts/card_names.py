@@ -1,0 +1,61 @@
+"""Detect that a change renames the network cards of a host, either completely or in part.
+
+The files do not show which card has which name, so the results are only grounds for a review.
+"""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Hashable, Iterator
+
+from multicast_harness._internal.ingest.configs.read import Configuration
+from multicast_harness._internal.ingest.outputs.base.text import Line
+from multicast_harness._internal.site.attachments import FrameTracer
+from multicast_harness._internal.site.hosts import HostInterface
+
+
+def renamed_cards(old: FrameTracer, new: FrameTracer) -> dict[str, str]:
+    """Return the new name of each card that a card with the same role and another naming scheme replaces.
+
+    Two names of the same scheme, such as eno1 and eno2, belong to different cards.
+    """
+    added, renamed = _cards_only_in(new, old), {}
+    for card in _cards_only_in(old, new):
+        for other in added:
+            if _role(card, old) == _role(other, new) and _scheme(card) != _scheme(other):
+                renamed[card.name] = other.name
+                added.remove(other)
+                break
+    return renamed
+
+
+def orphaned_cards(old: FrameTracer, new: FrameTracer) -> Iterator[str]:
+    """Yield the cards that other interfaces still use, although a new card takes over their definition."""
+    is_replaced = any(not card.master for card in _cards_only_in(new, old))
+    for name, card in new.interfaces.items() if is_replaced else ():
+        # The addresses of an interface are unknown unless the files define it.
+        was_defined = name in old.interfaces and old.interfaces[name].addresses is not None
+        if not card.kind and was_defined and card.addresses is None:
+            yield name
+
+
+def lines_naming(configuration: Configuration, name: str) -> tuple[Line, ...]:
+    """Return the lines that refer to an interface, or to a VLAN interface that is named after it."""
+    reference = re.compile(rf"(?<![\w.-]){re.escape(name)}(?:\.\d+)?(?![\w.-])")
+    ledger = configuration.ledger
+    return tuple(line for line in ledger.lines if reference.search(line.text.partition("#")[0]))
+
+
+def _cards_only_in(host: FrameTracer, other: FrameTracer) -> list[HostInterface]:
+    names = sorted(host.interfaces.keys() - other.interfaces.keys() - {"lo"})
+    return [host.interfaces[name] for name in names if not host.interfaces[name].kind]
+
+
+def _role(card: HostInterface, host: FrameTracer) -> Hashable:
+    """Return the master, the addresses and the VLAN interfaces of a card."""
+    vlans = frozenset(upper.vlan for upper in host.interfaces.values() if upper.parent == card.name)
+    return card.master, frozenset(card.addresses or ()), vlans
+
+
+def _scheme(card: HostInterface) -> str:
+    return re.sub(r"\d+", "0", card.name)
