@@ -9,6 +9,7 @@ from ipaddress import ip_interface
 
 from multicast_harness._internal.diagnostics.diagnosis.cluster_location import parse_ip_address
 from multicast_harness._internal.diagnostics.diagnosis.corosync_settings import corosync_settings
+from multicast_harness._internal.diagnostics.diagnosis.fact_types.hosts import ConfiguredInterface
 from multicast_harness._internal.diagnostics.diagnosis.fact_types.traffic import (
     ClusterLayout,
     ConfiguredLink,
@@ -39,8 +40,11 @@ from multicast_harness._internal.site.devices import (
     Settings,
     State,
 )
+from multicast_harness._internal.site.vlan_ranges import vlans
 
 _WORD = re.compile(r"[\w.:@-]+")
+_INTERFACE_NAME = re.compile(r"[\w.-]{1,15}")
+"""Matches the name of an interface, but neither a pattern nor the label of an address."""
 
 
 class _Places:
@@ -66,7 +70,7 @@ class _Places:
 
 
 def host_facts(found: Configuration) -> Iterator[Fact]:
-    """Yield the addresses, bridge settings, MTUs and VXLAN groups of a host."""
+    """Yield the addresses, bridge settings, MTUs, VXLAN groups and interfaces of a host."""
     device, places = found.device, _Places(found)
     for interface, address in _addresses(device):
         at = places.of(address.partition("/")[0])
@@ -93,6 +97,38 @@ def host_facts(found: Configuration) -> Iterator[Fact]:
             yield TunnelGroup(
                 where=device.host, at=at, group=tunnel.group, interface=tunnel.name, via=tunnel.over
             )
+    yield from _configured_interfaces(device, places)
+
+
+def _configured_interfaces(device: Device, places: _Places) -> Iterator[ConfiguredInterface]:
+    """Yield the interfaces that start at boot and have a setting that the running state also shows."""
+    addresses: dict[str, list[str]] = {}
+    for name, address in _addresses(device):
+        addresses.setdefault(name, []).append(address)
+    # The listings of iproute2 show neither the ports nor the VLANs of Open vSwitch.
+    ovs = {name for name, bridge in device.bridges.items() if bridge.kind == OVS}
+    for name, interface in device.network.interfaces.items():
+        tables = (device.bridges, device.routed, device.lags, device.ports)
+        is_manual = any(table[name].settings.get("autostart") is False for table in tables if name in table)
+        if is_manual or not _INTERFACE_NAME.fullmatch(name) or name == "lo":
+            continue
+        is_native = ovs.isdisjoint({name, interface.master})
+        names = [member.name for member in device.network.members(interface) if is_native]
+        port = (device.lags.get(name) or device.ports.get(name)) if is_native else None
+        fact = ConfiguredInterface(
+            where=device.host,
+            at=places.of(name),
+            name=name,
+            kind=interface.kind,
+            members=tuple(filter(_INTERFACE_NAME.fullmatch, names)) if interface.kind != "vrf" else (),
+            parent=interface.parent,
+            vlan=interface.vlan if interface.kind == "vlan" else None,
+            mtu=interface.mtu,
+            addresses=tuple(addresses.get(name, ())),
+            port_vlans=((port.vlan,) if port.vlan else vlans(port.allowed) or ()) if port else (),
+        )
+        if fact.members or fact.vlan or fact.mtu or fact.addresses or fact.port_vlans:
+            yield fact
 
 
 def _addresses(device: Device) -> Iterator[tuple[str, str]]:

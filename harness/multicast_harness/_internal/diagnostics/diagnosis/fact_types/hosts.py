@@ -34,6 +34,7 @@ class Interface(HostInterface, DescribedFact):
 
     duplicates: tuple[str, ...] = ()
     carrier_changes: int | None = None
+    altnames: tuple[str, ...] = field(default=(), repr=False)
 
     @property
     def state(self) -> str:
@@ -45,6 +46,30 @@ class Interface(HostInterface, DescribedFact):
         text = f"{self.name} {self.state}"
         text += f", VLAN {self.vlan} on {self.parent or 'its parent'}" if self.vlan is not None else ""
         return text + (f", member of {self.master}" if self.master else "")
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class ConfiguredInterface(DescribedFact):
+    """An interface that the configuration files of a host bring up at boot.
+
+    ``members`` are the ports of a bridge or the members of a bond. ``port_vlans`` are the VLANs of the
+    interface as a port of a VLAN-aware bridge.
+    """
+
+    name: str
+    kind: str = ""
+    members: tuple[str, ...] = ()
+    parent: str = ""
+    vlan: int | None = None
+    mtu: int | None = None
+    addresses: tuple[str, ...] = ()
+    port_vlans: tuple[int, ...] = field(default=(), repr=False)
+
+    def describe(self) -> str:
+        """Describe the kind of the interface and the interfaces below it."""
+        text = f"{self.name} is configured" + (f" as a {self.kind}" if self.kind else "")
+        lower = ", ".join(self.members) or self.parent
+        return f"{text} on {lower}" if lower else text
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)

@@ -15,6 +15,7 @@ from multicast_harness._internal.diagnostics.diagnosis.fact_types.traffic import
 from multicast_harness._internal.diagnostics.diagnosis.facts import Fact
 from multicast_harness._internal.diagnostics.diagnosis.findings import join_names
 from multicast_harness._internal.diagnostics.diagnosis.review.gaps import Gap, GapKind
+from multicast_harness._internal.diagnostics.diagnosis.topics.hosts.configured_state import deviations
 from multicast_harness._internal.diagnostics.diagnosis.topics.hosts.host_paths import (
     ClusterPath,
     Health,
@@ -42,14 +43,10 @@ def host_gaps(case: FactIndex, located: Container[str], cited: Container[Fact]) 
         used = {layer.name for path in paths for layer in path.stack}
         failing = {layer.name for path in paths if path.health is not Health.WORKING for layer in path.stack}
         unused: dict[str, None] = {}
-        anomalies = [(*anomaly, False) for anomaly in _anomalies(host, used)]
-        if case.traffic.uses_multicast is not False:
-            anomalies += [(*anomaly, True) for anomaly in _multicast_anomalies(host)]
-        # A link whose unicast traffic works can still lose multicast.
-        for name, fact, reason, is_multicast in anomalies:
+        for name, fact, reason, affects_working_link in _all_anomalies(case, host, used):
             if name not in used and (paths or _is_spare(case, host, name)):
                 unused[name] = None
-            elif paths and name not in failing and not is_multicast:
+            elif paths and name not in failing and not affects_working_link:
                 yield Gap(kind=GapKind.NOT_CHECKED, reason="spare bridge ports on links that work")
             elif fact not in cited and not (paths and host.name in located):
                 yield Gap(kind=GapKind.UNEXPLAINED, reason=reason, at=fact.at)
@@ -87,6 +84,18 @@ def _unloaded_file(host: HostState) -> Iterator[Gap]:
             details = [f"{key} is {loaded} instead of {own}" for key, (own, loaded) in differing.items()]
             reason = f"the running corosync differs from this file: {', '.join(details[:_MAX_LISTED])}"
             yield Gap(kind=GapKind.UNEXPLAINED, reason=reason, at=file.at)
+
+
+def _all_anomalies(
+    case: FactIndex, host: HostState, used: Container[str]
+) -> Iterator[tuple[str, Fact, str, bool]]:
+    """Yield each anomaly, and whether it matters even on a link whose unicast traffic works."""
+    yield from ((*anomaly, False) for anomaly in _anomalies(host, used))
+    if case.traffic.uses_multicast is not False:
+        yield from ((*anomaly, True) for anomaly in _multicast_anomalies(host))
+    for deviation in case.derived(deviations):
+        if deviation.host is host:
+            yield deviation.configured.name, deviation.configured, deviation.finding.text, True
 
 
 def _anomalies(host: HostState, used: Container[str]) -> Iterator[tuple[str, Fact, str]]:

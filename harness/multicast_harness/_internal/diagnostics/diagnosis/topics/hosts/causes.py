@@ -14,6 +14,10 @@ from multicast_harness._internal.diagnostics.diagnosis.topics.hosts import addre
 from multicast_harness._internal.diagnostics.diagnosis.topics.hosts import fragment_findings as fragments
 from multicast_harness._internal.diagnostics.diagnosis.topics.hosts import log_host_findings as host_logs
 from multicast_harness._internal.diagnostics.diagnosis.topics.hosts import path_findings as paths
+from multicast_harness._internal.diagnostics.diagnosis.topics.hosts.configured_state import (
+    Part,
+    find_deviations,
+)
 from multicast_harness._internal.diagnostics.diagnosis.topics.multicast import flow_findings as flows
 from multicast_harness._internal.diagnostics.diagnosis.topics.multicast import host_findings as hosts
 from multicast_harness._internal.diagnostics.diagnosis.topics.ports import port_findings as ports
@@ -24,6 +28,7 @@ W = Weight
 _NO_MULTICAST = ("snooping-without-querier", "all-multicast-filtered", "switches-keep-groups-apart")
 _UNREACHABLE = ("qdevice-no-vote", "node-absent", "node-deaf", "node-mute")
 _STARTUP = ("corosync-stopped", "on-loopback")
+_NOT_APPLIED = "the running state differs from the network configuration"
 _COINCIDES = "the message coincides with the failure"
 _UNCERTAIN = "the logs do not tie the message to a failure of this node"
 _ALSO_AFTER_CARRIER_LOSS = "drivers reset an adapter after a hang, but also after a loss of carrier"
@@ -129,6 +134,7 @@ ADDRESS_MISSING = define(
     *graded(addresses.find_wrong_prefixes,
             "the prefix length determines which addresses a host regards as local"),
     *graded(addresses.find_other_bound_addresses, "the peers send to the address in the node list"),
+    *graded(find_deviations(Part.ADDRESS), _NOT_APPLIED),
 )  # fmt: skip
 
 NO_ROUTE = define(
@@ -180,6 +186,7 @@ BRIDGE_PORT_BLOCKED = define(
         remedy="correct the settings of the bridge port",
         explains=("no-route", *_UNREACHABLE, *_NO_MULTICAST),
     ),
+    *graded(find_deviations(Part.BRIDGE_PORT), _NOT_APPLIED),
     *graded(paths.find_blocked_bridges, "the bridge drops the frames inside the host"),
     *predicted("bridge-port-blocked"),
 )  # fmt: skip
@@ -196,6 +203,7 @@ BOND_DEGRADED = define(
     rule(W.SUGGESTS, ports.find_degraded_lags,
          "the LAG has less redundancy than it was configured with", is_ambiguous=True),
     *graded(paths.find_degraded_bonds, "the bond has less redundancy than it was configured with"),
+    *graded(find_deviations(Part.BOND_MEMBER), _NOT_APPLIED),
     rule(W.SUGGESTS, host_logs.find_kernel_events(K.BOND_ERROR), _COINCIDES),
     rule(W.FITS, host_logs.find_kernel_events(K.BOND_ERROR, is_decisive=False), _UNCERTAIN),
 )  # fmt: skip
