@@ -13,18 +13,19 @@ from multicast_harness._internal.ingest.kernel_state.listings import (
     Entry,
     Recording,
     Row,
-    json_words,
     option_words,
-    parse_options,
 )
 from multicast_harness._internal.ingest.outputs.base.records import Record, child, text_of
+from multicast_harness._internal.ingest.outputs.hosts.iproute2.bridges import (
+    FORWARDING,
+    FORWARDING_SYNTAX,
+    GROUPS,
+)
+from multicast_harness._internal.ingest.outputs.hosts.iproute2.routes import NEIGHBOURS
 from multicast_harness._internal.site.kernel_state import LinuxCommand, StateClass, command
 
+_NO_MULTICAST_ENTRIES = "the replica has no static multicast entries"
 _GROUP_MAC = re.compile(r".[13579bdf]:.*")
-_USAGE = re.compile(r" (?:ref \d+ )?used [\d/]+ ?(?:probes \d+)?")
-"""Matches the statistics that ``ip -s neigh`` adds to an entry."""
-_NEIGHBOUR = re.compile(r"(\S+) dev (\S+)(?: lladdr (\S+))?.* (PERMANENT|NOARP|proxy)\b.*")
-_FORWARDING_FLAGS = ("self", "permanent", "static", "sticky", "extern_learn", "offload", "router")
 _POLICY = re.compile(r"(src .*? dir \w+)(.*)")
 _POLICY_MARK = re.compile(r"mark \w+ mask \w+|if_id \w+")
 _MISSING_ASSOCIATION = re.compile(r"Xfrm(?:OutNoStates|InNoStates|InTmplMismatch|OutBundleGenError) [1-9]\d*")
@@ -65,11 +66,12 @@ _PROBABILITIES = {"loss-random": "loss", "duplicate": "duplicate", "reorder": "r
 
 def read_entries(recording: Recording, links: Links) -> list[Entry]:
     """Return the entries, grouped by the tool that adds them."""
-    for member in recording.find(r"ip(?: -6)? mroute show|bridge(?: -\w)* mdb show"):
-        for row in recording.read(member) or ():
-            if "permanent" in str(row) or "Iif:" in row.words:
-                recording.note(row.quoting(member.command), "the replica has no static multicast entries")
-                break
+    for member in recording.find(r"ip(?: -6)? mroute show"):
+        for row in [row for row in recording.read(member) or () if "Iif:" in row.words][:1]:
+            recording.note(row.quoting(member.command), _NO_MULTICAST_ENTRIES)
+    groups = recording.records(GROUPS, r"bridge(?: -\w)* mdb show") or ()
+    for row in [row for group, row in groups if "permanent" in group.options][:1]:
+        recording.note(row, _NO_MULTICAST_ENTRIES)
     return [
         *_neighbours(recording, links),
         *_policies(recording),
@@ -90,11 +92,15 @@ def _neighbours(recording: Recording, links: Links) -> Iterator[Entry]:
         r".* show proxy": "",
     }
     for pattern, subject in listings.items():
-        for row in recording.rows(pattern, subject, lambda record: json_words(record, {"dst": "{}"})) or ():
-            found = _NEIGHBOUR.fullmatch(str(row))
-            if found is None or found[2] not in links:
+        for entry, row in recording.records(NEIGHBOURS, pattern, subject) or ():
+            address, device, mac = (
+                entry.address,
+                entry.options.get("dev", ""),
+                entry.options.get("lladdr", ""),
+            )
+            state = "proxy" if "proxy" in entry.options else entry.state
+            if state not in {"PERMANENT", "NOARP", "proxy"} or device not in links:
                 continue
-            address, device, mac, state = found.groups("")
             # The kernel creates entries without ARP for groups, broadcasts and interfaces without ARP.
             is_automatic = not mac or _GROUP_MAC.fullmatch(mac) or {"NOARP", "LOOPBACK"} & links[device].flags
             if state == "NOARP" and (is_automatic or links[device].is_stand_in):
@@ -102,14 +108,14 @@ def _neighbours(recording: Recording, links: Links) -> Iterator[Entry]:
             key = [*["proxy"] * (state == "proxy"), address, "dev", device]
             rest = [] if state == "proxy" else [*(["lladdr", mac] if mac else []), "nud", state.lower()]
             add, delete = _commands("ip neighbour", "replace", key, rest)
-            quoted = row.quoting(_USAGE.sub("", str(row)))
-            yield Entry(StateClass.NEIGHBOUR, "static neighbour entry", quoted, add, delete)
+            yield Entry(StateClass.NEIGHBOUR, "static neighbour entry", row, add, delete)
 
 
 def _forwarding_entries(recording: Recording, links: Links) -> Iterator[Entry]:
     has_table = any(link.kind in {"bridge", "vxlan"} for link in links.values())
-    for row in recording.rows(r"bridge(?: -\w)* fdb show", "static forwarding entries" * has_table) or ():
-        mac, options = row.words[0], parse_options(row.words[1:], _FORWARDING_FLAGS)
+    subject = "static forwarding entries" * has_table
+    for entry, row in recording.records(FORWARDING, r"bridge(?: -\w)* fdb show", subject) or ():
+        mac, options = entry.mac, entry.options
         link = links.get(options.get("dev", ""))
         if link is None or not {"permanent", "static"} & set(options):
             continue
@@ -122,7 +128,7 @@ def _forwarding_entries(recording: Recording, links: Links) -> Iterator[Entry]:
             yield Entry(StateClass.BRIDGE, "tunnel endpoint", row, add, ())
         elif "master" in options and not is_own:
             key.append("self" if link.kind == "bridge" else "master")
-            rest = [state, *option_words(options, ["sticky"], _FORWARDING_FLAGS)]
+            rest = [state, *option_words(options, ["sticky"], FORWARDING_SYNTAX.flags)]
             add, delete = _commands("bridge fdb", "replace", key, rest)
             bridge = links.get(options["master"], link)
             if state == "static" and mac in {link.mac, bridge.mac}:
@@ -141,7 +147,9 @@ def _policies(recording: Recording) -> Iterator[Entry]:
         if (found := _POLICY.fullmatch(text)) is None:
             continue
         if " tmpl " in text and has_associations:
-            recording.note(row, "the replica omits this policy, because the host counted no IPsec errors")
+            recording.note(
+                row, "the replica omits this policy, because the host counted no IPsec errors", effect="none"
+            )
             continue
         if " tmpl " in text:
             recording.note(row, "the replica has no security association for this policy")
@@ -166,8 +174,8 @@ def _qdisc_words(record: Record) -> Iterator[str]:
         if key in _PROBABILITIES and isinstance(share := nested.get(_PROBABILITIES[key]), int | float):
             yield f"{_PROBABILITIES[key]} {share * 100:g}%"
         elif key in _QDISC_NAMES and value != "unlimited" and (key, value) != ("gap", 0):
-            known = {name: item for name, item in (nested or {key: value}).items() if name in _QDISC_NAMES}
-            yield from json_words(known, _QDISC_NAMES)
+            for name, item in (nested or {key: value}).items():
+                yield _QDISC_NAMES.get(name, "").format(item)
 
 
 def _traffic_control(recording: Recording, links: Links) -> Iterator[Entry]:
@@ -193,12 +201,18 @@ def _traffic_control(recording: Recording, links: Links) -> Iterator[Entry]:
         else:
             continue
         if not is_complete:
-            recording.note(row, "the archive lacks the classes, filters and some options of this qdisc")
+            recording.note(
+                row, "the archive lacks the classes, filters and some options of this qdisc", interface=device
+            )
         yield Entry(StateClass.QUEUE, "queueing discipline", row, tuple(add), tuple(delete))
         for hook in FILTER_HOOKS.get(kind, [""]):
             yield from _filters(recording, links, device, hook, row)
-    for _, row in qdiscs:
-        recording.note(row, "the replica does not have this qdisc, because its adapters have one queue")
+    for found, row in qdiscs:
+        recording.note(
+            row,
+            "the replica does not have this qdisc, because its adapters have one queue",
+            interface=found[3],
+        )
 
 
 def _qdisc_tree(
@@ -232,14 +246,18 @@ def _filters(recording: Recording, links: Links, device: str, hook: str, qdisc: 
     for row in recording.rows(pattern, " ".join(f"the tc {hook} filters of {device}".split())) or ():
         found = _FILTER.fullmatch(str(row))
         if found is None:
-            recording.note(row, "the replica does not have this unreadable filter")
+            recording.note(row, "the replica does not have this unreadable filter", interface=device)
         # The header of a classifier has no match and no action.
         if found is None or re.fullmatch(r"(?: fh 8\w\w: ht divisor 1)?", found[6]):
             continue
         parent, protocol, priority, kind, chain, text = found.groups("")
         arguments = _tc_arguments(text)
         if any(key == "dev" and value not in links for key, value in pairwise(arguments)):
-            recording.note(row, "the replica has neither this filter nor the interface to which it redirects")
+            recording.note(
+                row,
+                "the replica has neither this filter nor the interface to which it redirects",
+                interface=device,
+            )
             continue
         place = ["dev", device, *([hook] if hook else ["parent", parent or qdisc.words[2]])]
         place += ["protocol", protocol, "pref", priority, *(["chain", chain] if chain.strip("0") else [])]

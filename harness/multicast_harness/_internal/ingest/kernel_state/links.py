@@ -8,8 +8,9 @@ from ipaddress import IPv6Address
 from itertools import groupby
 
 from multicast_harness._internal.diagnostics.collect.kernel_state import GUEST_INTERFACE
-from multicast_harness._internal.ingest.kernel_state.link_listing import ADDRESS_FLAGS, Address, Link
+from multicast_harness._internal.ingest.kernel_state.link_listing import Address, Link
 from multicast_harness._internal.ingest.kernel_state.listings import Option, Recording, defaults, option_words
+from multicast_harness._internal.ingest.outputs.hosts.iproute2.links import ADDRESS_FLAGS
 from multicast_harness._internal.site.kernel_state import LinuxCommand, StateClass, Step, command
 
 Links = Mapping[str, Link]
@@ -45,22 +46,28 @@ _PORT_OPTIONS = defaults("""hairpin=off guard=off root_block=off fastleave=off l
     neigh_suppress=off vlan_tunnel=off isolated=off locked=off""")
 _STRUCTURAL = frozenset({"vlan_filtering", "vlan_protocol", "mcast_querier"})
 _IRRELEVANT_GENERAL = re.compile(
-    r"mtu|master|link/\w+|brd|peer|permaddr|state|mode|group|addrgenmode|qdisc|(?:tx)?qlen|promiscuity|allmulti"
-    r"|m(?:in|ax)_?mtu|num_?[rt]x_?queues|[gt][sr]o_\w+|link[-_](?:netns|netnsid|index)|parent(?:bus|dev)"
-    r"|(?:phys_)?(?:port|switch)_?(?:id|name)|netns-immutable|(?:head|tail)room|protodown"
+    r"mtu|master|link_type|address|brd|peer|permaddr|state|mode|group|addrgenmode|qdisc|qlen|promiscuity|allmulti"
+    r"|m(?:in|ax)mtu|num[rt]xqueues|[gt][sr]o_\w+|link-netns(?:id)?|parent(?:bus|dev)|port(?:id|name)|switchid"
+    r"|netns-immutable|(?:head|tail)room|protodown"
 )
 _IRRELEVANT_DATA = re.compile(
     # Status and statistics.
-    r"\w+_timer|\w+_id|id|no|port_no|root_\w+|designated_\w+|topology_\w+|config_pending|fdb_n_learned|state"
+    r"\w+_timer|\w+_id|port_no|root_\w+|designated_\w+|topology_\w+|config_pending|fdb_n_learned|state|\w+_str"
     r"|\w*_stats_\w+|mii_status|link_failure_count|perm_hwaddr|active_slave|\w*bcqueuelen|bclim|mcast_fast_leave"
+    r"|mcast_querier_ipv[46]_\w+|churn_\w+"
     # Settings of spanning tree, LACP and link monitoring, each of which has an assumption of its own.
     r"|stp_\w+|forward_delay|hello_time|max_age|prio(?:rity)?|cost|group_address|ad_\w+|lacp_\w+|min_links"
     r"|actor_port_prio|coupled_control|arp_\w+|ns_ip6_target|primary\w*|updelay|peer_notify_delay"
-    # Settings that do not affect delivery.
-    r"|mcast_hash_elasticity|mcast_startup_query_interval|(?:no)?udp\w*csum\w*|localbypass|bridge|learning|table"
+    # Settings that do not affect delivery, and the flags of a VLAN.
+    r"|mcast_hash_elasticity|mcast_startup_query_interval|udp\w*csum\w*|localbypass|bridge|learning|table"
+    r"|srcport|\w+-qos-map|<[A-Z_,]*>"
 )
+_OTHER_DEFAULTS = {"reserved_bits": "0xf7ffffff000000ff"}
+"""The options that a replica cannot set, and whose default is neither 0 nor off."""
 _ADDRESS_KEYS = ("brd", "metric", "noprefixroute", "autojoin")
-_KNOWN_ADDRESS_KEYS = re.compile("|".join([*ADDRESS_FLAGS, *_ADDRESS_KEYS, "scope", "proto(?:col)?"]))
+_KNOWN_ADDRESS_KEYS = re.compile(
+    "|".join([*ADDRESS_FLAGS, *_ADDRESS_KEYS, "scope|proto|label|valid_lft|preferred_lft"])
+)
 
 
 def select_links(recording: Recording, links: Links) -> dict[str, Link]:
@@ -98,12 +105,20 @@ def _is_guest(link: Link, links: Links) -> bool:
 def _replace_unsupported(recording: Recording, link: Link, links: Links) -> None:
     row = link.quote(link.kind)
     if link.kind == "team" or (link.kind == "bond" and link.data.get("mode") == "802.3ad"):
-        recording.note(row, "an active-backup bond stands in for this aggregate, so LACP is not reproduced")
+        recording.note(
+            row,
+            "an active-backup bond stands in for this aggregate, so LACP is not reproduced",
+            effect="none",
+        )
         active = link.data.get("active_slave", "")
         link.kind, link.is_stand_in = "bond", True
         link.data = {"mode": "active-backup", "miimon": "100", "active_slave": active}
     elif link.kind == "bond" and link.data.get("arp_interval", "0") != "0":
-        recording.note(row, "this bond monitors the carrier in the replica, instead of its ARP targets")
+        recording.note(
+            row,
+            "this bond monitors the carrier in the replica, instead of its ARP targets",
+            interface=link.name,
+        )
         link.data["miimon"] = "100"
     elif link.kind == "veth" and (link.parent not in links or links[link.parent].parent != link.name):
         link.kind = ""
@@ -111,13 +126,15 @@ def _replace_unsupported(recording: Recording, link: Link, links: Links) -> None
     is_ethernet = link.kind or link.mac or link.name == "lo"
     if link.kind not in {"", *CREATION_OPTIONS} or needs_parent or not is_ethernet:
         recording.note(
-            row, "a plain Ethernet adapter stands in for this interface and for the layers below it"
+            row,
+            "a plain Ethernet adapter stands in for this interface and for the layers below it",
+            interface=link.name,
         )
         link.kind, link.is_stand_in, link.data = "", True, {}
         link.flags = link.flags - {"NOARP"} | {"MULTICAST"}
     if link.kind == "vxlan":
         link.parent = link.data.get("dev", "")
-        link.data["ttl"] = link.data.get("ttl", "0").replace("auto", "0")
+        link.data.setdefault("ttl", "0")
         link.data.setdefault("dstport", "8472")
     if not link.kind or link.parent not in links:
         link.parent = ""
@@ -125,15 +142,19 @@ def _replace_unsupported(recording: Recording, link: Link, links: Links) -> None
 
 def _note_omissions(recording: Recording, link: Link) -> None:
     restored = {*CREATION_OPTIONS.get(link.kind, ()), *_KIND_OPTIONS.get(link.kind, ())}
-    recording.note_unknown(link.row, link.general, _IRRELEVANT_GENERAL)
+    recording.note_unknown(link.row, link.general, _IRRELEVANT_GENERAL, interface=link.name)
     for options, known in ((link.data, restored), (link.port, _PORT_OPTIONS)):
-        unknown = {key: value for key, value in options.items() if key not in known}
-        recording.note_unknown(link.row, unknown, _IRRELEVANT_DATA)
+        unknown = {
+            key: value
+            for key, value in options.items()
+            if key not in known and value != _OTHER_DEFAULTS.get(key)
+        }
+        recording.note_unknown(link.row, unknown, _IRRELEVANT_DATA, interface=link.name)
     for address in link.addresses:
-        recording.note_unknown(address.row, address.options, _KNOWN_ADDRESS_KEYS)
+        recording.note_unknown(address.row, address.options, _KNOWN_ADDRESS_KEYS, interface=link.name)
     if link.data.get("stp_state", "0") != "0" and (link.is_up and "LOWER_UP" in link.flags):
         reason = "spanning tree does not run in the replica, whose ports keep their recorded states"
-        recording.note(link.quote("stp_state", link.data["stp_state"]), reason)
+        recording.note(link.quote("stp_state", link.data["stp_state"]), reason, effect="none")
 
 
 def lower_links(link: Link, links: Links) -> list[Link]:

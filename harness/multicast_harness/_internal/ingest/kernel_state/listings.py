@@ -1,4 +1,4 @@
-"""Reads the listings of iproute2 as lists of words, which is the common form of its text and JSON output."""
+"""Finds the listings of a host, and records the state that a replica does not restore from them."""
 
 from __future__ import annotations
 
@@ -6,14 +6,20 @@ import json
 import re
 from collections.abc import Callable, Collection, Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field, replace
+from typing import TypeVar
 
 from multicast_harness._internal.assumptions import Assumption, AssumptionCode
 from multicast_harness._internal.ingest.bundles.limits import InputFileError
 from multicast_harness._internal.ingest.bundles.model import Member
 from multicast_harness._internal.ingest.outputs.base.records import Record
+from multicast_harness._internal.ingest.outputs.base.text import Line
+from multicast_harness._internal.ingest.outputs.hosts.iproute2.syntax import Item, Listing
 from multicast_harness._internal.site.kernel_state import LinuxCommand, StateClass, Step, command
 from multicast_harness._internal.terminal import replace_unprintable
 
+_T = TypeVar("_T")
+_I = TypeVar("_I", bound=Item)
+_MAX_UNREADABLE_WORDS = 6
 _UNSET = frozenset({"", "0", "0x0", "off", "none"})
 
 
@@ -80,16 +86,26 @@ class Recording:
     missing: list[str] = field(default_factory=list)
     """The classes of state that were not recorded."""
 
-    def note(self, row: Row, reason: str) -> None:
-        """Record that a row is not restored, or only in part."""
-        code = AssumptionCode.STATE_NOT_RESTORED
-        self.assumptions.append(code.assumption(file=row.file, line=row.line, text=str(row), reason=reason))
+    def note(self, row: Row, reason: str, **parameters: str) -> None:
+        """Record that a row is not restored, or only in part.
 
-    def note_unknown(self, row: Row, options: Mapping[str, str], known: re.Pattern[str]) -> None:
+        The parameter ``interface`` limits the effect to one interface. ``effect="none"`` marks a stand-in
+        that forwards traffic like the real state.
+        """
+        self.assumptions.append(
+            AssumptionCode.STATE_NOT_RESTORED.assumption(
+                file=row.file, line=row.line, text=str(row), reason=reason, **parameters
+            )
+        )
+
+    def note_unknown(
+        self, row: Row, options: Mapping[str, str], known: re.Pattern[str], **parameters: str
+    ) -> None:
         """Record the options that are set, although no table restores them or lists them as irrelevant."""
         for key, value in options.items():
             if value not in _UNSET and not known.fullmatch(key):
-                self.note(row.quoting(*row.words, key, value), "the replica does not have this setting")
+                quoted = row.quoting(*row.words, key, value)
+                self.note(quoted, "the replica does not have this setting", **parameters)
 
     def find(self, pattern: str) -> list[Member]:
         """Return the listings whose command matches a regular expression."""
@@ -98,31 +114,64 @@ class Recording:
     def rows(
         self, pattern: str, subject: str = "", convert: Callable[[Record], Iterable[str]] | None = None
     ) -> list[Row] | None:
-        """Return the items of the first readable listing whose command matches, or None if there is none.
+        """Return the items of the first readable output whose command matches, or None if there is none.
 
         ``convert`` returns the words of a JSON record. ``subject`` names the state if its absence matters.
         """
-        for member in self.find(pattern):
-            if (rows := self.read(member, convert)) is not None:
-                return rows
-        if subject and not any(re.fullmatch(pattern, absent) for absent in self.absent):
-            self.missing.append(subject)
-        return None
+        return self._first(pattern, subject, lambda member: self.read(member, convert))
 
     def read(
         self, member: Member, convert: Callable[[Record], Iterable[str]] | None = None
     ) -> list[Row] | None:
-        """Return the items of a listing. Return None, and record an assumption, if it is corrupt."""
+        """Return the items of an output. Return None, and record an assumption, if it is corrupt."""
+        content = self._content(member)
+        if isinstance(content, str):
+            return list(_text_rows(content, member.name))
+        if content is None or convert is None:
+            return None
+        return [Row(_words(" ".join(convert(record))), member.name, 1) for record in content if record]
+
+    def records(
+        self, listing: Listing[_I], pattern: str, subject: str = "", *, title: str = ""
+    ) -> list[tuple[_I, Row]] | None:
+        """Like ``rows``, but parse a listing of iproute2. Each record comes with a row that quotes it.
+
+        An assumption is recorded for each line that is neither a part of a record nor the ``title``.
+        """
+        return self._first(pattern, subject, lambda member: self._parse(member, listing, title))
+
+    def _parse(self, member: Member, listing: Listing[_I], title: str) -> list[tuple[_I, Row]] | None:
+        content = self._content(member)
+        if not isinstance(content, str):
+            items = None if content is None else listing.from_json(content)
+            return items and [(item, Row(_words(str(item)), member.name, 1)) for item in items]
+        texts = (replace_unprintable(text.expandtabs().rstrip()) for text in content.split("\n"))
+        lines = [Line(number=number, text=text) for number, text in enumerate(texts, 1) if text]
+        parsed = listing.from_text(lines)
+        understood = {line.number for item in parsed for line in item.lines}
+        for line in lines:
+            if line.number not in understood and not re.fullmatch(title, line.text):
+                row = Row(_words(line.text)[:_MAX_UNREADABLE_WORDS], member.name, line.number)
+                self.note(row, "the replica does not have the state in this unreadable line")
+        return [(item, Row(_words(str(item)), member.name, item.lines[0].number)) for item in parsed]
+
+    def _first(self, pattern: str, subject: str, read: Callable[[Member], _T | None]) -> _T | None:
+        for member in self.find(pattern):
+            if (found := read(member)) is not None:
+                return found
+        if subject and not any(re.fullmatch(pattern, absent) for absent in self.absent):
+            self.missing.append(subject)
+        return None
+
+    def _content(self, member: Member) -> str | list[Record] | None:
+        """Return the text or the JSON objects of an output. Return None if it is corrupt."""
         try:
-            text = member.text()
-            if convert is None or " -j " not in member.command:
-                return list(_text_rows(text, member.name))
-            records = json.loads(text)
-            if isinstance(records, list) and all(isinstance(record, dict) for record in records):
-                return [
-                    Row(_words(" ".join(convert(record))), member.name, 1) for record in records if record
-                ]
-        except (InputFileError, ValueError, OverflowError, RecursionError):
+            if " -j " not in member.command:
+                return member.text()
+            objects = json.loads(member.text())
+            if isinstance(objects, list) and all(isinstance(each, dict) for each in objects):
+                return objects
+        except (InputFileError, ValueError, RecursionError):
             pass
         self.note(
             Row((), member.name, 0), "the replica does not have this state, because the file is corrupt"
@@ -141,38 +190,6 @@ def _text_rows(text: str, file: str) -> Iterator[Row]:
         if words := _words(block):
             yield Row(words, file, number)
         number += block.count("\n") + 1
-
-
-def json_words(record: Record, names: Mapping[str, str] = {}) -> Iterator[str]:
-    """Yield a JSON record in the syntax of the text output.
-
-    ``names`` gives the text form of each key that differs, in which ``{}`` stands for the value. The empty
-    string omits a key. A null value is a flag, and the items of an array are flags or nested records.
-    """
-    for key, value in record.items():
-        form = names.get(key, f"{key} {{}}")
-        if not form:
-            continue
-        if isinstance(value, list | dict):
-            for item in value if isinstance(value, list) else [value]:
-                if isinstance(item, dict):
-                    yield names.get(key, "")
-                    yield from json_words(item, names)
-                else:
-                    yield names.get(key, "{}").replace("{}", str(item))
-        elif isinstance(value, bool):
-            yield form.replace("{}", "on" if value else "off")
-        else:
-            yield form.replace("{}", "" if value is None else str(value))
-
-
-def parse_options(words: Iterable[str], flags: Collection[str] = ()) -> dict[str, str]:
-    """Parse alternating keys and values. The ``flags`` have no value in the input, and get the value "on"."""
-    options: dict[str, str] = {}
-    remaining = iter(words)
-    for key in remaining:
-        options.setdefault(key, "on" if key in flags else next(remaining, ""))
-    return options
 
 
 def option_words(options: Mapping[str, str], keys: Iterable[str], flags: Collection[str] = ()) -> list[str]:

@@ -18,55 +18,33 @@ from multicast_harness._internal.ingest.kernel_state.listings import (
     Entry,
     Recording,
     Row,
-    json_words,
     option_words,
-    parse_options,
 )
-from multicast_harness._internal.ingest.outputs.base.records import Record, text_of
+from multicast_harness._internal.ingest.outputs.hosts.iproute2.routes import (
+    REJECTING,
+    ROUTE_STATES,
+    ROUTE_SYNTAX,
+    ROUTES,
+    RULE_SYNTAX,
+    RULES,
+    RouteRecord,
+)
 from multicast_harness._internal.site.kernel_state import LinuxCommand, StateClass, Step, command
 
-_REJECTING = ("blackhole", "unreachable", "prohibit", "throw")
-_TYPES = ("unicast", "local", "broadcast", "anycast", "multicast", *_REJECTING)
-_ROUTE_STATES = ("linkdown", "dead", "offload", "trap", "rt_offload", "rt_trap")
-_ROUTE_FLAGS = ("onlink", *_ROUTE_STATES)
 _SELECTORS = ("from", "tos", "via", "dev", "table", "metric")
 _ATTRIBUTES = ("proto", "scope", "src", "onlink", "mtu", "advmss", "hoplimit")
 _KNOWN_ROUTE_KEYS = re.compile(
-    "|".join([*_SELECTORS, *_ATTRIBUTES, *_ROUTE_FLAGS, "pref|expires|error|nhid|realms?"])
-    + "|window|rtt|rttvar|rto_min|ssthresh|cwnd|init[cr]wnd|reordering|quickack|congctl|congestion|features"
+    "|".join([*_SELECTORS, *_ATTRIBUTES, *ROUTE_STATES, "pref|expires|error|nhid|realms?"])
+    + "|window|rtt|rttvar|rto_min|ssthresh|cwnd|init[cr]wnd|reordering|quickack|congctl|features"
 )
 """Matches the options that are restored, and those that only concern TCP or the route's lifetime."""
-_ROUTE_NAMES = {
-    **dict.fromkeys(("type", "dst", "nexthops", "nh_info"), ""),
-    "gateway": "via {}",
-    "protocol": "proto {}",
-    "prefsrc": "src {}",
-    "family": "via {}",
-    "host": "{}",
-}
 _PROTOCOLS = re.compile(r"kernel|boot|static|ra|dhcp|\d+")
 _IPV6_MULTICAST = ip_network("ff00::/8")
-_RULE_FLAGS = ("not", "l3mdev", "nop", *_REJECTING)
 _RULE_KEYS = (
     *("not", "from", "to", "tos", "dscp", "fwmark", "iif", "oif", "uidrange", "ipproto", "sport", "dport"),
-    *("lookup", "suppress_prefixlength", "suppress_ifgroup", "goto", "nop", *_REJECTING),
+    *("lookup", "suppress_prefixlength", "suppress_ifgroup", "goto", "nop", *REJECTING),
 )
-_KNOWN_RULE_KEYS = re.compile("|".join([*_RULE_KEYS, "proto|realms|flow_from|flow_to"]))
-_RULE_NAMES = {
-    **dict.fromkeys(("iif_detached", "oif_detached", "unresolved", "sport_mask", "dport_mask"), ""),
-    **dict.fromkeys(("srclen", "dstlen", "fwmask"), "/{}"),
-    **dict.fromkeys(("uid_end", "sport_end", "dport_end"), "-{}"),
-    "uid_start": "uidrange {}",
-    "sport_start": "sport {}",
-    "dport_start": "dport {}",
-    "protocol": "proto {}",
-    "priority": "{}:",
-    "src": "from {}",
-    "dst": "to {}",
-    "table": "lookup {}",
-    "action": "{}",
-    "suppress_prefixlen": "suppress_prefixlength {}",
-}
+_KNOWN_RULE_KEYS = re.compile("|".join([*_RULE_KEYS, "proto|realms"]))
 _DEFAULT_RULES = {"0": "local", "32766": "main", "32767": "default"}
 _MAX_ROUTES = 5000
 _FIRST_SPARE_TABLE = 100_000
@@ -107,7 +85,7 @@ class Route:
     def command(self, verb: str, *extra: str) -> LinuxCommand:
         """Return an ``ip route`` command. A deletion contains only the options that identify the route."""
         keys = _SELECTORS if verb == "del" else _SELECTORS + _ATTRIBUTES
-        words = " ".join(option_words(self.options, keys, _ROUTE_FLAGS)).split()
+        words = " ".join(option_words(self.options, keys, ROUTE_SYNTAX.flags)).split()
         target = [] if self.type == "unicast" else [self.type]
         target.append(str(self.destination) if self.destination.prefixlen else "default")
         return command(*_ip(self.destination.version), "route", verb, *target, *words, *extra, *self.nexthops)
@@ -143,19 +121,19 @@ def read_routing(recording: Recording, links: Links) -> Routing:
         for row in recording.read(member) or ():
             if found := re.match(r"([0-9]{1,10}) (\S+)", str(row)):
                 routing.tables.setdefault(found[2], found[1])
-    both = recording.rows(r"ip(?: -j)? route show table all", "routes", _route_words)
-    ipv6 = recording.rows(r"ip(?: -j)? -6 route show table all", convert=_route_words)
+    both = recording.records(ROUTES, r"ip(?: -j)? route show table all", "routes")
+    ipv6 = recording.records(ROUTES, r"ip(?: -j)? -6 route show table all")
     for rows, is_ipv6 in ((both or [], False), (ipv6 or [], True)):
-        for row in rows[_MAX_ROUTES : _MAX_ROUTES + 1]:
+        for _, row in rows[_MAX_ROUTES : _MAX_ROUTES + 1]:
             recording.note(row, f"the replica has only the {_MAX_ROUTES} routes before this one")
-        for row in rows[:_MAX_ROUTES]:
-            route = _parse_route(recording, row, links, is_ipv6=is_ipv6)
+        for record, row in rows[:_MAX_ROUTES]:
+            route = _route(recording, record, row, links, is_ipv6=is_ipv6)
             if route and (is_ipv6 or ipv6 is None or route.destination.version == 4):
                 _number_table(recording, routing, route.options, "table", row)
                 routing.routes.append(route)
     if both and len(both) <= _MAX_ROUTES and len(ipv6 or ()) <= _MAX_ROUTES:
         routing.derived = [
-            route for link in links.values() for route in _derived_routes(link, links, both[0])
+            route for link in links.values() for route in _derived_routes(link, links, both[0][1])
         ]
     has_ipv6 = any(route.destination.version == 6 for route in routing.derived)
     _read_rules(recording, routing, 4, "routing rules")
@@ -177,22 +155,14 @@ def _number_table(
     options[key] = routing.tables[name]
 
 
-def _route_words(record: Record) -> Iterator[str]:
-    yield f"{text_of(record, 'type')} {text_of(record, 'dst')}"
-    yield from json_words(record, _ROUTE_NAMES)
-    yield from json_words({"nexthops": record.get("nexthops", [])}, {**_ROUTE_NAMES, "nexthops": "nexthop"})
-
-
-def _parse_route(recording: Recording, row: Row, links: Links, *, is_ipv6: bool) -> Route | None:
-    """Parse a route. Return None if the replica does not need it, or cannot have it."""
-    text, *hops = str(row).replace(" lock ", " lock+").split(" nexthop ")
-    words = text.replace("via inet6 ", "via inet6+").split()
-    kind = words.pop(0) if words and words[0] in _TYPES else "unicast"
-    options = {key: value.replace("+", " ") for key, value in parse_options(words[1:], _ROUTE_FLAGS).items()}
+def _route(
+    recording: Recording, record: RouteRecord, row: Row, links: Links, *, is_ipv6: bool
+) -> Route | None:
+    """Convert a route. Return None if the replica does not need it, or cannot have it."""
+    kind, options = record.type, dict(record.options)
     try:
-        default = "::/0" if is_ipv6 or re.search(r" pref | via \w*:", text) else "0.0.0.0/0"
-        destination = ip_network(default if words[0] == "default" else words[0])
-    except (ValueError, IndexError):
+        destination = ip_network(record.prefix(is_ipv6=is_ipv6))
+    except ValueError:
         recording.note(row, "the replica does not have this unreadable route")
         return None
     # Older kernels list the IPv6 multicast routes without a type, and the local routes on lo.
@@ -201,17 +171,18 @@ def _parse_route(recording: Recording, row: Row, links: Links, *, is_ipv6: bool)
     elif kind == "local" and options.get("proto") in {"none", "unspec"}:
         owners = (link for link in links.values() for each in link.addresses if each.value.ip in destination)
         options |= {"dev": next((link.name for link in owners), "lo"), "proto": "kernel"}
-    if kind in _REJECTING:
+    if kind in REJECTING:
         options.pop("dev", None)
     if _is_automatic(kind, destination, options):
         return None
-    nexthops = [word for hop in hops for word in ("nexthop", *hop.split()) if word not in _ROUTE_STATES]
-    devices = re.findall(r"\bdev (\S+)", " ".join([*option_words(options, ["dev"]), *nexthops]))
-    if not all(device in links for device in devices):
+    nexthops = []
+    for hop in record.nexthops:
+        nexthops += ["nexthop", *(word for word in ROUTE_SYNTAX.words(hop) if word not in ROUTE_STATES)]
+    if not all(hop["dev"] in links for hop in (options, *record.nexthops) if "dev" in hop):
         if destination != _IPV6_MULTICAST:
             recording.note(row, "the replica has neither this route nor its interface")
         return None
-    recording.note_unknown(row.quoting(words[0]), options, _KNOWN_ROUTE_KEYS)
+    recording.note_unknown(row.quoting(record.destination), options, _KNOWN_ROUTE_KEYS)
     if not _PROTOCOLS.fullmatch(options.get("proto", "boot")):
         del options["proto"]
     kept = {key: options[key] for key in _SELECTORS + _ATTRIBUTES if key in options}
@@ -296,12 +267,8 @@ def routing_steps(routing: Routing) -> Iterator[Step]:
     return iter(sorted(steps, key=lambda step: "-6" in step.command.argv))
 
 
-def _rule_words(record: Record) -> list[str]:
-    return re.sub(r" (?=[/-]\w)", "", " ".join(json_words(record, _RULE_NAMES))).split()
-
-
 def _rule(version: int, priority: str, options: dict[str, str], row: Row) -> Entry:
-    words = ["priority", priority, *option_words(options, _RULE_KEYS, _RULE_FLAGS)]
+    words = ["priority", priority, *option_words(options, _RULE_KEYS, RULE_SYNTAX.flags)]
     add, delete = (command(*_ip(version), "rule", verb, *words) for verb in ("add", "del"))
     return Entry(StateClass.RULE, f"IPv{version} routing rule", row, (add,), (delete,))
 
@@ -309,17 +276,17 @@ def _rule(version: int, priority: str, options: dict[str, str], row: Row) -> Ent
 def _read_rules(recording: Recording, routing: Routing, version: int, subject: str) -> None:
     """Store the rules that a new namespace does not have, and the default rules that the host has lost."""
     family = "(?: -4)?" if version == 4 else " -6"
-    rows = recording.rows(rf"ip(?: -j)?{family} rule(?: show| list)?", subject, _rule_words)
+    rows = recording.records(RULES, rf"ip(?: -j)?{family} rule(?: show| list)?", subject)
     if not rows:
         return
-    remaining, first = [], rows[0]
-    for row in rows:
-        options = parse_options([word for word in row.words[1:] if word[0] != "["], _RULE_FLAGS)
+    remaining, first = [], rows[0][1]
+    for record, row in rows:
+        options = record.options
         # The kernel adds the rule for VRFs by itself.
-        if "l3mdev" not in options and "[l3mdev-table]" not in row.words:
+        if "l3mdev" not in options:
             recording.note_unknown(row.quoting(*row.words[:1]), options, _KNOWN_RULE_KEYS)
             _number_table(recording, routing, options, "lookup", row)
-            remaining.append(_rule(version, "".join(row.words[:1]).rstrip(":"), options, row))
+            remaining.append(_rule(version, record.priority, options, row))
     for priority, table in _DEFAULT_RULES.items():
         row = first.quoting(f"{priority}:", "from", "all", "lookup", table)
         default = _rule(version, priority, {"from": "all", "lookup": table}, row)

@@ -32,8 +32,9 @@ from multicast_harness._internal.ingest.configs.linux.commands import parse_brid
 from multicast_harness._internal.ingest.configs.linux.decisions import used_if
 from multicast_harness._internal.ingest.configs.linux.links import DOWN, Host, Kind, finish
 from multicast_harness._internal.ingest.configs.linux.shared_rules import bond_option, route
-from multicast_harness._internal.ingest.outputs.base.records import Record, number_of, records, text_of
+from multicast_harness._internal.ingest.outputs.base.records import Record, number_of, text_of
 from multicast_harness._internal.ingest.outputs.base.text import Line
+from multicast_harness._internal.ingest.outputs.hosts.iproute2.bridges import GROUPS
 from multicast_harness._internal.site.devices import Device, StaticGroup, Tunnel
 from multicast_harness._internal.site.hosts import BRIDGE_PORT, OPTIONS, HostNetwork, is_for_guests
 from multicast_harness._internal.site.vlan_ranges import MAX_VLAN_ID
@@ -284,11 +285,11 @@ class _Builder:
             self._write(f"ip rule add priority {rule.priority}", status=_UNKNOWN)
 
     def _add_groups_and_queues(self) -> None:
-        for entry in (entry for table in self._listings.groups for entry in records(table.get("mdb"))):
+        for entry in (record.options for record in GROUPS.from_json(self._listings.groups)):
             bridge, port, group = (text_of(entry, key) for key in ("dev", "port", "grp"))
             vlan = number_of(entry, "vid")
             command = f"bridge mdb add dev {bridge} port {port} grp {group} permanent"
-            is_static = entry.get("state") == "permanent" and port in self._interfaces
+            is_static = "permanent" in entry and port in self._interfaces
             if is_static and self._write(command + (f" vid {vlan}" if vlan else ""), bridge, port):
                 self._host.device.static_groups.append(StaticGroup(group=group, vlan=vlan, ports=(port,)))
         for queue in self._listings.queues:

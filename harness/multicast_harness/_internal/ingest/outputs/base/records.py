@@ -1,9 +1,8 @@
-"""Accessors for unvalidated JSON records, and helpers that convert iproute2's text output to such records."""
+"""Accessors for unvalidated JSON records."""
 
 from __future__ import annotations
 
 from collections.abc import Iterator, Mapping
-from itertools import pairwise
 
 from multicast_harness._internal.ingest.outputs.base.output_format import ParseContext
 from multicast_harness._internal.ingest.outputs.base.text import Line
@@ -42,12 +41,6 @@ def words_of(record: Record, key: str) -> tuple[str, ...]:
     """Return the strings of an array."""
     value = record.get(key)
     return tuple(word for word in value if isinstance(word, str)) if isinstance(value, list) else ()
-
-
-def following_words(text: str) -> dict[str, object]:
-    """Map each word to the word after its first occurrence. iproute2 prints each option before its value."""
-    words = text.split()
-    return dict(reversed(list(pairwise(words))))
 
 
 def accept_all(sheet: ParseContext) -> Iterator[Line]:

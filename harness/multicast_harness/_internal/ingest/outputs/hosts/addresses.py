@@ -18,6 +18,7 @@ from multicast_harness._internal.ingest.outputs.base.output_format import (
     define_format,
 )
 from multicast_harness._internal.ingest.outputs.base.text import Line
+from multicast_harness._internal.ingest.outputs.hosts.iproute2.links import LinkRecord
 from multicast_harness._internal.ingest.outputs.hosts.links import (
     add_links,
     counters_fact,
@@ -71,8 +72,8 @@ def _brief(sheet: ParseContext) -> None:
 def _brief_links(sheet: ParseContext) -> None:
     for line in sheet.block.lines:
         if match := _BRIEF_LINK.match(line.text):
-            link = {"ifname": match["name"], "flags": match["flags"].split(","), "address": match["mac"]}
-            add_links(sheet, [(link, sheet.at(line))])
+            flags, general = tuple(match["flags"].split(",")), {"address": match["mac"] or ""}
+            add_links(sheet, [LinkRecord(name=match["name"], flags=flags, general=general, lines=[line])])
 
 
 def _one_line(sheet: ParseContext) -> None:

@@ -1,16 +1,13 @@
-"""Parsers for the state of interfaces in ``ip link``, ``ip address``, ``bridge link`` and ``bridge vlan``.
+"""Converts the records of ``ip link``, ``ip address``, ``bridge link`` and ``bridge vlan`` to facts.
 
-Text output is first converted to the records that the same commands print with ``-j``, so that both forms
-give the same facts. The importer and the diagnosis both use these facts. The formats follow iproute2 6.1,
-which prints the times of a bridge in hundredths of a second.
+The importer and the diagnosis both use these facts. The times of a bridge are in hundredths of a second.
 """
 
 from __future__ import annotations
 
 import re
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterable, Sequence
 from ipaddress import ip_interface
-from itertools import pairwise
 
 from multicast_harness._internal.diagnostics.diagnosis.fact_types.hosts import (
     Bond,
@@ -32,46 +29,18 @@ from multicast_harness._internal.ingest.outputs.base.output_format import ParseC
 from multicast_harness._internal.ingest.outputs.base.records import (
     Record,
     child,
-    following_words,
     number_of,
-    records,
-    text_of,
-    words_of,
 )
+from multicast_harness._internal.ingest.outputs.hosts.iproute2.bridges import VLAN_TITLE, VLANS, VlanRecord
+from multicast_harness._internal.ingest.outputs.hosts.iproute2.links import LINKS, LinkRecord
+from multicast_harness._internal.ingest.outputs.hosts.iproute2.syntax import Item, Options
 from multicast_harness._internal.site.hosts import BRIDGE_PORT, OPTIONS, TUNNELS
 
-MAC = r"(?:[0-9a-f]{2}:){5}[0-9a-f]{2}"
 LACP_DEFAULTED = 0x40
 """The bit of an LACP port state that is set while no LACP frames arrive (IEEE 802.1AX)."""
-_HEAD = re.compile(
-    r"\d+: (?P<name>[^\s:@]+)(?:@(?P<parent>[^\s:]+))?(?: state \w+ )?: <(?P<flags>[A-Z0-9_,-]*)>"
-)
-_KINDS = TUNNELS | {
-    *("bond", "team", "bridge", "openvswitch", "vrf", "vlan", "veth", "dummy"),
-    *("macvlan", "macvtap", "ipvlan", "ipvtap", "macsec", "ipoib", "dsa"),
-}
-_BEFORE_KIND = re.compile(r"link/.* promiscuity \d+(?: allmulti \d+)?(?: minmtu \d+ maxmtu \d+)?")
-"""Matches the line after which ``ip -d`` prints the kind of an interface, which may not be in ``_KINDS``."""
-_NOT_KINDS = frozenset(
-    {"allmulti", "minmtu", "addrgenmode", "numtxqueues", "inet", "inet6", "altname", "alias"}
-)
-_LINE_BREAK = re.compile(r"\\| (?=link/|(?:bridge_slave|bond_slave|vxlan id|vlan protocol|inet6?) )")
-"""Matches the marker of ``ip -o``, and the places at which a web form has joined two lines."""
-_MULTICAST_OPTION = re.compile(r"\bmcast_\w+ \d")
-_JSON_NAMES = {
-    "multicast_router": "mcast_router",
-    "fastleave": "mcast_fast_leave",
-    "ad_lacp_rate": "lacp_rate",
-    "group6": "group",
-    "local6": "local",
-    "remote6": "remote",
-}
 _BRIDGE_NAME = re.compile(r"(?:vm)?br[\d-]")
 """Matches common Linux bridge names. Without ``ip -d``, only the name distinguishes a bridge from a bond."""
 _HUNDREDTH_S = 0.01
-_ADDRESS = re.compile(r"\binet6? (?P<local>[0-9a-fA-F.:]+)(?: peer [0-9a-fA-F.:]+)?/(?P<prefixlen>\d{1,3})\b")
-_COUNTER_TITLE = re.compile(r"(?P<direction>RX|TX)(?P<details> errors)?: +(?P<names>[a-z ]+)$")
-_DETAIL_NAMES = {"overrun": "over", "heartbt": "heartbeat"}
 _ERRORS = (
     "errors",
     "crc_errors",
@@ -82,136 +51,50 @@ _ERRORS = (
     "carrier_errors",
 )
 _ADDRESS_COMMAND = re.compile(r"ip (?:-(?!4|6|f)\S+ )*a(?:d[a-z]*)?(?: (?:s[a-z]*|l[a-z]*))?$")
-_VLAN_TITLE = r"^port\s+vlan[- ]ids?\s*$"
-_VLAN_ROW = re.compile(
-    r"(?P<name>\S+)?\s+"
-    r"(?:(?P<vlan>\d{1,4})(?:-(?P<vlanEnd>\d{1,4}))?(?P<flags>(?: (?:PVID|Egress|Untagged))*)|None)$"
-)
-_VLAN_DETAIL = re.compile(r"\s+(?:state |[RT]X: )")
 
 
-def _link_text(sheet: ParseContext) -> None:
-    """Parse each interface in ``ip link`` output together with its continuation lines.
-
-    Lines that a mail client has wrapped also count as continuation lines.
-    """
-    blocks: list[tuple[re.Match[str], list[str], Place]] = []
-    for line in sheet.block.lines:
-        if head := _HEAD.match(line.text):
-            blocks.append((head, [line.text], sheet.at(line)))
-        elif blocks and (line.text.startswith((" ", "\t")) or _MULTICAST_OPTION.search(line.text)):
-            blocks[-1][1].append(line.text)
-            sheet.at(line)
-    add_links(sheet, [(_link_record(head, lines), at) for head, lines, at in blocks])
+def place_of(sheet: ParseContext, item: Item) -> Place:
+    """Mark the lines of a record as recognised, and return its place. JSON is cited by its first line."""
+    places = [sheet.at(line) for line in item.lines]
+    return places[0] if places else Place(source=sheet.block.source, line=sheet.block.lines[0].number)
 
 
-def _link_record(head: re.Match[str], lines: Sequence[str]) -> Record:
-    """Convert the text of one interface, starting with its numbered line, to a JSON record."""
-    lines = [" ".join(part.split()) for line in lines for part in _LINE_BREAK.split(line) if part.strip()]
-    text = " ".join(lines)
-    words = following_words(text.partition(">")[2].partition(" link/")[0])
-    mac = re.search(rf"\blink/ether ({MAC})", text)
-    parent = head["parent"] or ""
-    record: dict[str, object] = {
-        "ifname": head["name"],
-        "flags": head["flags"].split(","),
-        "link": "" if re.fullmatch(r"if\d+|NONE", parent) else parent,
-        "address": mac[1] if mac else "",
-        "linkinfo": _link_info(lines),
-        "stats64": _counters(lines),
-        **{key: words[key] for key in ("mtu", "master") if key in words},
-    }
-    if " priority " in lines[0]:  # only ``bridge link`` prints it on the first line
-        record |= words | record
-    elif " mode " not in lines[0] or " inet" in text:  # only ``ip link`` prints the link mode
-        record["masked"] = any(line.startswith("inet") and not _ADDRESS.match(line) for line in lines)
-        matches = ((_ADDRESS.search(line), line) for line in lines)
-        record["addr_info"] = [
-            {**match.groupdict(), "dadfailed": "dadfailed" in line} for match, line in matches if match
-        ]
-    return record
+def _modelled(options: Options, kind: str) -> Options:
+    """Return the options that the model holds for a kind of interface."""
+    named = {"mcast_fast_leave" if key == "fastleave" else key: value for key, value in options.items()}
+    return {key: value for key, value in named.items() if key in OPTIONS.get(kind, ())}
 
 
-def _link_info(lines: Sequence[str]) -> Record:
-    """Collect the options of an interface's kind, and its options as a port of its master."""
-    kind, slave_kind = "", ""
-    own: list[str] = []
-    as_port: list[str] = []
-    section: list[str] = []
-    for previous, line in pairwise(lines):
-        word = line.partition(" ")[0]
-        is_new_kind = _BEFORE_KIND.fullmatch(previous) and word.isidentifier() and word not in _NOT_KINDS
-        if word.endswith("_slave"):
-            slave_kind, section = word.removesuffix("_slave"), as_port
-        elif not kind and (word in _KINDS or (is_new_kind and not _MULTICAST_OPTION.match(line))):
-            kind, section = word, own
-        section.append(line)  # A wrapped line continues the section above it.
-    if " mcast_snooping " in " ".join(lines):  # An excerpt may omit the word "bridge".
-        kind, own = "bridge", [*own, *lines]
-    data = following_words(" ".join(own))
-    return {
-        "info_kind": kind,
-        "info_data": data | {"link": data.get("dev"), "ad_info": {"aggregator": data.get("ad_aggregator")}},
-        "info_slave_kind": slave_kind,
-        "info_slave_data": following_words(" ".join(as_port)),
-    }
-
-
-def _options(data: Record, kind: str) -> dict[str, str]:
-    """Return the options of a kind of interface, spelt as in text output."""
-    found = {}
-    for key, value in data.items():
-        name = _JSON_NAMES.get(key, key).replace("_cnt", "_count").replace("_intvl", "_interval")
-        if name in OPTIONS.get(kind, ()) and isinstance(value, int | str):
-            found[name] = ("on" if value else "off") if isinstance(value, bool) else str(value)
-    return found
-
-
-def _counters(lines: Sequence[str]) -> Record:
-    found: dict[str, dict[str, object]] = {}
-    for title, values in pairwise(lines):
-        if match := _COUNTER_TITLE.match(title):
-            names = match["names"].split()
-            names = [_counter_name(name, is_detail=bool(match["details"])) for name in names]
-            found.setdefault(match["direction"].lower(), {}).update(zip(names, values.split(), strict=False))
-    return found
-
-
-def _counter_name(name: str, *, is_detail: bool) -> str:
-    if name == "transns":
-        return "carrier_changes"
-    is_error = is_detail or name in {"missed", "overrun", "carrier"}
-    return f"{_DETAIL_NAMES.get(name, name)}_errors" if is_error else name
-
-
-def add_links(sheet: ParseContext, links: Sequence[tuple[Record, Place]]) -> None:
+def add_links(sheet: ParseContext, links: Sequence[LinkRecord]) -> None:
     """Add the state of the interfaces in one listing."""
     where = sheet.block.host
     sheet.is_evaluated = True
-    members: dict[str, list[Record]] = {}
-    for link, _ in links:
-        members.setdefault(text_of(link, "master"), []).append(link)
+    members: dict[str, list[LinkRecord]] = {}
+    for link in links:
+        members.setdefault(link.general.get("master", ""), []).append(link)
     lists_all = _lists_all_addresses(sheet.block.command)
-    interfaces = [_interface(link, where, at, lists_all=lists_all) for link, at in links]
-    for (link, at), interface in zip(links, interfaces, strict=True):
-        name = interface.name
-        if "flags" not in link:  # ``ip -j -br address`` and ``bridge -j vlan``
+    places = [place_of(sheet, link) for link in links]
+    interfaces = [
+        _interface(link, where, at, lists_all=lists_all) for link, at in zip(links, places, strict=True)
+    ]
+    for link, at, interface in zip(links, places, interfaces, strict=True):
+        if link.flags is None:  # ``ip -j -br address`` and ``bridge -j vlan``
             continue
         sheet.facts.append(interface)
         if "state" in interface.port_options:
             sheet.facts.append(_bridge_port(interface))
-        if name != "lo" and (stats := child(link, "stats64") or child(link, "stats")):
-            sheet.facts.append(counters_fact(where, at, name, stats))
-        if text_of(child(link, "linkinfo"), "info_kind") == "bond" and name in members:
-            sheet.facts.append(_bond(link, members[name], where, at))
-    for (link, at), interface in zip(links, interfaces, strict=True):
+        if link.name != "lo" and link.counters:
+            sheet.facts.append(counters_fact(where, at, link.name, link.counters))
+        if link.kind == "bond" and link.name in members:
+            sheet.facts.append(_bond(link, members[link.name], where, at))
+    for link, at, interface in zip(links, places, interfaces, strict=True):
         _add_settings(sheet, interface, link, at)
 
 
-def _add_settings(sheet: ParseContext, interface: Interface, link: Record, at: Place) -> None:
+def _add_settings(sheet: ParseContext, interface: Interface, link: LinkRecord, at: Place) -> None:
     """Add the facts that configuration files also provide: addresses, MTU, snooping and tunnel group."""
     where, name = interface.where, interface.name
-    for address, _ in _addresses(link):
+    for address in _addresses(link):
         if is_relevant_address(address):
             sheet.facts.append(HostAddress(where=where, at=at, address=address, interface=name, tool="ip"))
     if interface.mtu is not None:
@@ -270,48 +153,40 @@ def _lists_all_addresses(command: str) -> bool:
     return not command.startswith("ip ") or _ADDRESS_COMMAND.match(command) is not None
 
 
-def _interface(link: Record, where: str, at: Place, *, lists_all: bool) -> Interface:
-    info = child(link, "linkinfo")
-    kind, data = text_of(info, "info_kind"), child(info, "info_data")
-    name, mac = text_of(link, "ifname"), text_of(link, "address").lower()
-    # ``bridge link`` treats the index of a peer in another namespace as a local interface index.
-    parent = "" if "priority" in link else text_of(link, "link")
-    vlan = number_of(data, "id") if kind == "vlan" else None
-    if not kind and parent and (tagged := re.fullmatch(r"(?:vlan|.+\.)(\d{1,4})", name)):
+def _interface(link: LinkRecord, where: str, at: Place, *, lists_all: bool) -> Interface:
+    kind, flags = link.kind, link.flags or ()
+    vlan = number_of(link.data, "id") if kind == "vlan" else None
+    if not kind and link.parent and (tagged := re.fullmatch(r"(?:vlan|.+\.)(\d{1,4})", link.name)):
         kind, vlan = "vlan", int(tagged[1])  # without -d, only the conventional name shows the VLAN
-    filtering = number_of(data, "vlan_filtering")
-    addresses = dict(_addresses(link))
-    is_port = text_of(info, "info_slave_kind") == "bridge"
-    port = child(info, "info_slave_data") if is_port else link if "priority" in link else {}
-    is_listed = bool(addresses) or ("addr_info" in link and lists_all)
+    filtering = number_of(link.data, "vlan_filtering")
+    addresses = _addresses(link)
+    is_listed = bool(addresses) or (link.addresses is not None and lists_all)
+    is_masked = any(address.value is None for address in link.addresses or ())
     return Interface(
         where=where,
         at=at,
-        name=name,
-        flags=words_of(link, "flags"),
-        kind=kind or ("bond" if "MASTER" in words_of(link, "flags") else ""),
-        mtu=number_of(link, "mtu"),
-        mac=mac if re.fullmatch(MAC, mac) and mac.strip("0:") else "",
-        master=text_of(link, "master"),
-        parent=parent,
+        name=link.name,
+        flags=flags,
+        kind=kind or ("bond" if "MASTER" in flags else ""),
+        mtu=number_of(link.general, "mtu"),
+        mac=link.mac,
+        master=link.general.get("master", ""),
+        parent=link.parent,
         vlan=vlan,
         vlan_filtering=None if filtering is None else bool(filtering),
-        addresses=tuple(addresses) if is_listed and not link.get("masked") else None,
-        underlay=(text_of(data, "link") or parent) if kind in TUNNELS else "",
-        options=_options(data, kind),
-        port_options=_options(port, BRIDGE_PORT),
-        duplicates=tuple(address for address, has_failed in addresses.items() if has_failed),
-        carrier_changes=number_of(child(child(link, "stats64"), "tx"), "carrier_changes"),
+        addresses=tuple(addresses) if is_listed and not is_masked else None,
+        underlay=link.data.get("dev", link.parent) if kind in TUNNELS else "",
+        options=_modelled(link.data, kind),
+        port_options=_modelled(link.port, BRIDGE_PORT) if link.master_kind == "bridge" else {},
+        duplicates=tuple(address for address, options in addresses.items() if "dadfailed" in options),
+        carrier_changes=number_of(child(link.counters, "tx"), "carrier_changes"),
+        altnames=link.altnames,
     )
 
 
-def _addresses(link: Record) -> Iterator[tuple[str, bool]]:
-    for entry in records(link.get("addr_info")):
-        try:
-            address = ip_interface(f"{text_of(entry, 'local')}/{text_of(entry, 'prefixlen')}")
-        except ValueError:
-            continue
-        yield str(address), bool(entry.get("dadfailed"))
+def _addresses(link: LinkRecord) -> dict[str, Options]:
+    """Return the options of each readable address."""
+    return {str(value): each.options for each in link.addresses or () if (value := each.value) is not None}
 
 
 def _bridge_port(port: Interface) -> BridgePort:
@@ -347,69 +222,58 @@ def counters_fact(where: str, at: Place, name: str, stats: Record) -> InterfaceC
     )
 
 
-def _bond(link: Record, members: Sequence[Record], where: str, at: Place) -> Bond:
-    data = child(link, "linkinfo", "info_data")
+def _bond(link: LinkRecord, members: Sequence[LinkRecord], where: str, at: Place) -> Bond:
     return Bond(
         where=where,
         at=at,
-        interface=text_of(link, "ifname"),
-        mode=text_of(data, "mode"),
+        interface=link.name,
+        mode=link.data.get("mode", ""),
         members=tuple(map(_bond_member, members)),
-        aggregator=number_of(child(data, "ad_info"), "aggregator"),
+        aggregator=number_of(link.data, "ad_aggregator"),
     )
 
 
-def _bond_member(link: Record) -> BondMember:
-    data = child(link, "linkinfo", "info_slave_data")
-    state = number_of(data, "ad_actor_oper_port_state")
-    status = text_of(data, "mii_status")
+def _bond_member(link: LinkRecord) -> BondMember:
+    state, status = number_of(link.port, "ad_actor_oper_port_state"), link.port.get("mii_status")
     return BondMember(
-        name=text_of(link, "ifname"),
-        is_up=status == "UP" if status else "LOWER_UP" in words_of(link, "flags"),
-        aggregator=number_of(data, "ad_aggregator_id"),
+        name=link.name,
+        is_up=status == "UP" if status else "LOWER_UP" in (link.flags or ()),
+        aggregator=number_of(link.port, "ad_aggregator_id"),
         has_partner=None if state is None else not state & LACP_DEFAULTED,
     )
 
 
+def _link_text(sheet: ParseContext) -> None:
+    add_links(sheet, LINKS.from_text(sheet.block.lines))
+
+
 def _vlan_text(sheet: ParseContext) -> None:
-    """Parse the VLANs of each port in ``bridge vlan show``, or their snooping settings with ``global``."""
-    ports: dict[str, list[tuple[Record, Place]]] = {}
-    entry: dict[str, object] = {}
-    name = ""
     for line in sheet.block.lines:
-        if row := _VLAN_ROW.match(line.text):
-            name = row["name"] or name
-            flags = [flag for flag in ("PVID", "Egress Untagged") if flag in (row["flags"] or "")]
-            entry = {**row.groupdict(), "flags": flags}
-            ports.setdefault(name, []).append((entry, sheet.at(line)))
-        elif ports and _MULTICAST_OPTION.search(line.text):
-            entry.update(following_words(line.text))
+        if re.match(VLAN_TITLE, line.text):
             sheet.at(line)
-        elif re.match(_VLAN_TITLE, line.text) or _VLAN_DETAIL.match(line.text):
-            sheet.at(line)
+    add_vlans(sheet, VLANS.from_text(sheet.block.lines))
+
+
+def add_vlans(sheet: ParseContext, listed: Iterable[VlanRecord]) -> None:
+    """Add the VLAN memberships of bridge ports, or the per-VLAN snooping settings of bridges."""
+    ports: dict[str, list[VlanRecord]] = {}
+    for entry in listed:
+        ports.setdefault(entry.interface, []).append(entry)
     for name, entries in ports.items():
-        add_vlans(sheet, name, entries)
-
-
-def add_vlans(sheet: ParseContext, name: str, entries: Sequence[tuple[Record, Place]]) -> None:
-    """Add the VLAN memberships of a bridge port, or the per-VLAN snooping settings of a bridge."""
-    if any("mcast_snooping" in entry for entry, _ in entries):
-        for entry, at in entries:
-            _add_snooping(sheet, name, at, _options(entry, "bridge"), vlan=text_of(entry, "vlan"))
-        return
-    ranges = [
-        ((first, number_of(entry, "vlanEnd") or first), words_of(entry, "flags"))
-        for entry, _ in entries
-        if (first := number_of(entry, "vlan")) is not None
-    ]
-    sheet.add(
-        entries[0][1],
-        BridgeVlans,
-        interface=name,
-        vlans=_merge_ranges([span for span, _ in ranges]),
-        untagged=_merge_ranges([span for span, flags in ranges if "Egress Untagged" in flags]),
-        pvid=next((span[0] for span, flags in ranges if "PVID" in flags), None),
-    )
+        places = [place_of(sheet, entry) for entry in entries]
+        if any("mcast_snooping" in entry.options for entry in entries):
+            for entry, at in zip(entries, places, strict=True):
+                _add_snooping(sheet, name, at, entry.options, vlan=str(entry.vlans.start))
+            continue
+        ranges = [((entry.vlans[0], entry.vlans[-1]), entry) for entry in entries if entry.vlans]
+        sheet.add(
+            places[0],
+            BridgeVlans,
+            interface=name,
+            vlans=_merge_ranges([span for span, _ in ranges]),
+            untagged=_merge_ranges([span for span, entry in ranges if entry.is_untagged]),
+            pvid=next((span[0] for span, entry in ranges if entry.is_pvid), None),
+        )
 
 
 def _merge_ranges(ranges: Sequence[tuple[int, int]]) -> tuple[tuple[int, int], ...]:
@@ -424,5 +288,5 @@ def _merge_ranges(ranges: Sequence[tuple[int, int]]) -> tuple[tuple[int, int], .
 
 FORMATS = (
     define_format("ip link", r"^\d+: [^\s:]+(?: state [A-Z]+ )?: <[A-Z0-9_,-]*> ", _link_text),
-    define_format("bridge vlan", _VLAN_TITLE, _vlan_text),
+    define_format("bridge vlan", VLAN_TITLE, _vlan_text),
 )

@@ -1,4 +1,4 @@
-"""Parsers for ``bridge mdb`` and the kernel log, and the entry point for the JSON output of iproute2.
+"""The facts in ``bridge mdb`` and in the kernel log, and the entry point for the JSON output of iproute2.
 
 The formats follow iproute2 6.1 with Linux 6.18. The only log message parsed is the one for a full bridge
 table.
@@ -8,7 +8,7 @@ from __future__ import annotations
 
 import json
 import re
-from collections.abc import Mapping, Sequence
+from collections.abc import Iterable, Sequence
 
 from multicast_harness._internal.diagnostics.diagnosis.facts import (
     Members,
@@ -21,18 +21,18 @@ from multicast_harness._internal.ingest.outputs.base.output_format import (
     ParseContext,
     define_format,
 )
-from multicast_harness._internal.ingest.outputs.base.records import Record, records, text_of
+from multicast_harness._internal.ingest.outputs.base.records import Record, records
 from multicast_harness._internal.ingest.outputs.hosts import adapters, links, routing, system
+from multicast_harness._internal.ingest.outputs.hosts.iproute2.bridges import (
+    GROUPS,
+    GROUPS_START,
+    VLANS,
+    GroupRecord,
+)
+from multicast_harness._internal.ingest.outputs.hosts.iproute2.links import LINKS
+from multicast_harness._internal.ingest.outputs.hosts.iproute2.routes import NEIGHBOURS, ROUTES, RULES
 
 _IPROUTE = re.compile(r"(?:ip|bridge|tc) ")
-_MDB = re.compile(
-    r"^\s*(?:\d+:\s+)?dev (?P<dev>\S+) port (?P<port>\S+) grp (?P<group>\S+)"
-    r"(?: src (?P<source>\S+))?(?P<rest>.*)$"
-)
-_VID = re.compile(r"\bvid (\d+)")
-_ROUTERS = re.compile(r"^\s*router ports on (?P<dev>\S+?):(?P<ports>.*)$")
-_TIMER_OR_KIND = re.compile(r"^(?:\d+\.\d+|temp|permanent)$")
-"""Matches the timer and entry type that ``bridge -s mdb`` prints after each router port."""
 _FULL = re.compile(
     r"Multicast hash table maximum of (?P<limit>\d{1,9}) reached, disabling snooping: (?P<dev>[^\s`]+)"
 )
@@ -41,25 +41,19 @@ _BRIDGE_BEFORE = re.compile(r"(?<![\w.-])(?!kernel:)([\w.-]{1,15}): Multicast ha
 
 
 def _mdb(sheet: ParseContext) -> None:
-    ports: dict[tuple[str, str, str, str], tuple[list[str], Place]] = {}
+    _add_groups(sheet, GROUPS.from_text(sheet.block.lines))
+
+
+def _add_groups(sheet: ParseContext, entries: Iterable[GroupRecord]) -> None:
+    ports: dict[tuple[str, ...], tuple[list[str], Place]] = {}
     routers: dict[str, tuple[list[str], Place]] = {}
-    for line in sheet.block.lines:
-        if match := _MDB.match(line.text):
-            vid = _VID.search(match["rest"])
-            key = (match["dev"], match["group"], match["source"] or "", vid[1] if vid else "")
-            ports.setdefault(key, ([], sheet.at(line)))[0].append(match["port"])
-            sheet.at(line)
-        elif match := _ROUTERS.match(line.text):
-            names = [word for word in match["ports"].split() if not _TIMER_OR_KIND.match(word)]
-            routers.setdefault(match["dev"], ([], sheet.at(line)))[0].extend(names)
-    _add_tables(sheet, ports, routers)
-
-
-def _add_tables(
-    sheet: ParseContext,
-    ports: Mapping[tuple[str, str, str, str], tuple[list[str], Place]],
-    routers: Mapping[str, tuple[list[str], Place]],
-) -> None:
+    for entry in entries:
+        at, options = links.place_of(sheet, entry), entry.options
+        if "grp" in options:
+            key = tuple(options.get(name, "") for name in ("dev", "grp", "src", "vid"))
+            ports.setdefault(key, ([], at))[0].append(options["port"])
+        else:
+            routers.setdefault(options["dev"], ([], at))[0].extend(filter(None, [options["port"]]))
     for (dev, group, source, vlan), (names, at) in ports.items():
         sheet.facts.append(
             Members(
@@ -112,49 +106,28 @@ def _json_entries(sheet: ParseContext, entries: Sequence[Record]) -> bool:
     at = Place(source=sheet.block.source, line=sheet.block.lines[0].number)
     first = next(filter(None, entries), {})  # ``ip -j address`` prints empty objects for filtered interfaces
     if "mdb" in first or ("router" in first and "dst" not in first):
-        for entry in entries:
-            _json_mdb(sheet, entry)
+        _add_groups(sheet, GROUPS.from_json(entries))
     elif isinstance(first.get("ifname"), str) and "mac" not in first:
-        _json_links(sheet, [entry for entry in entries if text_of(entry, "ifname")], at)
+        links.add_links(sheet, LINKS.from_json(entries))
+        links.add_vlans(sheet, VLANS.from_json(entry for entry in entries if "vlans" in entry))
     elif {"kind", "handle"} <= first.keys():
         for entry in entries:
             adapters.add_queue(sheet, entry, at)
     elif {"priority", "src"} <= first.keys():
-        for entry in entries:
-            routing.add_rule(sheet, entry, at)
+        for rule in RULES.from_json(entries):
+            routing.add_rule(sheet, rule)
     elif {"dst", "state"} <= first.keys():
-        for entry in entries:
-            routing.add_neighbour(sheet, entry, at)
+        for neighbour in NEIGHBOURS.from_json(entries):
+            routing.add_neighbour(sheet, neighbour)
     elif {"dst", "flags"} <= first.keys() or routing.ROUTE_COMMAND.match(sheet.block.command):
-        routing.add_routes(sheet, entries, at)
+        routing.add_routes(sheet, ROUTES.from_json(entries), at)
     else:
         return False
     return True
 
 
-def _json_links(sheet: ParseContext, entries: Sequence[Record], at: Place) -> None:
-    links.add_links(sheet, [(entry, at) for entry in entries])
-    for entry in entries:
-        if "vlans" in entry:
-            vlans = records(entry["vlans"]) or [{}]  # A port without VLANs is also a fact.
-            links.add_vlans(sheet, text_of(entry, "ifname"), [(vlan, at) for vlan in vlans])
-
-
-def _json_mdb(sheet: ParseContext, entry: Mapping[str, object]) -> None:
-    at = sheet.at(sheet.block.lines[0])
-    ports: dict[tuple[str, str, str, str], tuple[list[str], Place]] = {}
-    for record in records(entry.get("mdb")):
-        key = (text_of(record, "dev"), text_of(record, "grp"), text_of(record, "src"), text_of(record, "vid"))
-        ports.setdefault(key, ([], at))[0].append(text_of(record, "port"))
-    routers: dict[str, tuple[list[str], Place]] = {}
-    router = entry.get("router")
-    for dev, known in router.items() if isinstance(router, dict) else ():
-        routers[str(dev)] = ([text_of(record, "port") for record in records(known)], at)
-    _add_tables(sheet, ports, routers)
-
-
 FORMATS: tuple[OutputFormat, ...] = (
-    define_format("bridge mdb show", r"^\s*(?:\d+:\s+)?dev \S+ port \S+ grp |^\s*router ports on \S+:", _mdb),
+    define_format("bridge mdb show", GROUPS_START, _mdb),
     *links.FORMATS,
     define_format("kernel log of a bridge", _FULL.pattern, _log, holds=("Multicast hash",)),
 )

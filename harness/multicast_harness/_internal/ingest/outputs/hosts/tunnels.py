@@ -1,4 +1,4 @@
-"""Parser for the forwarding tables of VXLAN interfaces, as printed by ``bridge fdb`` in iproute2 6.1.
+"""Finds the multicast groups in the forwarding tables of VXLAN interfaces, which ``bridge fdb`` prints.
 
 The entry for 00:00:00:00:00:00 gives the destination of unknown and broadcast frames. If that destination is
 a multicast group, all flooded cluster traffic depends on multicast in the underlay network.
@@ -11,29 +11,19 @@ import re
 from multicast_harness._internal.diagnostics.diagnosis.facts import TunnelGroup
 from multicast_harness._internal.ingest.outputs.base.networks import is_group
 from multicast_harness._internal.ingest.outputs.base.output_format import ParseContext, define_format
+from multicast_harness._internal.ingest.outputs.hosts.iproute2.bridges import FORWARDING
+from multicast_harness._internal.ingest.outputs.hosts.links import place_of
 
-_ENTRY = re.compile(
-    r"^(?P<mac>[0-9a-f]{2}(?::[0-9a-f]{2}){5}) (?:dev (?P<dev>\S+) ?)?(?:.*?\bdst (?P<dst>[0-9a-fA-F.:]+))?"
-    r"(?:.*?\bvia (?P<via>\S+))?.*$"
-)
 _COMMAND = re.compile(r"\bdev (\S+)")
 
 
 def _fdb(sheet: ParseContext) -> None:
     named = _COMMAND.search(sheet.block.command)
-    for line in sheet.block.lines:
-        match = _ENTRY.match(line.text)
-        if match is None:
-            continue
-        at = sheet.at(line)
-        if match["dst"] and is_group(match["dst"]):
-            sheet.add(
-                at,
-                TunnelGroup,
-                group=match["dst"],
-                interface=match["dev"] or (named[1] if named else ""),
-                via=match["via"] or "",
-            )
+    for entry in FORWARDING.from_text(sheet.block.lines):
+        at, options = place_of(sheet, entry), entry.options
+        if is_group(options.get("dst", "")):
+            interface = options.get("dev", named[1] if named else "")
+            sheet.add(at, TunnelGroup, group=options["dst"], interface=interface, via=options.get("via", ""))
 
 
 FORMATS = (
