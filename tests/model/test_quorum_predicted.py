@@ -107,8 +107,8 @@ def test_firewalls_are_evaluated_for_tcp(tmp_path, rules, quorate, runs_in_lab):
     assert any("quorum device" in text for text in refusals(made)) is not runs_in_lab
 
 
-def test_a_rule_for_tcp_flags_is_an_assumption(tmp_path):
-    made = plan(tmp_path, 2, DEVICE, rules=["-A INPUT -p tcp --syn -j DROP"])
+def test_a_rule_for_tcp_options_is_an_assumption(tmp_path):
+    made = plan(tmp_path, 2, DEVICE, rules=["-A INPUT -p tcp --tcp-option 4 -j DROP"])
     assert any("cannot be evaluated for TCP" in assumption.reason for assumption in made.assumptions)
 
 

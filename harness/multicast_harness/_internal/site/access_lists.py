@@ -10,15 +10,13 @@ from __future__ import annotations
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from functools import lru_cache
 from ipaddress import IPv4Address, IPv4Network, collapse_addresses, summarize_address_range
-from itertools import compress, pairwise, takewhile
-from operator import eq
+from itertools import compress, pairwise
 from typing import NamedTuple
 
 from multicast_harness._internal.net.protocols.firewall.conditions import Field, RangeCondition
 from multicast_harness._internal.net.protocols.firewall.packet_sets import (
     PROTOCOL_NUMBERS,
-    Packets,
-    PacketSets,
+    TooComplexError,
 )
 from multicast_harness._internal.site.devices import AclEntry
 
@@ -78,26 +76,21 @@ def _port_ranges(ports: str) -> tuple[_Range, ...]:
 
 
 def deciding_entries(entries: Iterable[AclEntry], packets: PacketSet) -> list[AclEntry]:
-    """Return the entries that may be the first match for a packet in the set.
+    """Return the entries that are the first match for a packet in the set, or all if the list is too complex.
 
-    The last result matches every packet in the set. It has no line number if it is the implicit deny.
+    The last result has no line number if it is the implicit deny.
     """
-    found = []
-    for entry in entries:
-        matches_all = True
-        for condition in _conditions(entry):
-            if condition.field not in packets:
-                matches_all = False
-                continue
-            first, last = packets[condition.field]
-            if not any(low <= last and first <= high for low, high in condition.ranges):
-                break
-            matches_all &= any(low <= first and last <= high for low, high in condition.ranges)
-        else:
-            found.append(entry)
-            if matches_all:
-                return found
-    return [*found, _IMPLICIT_DENY]
+    from multicast_harness._internal.site.access_list_walk import first_matches  # noqa: PLC0415  for start-up time
+
+    listed = (_IMPLICIT_DENY, *entries)
+    try:
+        return [listed[position] for position in first_matches(_rules(listed[1:]), packets)]
+    except TooComplexError:
+        return [*listed[1:], _IMPLICIT_DENY]
+
+
+def _rules(entries: Iterable[AclEntry]) -> list[tuple[tuple[RangeCondition, ...], bool]]:
+    return [(_conditions(entry), entry.action == "permit") for entry in entries]
 
 
 def denies(entries: Iterable[AclEntry], packets: PacketSet, *, is_certain: bool = True) -> bool:
@@ -138,30 +131,8 @@ def newly_denied(old: Sequence[AclEntry], new: Sequence[AclEntry]) -> Iterator[D
 
     Raises TooComplexError.
     """
-    if old == new:
-        return
-    sets = PacketSets()
-    valid = sets.valid(4)
-    matching = {
-        entry: sets.intersection(*(sets.where(found.field, found.ranges) for found in _conditions(entry)))
-        for entry in (*old, *new, _IMPLICIT_DENY)
-    }
+    from multicast_harness._internal.site.access_list_walk import new_denials  # noqa: PLC0415  for start-up time
 
-    def decided(entries: Sequence[AclEntry], packets: Packets, action: str) -> list[tuple[AclEntry, Packets]]:
-        found = []
-        for entry in (*entries, _IMPLICIT_DENY):
-            if entry.action == action and (first := sets.intersection(packets, matching[entry])):
-                found.append((entry, first))
-            packets = sets.difference(packets, matching[entry])
-        return found
-
-    # Both lists treat a packet alike unless it matches an entry between their common start and end.
-    start = sum(1 for _ in takewhile(bool, map(eq, old, new)))
-    end = sum(1 for _ in takewhile(bool, map(eq, reversed(old[start:]), reversed(new[start:]))))
-    changed = (entry for entries in (old, new) for entry in entries[start : len(entries) - end])
-    affected = sets.intersection(valid, sets.union(*map(matching.__getitem__, changed)))
-    denied = decided(new, affected, "deny")
-    for permit, permitted in decided(old, sets.union(*(packets for _, packets in denied)), "permit"):
-        for deny, packets in denied:
-            if both := sets.intersection(permitted, packets):
-                yield DeniedPackets(sets.example(both, valid), permit, deny)
+    before, after = (_IMPLICIT_DENY, *old), (_IMPLICIT_DENY, *new)
+    for packets, permit, deny in new_denials(_rules(old), _rules(new)):
+        yield DeniedPackets(packets, before[permit], after[deny])

@@ -37,7 +37,7 @@ def table(rule, elements="", name="inet host"):
         ("iifname vmap @ports", '"vnet1" : jump closed', True),
         ("iifname vmap @ports", '"vnet1" : accept,\n\t\t\t     "vmbr0" : goto closed', False),
         ("iifname vmap @ports", '"vmbr0" counter packets 1 bytes 9 : drop', False),
-        ("iifname vmap @ports", '"vmbr0" timeout 1h : drop', None),
+        ("iifname vmap @ports", '"vmbr0" timeout 1h : drop', False),
         ("meta sdifname vmap @ports", '"vmbr0" : drop', None),
         ("ct state established | new drop", "", False),
         ('ct helper "ftp" drop', "", True),

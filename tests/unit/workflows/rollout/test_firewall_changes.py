@@ -19,6 +19,7 @@ WEB = "-A services -p tcp -m multiport --dports 80,443 -j ACCEPT\n"
 DNS = "-A services -s 10.1.0.0/16 -p udp --dport 53 -j ACCEPT\n"
 BLOCK = "-A services -s 10.1.9.0/24 -j DROP\n"
 IPTABLES = f"*filter\n:INPUT DROP [0:0]\n:services - [0:0]\n{REPLIES}{JUMP}{WEB}{DNS}{BLOCK}COMMIT\n"
+OPEN = IPTABLES.replace(":INPUT DROP", ":INPUT ACCEPT")
 NFT = """\
 table inet filter {
     set admins {
@@ -103,27 +104,26 @@ def test_traffic_that_loses_its_accept_rule_fails(check, old, before, after, lin
     [
         (IPTABLES, DNS + BLOCK, BLOCK + DNS),
         (IPTABLES, JUMP, f"-A INPUT -s 203.0.113.7 -j DROP\n{JUMP}"),
-        (IPTABLES, "-s 10.1.0.0/16", "-m set --match-set clients src"),
-        (IPTABLES.replace(":INPUT DROP", ":INPUT ACCEPT"), ":INPUT ACCEPT", ":INPUT DROP"),
-        (IPTABLES.replace(":INPUT DROP [0:0]\n", "").replace(BLOCK, ""), WEB, ""),
-        (IPTABLES.replace(BLOCK, "-A services -j MARK --set-mark 1\n"), "-i eno1", "-i eno+"),
+        (OPEN, ":INPUT ACCEPT", ":INPUT DROP"),
         (NFT, ", 192.0.2.6", ""),
         (NFT, "hook input", "hook output"),
+    ],
+    ids=["order", "ban", "policy", "set element", "hook"],
+)
+def test_certain_drop_of_ordinary_traffic_fails(check, old, before, after):
+    assert check(old, old.replace(before, after)).status == "failed"
+
+
+@pytest.mark.parametrize(
+    ("old", "before", "after"),
+    [
+        (IPTABLES, "-s 10.1.0.0/16", "-m set --match-set clients src"),
+        (IPTABLES.replace(":INPUT DROP [0:0]\n", "").replace(BLOCK, ""), WEB, ""),
+        (OPEN.replace(BLOCK, "-A services -j MARK --set-mark 1\n"), "-i eno1", "-i eno+"),
         (NFT.replace("type filter hook input priority filter; policy drop;", ""), "80, 443", "80"),
         (NFT.replace(" policy drop;", ""), "80, 443", "80"),
     ],
-    ids=[
-        "order",
-        "ban",
-        "unknown set",
-        "policy",
-        "no policy",
-        "marks",
-        "set element",
-        "hook",
-        "fragment",
-        "no nft policy",
-    ],
+    ids=["unknown set", "no policy", "marks", "fragment", "no nft policy"],
 )
 def test_change_that_may_drop_unnamed_traffic_is_unverified(check, old, before, after):
     assert check(old, old.replace(before, after)).status == "unverified"
@@ -162,7 +162,8 @@ def test_order_of_tables_does_not_matter(check):
 def test_negated_match_is_not_hidden_as_a_comment(check):
     rule = "-A INPUT ! -s 10.0.0.0/8 -p udp --dport 53 -j DROP"
     old = IPTABLES.replace("-s 10.1.0.0/16 ", "")
-    assert [line.text for line in check(old, old.replace(JUMP, f"{rule}\n{JUMP}")).unverified] == [rule]
+    [loss] = check(old, old.replace(JUMP, f"{rule}\n{JUMP}")).losses
+    assert [line.text for line in loss.responsible] == [rule]
 
 
 def test_renamed_interface_that_the_firewall_still_uses_is_unverified(check_hosts):
@@ -214,4 +215,6 @@ def test_comparison_agrees_with_evaluating_every_packet(seed):
         before.evaluate(Direction.IN, packet).passes and not after.evaluate(Direction.IN, packet).passes
         for packet in packets
     )
-    assert bool(compare_tables(old, new, removed=(), added=()).unexplained) == drops_more
+    # The changes to a chain that no rule calls have no example.
+    found = compare_tables(old, new, removed=(), added=()).unexplained
+    assert any(traffic.example for traffic in found.values()) == drops_more

@@ -322,8 +322,8 @@ def test_a_unicast_cluster_needs_no_querier_but_needs_its_vlan(check):
         ("-A INPUT -p udp -m udp --dport 5407 -j DROP\n", ExitCode.PASSED),
         ("-A INPUT -p udp -m udp --sport 5404 -j DROP\n", ExitCode.FAILED),
         ("-A INPUT -d 10.40.0.11/32 -p udp -j DROP\n", ExitCode.FAILED),
-        ("-A INPUT -p icmp -j DROP\n", ExitCode.UNVERIFIED),
-        ("-A INPUT -p tcp -m tcp --dport 5403 -j DROP\n", ExitCode.UNVERIFIED),
+        ("-A INPUT -p icmp -j DROP\n", ExitCode.FAILED),
+        ("-A INPUT -p tcp -m tcp --dport 5403 -j DROP\n", ExitCode.FAILED),
         ("-A INPUT -m pkttype --pkt-type multicast -j DROP\n", ExitCode.FAILED),
         ("-A INPUT -p tcp -m tcp --dport 23 -j DROP\n", ExitCode.PASSED),
         ("-A INPUT -p igmp -j ACCEPT\n", ExitCode.PASSED),
@@ -492,9 +492,9 @@ def test_disabling_trunk_negotiation_passes_only_towards_a_host(check, port, exp
 
 
 @pytest.mark.parametrize(
-    ("source", "expected"), [("192.0.2.0", ExitCode.PASSED), ("10.9.0.0", ExitCode.UNVERIFIED)]
+    ("source", "expected"), [("192.0.2.0", ExitCode.PASSED), ("10.9.0.0", ExitCode.FAILED)]
 )
-def test_blocking_ssh_from_another_subnet_of_the_nodes_is_unverified(check, source, expected):
+def test_blocking_ssh_from_another_subnet_of_the_nodes_fails(check, source, expected):
     stanza = "auto {0}\niface {0} inet static\n  address {1}/24\n"
     interfaces = stanza.format("eno1", "10.40.0.11") + stanza.format("eno2", "10.9.0.11")
     rule = f"-A INPUT -s {source}/24 -p tcp -m tcp --dport 22 -j DROP\n"

@@ -17,7 +17,7 @@ from multicast_harness._internal.ingest.draft.neighbours import containerlab, ne
 from multicast_harness._internal.ingest.draft.neighbours import details as neighbour_details
 from multicast_harness._internal.ingest.draft.neighbours import tables as neighbour_tables
 from multicast_harness._internal.ingest.outputs.base.text import Line, parse_prompt
-from multicast_harness._internal.ingest.outputs.firewall.nft_variables import expanded_definitions
+from multicast_harness._internal.ingest.outputs.firewall.nft_scripts import expanded_definitions
 
 _READERS = (neighbour_tables, neighbour_columns, neighbour_details, rule_texts)
 _ANY = re.compile("|".join(f"(?:{reader.BEGINS.pattern})" for reader in _READERS), re.MULTILINE)

@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import re
 from dataclasses import dataclass
 from ipaddress import IPv6Interface
 
@@ -18,8 +17,6 @@ from multicast_harness._internal.plan.workloads.corosync import PlanCorosync
 
 _CLIENT_PORT = 40001
 _PACKET_BYTES = 60
-_TCP_FLAGS = re.compile(r"--(?:tcp-flags|tcp-option|syn)\b")
-"""Matches the iptables options that are ignored when firewall rules are evaluated."""
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -150,6 +147,6 @@ def _dropping_rule(plan: Plan, host: PlanHost, direction: Direction, packet: Pac
     if firewall is None:
         return ""
     verdict = firewall.evaluate(direction, packet)
-    if _TCP_FLAGS.search(verdict.by):
+    if not verdict.is_certain:
         return None
     return "" if verdict.passes else verdict.by

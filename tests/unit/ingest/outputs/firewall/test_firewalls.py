@@ -133,8 +133,9 @@ def test_rulesets_generated_by_front_ends_are_parsed(text, what):
 
 def test_accepted_source_network_is_assumed_to_be_cluster_network():
     """Proxmox VE accepts corosync's multicast from the cluster's network, and drops that of omping."""
-    assert verdict(read(PROXMOX).facts, diagnose(read(PROXMOX).facts)).startswith("a host may drop multicast")
-    cause = diagnose(read(omping(came=0) + "root@hv1:~# iptables-save\n" + PROXMOX).facts)[0]
+    rules = PROXMOX.replace("-A PVEFW-HOST-IN -m set --match-set PVEFW-0-blacklist-v4 src -j DROP\n", "")
+    assert verdict(read(rules).facts, diagnose(read(rules).facts)).startswith("a host may drop multicast")
+    cause = diagnose(read(omping(came=0) + "root@hv1:~# iptables-save\n" + rules).facts)[0]
     assert cause.key == "host-firewall-multicast"
     assert "drops omping's multicast" in cause.supports[0].text
 

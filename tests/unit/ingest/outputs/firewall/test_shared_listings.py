@@ -1,6 +1,7 @@
 """The diagnosis and the importer read the same tables from a listing, and each host has one ruleset."""
 
 import pytest
+from multicast_harness._internal.assumptions import Assumption
 from multicast_harness._internal.diagnostics.diagnosis import diagnose
 from multicast_harness._internal.diagnostics.diagnosis.fact_types.firewall import FirewallRules
 from multicast_harness._internal.diagnostics.diagnosis.facts import Filtered, HostFilter
@@ -11,7 +12,7 @@ from multicast_harness._internal.ingest.draft.outputs import outputs
 from multicast_harness._internal.ingest.outputs.base.text import numbered_lines
 from multicast_harness._internal.ingest.outputs.read import read
 from multicast_harness._internal.workflows.rollout.hosts.firewall_lines import firewall_findings
-from multicast_harness._internal.workflows.rollout.line_diff import Unverified
+from multicast_harness._internal.workflows.rollout.losses import ConnectivityLoss
 
 IGMP = "host-firewall-igmp"
 NODE = DraftNode(name="n1", on="core", address="10.4.0.1")
@@ -141,7 +142,7 @@ def test_importer_keeps_a_negated_interface_match_if_the_cluster_interface_is_un
 
 
 @pytest.mark.parametrize(
-    ("rule", "is_unverified"),
+    ("rule", "is_loss"),
     [
         ("tcp dport 9000-9300 drop", False),
         ("tcp dport 5000-6000 drop", True),
@@ -154,9 +155,9 @@ def test_importer_keeps_a_negated_interface_match_if_the_cluster_interface_is_un
         ("meta l4proto { tcp, udp } th dport 443 drop", True),
     ],
 )
-def test_change_check_classifies_a_rule_by_its_parsed_conditions(rule, is_unverified):
+def test_change_check_classifies_a_rule_by_its_parsed_conditions(rule, is_loss):
     (found,) = firewall_findings(imported(nft()), imported(nft(rule)), ["10.4.0.1"], is_simulated=False)
-    assert isinstance(found, Unverified) is is_unverified
+    assert isinstance(found, ConnectivityLoss if is_loss else Assumption)
 
 
 @pytest.mark.parametrize(("policy", "is_listed"), [("DROP", True), ("ACCEPT", False)])

@@ -65,7 +65,7 @@ def test_typical_ruleset_is_evaluated():
 
 def test_a_drop_in_any_base_chain_is_final():
     text = (
-        base("udp dport 5405 accept") + "table ip g { chain c { type filter hook input priority 9; drop; } }"
+        base("udp dport 5405 accept") + "\ntable ip g { chain c { type filter hook input priority 9; drop; }}"
     )
     assert ruling(text, DATAGRAM).by == "nft add rule ip g c drop"
 

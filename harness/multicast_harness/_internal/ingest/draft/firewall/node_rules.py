@@ -154,7 +154,7 @@ def _unusable(table: Table) -> list[Assumption] | None:
         return [_assume(table, reason, code=AssumptionCode.FIREWALL_NOT_PARSED)]
     if table.tool == PROXMOX:
         reason = "Proxmox VE firewall files are not evaluated; add each node's iptables-save output instead"
-        is_enabled = not table.matching(r"^enable: ?0")
+        is_enabled = not table.matching(r"^enable: ?0$")
         return [_assume(table, reason, *table.matching(r"^enable:")[:1])] if is_enabled else []
     if table.tool in FRONT_ENDS:
         reason = f"the status of {table.tool} is not simulated; add the output of iptables-save or nft"

@@ -20,13 +20,15 @@ from multicast_harness._internal.ingest.outputs.firewall.iptables_listing import
     LISTING_START,
 )
 from multicast_harness._internal.ingest.outputs.firewall.listings import (
+    NFT_COMMAND,
     NFT_START,
     SAVED_START,
     implied_tool,
+    is_nft,
     leading_output,
     parse_listings,
 )
-from multicast_harness._internal.ingest.outputs.firewall.nft_variables import expand_variables
+from multicast_harness._internal.ingest.outputs.firewall.nft_scripts import table_lines
 from multicast_harness._internal.site.firewall import ListedRule, Listing
 
 PROXMOX = "pve-firewall"
@@ -50,7 +52,7 @@ _UNEVALUATED = {
 }
 """The patterns for the first line and for all lines of the input that a scenario cannot use, by tool."""
 BEGINS = re.compile(
-    rf"{SAVED_START}|^{_LEGACY_WARNING}|^-P [A-Z]+ (?:ACCEPT|DROP)|{LISTING_START}|{NFT_START}"
+    rf"{SAVED_START}|^{_LEGACY_WARNING}|^-P [A-Z]+ (?:ACCEPT|DROP)|{LISTING_START}|{NFT_START}|{NFT_COMMAND}"
     + "".join(f"|^{start}" for start, _ in _UNEVALUATED.values())
 )
 """Matches the first line of a firewall listing."""
@@ -69,16 +71,16 @@ def read(lines: Sequence[Line], first: int, host: str, source: str, command: str
             takewhile(lambda line: re.match(_UNEVALUATED[tool][1], line.text), lines_from(lines, first))
         )
         used = [line for line in taken if line.text.strip()[:1] not in {"", "#", "|"}]
-        texts = tuple(line.text.partition("#")[0].strip() for line in used)
+        # Proxmox VE skips an option that has a comment, so its lines keep the comment marker.
+        texts = tuple("".join(line.text.partition("#")[: 1 + (tool == PROXMOX)]).strip() for line in used)
         return reading(len(taken), used, texts, host, source, tool)
     taken = leading_output(lines_from(lines, first))
-    if lines[first].text.startswith("table"):
-        taken = expand_variables(taken, lines[:first])
+    arranged = table_lines(taken, lines[:first]) if is_nft(lines[first].text) else taken
     rules: list[HostRules] = []
-    listings = list(parse_listings(taken, command, source))
+    listings = list(parse_listings(arranged, command, source))
     assumptions = tuple(_assumptions(taken, listings, source))
     for listing in listings:
-        saved = list(_saved(listing))
+        saved = list(_saved(listing, is_converted=lines[first].text.startswith("Chain")))
         rules.append(
             HostRules(
                 host=host,
@@ -94,10 +96,10 @@ def read(lines: Sequence[Line], first: int, host: str, source: str, command: str
     return ParsedOutput(length=len(taken), used=numbers, rules=rules)
 
 
-def _saved(listing: Listing) -> Iterator[Line]:
+def _saved(listing: Listing, *, is_converted: bool) -> Iterator[Line]:
     """Yield the lines of a listing in the format that ``iptables-restore`` or ``nft -f`` reads."""
     rules = listing.rules
-    if listing.tool != "nft" and listing.matching("^-[PN] "):
+    if is_converted:
         # iptables -L prints each chain with its rules, but a chain must be declared before any jump to it.
         rules = tuple(sorted(rules, key=lambda rule: (rule.text == "COMMIT", rule.text.startswith("-A"))))
     for rule in rules:

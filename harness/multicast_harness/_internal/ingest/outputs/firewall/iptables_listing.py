@@ -14,6 +14,7 @@ from collections.abc import Sequence
 from dataclasses import dataclass
 
 from multicast_harness._internal.ingest.outputs.base.text import Line
+from multicast_harness._internal.net.protocols.firewall.names import TCP_FLAGS
 
 LISTING_START = r"^Chain [\w.+-]+ \((?:policy [A-Z]+|\d+ references)"
 
@@ -50,6 +51,7 @@ _VALUED = {
     "icmptype": ("-m icmp", "--icmp-type"),
     "length": ("-m length", "--length"),
 }
+_FLAGS = re.compile(r"flags:(!)?(0x[\dA-F]{2}|[A-Z,]+)/(0x[\dA-F]{2}|[A-Z,]+)")
 HIDDEN_INTERFACE = "-m interface-not-shown"
 
 
@@ -158,6 +160,9 @@ def _match(words: list[str]) -> str:
     option = ""
     if (ports := re.match(r"^(?P<end>[sd])pts?:(?P<value>!?\S+)$", word)) is not None:
         option = _negated(f"--{ports['end']}port {ports['value'].lstrip('!')}", ports["value"])
+    elif flags := _FLAGS.fullmatch(word + ("".join(words[:1]) if word == "flags:!" else "")):
+        del words[: word == "flags:!"]
+        option = f"{'! ' * bool(flags[1])}--tcp-flags {_flag_names(flags[2])} {_flag_names(flags[3])}"
     elif word in _VALUED and words:
         module, name = _VALUED[word]
         option = _valued(module, name, words, negated=negated)
@@ -174,6 +179,13 @@ def _match(words: list[str]) -> str:
     elif word not in {"tcp", "udp", "icmp", "ipv6-icmp", "udplite", "sctp", "dccp"}:
         option = _unknown_match(word, words)
     return option
+
+
+def _flag_names(text: str) -> str:
+    """Convert TCP flags to names, if -n has printed them as a number."""
+    if not text.startswith("0x"):
+        return text
+    return ",".join(name.upper() for name, bit in TCP_FLAGS.items() if bit & int(text, 16)) or "NONE"
 
 
 def _valued(module: str, option: str, words: list[str], *, negated: bool = False) -> str:

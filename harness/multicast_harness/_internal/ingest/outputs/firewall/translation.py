@@ -39,10 +39,10 @@ def translate_zones(zones: Sequence[Zone], version: int) -> Iterator[ListedRule]
     first = zones[0][1].number
     yield ListedRule(text=f"-A INPUT {_ESTABLISHED}", line=first)
     for key, option in (("sources", "-s"), ("interfaces", "-i")):
-        for index, (_, line, values) in enumerate(zones):
+        for name, line, values in zones:
             for value in values.get(key, "").split():
                 if key == "interfaces" or (":" in value) == (version == 6):
-                    yield ListedRule(text=f"-A INPUT {option} {value} -j zone{index}", line=line.number)
+                    yield ListedRule(text=f"-A INPUT {option} {value} -j IN_{name}", line=line.number)
     active = [
         index for index, zone in enumerate(zones) if zone[2].get("interfaces") or "default" in zone[1].text
     ]
@@ -50,21 +50,25 @@ def translate_zones(zones: Sequence[Zone], version: int) -> Iterator[ListedRule]
     for index in default:
         # Other interfaces belong to the default zone, which older versions do not mark.
         match = "" if index == default[-1] else f"{_UNKNOWN} "
-        yield ListedRule(text=f"-A INPUT {match}-j zone{index}", line=first)
-    for index, zone in enumerate(zones):
+        yield ListedRule(text=f"-A INPUT {match}-j IN_{zones[index][0]}", line=first)
+    for zone in zones:
         for text, shown in _zone_rules(zone, version):
-            yield ListedRule(text=f"-A zone{index} {text}", line=zone[1].number, shown=shown)
+            yield ListedRule(text=text, line=zone[1].number, shown=shown)
 
 
 def _zone_rules(zone: Zone, version: int) -> Iterator[tuple[str, str]]:
+    """Yield the rules of a zone with their descriptions. The chains are named as firewalld names them."""
     name, _, values = zone
     other_family = f'family="ipv{10 - version}"'
     rich = [rule.strip() for rule in re.split(r"(?:^|\s)rule ", values.get("rich rules", "")) if rule.strip()]
+    rich_rules: list[tuple[str, str]] = []
     for rule in sorted((rule for rule in rich if other_family not in rule), key=_rich_order):
         if verdict := re.search(r"\b(accept|drop|reject)\b", rule):
             target = "ACCEPT" if verdict[1] == "accept" else "DROP"
             shown = f"firewalld zone {name} has the rich rule {rule}"
-            yield from ((f"{match} -j {target}", shown) for match in _rich_matches(rule))
+            rich_rules += ((f"-A IN_{name}_pre {match} -j {target}", shown) for match in _rich_matches(rule))
+    if rich_rules:
+        yield from (*rich_rules, (f"-A IN_{name} -j IN_{name}_pre", ""))
     matches = [match for service in values.get("services", "").split() for match in _service(service)]
     matches += [
         _port("dport", *port.split("/", 1)) for port in values.get("ports", "").split() if "/" in port
@@ -73,9 +77,9 @@ def _zone_rules(zone: Zone, version: int) -> Iterator[tuple[str, str]]:
         _port("sport", *port.split("/", 1)) for port in values.get("source-ports", "").split() if "/" in port
     ]
     matches += [f"-p {protocol}" for protocol in values.get("protocols", "").split()]
-    yield from ((f"{match} -j ACCEPT", "") for match in matches)
+    yield from ((f"-A IN_{name} {match} -j ACCEPT", "") for match in matches)
     target = "ACCEPT" if values["target"] == "ACCEPT" else "DROP"
-    yield f"-j {target}", f"firewalld zone {name} has no rule that allows this traffic"
+    yield f"-A IN_{name} -j {target}", f"firewalld zone {name} has no rule that allows this traffic"
 
 
 def _rich_order(rule: str) -> tuple[int, bool]:

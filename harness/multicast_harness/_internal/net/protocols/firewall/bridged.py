@@ -7,69 +7,64 @@ interfaces and connection state are therefore constant, and only conditions on h
 
 from __future__ import annotations
 
-import re
-from collections.abc import Iterator, Sequence
-from dataclasses import dataclass
+from collections.abc import Iterator
+from dataclasses import dataclass, replace
 from ipaddress import IPv4Address, IPv6Address
 
 from multicast_harness._internal.net.protocols.firewall.conditions import (
     AnyOf,
     Condition,
     Field,
+    MatchKind,
     NameCondition,
     RangeCondition,
+    UnknownMatch,
+    exactly,
+    simple_conditions,
 )
-from multicast_harness._internal.net.protocols.firewall.outcomes import (
-    BRIDGED_HOOKS,
-    MAX_RULES,
-    TooManyRulesError,
-    assumed_match,
-)
+from multicast_harness._internal.net.protocols.firewall.outcomes import BRIDGED_HOOKS
 from multicast_harness._internal.net.protocols.firewall.packet import (
     ICMP,
     ICMPV6,
     IGMP,
+    TCP,
     UDP,
     Direction,
     Packet,
     State,
 )
+from multicast_harness._internal.net.protocols.firewall.packet_sets import (
+    Packets,
+    PacketSets,
+    TooComplexError,
+)
+from multicast_harness._internal.net.protocols.firewall.packet_state import PacketState
 from multicast_harness._internal.net.protocols.firewall.rules import (
     Action,
     Chain,
+    Effect,
     FirewallRule,
-    PacketState,
     Ruleset,
+    TooManyRulesError,
+    UnknownAction,
 )
+from multicast_harness._internal.net.protocols.firewall.set_matching import Matcher
+from multicast_harness._internal.net.protocols.firewall.set_walk import SetWalk, Step
 
-Ranges = tuple[tuple[int, int], ...]
-Region = dict[Field, Ranges]
-"""A set of packets, described by a mapping from header fields to their permitted value ranges.
-
-A field that is not in the mapping may have any value.
-"""
-
-_MAX_REGIONS = 2000
-_TCP, _PIM, _MLD_QUERY = 6, 103, 130
-_PORTS = {
-    Field.SOURCE_PORT: Field.SOURCE_PORT,
-    Field.DESTINATION_PORT: Field.DESTINATION_PORT,
-    Field.SOURCE_PORT_BYTES: Field.SOURCE_PORT,
-    Field.DESTINATION_PORT_BYTES: Field.DESTINATION_PORT,
-}
-_MESSAGES = {Field.MESSAGE_TYPE: Field.MESSAGE_TYPE, Field.MESSAGE_CODE: Field.MESSAGE_CODE}
-_COMMON = {field: field for field in (Field.PROTOCOL, Field.SOURCE, Field.DESTINATION, Field.HOPS)}
+_MAX_FLAT_RULES = 20_000
+_PIM, _MLD_QUERY = 103, 130
+_PORTS = (Field.SOURCE_PORT, Field.DESTINATION_PORT, Field.SOURCE_PORT_BYTES, Field.DESTINATION_PORT_BYTES)
+_MESSAGES = (Field.MESSAGE_TYPE, Field.MESSAGE_CODE)
+_COMMON = (Field.PROTOCOL, Field.SOURCE, Field.DESTINATION, Field.HOPS)
+_UNKNOWN_FIELDS = frozenset({Field.LENGTH, Field.NEXT_HEADER, Field.TCP_FLAGS})
+"""The fields that differ between packets, and that a flat rule cannot test."""
 _TYPED_ADDRESSES = {
     Field.SOURCE_KIND: Field.SOURCE,
     Field.DESTINATION_KIND: Field.DESTINATION,
     Field.LINK_TYPE: Field.DESTINATION,
 }
-_TCP_OPTIONS = re.compile(r" --(?:tcp-flags|tcp-option|syn)\b")
-"""Matches the iptables TCP options that the rule parser skips.
-
-These options do not appear in the conditions of a parsed rule.
-"""
-_PHYSDEV = re.compile(r"(! )?--physdev-(?:is-(?:bridged|in|out)|(in|out) '?([^\s']+))")
+_SKIPPED = UnknownAction(name="", tokens=(), effect=Effect.MODIFIES)
+"""Replaces the action of a rule that cannot be evaluated, so that the walker reports the rule's packets."""
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -97,10 +92,6 @@ class BridgePath:
     egress: str = ""
 
 
-class _UnknownMatchError(Exception):
-    """Raised when a firewall rule's condition cannot be expressed as ranges of header field values."""
-
-
 def bridged_rules(ruleset: Ruleset) -> Iterator[FirewallRule]:
     """Yield every rule in the tables that filter bridged packets."""
     tables = {
@@ -114,12 +105,13 @@ def bridged_rules(ruleset: Ruleset) -> Iterator[FirewallRule]:
 
 def port_patterns(ruleset: Ruleset) -> tuple[NameCondition, ...]:
     """Return a condition for each bridge port name that a ``physdev`` match mentions."""
-    names = (match[3] for rule in bridged_rules(ruleset) for match in _PHYSDEV.finditer(rule.text))
+    matches = (match for rule in bridged_rules(ruleset) for match in rule.unknown_matches)
+    names = (match.subject for match in matches if match.kind is MatchKind.BRIDGE_PORT)
     return tuple(_port_pattern(name) for name in dict.fromkeys(names) if name)
 
 
 def _port_pattern(name: str) -> NameCondition:
-    return NameCondition(field=Field.IN_INTERFACE, names=(re.sub(r"\+$", "*", name),))
+    return NameCondition(field=Field.IN_INTERFACE, names=(name[:-1] + "*" if name.endswith("+") else name,))
 
 
 class Flattener:
@@ -134,47 +126,78 @@ class Flattener:
         self.skipped: dict[str, None] = {}
         self.guessed: dict[str, None] = {}
         self._path = path
-        self._address_types = _address_types(int(path.broadcast))
         self._state = state
-        self._budget = MAX_RULES
-        self._version = 4
-        self._variable: dict[Field, Field] = {}
-        self._constants: PacketState | None = None
-        self._translates = False
 
     def flatten(self, version: int, base: Chain, chains: dict[str, Chain]) -> tuple[FlatRule, ...]:
         """Convert a netfilter base chain to a flat list of rules in which the first matching rule applies.
 
         Packets that match no rule are accepted. Raises TooManyRulesError.
         """
-        self._version, self._translates = version, base.translates
-        messages = _exactly((ICMP, IGMP) if version == 4 else (ICMPV6,))
-        with_ports = _exactly((_TCP, UDP))
-        others = _complement(tuple(sorted((*messages, *with_ports))), 0xFF)
+        messages = (ICMP, IGMP) if version == 4 else (ICMPV6,)
         found: list[FlatRule] = []
         for protocol, protocols, fields in (
-            (UDP, with_ports, _PORTS),
-            (IGMP if version == 4 else ICMPV6, messages, _MESSAGES),
-            (_PIM, others, {}),
+            (UDP, exactly(Field.PROTOCOL, TCP, UDP), _PORTS),
+            (messages[-1], exactly(Field.PROTOCOL, *messages), _MESSAGES),
+            (_PIM, exactly(Field.PROTOCOL, TCP, UDP, *messages, negated=True), ()),
         ):
-            self._variable = _COMMON | fields
-            self._constants = self._sample(protocol, base)
-            start: Region = {Field.VERSION: _exactly((version,)), Field.PROTOCOL: protocols}
-            rules = list(self._walk(base, chains, [start]))
-            if not base.accepts:
-                rules.append(_flat(start, base.policy_text or f"the policy of {base.name}", drops=True))
-            while rules and not rules[-1].drops:
-                rules.pop()
-            found += _reachable(rules, start)
+            sample = self._sample(version, protocol, base)
+            resolver = _Resolver(self._path, version, sample, {*_COMMON, *fields})
+            resolved = {
+                name: replace(chain, rules=list(map(resolver.resolve, chain.rules)))
+                for name, chain in chains.items()
+            }
+            matcher = Matcher(PacketSets(version))
+            try:
+                start = matcher.exact(protocols)
+                assert start is not None
+                walk = SetWalk(matcher)
+                steps = walk.trace(walk.pass_base(resolved[base.name], resolved), start, overlaps=True)
+                found += self._flat_rules(matcher, steps, start, resolver, translates=base.translates)
+            except (TooComplexError, RecursionError):
+                raise TooManyRulesError from None
         return tuple(found)
 
-    def _sample(self, protocol: int, base: Chain) -> PacketState:
+    def _flat_rules(
+        self,
+        matcher: Matcher,
+        steps: Iterator[Step],
+        start: Packets,
+        resolver: _Resolver,
+        *,
+        translates: bool,
+    ) -> list[FlatRule]:
+        sets, rules = matcher.sets, []
+        version = exactly(Field.VERSION, sets.version)
+        for rule, packets, _ in steps:
+            if rule.text in resolver.guessed:
+                self.guessed[rule.text] = None
+            if rule.action in (Action.ACCEPT, Action.DROP):
+                for region in sets.regions(packets):
+                    ranges = (RangeCondition(field=key, ranges=tuple(own)) for key, own in region.items())
+                    drops = rule.action is Action.DROP
+                    rules.append(FlatRule(conditions=(version, *ranges), drops=drops, text=rule.text))
+                    if len(rules) > _MAX_FLAT_RULES:
+                        raise TooManyRulesError
+                if packets == start:
+                    break  # later rules are unreachable
+            elif rule.unknown_action is _SKIPPED and rule.text not in resolver.never:
+                # Scenarios send no TCP, and Docker translates only the subnets of its own bridges.
+                is_tcp = not sets.difference(packets, matcher.where(Field.PROTOCOL, TCP))
+                if not is_tcp and not (
+                    translates and all(Field.SOURCE in part for part in sets.regions(packets))
+                ):
+                    self.skipped[rule.text] = None
+        while rules and not rules[-1].drops:
+            rules.pop()
+        return rules
+
+    def _sample(self, version: int, protocol: int, base: Chain) -> PacketState:
         """Return a sample packet for evaluating firewall conditions that are the same for all bridged
         packets.
 
         Such conditions test the interfaces or the connection state.
         """
-        address = IPv4Address(1) if self._version == 4 else IPv6Address(1)
+        address = IPv4Address(1) if version == 4 else IPv6Address(1)
         packet = Packet(
             protocol=protocol,
             source=address,
@@ -188,173 +211,66 @@ class Flattener:
         sample.enter(base)
         return sample
 
-    def _walk(self, chain: Chain, chains: dict[str, Chain], arriving: list[Region]) -> Iterator[FlatRule]:
-        for rule in chain.rules:
-            self._budget -= len(arriving)
-            if self._budget < 0 or len(arriving) > _MAX_REGIONS:
-                raise TooManyRulesError
-            matching = self._matching(rule, arriving)
-            if not matching:
-                continue
-            if rule.action in (Action.ACCEPT, Action.DROP):
-                yield from (_flat(part, rule.text, drops=rule.action is Action.DROP) for part in matching)
-                if matching == arriving:
-                    return
-            if rule.action in (Action.JUMP, Action.GOTO):
-                yield from self._walk(chains[rule.target], chains, matching)
-            if rule.action in (Action.RETURN, Action.GOTO):
-                arriving = self._without(arriving, matching)
 
-    def _matching(self, rule: FirewallRule, arriving: list[Region]) -> list[Region]:
-        """Return the subset of the ``arriving`` packets that a firewall rule matches, as header field ranges.
+class _Resolver:
+    """Reduces rules to conditions on the ``variable`` fields. All other fields have the ``sample``'s values.
 
-        A rule that cannot be evaluated matches no packets.
-        """
-        if rule.action is Action.NOTHING:
-            return []
-        matching, is_known = arriving, True
-        for condition in rule.conditions:
-            try:
-                matching = _intersect(matching, self._regions(condition))
-            except _UnknownMatchError:
-                is_known = False
-        if not matching:
-            return []
-        tokens = [self._token(token, rule) for token in rule.unsupported]
-        if False in tokens:
-            return []
-        modifies = rule.action in (Action.UNKNOWN, Action.SET_MARK, Action.NO_TRACKING)
-        if is_known and None not in tokens and not modifies and not _TCP_OPTIONS.search(rule.text):
-            return matching
-        # Scenarios send no TCP, and Docker translates only its own subnets, which are on other bridges.
-        is_tcp = all(part[Field.PROTOCOL] == _exactly((_TCP,)) for part in matching)
-        if not is_tcp and not (self._translates and all(Field.SOURCE in part for part in matching)):
-            self.skipped[rule.text] = None
-        return []
-
-    def _token(self, token: str, rule: FirewallRule) -> bool | None:
-        """Evaluate a firewall match, such as ``-m physdev``, that the rule parser does not support.
-
-        Return whether the match succeeds, or None if the result is unknown.
-        """
-        if not token.startswith("-m physdev"):
-            return assumed_match(token, rule.text)
-        holds = True
-        for negated, side, name in _PHYSDEV.findall(rule.text.replace("'!'", "!")):
-            port = self._path.ingress if side == "in" else self._path.egress
-            if side and not port:
-                self.guessed[rule.text] = None
-            holds &= (not side or _port_pattern(name).holds(port)) is not bool(negated)
-        return holds
-
-    def _regions(self, condition: Condition) -> list[Region]:
-        """Return the header field ranges of the packets that meet a firewall condition.
-
-        Raises _UnknownMatchError if the condition cannot be expressed as ranges.
-        """
-        if isinstance(condition, AnyOf):
-            met: list[Region] = []
-            for option in condition.options:
-                parts: list[Region] = [{}]
-                for member in option:
-                    parts = _intersect(parts, self._regions(member))
-                met += parts
-            return self._without([{}], met) if condition.negated else met
-        field = condition.field
-        if field in _TYPED_ADDRESSES:
-            names = {"unicast": "host"} if field is Field.LINK_TYPE else {}
-            types = self._address_types[self._version].items()
-            ranges = [
-                item for name, items in types if condition.holds(names.get(name, name)) for item in items
-            ]
-            return [{_TYPED_ADDRESSES[field]: tuple(sorted(ranges))}] if ranges else []
-        if field is Field.NEXT_HEADER and self._version == 4:
-            field = Field.PROTOCOL
-        if field in self._variable and isinstance(condition, RangeCondition) and condition.bits == -1:
-            field = self._variable[field]
-            given = _complement(_complement(condition.ranges, self._last(field)), self._last(field))
-            return [{field: _complement(given, self._last(field)) if condition.negated else given}]
-        if field in self._variable or field in (Field.LENGTH, Field.NEXT_HEADER):
-            raise _UnknownMatchError
-        assert self._constants is not None
-        return [{}] if self._constants.matches(condition) else []
-
-    def _last(self, field: Field) -> int:
-        """Return the largest value of a header field."""
-        if field in (Field.SOURCE, Field.DESTINATION):
-            return (1 << (32 if self._version == 4 else 128)) - 1
-        return 0xFFFF if field in _PORTS else 0xFF
-
-    def _without(self, regions: list[Region], removed: Sequence[Region]) -> list[Region]:
-        """Subtract the packet sets in ``removed`` from the packet sets in ``regions``.
-
-        Each packet set is described by ranges of header field values.
-        """
-        for hole in removed:
-            remaining: list[Region] = []
-            for region in regions:
-                inside = [region]
-                if not _intersect(inside, [hole]):
-                    remaining.append(region)
-                    continue
-                for field, ranges in hole.items():
-                    remaining += _intersect(inside, [{field: _complement(ranges, self._last(field))}])
-                    inside = _intersect(inside, [{field: ranges}])
-            if len(remaining) > _MAX_REGIONS:
-                raise TooManyRulesError
-            regions = remaining
-        return regions
-
-
-def _address_types(broadcast: int) -> dict[int, dict[str, Ranges]]:
-    """Return the address ranges of each address type, such as broadcast or multicast, keyed by IP version."""
-    broadcasts = ((0, 0x00FFFFFF), (broadcast, broadcast), (0xFFFFFFFF, 0xFFFFFFFF))
-    groups, groups6 = (0xE0000000, 0xEFFFFFFF), (0xFF << 120, (1 << 128) - 1)
-    unicast = _complement((*broadcasts, groups), 0xFFFFFFFF)
-    return {
-        4: {"broadcast": broadcasts, "multicast": (groups,), "unicast": unicast},
-        6: {"unspec": ((0, 0),), "multicast": (groups6,), "unicast": ((1, groups6[0] - 1),)},
-    }
-
-
-def _flat(region: Region, text: str, *, drops: bool) -> FlatRule:
-    conditions = tuple(RangeCondition(field=field, ranges=ranges) for field, ranges in region.items())
-    return FlatRule(conditions=conditions, drops=drops, text=text)
-
-
-def _reachable(rules: list[FlatRule], everything: Region) -> list[FlatRule]:
-    """Return the firewall rules up to and including the first rule that matches every packet.
-
-    Later rules are unreachable. Return an empty list if none of the reachable rules drops packets.
+    ``guessed`` holds the texts of the rules that name a bridge port although the port's name is unknown.
+    ``never`` holds those of the rules whose unknown matches are false.
     """
-    conditions = _flat(everything, "", drops=True).conditions
-    last = next((index for index, rule in enumerate(rules) if rule.conditions == conditions), len(rules))
-    reachable = rules[: last + 1]
-    return reachable if any(rule.drops for rule in reachable) else []
 
+    def __init__(self, path: BridgePath, version: int, sample: PacketState, variable: set[Field]) -> None:
+        self._path, self._version, self._sample, self._variable = path, version, sample, variable
+        self.guessed: set[str] = set()
+        self.never: set[str] = set()
 
-def _exactly(numbers: Sequence[int]) -> Ranges:
-    return tuple((number, number) for number in numbers)
+    def resolve(self, rule: FirewallRule) -> FirewallRule:
+        """Return an equivalent rule without unknown parts, or else a rule that only reports its packets."""
+        known = [condition for condition in rule.conditions if self._is_known(condition)]
+        results = [self._result(match, rule) for match in rule.unknown_matches]
+        plain = replace(rule, conditions=tuple(map(self._reduce, known)), unknown_matches=(), changing=())
+        if rule.action is Action.NOTHING:
+            return replace(plain, unknown_action=None)
+        if False in results:
+            self.never.add(rule.text)
+        modifies = rule.action in (Action.UNKNOWN, Action.SET_MARK, Action.NO_TRACKING)
+        if modifies or len(known) < len(rule.conditions) or not all(results):
+            return replace(plain, action=Action.UNKNOWN, unknown_action=_SKIPPED)
+        return plain
 
+    def _result(self, match: UnknownMatch, rule: FirewallRule) -> bool | None:
+        if match.kind is not MatchKind.BRIDGE_PORT:
+            return None if match.kind is MatchKind.RATE and match.assumed else match.assumed
+        port = self._path.ingress if match.field is Field.IN_INTERFACE else self._path.egress
+        if match.subject and not port:
+            self.guessed.add(rule.text)
+        return (not match.subject or _port_pattern(match.subject).holds(port)) is not match.negated
 
-def _complement(ranges: Ranges, last: int) -> Ranges:
-    """Return the sorted, disjoint ranges of the numbers from 0 to ``last`` that are not in ``ranges``."""
-    gaps, start = [], 0
-    for low, high in (*sorted(ranges), (last + 1, last + 1)):
-        if start < min(low, last + 1):
-            gaps.append((start, min(low - 1, last)))
-        start = max(start, high + 1)
-    return tuple(gaps)
+    def _is_known(self, condition: Condition) -> bool:
+        for part in simple_conditions([condition]):
+            is_masked = isinstance(part, RangeCondition) and part.bits != -1
+            if part.field in _UNKNOWN_FIELDS or (is_masked and part.field in self._variable):
+                return False
+        return True
 
+    def _reduce(self, condition: Condition) -> Condition:
+        if not isinstance(condition, AnyOf):
+            return self._reduce_part(condition)
+        options = tuple(tuple(map(self._reduce_part, option)) for option in condition.options)
+        return AnyOf(options=options, negated=condition.negated)
 
-def _intersect(regions: Sequence[Region], others: Sequence[Region]) -> list[Region]:
-    found = []
-    for region in regions:
-        for other in others:
-            both = region | other
-            for field in region.keys() & other.keys():
-                pairs = ((max(a[0], b[0]), min(a[1], b[1])) for a in region[field] for b in other[field])
-                both[field] = tuple((low, high) for low, high in pairs if low <= high)
-            if all(both.values()):
-                found.append(both)
-    return found
+    def _reduce_part(self, condition: RangeCondition | NameCondition) -> RangeCondition | NameCondition:
+        if condition.field in self._variable:
+            return condition
+        if condition.field not in _TYPED_ADDRESSES:
+            return exactly(Field.VERSION, self._version, negated=not self._sample.matches(condition))
+        if self._version == 4:
+            broadcast = int(self._path.broadcast)
+            types = {"broadcast": [(0, 0xFFFFFF), (broadcast, broadcast), (0xFFFFFFFF, 0xFFFFFFFF)]}
+            types["multicast"] = [(0xE0000000, 0xEFFFFFFF)]
+        else:
+            types = {"unspec": [(0, 0)], "multicast": [(0xFF << 120, (1 << 128) - 1)]}
+        # All other addresses are unicast, so a condition that they meet lists the exceptions.
+        negated = condition.holds("host" if condition.field is Field.LINK_TYPE else "unicast")
+        ranges = (span for name, spans in types.items() if condition.holds(name) != negated for span in spans)
+        return RangeCondition(field=_TYPED_ADDRESSES[condition.field], ranges=tuple(ranges), negated=negated)

@@ -2,8 +2,9 @@
 
 from __future__ import annotations
 
+from collections.abc import Iterable, Iterator
 from dataclasses import dataclass
-from enum import Enum
+from enum import Enum, auto
 
 
 class Field(Enum):
@@ -25,10 +26,13 @@ class Field(Enum):
 
     nft reads these bytes even from IP fragments that contain no port numbers (seen on Linux 6.18).
     """
+    TCP_FLAGS = "TCP flags"
     MESSAGE_TYPE = "message type"
     MESSAGE_CODE = "message code"
     HOPS = "hops"
     LENGTH = "length"
+    DSCP = "DSCP"
+    SOURCE_MAC = "source MAC address"
     MARK = "mark"
     LINK_TYPE = "link type"
     SOURCE_KIND = "kind of source"
@@ -97,6 +101,59 @@ class AnyOf:
 
 
 Condition = RangeCondition | NameCondition | AnyOf
+
+
+class MatchKind(Enum):
+    """The information on which the result of an unknown match depends."""
+
+    PACKET = auto()
+    """The packet, or state that the match does not change."""
+    ADDRESS_SET = auto()
+    """The members of an IP set."""
+    BRIDGE_PORT = auto()
+    RATE = auto()
+    """The rate or the amount of the traffic that reaches the rule."""
+    RANDOM = auto()
+    HISTORY = auto()
+    """A list of earlier packets, which the match also updates."""
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class UnknownMatch:
+    """A match that cannot be evaluated from the fields of a packet. Messages call it ``name``.
+
+    Matches with the same ``tokens`` test the same property. If there are ``values``, the match tests whether
+    the property has one of them. ``usual`` is the result, before negation, for a packet from a host on the
+    same network: such a packet passes the reverse path check, is not tunnelled, bridged or fragmented, and
+    stays below rate limits. ``subject`` names an IP set or a bridge port, and ``field`` is the address or the
+    interface that it applies to. ``header`` is an equivalent condition before negation, on a field that sets
+    of packets have but that single packets lack.
+    """
+
+    name: str
+    tokens: tuple[str, ...]
+    values: tuple[str, ...] = ()
+    negated: bool = False
+    kind: MatchKind = MatchKind.PACKET
+    usual: bool | None = None
+    subject: str = ""
+    field: Field | None = None
+    header: RangeCondition | None = None
+
+    @property
+    def assumed(self) -> bool | None:
+        """The usual result after negation, or None if there is no usual result."""
+        return None if self.usual is None else self.usual is not self.negated
+
+
+def simple_conditions(conditions: Iterable[Condition]) -> Iterator[RangeCondition | NameCondition]:
+    """Yield the conditions on single fields, including those in alternatives."""
+    for condition in conditions:
+        if isinstance(condition, AnyOf):
+            for option in condition.options:
+                yield from option
+        else:
+            yield condition
 
 
 def exactly(asked: Field, *numbers: int, negated: bool = False) -> RangeCondition:

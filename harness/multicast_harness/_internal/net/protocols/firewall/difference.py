@@ -1,75 +1,87 @@
-"""Find the packets that one version of a firewall table passes and another version drops.
+"""Find the packets that one version of a ruleset passes and another version drops or modifies.
 
-All packets traverse both versions at once, as sets. A match that cannot be evaluated has an unknown result,
-which is the same in both versions if the rule is the same.
+Each hook is compared separately, for all packets at once. A match that cannot be evaluated has an unknown
+result, which is the same in both versions if the match is the same.
 """
 
 from __future__ import annotations
 
+import sys
 from collections import defaultdict
-from collections.abc import Collection, Iterator
+from collections.abc import Collection, Hashable, Iterator, Sequence
+from contextlib import contextmanager
 from dataclasses import dataclass, field
+from functools import cached_property
+from typing import NamedTuple
 
-from multicast_harness._internal.net.protocols.firewall.conditions import (
-    AnyOf,
-    Condition,
-    Field,
-    NameCondition,
-    RangeCondition,
-)
-from multicast_harness._internal.net.protocols.firewall.outcomes import may_terminate
-from multicast_harness._internal.net.protocols.firewall.packet import ICMP, ICMPV6, AddressType, State
+from multicast_harness._internal.net.protocols.firewall.conditions import Field
+from multicast_harness._internal.net.protocols.firewall.ordinary import Traffic
 from multicast_harness._internal.net.protocols.firewall.packet_sets import (
     ALL_PACKETS,
-    FIELDS,
     NO_PACKETS,
     Packets,
     PacketSets,
     TooComplexError,
-    describe_packet,
 )
+from multicast_harness._internal.net.protocols.firewall.packet_state import precedes_conntrack
 from multicast_harness._internal.net.protocols.firewall.rules import (
-    LOCAL_HOOKS,
+    IP_FAMILIES,
     Action,
     Chain,
+    Effect,
     FirewallRule,
-    Ruleset,
     Tables,
+    modified_fields,
+)
+from multicast_harness._internal.net.protocols.firewall.set_matching import History, Matcher
+from multicast_harness._internal.net.protocols.firewall.set_walk import (
+    Segment,
+    SetWalk,
+    Step,
+    changed_packets,
+    side_effect,
 )
 
-_HOOKS = (*LOCAL_HOOKS, "forward")
-_MAX_VISITS = 50_000
-"""The number of rules that one traversal may visit. Repeated jumps can take exponential time."""
-_ALIASES = {Field.SOURCE_PORT_BYTES: Field.SOURCE_PORT, Field.DESTINATION_PORT_BYTES: Field.DESTINATION_PORT}
-_MULTICAST = {4: (0xE0 << 24, (0xF0 << 24) - 1), 6: (0xFF << 120, 2**128 - 1)}
-_ICMP = {4: ICMP, 6: ICMPV6}
-_OTHER = "\0"
-"""Stands for every name, or every ending of a name, that no rule mentions."""
-_VERDICTS = frozenset({Action.ACCEPT, Action.DROP, Action.RETURN, Action.JUMP, Action.GOTO})
-_SIDE_EFFECTS = frozenset({Action.SET_MARK, Action.NO_TRACKING, Action.UNKNOWN})
+_NOT_IP = 0
+"""The IP version of the other frames that link-layer tables filter."""
+_LINK_LAYER = frozenset({"bridge", "netdev", "arp"})
+_NAT_PRIORITIES = {"prerouting": -100, "output": -100, "input": 100, "postrouting": 100}
+_ABSENT_INTERFACES = dict.fromkeys(("prerouting", "input", "ingress"), Field.OUT_INTERFACE)
+_ABSENT_INTERFACES["output"] = Field.IN_INTERFACE
+_MAX_DEPTH = 50_000
+"""The recursion limit during a comparison. A set has one level for each unknown match."""
+_MAX_NESTING = 200
+_MAX_EXAMPLES = 20
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class DroppedTraffic:
-    """Packets that only the new table drops.
+    """Packets that only the new ruleset drops or, if ``is_modified`` is true, that it modifies differently.
 
-    ``example`` is empty if the result depends on unknown matches. ``was_permitted`` is true if the example
-    had an accept rule that was removed or no longer passes anything. Such a rule shows that hosts may send
-    these packets.
+    ``example`` is empty if the result depends on unknown matches. ``is_ordinary`` is true if the example is
+    a packet of a working connection. ``was_permitted`` is true if it also had an accept rule that was removed
+    or no longer passes anything. ``exemption`` is an exemption that applies, if all packets are exempt.
     """
 
-    example: str
-    was_permitted: bool
+    example: str = ""
+    is_ordinary: bool = False
+    was_permitted: bool = False
+    is_modified: bool = False
+    exemption: FirewallRule | None = None
+
+    @property
+    def severity(self) -> tuple[bool, ...]:
+        """A key that sorts the least important traffic first."""
+        return self.exemption is None, self.was_permitted, self.is_ordinary, bool(self.example)
 
 
 @dataclass(slots=True, kw_only=True)
 class TableDifference:
-    """The newly dropped traffic that the changed lines of a table match, by line number.
+    """The newly dropped or modified traffic that the changed lines of a ruleset match, by line number.
 
-    ``unexplained`` holds the lines of the new table that match dropped traffic which no removed or added line
-    matches, as after a reordering. Line 0 is present if there is any such traffic. ``is_exact`` is false if a
-    change may be harmful although the table drops nothing more: other packets are marked or translated, or
-    the table has a chain that only another file can use.
+    ``unexplained`` holds the lines of the new ruleset that match such traffic which no removed or added line
+    matches, as after a reordering. Line 0 is present if there is any such traffic. ``is_exact`` is false if
+    other packets are marked, recorded or translated.
     """
 
     removed: dict[int, DroppedTraffic] = field(default_factory=dict)
@@ -78,221 +90,298 @@ class TableDifference:
     is_exact: bool = True
 
 
+class _Base(NamedTuple):
+    """A chain at which packets enter a table, and all chains of that table."""
+
+    table: tuple[str, str]
+    chain: Chain
+    chains: dict[str, Chain]
+
+    @property
+    def key(self) -> Hashable:
+        return self.table, self.chain.name
+
+
 def compare_tables(
-    old: Tables, new: Tables, *, removed: Collection[int], added: Collection[int]
-) -> TableDifference | None:
-    """Compare two versions of a table, given the numbers of the changed lines.
-
-    Return None if the table is too complex, or does not filter IP packets in the usual hooks.
-    """
-    chains = [chain for tables in (old, new) for table in tables.values() for chain in table.values()]
-    families = {family for family, _ in (*old, *new)}
-    if not families <= {"ip", "ip6", "inet"} or any(chain.hook not in {"", *_HOOKS} for chain in chains):
-        return None
-    rules = [rule for chain in chains for rule in chain.rules]
-    result = TableDifference(is_exact=not any(map(_has_unused_rules, (*old.values(), *new.values()))))
-    sets, rulesets = PacketSets(), (Ruleset(old), Ruleset(new))
-    try:
-        for version in (4, 6):
-            matcher = _Matcher(sets, version, rules)
-            for hook in _HOOKS:
-                before, after = (_Traversal(matcher, ruleset, hook) for ruleset in rulesets)
-                result.is_exact &= before.side_effects == after.side_effects
-                _add_dropped_traffic(result, matcher, before, after, removed=removed, added=added)
-    except (TooComplexError, RecursionError):
-        return None
-    return result
-
-
-def has_side_effect(rule: FirewallRule) -> bool:
-    """Return whether a rule may change packets, or the state on which other rules depend."""
-    return rule.action in _SIDE_EFFECTS or any("recent" in word for word in rule.unsupported)
-
-
-def _has_unused_rules(chains: dict[str, Chain]) -> bool:
-    targets = {rule.target for chain in chains.values() for rule in chain.rules}
-    return any(chain.rules and not chain.hook and name not in targets for name, chain in chains.items())
-
-
-class _Matcher:
-    """Converts the conditions of rules to sets of packets of one IP version."""
-
-    def __init__(self, sets: PacketSets, version: int, rules: Collection[FirewallRule]) -> None:
-        self.sets, self.version = sets, version
-        interfaces = {
-            name.replace("*", _OTHER)
-            for rule in rules
-            for condition in _simple_conditions(rule)
-            if isinstance(condition, NameCondition)
-            and condition.field in {Field.IN_INTERFACE, Field.OUT_INTERFACE}
-            for name in condition.names
-        }
-        self._names = dict.fromkeys((Field.IN_INTERFACE, Field.OUT_INTERFACE), sorted({_OTHER, *interfaces}))
-        self._names[Field.STATE] = [state.value for state in State]
-        self._names[Field.DESTINATION_KIND] = [kind.value for kind in AddressType]
-        self._valid = sets.valid(version)
-        groups = sets.where(Field.DESTINATION, [_MULTICAST[version]])
-        is_group = self._named(Field.DESTINATION_KIND, AddressType.MULTICAST.value)
-        contradictory = sets.union(sets.difference(groups, is_group), sets.difference(is_group, groups))
-        named = (sets.where(key, [(0, len(names) - 1)]) for key, names in self._names.items())
-        self.possible = sets.difference(sets.intersection(self._valid, *named), contradictory)
-        self.ordinary = self._named(Field.STATE, State.NEW.value, State.ESTABLISHED.value)
-        """The packets of working connections."""
-
-    def matching(self, rule: FirewallRule) -> Packets:
-        """Return the packets that match a rule."""
-        known = [self._condition(condition, rule) for condition in rule.conditions]
-        return self.sets.intersection(*known, self.unknown(rule.text) if rule.unsupported else ALL_PACKETS)
-
-    def unknown(self, name: str) -> Packets:
-        """Return the packets for which the unknown match of this name is true."""
-        return self.sets.where(name, [(1, 1)])
-
-    def describe(self, packets: Packets) -> str:
-        """Describe one packet of a set."""
-        # Users recognise TCP, UDP and ICMP more easily than the lowest protocol number.
-        common = (
-            self.sets.where(Field.PROTOCOL, [(number, number)]) for number in (6, 17, _ICMP[self.version])
-        )
-        preferred = (self.sets.intersection(packets, protocol) for protocol in common)
-        example = self.sets.example(packets, self._valid)
-        if Field.PROTOCOL in example:
-            example = self.sets.example(next(filter(None, preferred), packets), self._valid)
-        for key in (Field.SOURCE, Field.DESTINATION):
-            if example.get(key, (1,))[0] == 0:  # such a range holds the addresses that no rule names
-                del example[key]
-        text = describe_packet(example, self.version)
-        for key, label in (
-            (Field.IN_INTERFACE, "on"),
-            (Field.OUT_INTERFACE, "via"),
-            (Field.STATE, "in state"),
-        ):
-            name = self._names[key][example[key][0]]
-            if name not in {_OTHER, State.NEW.value}:
-                text += f" {label} {name.replace(_OTHER, '*')}"
-        return text if self.version == 4 else f"{text} (IPv6)"
-
-    def _named(self, key: Field, *names: str) -> Packets:
-        return self.sets.where(key, [(self._names[key].index(name),) * 2 for name in names])
-
-    def _condition(self, condition: Condition, rule: FirewallRule) -> Packets:
-        sets = self.sets
-        if isinstance(condition, AnyOf):
-            options = ([self._condition(member, rule) for member in some] for some in condition.options)
-            found = sets.union(*(sets.intersection(*members) for members in options))
-        elif condition.field is Field.VERSION:
-            return ALL_PACKETS if condition.holds(self.version) else NO_PACKETS
-        elif condition.field in self._names:
-            return self._named(condition.field, *filter(condition.holds, self._names[condition.field]))
-        elif (key := _ALIASES.get(condition.field, condition.field)) in FIELDS and _is_range(condition):
-            assert isinstance(condition, RangeCondition)
-            found = sets.where(key, condition.ranges)
-        else:
-            # A mark may change between two rules, so the result belongs to this rule alone.
-            return self.unknown(f"{condition} {rule.text if condition.field is Field.MARK else ''}")
-        return sets.difference(ALL_PACKETS, found) if condition.negated else found
-
-
-def _is_range(condition: RangeCondition | NameCondition) -> bool:
-    return isinstance(condition, RangeCondition) and condition.bits == -1
-
-
-def _simple_conditions(rule: FirewallRule) -> Iterator[RangeCondition | NameCondition]:
-    for condition in rule.conditions:
-        if isinstance(condition, AnyOf):
-            yield from (member for some in condition.options for member in some)
-        else:
-            yield condition
-
-
-class _Traversal:
-    """The result of sending all packets through the chains of one hook.
-
-    ``matched`` holds the packets that each line acts on, and ``permitted`` those of the accept rules that
-    have conditions, all of which are known. ``side_effects`` holds the packets of each rule that has a side
-    effect, by its text.
-    """
-
-    def __init__(self, matcher: _Matcher, ruleset: Ruleset, hook: str) -> None:
-        self._matcher, self._sets, self._visits = matcher, matcher.sets, 0
-        self.matched: dict[int, Packets] = defaultdict(lambda: NO_PACKETS)
-        self.permitted: dict[int, Packets] = defaultdict(lambda: NO_PACKETS)
-        self.side_effects: dict[str, Packets] = {}
-        self.passed = matcher.possible
-        for chain, chains in ruleset.base_chains(matcher.version, hook):
-            self._accepted: list[Packets] = []
-            undecided = self._walk(chain, chains, self.passed)
-            self._record(self.matched, chain.policy_line, undecided)
-            if chain.accepts:  # without a stated policy, the chain keeps the policy that it had
-                policy = ALL_PACKETS if chain.policy_text else matcher.unknown(f"policy of {chain.name}")
-                self._accepted.append(self._sets.intersection(undecided, policy))
-            self.passed = self._sets.union(*self._accepted)
-
-    def _record(self, lines: dict[int, Packets], line: int, packets: Packets) -> None:
-        lines[line] = self._sets.union(lines[line], packets)
-
-    def _walk(self, chain: Chain, chains: dict[str, Chain], packets: Packets) -> Packets:
-        """Send packets through a chain, and return those that leave it without a verdict."""
-        sets, returned = self._sets, []
-        for rule in chain.rules:
-            self._visits += 1
-            if self._visits > _MAX_VISITS:
-                raise TooComplexError
-            matching = self._matcher.matching(rule)
-            found = sets.intersection(packets, matching)
-            if found and has_side_effect(rule):
-                self.side_effects[rule.text] = sets.union(self.side_effects.get(rule.text, NO_PACKETS), found)
-            if not found or not (rule.action in _VERDICTS or may_terminate(rule)):
-                continue
-            packets = sets.difference(packets, matching)
-            self._record(self.matched, rule.line, found)
-            if rule.action is Action.ACCEPT:
-                self._accepted.append(found)
-                if rule.conditions and not rule.unsupported:
-                    self._record(self.permitted, rule.line, found)
-            elif rule.action is Action.JUMP:
-                packets = sets.union(packets, self._walk(chains[rule.target], chains, found))
-            elif rule.action is Action.GOTO:
-                returned.append(self._walk(chains[rule.target], chains, found))
-            elif rule.action is Action.RETURN:
-                returned.append(found)
-            elif rule.action is not Action.DROP:
-                self._accepted.append(sets.intersection(found, self._matcher.unknown(f"accepts {rule.text}")))
-        return sets.union(packets, *returned)
-
-
-def _add_dropped_traffic(
-    result: TableDifference,
-    matcher: _Matcher,
-    old: _Traversal,
-    new: _Traversal,
+    old: Tables,
+    new: Tables,
     *,
     removed: Collection[int],
     added: Collection[int],
-) -> None:
-    """Attribute the packets that pass only the old traversal to the lines that act on them."""
-    sets = matcher.sets
-    dropped = sets.difference(old.passed, new.passed)
-    if dropped == NO_PACKETS:
-        return
-    withdrawn = [
-        packets
-        for line, packets in old.permitted.items()
-        if line in removed or sets.intersection(packets, matcher.ordinary, new.passed) == NO_PACKETS
+    exemptions: Sequence[FirewallRule] = (),
+) -> TableDifference:
+    """Compare two versions of a ruleset, given the numbers of the changed lines.
+
+    The conditions of each of the ``exemptions`` describe traffic that may be dropped, unless it loses its
+    accept rule. Raises TooComplexError.
+    """
+    result = TableDifference()
+    rules = [rule for tables in (old, new) for _, chain, _ in _chains(tables) for rule in chain.rules]
+    with _deep_recursion():
+        for version in (4, 6, _NOT_IP):
+            entries = _entry_points(old, new, version)
+            matcher = Matcher(PacketSets(version), rules if entries else ())
+            for (hook, *_), (before, after) in entries.items():
+                fixed: dict[Field, str | None] = {Field.PROTOCOL: None} if version == _NOT_IP else {}
+                matcher.fix_fields(
+                    fixed | ({_ABSENT_INTERFACES[hook]: ""} if hook in _ABSENT_INTERFACES else {})
+                )
+                scope = _scope(matcher, before, after)
+                comparison = _Comparison(matcher, hook, before, after, scope, exemptions)
+                if comparison.may_be_exempt:
+                    # Only a comparison of all packets shows whether an accept rule is completely shadowed.
+                    comparison = _Comparison(matcher, hook, before, after, ALL_PACKETS, exemptions)
+                comparison.report(result, removed, added)
+    return result
+
+
+@contextmanager
+def _deep_recursion() -> Iterator[None]:
+    limit = sys.getrecursionlimit()
+    sys.setrecursionlimit(max(limit, _MAX_DEPTH))
+    try:
+        yield
+    except RecursionError:
+        raise TooComplexError(f"more than {_MAX_DEPTH:,} levels of recursion") from None
+    finally:
+        sys.setrecursionlimit(limit)
+
+
+def _chains(tables: Tables) -> Iterator[_Base]:
+    for table, chains in tables.items():
+        for chain in chains.values():
+            yield _Base(table, chain, chains)
+
+
+def _entry_points(
+    old: Tables, new: Tables, version: int
+) -> dict[tuple[str, ...], tuple[list[_Base], list[_Base]]]:
+    """Group the old and the new base chains that the same packets traverse in turn. Keys start with the hook.
+
+    A chain without a hook that no rule calls forms a group too, because other files or programs may call it.
+    """
+    families = IP_FAMILIES.get(version, frozenset()) | _LINK_LAYER
+    sides = [[base for base in _chains(tables) if base.table[0] in families] for tables in (old, new)]
+    bases = [base for side in sides for base in side]
+    translated = {base.chain.hook for base in bases if base.chain.translates and base.chain.rules}
+    used = {(base.table, rule.target) for base in bases for rule in base.chain.rules}
+    used.update((base.table, base.chain.name) for base in bases if base.chain.hook)
+    complete = {base.table for base in bases if base.chain.hook}
+    common = {base.key for base in sides[0]} & {base.key for base in sides[1]}
+    entries: dict[tuple[str, ...], tuple[list[_Base], list[_Base]]] = defaultdict(lambda: ([], []))
+    for index, side in enumerate(sides):
+        for base in sorted(side, key=lambda base: (base.chain.priority, -base.chain.born)):
+            table, chain, _ = base
+            if chain.hook and not chain.is_dormant:
+                # Chains before and after a translation see different packets.
+                is_late = chain.hook in translated and chain.priority > _NAT_PRIORITIES[chain.hook]
+                phase = "nat" if chain.translates else "late" if is_late else "early"
+                for device in chain.devices or ("",):
+                    entries[chain.hook, table[0] if table[0] in _LINK_LAYER else "", device, phase][
+                        index
+                    ].append(base)
+            elif base.key not in used and (base.key in common or table not in complete):
+                entries["", *table, chain.name][index].append(base)
+    return entries
+
+
+def _reachable(bases: Sequence[_Base]) -> dict[Hashable, Sequence[FirewallRule]]:
+    """Return the rules of the chains that packets can reach. Raises TooComplexError."""
+    found: dict[Hashable, Sequence[FirewallRule]] = {}
+    level = list(bases)
+    for _ in range(_MAX_NESTING):
+        waiting = {base.key: base for base in level if base.key not in found}
+        found |= {key: base.chain.rules for key, base in waiting.items()}
+        level = [
+            base._replace(chain=base.chains[rule.target])
+            for base in waiting.values()
+            for rule in base.chain.rules
+            if rule.target
+        ]
+        if not level:
+            return found
+    raise TooComplexError(f"more than {_MAX_NESTING} levels of jumps")
+
+
+def _scope(matcher: Matcher, old: Sequence[_Base], new: Sequence[_Base]) -> Packets:
+    """Return a set that contains every packet that the two versions may treat differently."""
+    before, after = _reachable(old), _reachable(new)
+    settings = [
+        [(base.key, base.chain.priority, base.chain.accepts, not base.chain.policy_text) for base in bases]
+        for bases in (old, new)
     ]
-    never_passed = sets.certain(sets.difference(matcher.possible, new.passed))
-    lost = sets.intersection(dropped, never_passed, matcher.ordinary, sets.union(*withdrawn))
-    changed = [{line: side.matched[line] for line in lines} for side, lines in ((old, removed), (new, added))]
-    unexplained = sets.difference(dropped, sets.union(*changed[0].values(), *changed[1].values()))
-    for found, lines, scope in (
-        (result.removed, changed[0], dropped),
-        (result.added, changed[1], dropped),
-        (result.unexplained, new.matched | {0: unexplained}, unexplained),
-    ):
-        for line, matched in lines.items():
-            packets = sets.intersection(scope, matched)
-            permitted = sets.intersection(packets, lost)
-            if packets and (line not in found or (permitted and not found[line].was_permitted)):
-                certain = permitted or sets.certain(packets)
-                example = matcher.describe(certain) if certain else ""
-                found[line] = DroppedTraffic(example=example, was_permitted=bool(permitted))
+    if settings[0] != settings[1]:
+        return ALL_PACKETS
+    rules = (rule for chain in (*before.values(), *after.values()) for rule in chain)
+    modified = frozenset[Field]().union(*map(modified_fields, rules))
+    if any(precedes_conntrack(base.chain) for base in old):
+        modified |= {Field.STATE}
+    # The jump to a chain that only one version reaches has changed, so the chain's own rules do not matter.
+    common = (key for key in before if key in after)
+    return matcher.sets.union(
+        *(changed_packets(matcher, before[key], after[key], modified) for key in common)
+    )
+
+
+class _Traversal:
+    """The result of sending packets through one version of a hook's base chains.
+
+    The chains in ``unstated`` have no stated policy, and therefore keep the policy that they had.
+    """
+
+    def __init__(
+        self, matcher: Matcher, bases: Sequence[_Base], scope: Packets, unstated: Collection[Hashable]
+    ) -> None:
+        self._sets, self._walk = matcher.sets, SetWalk(matcher, scope)
+        self._segments: list[Segment] = []
+        self.rules = [rule for rules in _reachable(bases).values() for rule in rules]
+        for base in bases if scope else ():
+            default = None
+            if base.key in unstated and base.chain.hook:
+                default, matcher.assumed["policy", base.key] = matcher.sets.where(("policy", base.key)), True
+            elif not base.chain.hook:
+                default = matcher.sets.where("caller")
+            self._segments.append(self._walk.pass_base(base.chain, base.chains, default))
+        self.passed = self._sets.intersection(scope, *(segment.accepted for segment in self._segments))
+
+    def steps(self, packets: Packets) -> Iterator[Step]:
+        """Yield the rules that act on some of the packets."""
+        for segment in self._segments:
+            yield from self._walk.trace(segment, packets)
+            packets = self._sets.intersection(packets, segment.accepted)
+
+    def by_line(self, packets: Packets) -> dict[int, Packets]:
+        """Return the parts of the packets that each line acts on."""
+        found = defaultdict(list)
+        for step in self.steps(packets):
+            found[step.rule.line].append(step.packets)
+        return {line: self._sets.union(*parts) for line, parts in found.items()}
+
+    def side_effects(self, scope: Packets) -> dict[tuple[bool, History, Hashable], Packets]:
+        """Return the packets of each side effect. The first part of a key is true if it records packets."""
+        found = defaultdict(list)
+        for rule, packets, history in (
+            self.steps(scope) if scope and any(map(side_effect, self.rules)) else ()
+        ):
+            if (effect := side_effect(rule)) is not None and rule.effect is not Effect.DECIDES:
+                records = rule.effect is Effect.RECORDS or not (rule.unknown_action or modified_fields(rule))
+                found[records, history, effect].append(packets)
+        return {key: self._sets.union(*parts) for key, parts in found.items()}
+
+
+class _Comparison:
+    """The packets in ``scope`` that the two versions of one hook treat differently."""
+
+    def __init__(
+        self,
+        matcher: Matcher,
+        hook: str,
+        old: Sequence[_Base],
+        new: Sequence[_Base],
+        scope: Packets,
+        exemptions: Sequence[FirewallRule],
+    ) -> None:
+        self._matcher, self._sets, self._scope, self._hook = matcher, matcher.sets, scope, hook
+        self._exemptions = exemptions
+        self._traffic = Traffic(matcher, hook)
+        sets = matcher.sets
+        unstated = {base.key for base in old if not base.chain.policy_text}
+        self._old = _Traversal(matcher, old, scope, unstated)
+        self._new = _Traversal(
+            matcher, new, scope, unstated - {base.key for base in new if base.chain.policy_text}
+        )
+        passed = [side.passed for side in (self._old, self._new)]
+        if not hook and not (old and new):  # a missing chain leaves the verdict to its caller
+            passed[bool(old)] = sets.intersection(scope, sets.where("caller"))
+        self._dropped = self._if_possible(sets.difference(*passed))
+        before, after = self._old.side_effects(scope), self._new.side_effects(scope)
+        differing: dict[bool, list[Packets]] = {False: [], True: []}
+        for key in before | after:
+            was, now = before.get(key, NO_PACKETS), after.get(key, NO_PACKETS)
+            differing[key[0]] += sets.difference(was, now), sets.difference(now, was)
+        self._recorded = self._if_possible(sets.union(*differing[True]))
+        self._modified = self._if_possible(sets.intersection(sets.union(*differing[False]), *passed))
+
+    def _if_possible(self, packets: Packets) -> Packets:
+        """Return the packets, or the empty set if none of them can exist."""
+        return packets if packets and self._sets.intersection(packets, self._traffic.possible) else NO_PACKETS
+
+    @cached_property
+    def _exempt(self) -> dict[FirewallRule, Packets]:
+        return {rule: self._matcher.matching(rule, History()) for rule in self._exemptions}
+
+    @property
+    def may_be_exempt(self) -> bool:
+        """Whether some newly dropped packets are exempt, unless a wider comparison shows otherwise."""
+        if not self._dropped or not self._exemptions or self._scope == ALL_PACKETS:
+            return False
+        return bool(self._sets.intersection(self._sets.union(*self._exempt.values()), self._dropped))
+
+    @cached_property
+    def _withdrawn(self) -> Packets:
+        """The dropped packets whose rule was removed or changed, or no longer passes any ordinary packet."""
+        sets, kept = self._sets, {rule.behaviour for rule in self._new.rules}
+        candidates = {
+            id(step.rule) for step in self._old.steps(self._dropped) if step.rule.action is not Action.DROP
+        }
+        candidates &= set(map(id, self._old.rules))  # this excludes the policies
+        found = []
+        for rule, packets, _ in self._old.steps(self._scope) if candidates else ():
+            if id(rule) in candidates and (
+                rule.behaviour not in kept
+                or (
+                    rule.action is Action.ACCEPT
+                    and rule.conditions
+                    and not sets.intersection(packets, self._new.passed, self._traffic.ordinary)
+                )
+            ):
+                found.append(packets)
+        return sets.intersection(sets.union(*found), self._dropped)
+
+    def report(self, result: TableDifference, removed: Collection[int], added: Collection[int]) -> None:
+        """Attribute the differing packets to the lines that act on them."""
+        sets = self._sets
+        result.is_exact &= not (self._modified or self._recorded)
+        differing = sets.union(self._dropped, self._modified, self._recorded)
+        if not differing:
+            return
+        explained: list[Packets] = []
+        for found, side, lines in ((result.removed, self._old, removed), (result.added, self._new, added)):
+            changed = {line: parts for line, parts in side.by_line(differing).items() if line in lines}
+            explained += changed.values()
+            self._record(found, changed)
+        if unexplained := self._if_possible(sets.difference(differing, sets.union(*explained))):
+            self._record(result.unexplained, self._new.by_line(unexplained))
+            self._record(result.unexplained, {0: unexplained})
+
+    def _record(self, found: dict[int, DroppedTraffic], lines: dict[int, Packets]) -> None:
+        """Classify the packets of each line. Many lines share one result, which is the most severe."""
+        for group in [list(lines)] if len(lines) > _MAX_EXAMPLES else [[line] for line in lines]:
+            if packets := self._if_possible(self._sets.union(*map(lines.__getitem__, group))):
+                traffic = self._classify(packets)
+                for line in group:
+                    if line not in found or traffic.severity > found[line].severity:
+                        found[line] = traffic
+
+    def _classify(self, packets: Packets) -> DroppedTraffic:
+        sets = self._sets
+        is_protected = sets.intersection(packets, self._withdrawn) or sets.intersection(
+            packets, self._recorded
+        )
+        exempt = {rule: some for rule, some in self._exempt.items() if sets.intersection(packets, some)}
+        remaining = self._if_possible(sets.difference(packets, sets.union(*exempt.values())))
+        if not remaining and not is_protected:
+            return DroppedTraffic(exemption=next(iter(exempt)))
+        dropped = sets.intersection(packets if is_protected else remaining, self._dropped)
+        # Nothing shows that any packet reaches a chain which no rule calls.
+        certain = (
+            self._if_possible(sets.certain(dropped, self._matcher.assumed)) if self._hook else NO_PACKETS
+        )
+        if not certain:
+            return DroppedTraffic(is_modified=not dropped)
+        ordinary = sets.intersection(certain, self._traffic.ordinary, self._traffic.possible)
+        was_permitted = bool(sets.intersection(ordinary, self._withdrawn))
+        example = self._traffic.describe(
+            sets.intersection(certain, self._withdrawn) if was_permitted else certain
+        )
+        return DroppedTraffic(example=example, is_ordinary=bool(ordinary), was_permitted=was_permitted)

@@ -32,7 +32,8 @@ _BUILT_IN = {
 _OUTGOING = frozenset({"OUTPUT", "POSTROUTING"})
 _INCOMING = frozenset({"PREROUTING", "INPUT"})
 _COUNTERS = re.compile(r"^\[\d+:\d+\]\s*")
-_TERMINAL = {"ACCEPT": Action.ACCEPT, "DROP": Action.DROP, "RETURN": Action.RETURN}
+_PLAIN_WORDS = re.compile(r"""(?:\s*(?:"[^"\\]*"|[^\s'"\\]+)(?!\S))*+\s*""")
+_PLAIN_WORD = re.compile(r'"([^"]*)"|(\S+)')
 
 
 class Call:
@@ -50,6 +51,8 @@ class Call:
 
         Raises UnsupportedRuleError if the real tool would reject the command.
         """
+        if self._spec.command not in {"-A", "-I", "-R", "-D"} and self._spec.has_rule:
+            raise self._error("the command takes no rule")
         match self._spec.command:
             case "-A" | "-I" | "-R":
                 self._insert_rules()
@@ -100,26 +103,26 @@ class Call:
         chain = spec.chain
         if (spec.asks_in and chain in _OUTGOING) or (spec.asks_out and chain in _INCOMING):
             raise self._error(f"the interface option is not valid in chain {chain}")
-        action, target, unsupported = spec.action, "", list(spec.unsupported)
-        if spec.target in _TERMINAL:
-            action = _TERMINAL[spec.target]
-        elif action is None:
+        if spec.table not in spec.tables:
+            raise self._error(f"target {spec.target} is not valid in table {spec.table}")
+        action, target = spec.action, ""
+        if action is None:
             target = self._chain(spec.target).name
             action = Action.GOTO if spec.goes else Action.JUMP
             if self._chains[target].hook:
                 raise self._error(f"a rule cannot jump to the built-in chain {target}")
-        if spec.table == "nat" and action is Action.DROP:
-            action = Action.UNKNOWN
-            unsupported.append(f"-t nat ... -j {spec.target}")
         return [
             FirewallRule(
                 text=self._text,
                 conditions=(*source, *destination, *spec.conditions),
+                unknown_matches=tuple(spec.unknown_matches),
                 action=action,
                 target=target,
                 mark=spec.mark,
-                unsupported=tuple(unsupported),
+                unknown_action=spec.unknown_action,
                 comment=spec.comment,
+                remarks=spec.remarks,
+                problem=spec.problem,
                 line=self._line,
             )
             for source, destination in product(spec.sources or ((),), spec.destinations or ((),))
@@ -142,7 +145,7 @@ class Call:
         chain, policy = self._chain(), self._spec.policy
         if not chain.hook or policy not in ("ACCEPT", "DROP"):
             raise self._error(f"policy {policy} is not valid for chain {chain.name}")
-        chain.accepts, chain.policy_text = policy == "ACCEPT", self._text
+        chain.accepts, chain.policy_text, chain.policy_line = policy == "ACCEPT", self._text, self._line
 
     def _remove_chains(self) -> None:
         named = (self._chain(),) if self._spec.chain else tuple(self._chains.values())
@@ -187,28 +190,67 @@ def call(tables: Tables, tool: str, arguments: tuple[str, ...], text: str, table
 
 def restore(tables: Tables, tool: str, text: str) -> None:
     """Load ``iptables-save`` output, flushing each listed table first. Raises UnsupportedRuleError."""
-    table = ""
+    loader = Restore(tables, tool)
     for line in text.splitlines():
+        loader.load(line)
+
+
+class Restore:
+    """Applies lines of ``iptables-restore`` input to tables. ``table`` applies before the first header."""
+
+    def __init__(self, tables: Tables, tool: str, table: str = "") -> None:
+        self._tables = tables
+        self._tool = tool
+        self._table = table
+
+    def load(self, line: str, number: int = 0) -> None:
+        """Apply one line. Raises UnsupportedRuleError if the real tool would reject it."""
         words = line.split()
         if not words or words[0].startswith("#") or words == ["COMMIT"]:
-            continue
+            return
         if line.startswith("*"):
-            table = words[0][1:]
-            tables.pop((FAMILIES[tool], table), None)
-            chains_of(tables, FAMILIES[tool], table, line)
+            self._table = words[0][1:]
+            self._tables.pop((FAMILIES[self._tool], self._table), None)
+            self.chains(line)
         elif line.startswith(":"):
-            _restore_chain(chains_of(tables, FAMILIES[tool], table, line), words, line)
+            self._declare(words, line, number)
         else:
             rule = _COUNTERS.sub("", line)
-            shown = f"{tool} {rule}" if table == "filter" else f"{tool} -t {table} {rule}"
-            call(tables, tool, tuple(shlex.split(rule)), shown, table)
+            option = "" if self._table == "filter" else f" -t {self._table}"
+            self.run(rule, line if words[0] == "-P" else f"{self._tool}{option} {rule}", number)
+
+    def chains(self, text: str) -> dict[str, Chain]:
+        """Return the chains of the current table. Errors quote ``text``."""
+        return chains_of(self._tables, FAMILIES[self._tool], self._table, text)
+
+    def run(self, command: str, shown: str, number: int) -> None:
+        """Apply a command, which messages quote as ``shown``."""
+        self.apply(read_spec(self._tool, _split(command, shown), shown), shown, number)
+
+    def apply(self, spec: Spec, shown: str, number: int) -> None:
+        """Apply a parsed command to the current table."""
+        if spec.table not in {"filter", self._table}:
+            raise UnsupportedRuleError(f'cannot apply "{shown}": the command names another table')
+        spec.table = self._table
+        Call(self._tables, self._tool, spec, shown, number).run()
+
+    def _declare(self, words: list[str], line: str, number: int) -> None:
+        name, policy = words[0][1:], "".join(words[1:2])
+        chain = self.chains(line).setdefault(name, Chain(name=name))
+        if policy in ("ACCEPT", "DROP") and chain.hook:
+            chain.accepts, chain.policy_text, chain.policy_line = policy == "ACCEPT", line, number
+        elif policy != "-":
+            raise UnsupportedRuleError(
+                f'cannot apply "{line}": policy {policy} is not valid for chain {name}'
+            )
+        if _COUNTERS.sub("", " ".join(words[2:])):
+            raise UnsupportedRuleError(f'cannot apply "{line}": the counters are not valid')
 
 
-def _restore_chain(chains: dict[str, Chain], words: list[str], line: str) -> None:
-    name, policy = words[0][1:], words[1] if len(words) > 1 else ""
-    if name not in chains:
-        chains[name] = Chain(name=name)
-    if policy in ("ACCEPT", "DROP") and chains[name].hook:
-        chains[name].accepts, chains[name].policy_text = policy == "ACCEPT", line
-    elif policy != "-":
-        raise UnsupportedRuleError(f'cannot apply "{line}": policy {policy} is not valid for chain {name}')
+def _split(command: str, shown: str) -> tuple[str, ...]:
+    if _PLAIN_WORDS.fullmatch(command):  # shlex would take most of the time for a large ruleset
+        return tuple(quoted or word for quoted, word in _PLAIN_WORD.findall(command))
+    try:
+        return tuple(shlex.split(command))
+    except ValueError:
+        raise UnsupportedRuleError(f'cannot parse "{shown}": a quote is not closed') from None

@@ -1,35 +1,47 @@
 """Parse the arguments of one iptables call into a command, chain, conditions and target.
 
-Options are parsed like getopt_long(3), so ``--dport=5405``, ``-p2`` and unambiguous prefixes are accepted. An
-unknown match or target is recorded and its options are skipped, so that the rest of the rule, especially its
-protocol, still applies.
+Options are parsed like getopt_long(3), so ``--dport=5405``, ``-p2`` and unambiguous prefixes are accepted.
+Every token becomes a typed value or part of an unknown match or action, so that the rest of the rule,
+especially its protocol, still applies.
 """
 
 from __future__ import annotations
 
-from dataclasses import dataclass, field
+from collections.abc import Collection, Mapping
+from dataclasses import dataclass, field, replace
 
 from multicast_harness._internal.net.protocols.firewall.conditions import (
-    AnyOf,
     Condition,
     Field,
     NameCondition,
     RangeCondition,
+    UnknownMatch,
     exactly,
 )
-from multicast_harness._internal.net.protocols.firewall.names import (
-    ICMP_TYPES,
-    ICMPV6_TYPES,
-    PROTOCOLS,
-    SERVICES,
-    addresses,
-    number,
-    number_range,
+from multicast_harness._internal.net.protocols.firewall.iptables_extensions import (
+    MATCHES,
+    NEEDS_NO_OPTION,
+    TARGETS,
+    UNKNOWN_MATCHES,
+    USER_CHAIN,
+    VALUE_PATTERNS,
+    Option,
+    flatten,
+    unknown_matches,
 )
-from multicast_harness._internal.net.protocols.firewall.packet import ICMP, ICMPV6, AddressType, State
-from multicast_harness._internal.net.protocols.firewall.rules import Action, UnsupportedRuleError
+from multicast_harness._internal.net.protocols.firewall.iptables_matches import (
+    MARK_OPTIONS,
+    match_conditions,
+    parse_mark,
+)
+from multicast_harness._internal.net.protocols.firewall.names import PROTOCOLS, masked_address, number
+from multicast_harness._internal.net.protocols.firewall.packet import ICMPV6, TCP, UDP
+from multicast_harness._internal.net.protocols.firewall.rules import (
+    Action,
+    UnknownAction,
+    UnsupportedRuleError,
+)
 
-_ALL_BITS = 0xFFFFFFFF
 _COMMANDS = {
     "--append": "-A",
     "--insert": "-I",
@@ -69,71 +81,26 @@ _GENERAL = {
 _LONG = _COMMANDS | _GENERAL
 _WITH_VALUE = frozenset("AIRDPNEFXZtpsdiomjgcWw")
 """Short options whose value may be attached without a space, as in ``-p2``."""
-_PROTOCOLS_WITH_PORTS = frozenset({6, 17, 33, 132, 136})
-
-_MATCHES = frozenset(
-    {"tcp", "udp", "udplite", "sctp", "dccp", "multiport", "addrtype", "pkttype", "state", "conntrack"}
-    | {"comment", "ttl", "hl", "length", "mark", "icmp", "icmp6", "icmpv6", "iprange"}
-)
-"""The iptables match extensions that are at least partly supported."""
-_OPTIONS: dict[str, tuple[str, ...]] = {
-    "--sport": ("tcp", "udp", "udplite", "sctp", "dccp"),
-    "--dport": ("tcp", "udp", "udplite", "sctp", "dccp"),
-    "--sports": ("multiport",),
-    "--dports": ("multiport",),
-    "--ports": ("multiport",),
-    "--src-type": ("addrtype",),
-    "--dst-type": ("addrtype",),
-    "--pkt-type": ("pkttype",),
-    "--state": ("state",),
-    "--ctstate": ("conntrack",),
-    "--comment": ("comment",),
-    "--ttl-eq": ("ttl",),
-    "--ttl-lt": ("ttl",),
-    "--ttl-gt": ("ttl",),
-    "--hl-eq": ("hl",),
-    "--hl-lt": ("hl",),
-    "--hl-gt": ("hl",),
-    "--length": ("length",),
-    "--mark": ("mark",),
-    "--icmp-type": ("icmp",),
-    "--icmpv6-type": ("icmp6", "icmpv6"),
-    "--src-range": ("iprange",),
-    "--dst-range": ("iprange",),
+_IMPLICIT = {PROTOCOLS[name]: name for name in ("tcp", "udp", "dccp", "sctp", "udplite", "icmp", "esp", "ah")}
+"""The match extension that each protocol loads."""
+_IMPLICIT[ICMPV6] = "icmp6"
+_NEEDED_PROTOCOLS = {name: {protocol} for protocol, name in _IMPLICIT.items()}
+_NEEDED_PROTOCOLS |= {"icmpv6": {ICMPV6}, "multiport": {TCP, UDP, 33, 132, 136}, "tcpmss": {TCP}}
+_ONLY_VERSION = {"icmp": 4, "ttl": 4, "icmp6": 6, "icmpv6": 6, "hl": 6, "rt": 6, "frag": 6}
+_RULE_OPTIONS = {
+    "-p": "-p",
+    "-s": "-s",
+    "-d": "-d",
+    "-i": "-i",
+    "-o": "-o",
+    "-f": "-f",
+    "-j": "-j",
+    "-g": "-j",
 }
-"""Maps each iptables match option to the match extensions that provide the option."""
-_ALIASES = {
-    "--source-port": "--sport",
-    "--destination-port": "--dport",
-    "--source-ports": "--sports",
-    "--destination-ports": "--dports",
-}
-_TCP_OPTIONS = {"--tcp-flags": 2, "--syn": 0, "--tcp-option": 1}
-"""The number of arguments that each iptables TCP option takes.
-
-These options are skipped, because simulated networks carry no TCP.
-"""
-_TARGETS = {
-    "REJECT": Action.DROP,
-    "LOG": Action.NOTHING,
-    "NFLOG": Action.NOTHING,
-    "ULOG": Action.NOTHING,
-    "AUDIT": Action.NOTHING,
-    "TRACE": Action.NOTHING,
-    "NOTRACK": Action.NO_TRACKING,
-}
-_OTHER_TARGETS = frozenset(
-    {"CHECKSUM", "CLASSIFY", "CLUSTERIP", "CONNMARK", "CONNSECMARK", "DNAT", "DNPT", "DSCP", "ECN", "HL"}
-    | {"HMARK", "IDLETIMER", "LED", "MASQUERADE", "NETMAP", "NFQUEUE", "QUEUE", "RATEEST", "REDIRECT"}
-    | {"SECMARK", "SET", "SNAT", "SNPT", "SYNPROXY", "TCPMSS", "TCPOPTSTRIP", "TEE", "TOS", "TPROXY", "TTL"}
-)
-"""Built-in targets that cannot be evaluated and must not be mistaken for user-defined chains."""
-_TARGET_OPTIONS = ("--reject-with", "--log-", "--nflog-", "--ulog-", "--type", "--save", "--restore")
-"""Prefixes of target options that do not affect what happens to the packet."""
-_MARKS = ("--set-mark", "--set-xmark", "--or-mark", "--and-mark", "--xor-mark")
-_KINDS = {kind.value for kind in AddressType} | {"anycast", "blackhole", "unreachable", "prohibit", "throw"}
-_LINK_TYPES = {"unicast": "host", "broadcast": "broadcast", "multicast": "multicast"}
-_STATES = {state.value for state in State}
+"""The options that a rule may have only once. -g counts as -j."""
+_NEGATABLE = frozenset({"-p", "-s", "-d", "-i", "-o", "-f"})
+_PROTOCOL_NAMES = PROTOCOLS | {"all": 0}
+_MAX_INTERFACE_NAME = 15
 
 
 @dataclass(slots=True, kw_only=True)
@@ -153,12 +120,19 @@ class Spec:
     action: Action | None = Action.NOTHING
     """The action that the target of an iptables rule performs.
 
-    The value is None if the target is a chain, ACCEPT, DROP or RETURN.
+    The value is None if the target is a chain.
     """
     goes: bool = False
     mark: tuple[int, int] = (0, 0)
-    unsupported: list[str] = field(default_factory=list)
+    tables: frozenset[str] = USER_CHAIN.tables
+    """The tables in which the target is valid."""
+    unknown_matches: list[UnknownMatch] = field(default_factory=list)
+    unknown_action: UnknownAction | None = None
     comment: str = ""
+    remarks: tuple[str, ...] = ()
+    has_rule: bool = False
+    problem: str = ""
+    """The reason why the real iptables may reject the command, although the command can be applied."""
     asks_in: bool = False
     asks_out: bool = False
     wrong: str = ""
@@ -175,6 +149,15 @@ def read_spec(tool: str, arguments: tuple[str, ...], text: str) -> Spec:
     return _Reader(tool, arguments, text).read()
 
 
+@dataclass(slots=True)
+class _Extension:
+    """A match or target of a rule. If ``known`` is None, all tokens that follow it are its options."""
+
+    name: str
+    known: Mapping[str, int] | None
+    options: list[Option] = field(default_factory=list)
+
+
 class _Reader:
     def __init__(self, tool: str, arguments: tuple[str, ...], text: str) -> None:
         self._version = 6 if tool == "ip6tables" else 4
@@ -182,26 +165,31 @@ class _Reader:
         self._text = text
         self._spec = Spec()
         self._basic: dict[str, Condition] = {}
-        self._loaded: list[str] = []
+        self._given: set[str] = set()
+        self._extensions: list[_Extension] = []
+        self._target: _Extension | None = None
         self._negated = False
-        self._skipping = False
-        """Whether the parser is skipping the options of an unknown match or target."""
         self._protocol: int | None = None
 
     def read(self) -> Spec:
         while self._words:
             word = self._words.pop(0)
             if word == "!":
+                if self._negated or not self._words:
+                    self._reject('"!" must precede an option')
                 self._negated = True
                 continue
             if word.startswith("--") and len(word) > 2:
                 self._long(word)
             elif word.startswith("-") and len(word) > 1:
                 self._short(word)
-            elif not self._skipping:
+            elif not self._store_unchecked(word):
                 raise self._error(f'unexpected argument "{word}"')
             self._negated = False
-        self._spec.conditions[:0] = (self._basic[key] for key in sorted(self._basic))
+        self._spec.conditions += (self._basic[key] for key in sorted(self._basic))
+        for extension in self._extensions:
+            (self._finish_target if extension is self._target else self._finish_match)(extension)
+        self._spec.has_rule = bool(self._given or self._extensions)
         return self._spec
 
     # --- tokens ---------------------------------------------------------------------------------------------
@@ -229,36 +217,58 @@ class _Reader:
         name, equals, value = word.partition("=")
         if equals:
             self._words.insert(0, value)
-        known = dict(_LONG) | {option: option for option in _OPTIONS if self._is_available(option)}
-        known |= {alias: option for alias, option in _ALIASES.items() if self._is_available(option)}
-        found = (
-            {known[name]}
-            if name in known
-            else {option for key, option in known.items() if key.startswith(name)}
-        )
-        if len(found) == 1:
-            (option,) = found
-            (self._match if option.startswith("--") else self._general)(option)
-        elif self._protocol == PROTOCOLS["tcp"] and name in _TCP_OPTIONS:
-            for _ in range(_TCP_OPTIONS[name]):
-                self._value(name)
-        elif self._spec.target in ("MARK", "CT") and self._option_of_target(name):
+        if name in _LONG:
+            self._general(_LONG[name])
+            return
+        for extension in reversed(self._extensions):
+            if option := _complete(name, extension.known or ()):
+                self._take_option(extension, option)
+                return
+        implicit = _IMPLICIT.get(self._protocol or 0, "")
+        if option := _complete(name, MATCHES.get(implicit) or UNKNOWN_MATCHES.get(implicit, ())):
+            self._take_option(self._load(implicit), option)
+        elif self._store_unchecked(name):
             pass
-        elif self._spec.target and name.startswith(_TARGET_OPTIONS):
-            self._optional()
-        elif not self._skipping:
-            self._spec.unsupported.append(name)
-            self._skipping = True
+        elif option := _complete(name, _LONG):
+            self._general(_LONG[option])
+        else:
+            self._extensions.append(_Extension(name, None, [Option(name, negated=self._negated)]))
 
-    def _is_available(self, option: str) -> bool:
-        return any(match in self._loaded for match in _OPTIONS[option])
+    def _store_unchecked(self, word: str) -> bool:
+        """Add a token to the last extension if its options are unknown, and return whether they are."""
+        if not self._extensions or self._extensions[-1].known is not None:
+            return False
+        self._extensions[-1].options.append(Option(word, negated=self._negated))
+        return True
+
+    def _take_option(self, extension: _Extension, name: str) -> None:
+        assert extension.known is not None
+        values = tuple(self._value(name) for _ in range(extension.known[name]))
+        if extension.name != "policy" and any(option.name == name for option in extension.options):
+            self._reject(f"option {name} is specified twice")
+        if name in VALUE_PATTERNS and not VALUE_PATTERNS[name].fullmatch(values[0]):
+            self._doubt(f"{name} {values[0]}")
+        if self._negated and (extension is self._target or extension.name in {"comment", "limit"}):
+            self._reject(f"option {name} cannot be negated")
+        extension.options.append(Option(name, values, self._negated))
+
+    def _doubt(self, name: str) -> None:
+        self._spec.problem = self._spec.problem or f'"{name}" is not recognised'
+
+    def _unrecognised(self, name: str, *tokens: str, negated: bool = False) -> None:
+        """Record tokens that may be invalid as an unknown match."""
+        self._spec.unknown_matches.append(UnknownMatch(name=name, tokens=(name, *tokens), negated=negated))
+        self._doubt(name)
 
     # --- options of every rule ------------------------------------------------------------------------------
 
     def _general(self, option: str) -> None:
-        if option in _COMMANDS.values():
-            self._command(option)
-            return
+        if self._negated and option not in _NEGATABLE:
+            self._reject(f"option {option} cannot be negated")
+        if option in _RULE_OPTIONS:
+            if _RULE_OPTIONS[option] in self._given:
+                self._reject(f"option {option} is specified twice")
+            self._given.add(_RULE_OPTIONS[option])
         match option:
             case "-t":
                 self._spec.table = self._value(option)
@@ -269,23 +279,28 @@ class _Reader:
             case "-i" | "-o":
                 self._take_interface(option, self._value(option))
             case "-m":
-                self._take_match(self._value(option))
+                self._load(self._value(option))
             case "-j" | "-g":
                 self._take_target(option, self._value(option))
-            case "-c":
-                self._value(option)
-                self._value(option)
+            case "-f" if self._version == 4:
+                fragment = UnknownMatch(name="-f", tokens=("-f",), negated=self._negated, usual=False)
+                self._spec.unknown_matches.append(fragment)
             case _:
                 self._take_other(option)
 
     def _take_other(self, option: str) -> None:
-        if option in ("-w", "-W"):
+        if option in _COMMANDS.values():
+            self._command(option)
+        elif option == "-c":
+            if not (self._value(option) + self._value(option)).isdecimal():
+                self._reject("the counters are not valid")
+        elif option in ("-w", "-W"):
             if self._words and self._words[0].isdigit():
                 self._words.pop(0)
         elif option in ("-4", "-6") and option != f"-{self._version}":
             raise UnsupportedRuleError(f'cannot evaluate "{option}" in "{self._text}"')
         elif option not in ("-v", "-n", "-x", "-4", "-6"):
-            self._spec.unsupported.append(option)
+            self._unrecognised(option, negated=self._negated)
 
     def _command(self, option: str) -> None:
         spec = self._spec
@@ -298,213 +313,151 @@ class _Reader:
             spec.chain = self._value(option)
         if option in ("-P", "-E"):
             spec.policy = self._value(option)
-        elif option in ("-I", "-R", "-D") and self._words and self._words[0].isdigit():
-            spec.number = int(self._words.pop(0))
+        elif option in ("-I", "-R", "-D") and self._words and self._words[0].isdecimal():
+            spec.number = int(self._words.pop(0)[:10])
+            if not spec.number:
+                raise self._error("rule numbers start at 1")
 
     def _take_protocol(self, word: str) -> None:
         try:
-            wanted = number(word, PROTOCOLS | {"all": 0}, 255)
+            wanted = number(word, _PROTOCOL_NAMES, 255)
         except ValueError:
-            self._spec.unsupported.append(f"-p {word}")
+            self._unrecognised(f"-p {word}", negated=self._negated)
             return
         if wanted:
             self._basic["p"] = exactly(Field.PROTOCOL, wanted, negated=self._negated)
+        elif self._negated:
+            self._reject("the rule would never match a protocol")
         if not self._negated:
             self._protocol = wanted
-            self._loaded.extend(name for name, value in PROTOCOLS.items() if value == wanted)
-            self._loaded.extend(("icmp6",) if wanted == ICMPV6 else ())
 
     def _take_addresses(self, option: str, word: str) -> None:
         match_field = Field.SOURCE if option == "-s" else Field.DESTINATION
-        words = word.split(",")
-        if self._negated and len(words) > 1:
+        if self._negated and "," in word:
             self._reject(f'"!" cannot be used with multiple addresses ({word})')
-        try:
-            found = tuple(
-                (addresses(match_field, [address], self._version, negated=self._negated),)
-                for address in words
+        found = []
+        for address in word.split(","):
+            try:
+                first, ignored = masked_address(address, self._version)
+            except ValueError:
+                self._unrecognised(f"{option} {address}", word, negated=self._negated)
+                return
+            is_prefix = not ignored & (ignored + 1)
+            ranges, bits = (((first, first | ignored),), -1) if is_prefix else (((first, first),), ~ignored)
+            found.append(
+                (RangeCondition(field=match_field, ranges=ranges, negated=self._negated, bits=bits),)
             )
-        except ValueError as error:
-            self._spec.unsupported.append(f"{option} {error}")
-            return
         if option == "-s":
-            self._spec.sources = found
+            self._spec.sources = tuple(found)
         else:
-            self._spec.destinations = found
+            self._spec.destinations = tuple(found)
 
     def _take_interface(self, option: str, word: str) -> None:
+        self._spec.asks_in |= option == "-i"
+        self._spec.asks_out |= option == "-o"
+        if not 0 < len(word) <= _MAX_INTERFACE_NAME or "*" in word:  # only "+" is a wildcard
+            self._unrecognised(f"{option} {word}", negated=self._negated)
+            return
         match_field = Field.IN_INTERFACE if option == "-i" else Field.OUT_INTERFACE
         name = word[:-1] + "*" if word.endswith("+") else word
         self._basic[option[1]] = NameCondition(field=match_field, names=(name,), negated=self._negated)
-        self._spec.asks_in |= option == "-i"
-        self._spec.asks_out |= option == "-o"
 
-    def _take_match(self, name: str) -> None:
-        self._skipping = name not in _MATCHES
-        if self._skipping:
-            self._spec.unsupported.append(f"-m {name}")
-            return
-        if name == "multiport" and self._protocol not in _PROTOCOLS_WITH_PORTS:
-            self._reject("-m multiport requires a preceding -p udp or -p tcp")
-        self._loaded.append(name)
+    # --- extensions -----------------------------------------------------------------------------------------
+
+    def _load(self, name: str) -> _Extension:
+        known = MATCHES.get(name) or UNKNOWN_MATCHES.get(name)
+        self._extensions.append(_Extension(name, known))
+        return self._extensions[-1]
 
     def _take_target(self, option: str, name: str) -> None:
-        spec = self._spec
-        spec.target, spec.goes = name, option == "-g"
-        self._skipping = name in _OTHER_TARGETS
-        if name in _OTHER_TARGETS or name in ("MARK", "CT"):
-            spec.action = Action.UNKNOWN
-            spec.unsupported.extend((f"-j {name}",) if name in _OTHER_TARGETS else ())
-        else:
-            spec.action = _TARGETS.get(name)
+        self._spec.target, self._spec.goes = name, option == "-g"
+        if option == "-g" and name in TARGETS:
+            self._reject(f"{name} is not a chain")
+        self._target = _Extension(name, TARGETS.get(name, USER_CHAIN).options)
+        self._extensions.append(self._target)
 
-    def _option_of_target(self, name: str) -> bool:
-        spec = self._spec
-        if spec.target == "CT" and name == "--notrack":
-            spec.action = Action.NO_TRACKING
-            return True
-        if spec.target == "MARK" and name in _MARKS:
+    def _finish_match(self, extension: _Extension) -> None:
+        name, options, spec = extension.name, extension.options, self._spec
+        if extension.known is None or _ONLY_VERSION.get(name, self._version) != self._version:
+            self._unrecognised(name if name.startswith("--") else f"-m {name}", *flatten(options))
+            return
+        if self._protocol not in _NEEDED_PROTOCOLS.get(name, {self._protocol}):
+            self._reject(f"-m {name} requires -p with a matching protocol")
+        if not options and name not in NEEDS_NO_OPTION:
+            self._doubt(f"-m {name}")
+        if name == "multiport" and len(options) > 1:
+            self._reject("-m multiport takes only one option")
+        if name in UNKNOWN_MATCHES:
             try:
-                spec.mark = _parse_mark(name, self._value(name))
-            except ValueError:
-                return False
-            spec.action = Action.SET_MARK
-            return True
-        return False
+                spec.unknown_matches += unknown_matches(name, options)
+            except ValueError as error:
+                self._unrecognised(f"-m {name} {error}", *flatten(options))
+        elif name == "addrtype" and any(not option.values for option in options):
+            # --limit-iface-in and --limit-iface-out change the meaning of the other options.
+            spec.unknown_matches.append(UnknownMatch(name="--limit-iface", tokens=flatten(options)))
+        elif name == "comment":
+            spec.comment += "".join(flatten(options)[1:])
+        else:
+            for option in options:
+                self._add_conditions(option)
 
-    # --- options of matches ---------------------------------------------------------------------------------
-
-    def _match(self, option: str) -> None:
-        if self._has_ports(option) and self._protocol not in _PROTOCOLS_WITH_PORTS:
-            self._reject(f"option {option} requires -p udp or -p tcp")
-        value = self._value(option)
+    def _add_conditions(self, option: Option) -> None:
         try:
-            self._spec.conditions.extend(self._conditions(option, value))
+            conditions = match_conditions(option, self._version)
         except ValueError:
-            self._spec.unsupported.append(f"{option} {value}")
+            self._unrecognised(" ".join((option.name, *option.values)), negated=option.negated)
+            return
+        if conditions is None:
+            match = UnknownMatch(name=option.name, tokens=(option.name, *option.values))
+            self._spec.unknown_matches.append(replace(match, negated=option.negated))
+        else:
+            self._spec.conditions += conditions
 
-    @staticmethod
-    def _has_ports(option: str) -> bool:
-        return option in ("--sport", "--dport", "--sports", "--dports", "--ports")
-
-    def _conditions(self, option: str, value: str) -> tuple[Condition, ...]:
-        if option == "--comment":
-            self._spec.comment = value
-            return ()
-        if option in ("--icmp-type", "--icmpv6-type"):
-            return self._message_types(option, value)
-        return (self._condition(option, value),)
-
-    def _condition(self, option: str, value: str) -> Condition:
-        match option:
-            case "--src-type" | "--dst-type":
-                return self._kinds(option, value)
-            case "--pkt-type":
-                return self._named(Field.LINK_TYPE, (_LINK_TYPES[_one_of(value, _LINK_TYPES)],))
-            case "--state" | "--ctstate":
-                return self._states(option, value)
-            case "--src-range" | "--dst-range":
-                match_field = Field.SOURCE if option == "--src-range" else Field.DESTINATION
-                return addresses(match_field, [value], self._version, negated=self._negated)
-            case _:
-                return self._ports(option, value) if self._has_ports(option) else self._numbers(option, value)
-
-    def _named(self, match_field: Field, names: tuple[str, ...]) -> NameCondition:
-        return NameCondition(field=match_field, names=names, negated=self._negated)
-
-    def _states(self, option: str, value: str) -> Condition:
-        """Parse a list of connection tracking states.
-
-        ``--ctstate`` also accepts DNAT and SNAT as alternatives to the ordinary states (xt_conntrack.c).
-        """
-        words = value.split(",")
-        translated = tuple(word.lower() for word in words if word.upper() in ("DNAT", "SNAT"))
-        if option == "--state" or self._negated or not translated:
-            return self._named(Field.STATE, tuple(_one_of(word, _STATES) for word in words))
-        states = tuple(_one_of(word, _STATES) for word in words if word.lower() not in translated)
-        options = (
-            (NameCondition(field=Field.STATE, names=states),),
-            (NameCondition(field=Field.TRANSLATED, names=translated),),
-        )
-        return AnyOf(options=options)
-
-    def _ports(self, option: str, value: str) -> Condition:
-        words = value.split(",") if option.endswith("s") else [value]
-        ranges = tuple(number_range(word, ":", SERVICES, 0xFFFF) for word in words)
-        if option == "--ports":
-            both = (Field.SOURCE_PORT, Field.DESTINATION_PORT)
-            either = tuple((RangeCondition(field=match_field, ranges=ranges),) for match_field in both)
-            return AnyOf(options=either, negated=self._negated)
-        match_field = Field.SOURCE_PORT if option.startswith("--s") else Field.DESTINATION_PORT
-        return RangeCondition(field=match_field, ranges=ranges, negated=self._negated)
-
-    def _mark_condition(self, value: str) -> RangeCondition:
-        word, _, mask = value.partition("/")
-        bits = number(mask, {}, _ALL_BITS) if mask else _ALL_BITS
-        wanted = number(word, {}, _ALL_BITS)
-        return RangeCondition(field=Field.MARK, ranges=((wanted, wanted),), negated=self._negated, bits=bits)
-
-    def _kinds(self, option: str, value: str) -> Condition:
-        """Parse an addrtype match. For IPv6, all listed types must match (xt_addrtype.c, match_type6)."""
-        match_field = Field.SOURCE_KIND if option == "--src-type" else Field.DESTINATION_KIND
-        names = tuple(_one_of(word, _KINDS) for word in value.split(","))
-        if self._version == 4:
-            return self._named(match_field, names)
-        if not set(names) <= {"unspec", "unicast", "local", "multicast"}:
-            raise ValueError(value)
-        alternatives = ((name, "local") if name == "unicast" else (name,) for name in names)
-        return AnyOf(
-            options=(tuple(NameCondition(field=match_field, names=accepted) for accepted in alternatives),),
-            negated=self._negated,
-        )
-
-    def _message_types(self, option: str, value: str) -> tuple[Condition, ...]:
-        icmp = option == "--icmp-type"
-        if self._protocol != (ICMP if icmp else ICMPV6):
-            self._reject(f"option {option} requires -p with the matching ICMP protocol")
-        if value == "any":
-            return ()
-        word, slash, code = value.partition("/")
-        kind = number(word, ICMP_TYPES if icmp else ICMPV6_TYPES, 255)
-        conditions = [exactly(Field.MESSAGE_TYPE, kind)]
-        if slash:
-            conditions.append(exactly(Field.MESSAGE_CODE, number(code, {}, 255)))
-        if self._negated:
-            return (AnyOf(options=(tuple(conditions),), negated=True),)
-        return tuple(conditions)
-
-    def _numbers(self, option: str, value: str) -> Condition:
-        name, _, how = option[2:].partition("-")
-        if name == "length":
-            return RangeCondition(
-                field=Field.LENGTH, ranges=(number_range(value, ":", {}, 0xFFFF),), negated=self._negated
+    def _finish_target(self, extension: _Extension) -> None:
+        spec, target, tokens = self._spec, TARGETS.get(extension.name), flatten(extension.options)
+        if target is None:
+            spec.action = None
+            return
+        spec.action, spec.tables = target.action, target.tables
+        if target.action is not Action.UNKNOWN:
+            spec.remarks = (extension.name, *tokens)
+            if "--reject-with" in tokens:
+                self._check_rejection(tokens[-1])
+        elif (extension.name, *tokens) == ("CT", "--notrack"):
+            spec.action = Action.NO_TRACKING
+        elif extension.name == "MARK" and (mark := _mark(tokens)) is not None:
+            spec.action, spec.mark = Action.SET_MARK, mark
+        else:
+            spec.unknown_action = UnknownAction(
+                name=f"-j {extension.name}",
+                tokens=tokens,
+                effect=target.effect,
+                fields=target.fields,
+                source=_new_source(tokens) if extension.name == "SNAT" else "",
             )
-        if name == "mark":
-            return self._mark_condition(value)
-        hops = number(value, {}, 255)
-        low, high = {"eq": (hops, hops), "lt": (0, hops - 1), "gt": (hops + 1, 255)}[how]
-        return RangeCondition(field=Field.HOPS, ranges=((low, high),), negated=self._negated)
+
+    def _check_rejection(self, reply: str) -> None:
+        if reply.startswith("tcp") and self._protocol != TCP:
+            self._reject(f"--reject-with {reply} requires -p tcp")
+        elif reply.startswith("icmp-" if self._version == 6 else "icmp6-"):
+            self._reject(f"--reject-with {reply} is not valid for IPv{self._version}")
 
 
-def _parse_mark(option: str, word: str) -> tuple[int, int]:
-    """Return the value and mask for ``Action.SET_MARK``, as ``iptables -S`` prints them for --set-xmark."""
-    first, _, second = word.partition("/")
-    value = number(first, {}, _ALL_BITS)
-    bits = number(second, {}, _ALL_BITS) if second else _ALL_BITS
-    match option:
-        case "--set-mark":
-            return value, value | bits
-        case "--or-mark":
-            return value, value
-        case "--and-mark":
-            return 0, ~value & _ALL_BITS
-        case "--xor-mark":
-            return value, 0
-        case _:
-            return value, bits
+def _complete(prefix: str, options: Collection[str]) -> str:
+    """Return the option that a name or an unambiguous prefix denotes, or an empty string."""
+    if prefix in options:
+        return prefix
+    found = [option for option in options if option.startswith(prefix)]
+    return found[0] if len(found) == 1 else ""
 
 
-def _one_of(word: str, words: set[str] | dict[str, str]) -> str:
-    if word.lower() not in words:
-        raise ValueError(word)
-    return word.lower()
+def _mark(tokens: tuple[str, ...]) -> tuple[int, int] | None:
+    try:
+        return parse_mark(*tokens) if len(tokens) == 2 and tokens[0] in MARK_OPTIONS else None
+    except ValueError:
+        return None
+
+
+def _new_source(tokens: tuple[str, ...]) -> str:
+    """Return the IPv4 address in the options of SNAT, without its ports."""
+    return tokens[1].partition(":")[0] if len(tokens) > 1 and "--to-source".startswith(tokens[0]) else ""

@@ -2,12 +2,14 @@
 
 from __future__ import annotations
 
-from collections.abc import Sequence
+from collections.abc import Iterator, Sequence
 from typing import TYPE_CHECKING
 
 from multicast_harness._internal.net.protocols.firewall import iptables
 from multicast_harness._internal.net.protocols.firewall.nft import Nft
+from multicast_harness._internal.net.protocols.firewall.nft_statements import expand_variables
 from multicast_harness._internal.net.protocols.firewall.rules import (
+    IP_FAMILIES,
     Ruleset,
     Tables,
     UnsupportedRuleError,
@@ -27,7 +29,10 @@ def load_ruleset(commands: Sequence[Command]) -> tuple[Ruleset, tuple[str, ...]]
     found: dict[str, None] = {}
     nft = Nft(tables)
     try:
-        nft.gather([command.text for command in commands if command.tool == "nft"])
+        scripts = [command.text for command in commands if command.tool == "nft"]
+        for name in (name for script in scripts for name in expand_variables(script).undefined[:1]):
+            found[f'cannot parse the nft ruleset: variable "{name}" is not defined'] = None
+        nft.gather(scripts)
     except UnsupportedRuleError as error:
         found[str(error)] = None
     for command in commands:
@@ -35,9 +40,21 @@ def load_ruleset(commands: Sequence[Command]) -> tuple[Ruleset, tuple[str, ...]]
             _run(tables, nft, command)
         except UnsupportedRuleError as error:
             found[str(error)] = None
+    found |= dict.fromkeys(_link_layer_filters(tables))
     for rule in loops(tables):
         found[f'cannot apply "{rule.text}": the jump creates a loop'] = None
     return Ruleset(tables), tuple(found)
+
+
+def _link_layer_filters(tables: Tables) -> Iterator[str]:
+    """Yield an error for each table or chain that filters frames below the IP layer."""
+    for (family, table), chains in tables.items():
+        if family not in IP_FAMILIES[4] | IP_FAMILIES[6]:
+            yield f'cannot evaluate "table {family}" in "nft add table {family} {table}"'
+            continue
+        for chain in chains.values():
+            if chain.devices:
+                yield f'cannot evaluate "hook {chain.hook}" in "nft add chain {family} {table} {chain.name}"'
 
 
 def _run(tables: Tables, nft: Nft, command: Command) -> None:

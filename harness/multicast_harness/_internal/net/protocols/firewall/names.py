@@ -7,7 +7,10 @@ with the offending token.
 
 from __future__ import annotations
 
-from ipaddress import IPv4Network, IPv6Network
+import re
+from collections.abc import Iterable
+from ipaddress import IPv4Address, IPv6Address
+from itertools import product
 
 from multicast_harness._internal.net.protocols.firewall.conditions import Field, RangeCondition
 
@@ -15,38 +18,71 @@ PROTOCOLS = {
     "hopopt": 0,
     "icmp": 1,
     "igmp": 2,
+    "ipencap": 4,
     "tcp": 6,
     "udp": 17,
     "dccp": 33,
+    "ipv6": 41,
+    "ipv6-route": 43,
+    "ipv6-frag": 44,
     "gre": 47,
     "esp": 50,
     "ah": 51,
     "icmpv6": 58,
     "ipv6-icmp": 58,
+    "ipv6-nonxt": 59,
+    "ipv6-opts": 60,
     "ospf": 89,
     "pim": 103,
     "vrrp": 112,
+    "l2tp": 115,
     "sctp": 132,
     "udplite": 136,
 }
 SERVICES = {
+    "ftp": 21,
     "ssh": 22,
+    "telnet": 23,
+    "smtp": 25,
     "domain": 53,
     "bootps": 67,
     "bootpc": 68,
     "tftp": 69,
     "http": 80,
+    "kerberos": 88,
+    "pop3": 110,
     "sunrpc": 111,
     "ntp": 123,
     "netbios-ns": 137,
     "netbios-dgm": 138,
+    "netbios-ssn": 139,
+    "imap": 143,
+    "imap2": 143,
     "snmp": 161,
     "snmp-trap": 162,
+    "bgp": 179,
+    "ldap": 389,
     "https": 443,
+    "microsoft-ds": 445,
+    "submissions": 465,
+    "isakmp": 500,
     "syslog": 514,
     "dhcpv6-client": 546,
     "dhcpv6-server": 547,
+    "submission": 587,
+    "ipp": 631,
+    "ldaps": 636,
+    "rsync": 873,
+    "imaps": 993,
+    "pop3s": 995,
+    "openvpn": 1194,
+    "nfs": 2049,
+    "iscsi-target": 3260,
+    "mysql": 3306,
+    "ipsec-nat-t": 4500,
     "mdns": 5353,
+    "postgresql": 5432,
+    "http-alt": 8080,
 }
 ICMP_TYPES = {
     "echo-reply": 0,
@@ -111,6 +147,13 @@ IGMP_TYPES = {
     "leave-group": 0x17,
     "membership-report-v3": 0x22,
 }
+TCP_FLAGS = {"fin": 1, "syn": 2, "rst": 4, "psh": 8, "ack": 16, "urg": 32, "ecn": 64, "cwr": 128}
+_DSCP_CLASSES = {"be": 0, "ef": 46} | {f"cs{level}": level * 8 for level in range(8)}
+_DSCP_CLASSES |= {
+    f"af{level}{drop}": level * 8 + drop * 2 for level, drop in product((1, 2, 3, 4), (1, 2, 3))
+}
+_MAC = re.compile(r"[\da-fA-F]{1,2}(?::[\da-fA-F]{1,2}){5}")
+_NUMBER = re.compile(r"0[xX][\da-fA-F]{1,32}|(?P<octal>0[0-7]{1,40})|0|[1-9][0-9]{0,39}")
 
 
 def number(word: str, names: dict[str, int], limit: int) -> int:
@@ -118,11 +161,9 @@ def number(word: str, names: dict[str, int], limit: int) -> int:
     found = names.get(word.lower())
     if found is not None:
         return found
-    try:
-        value = int(word, 0 if word[:2].lower() == "0x" else 10)
-    except ValueError:
-        raise ValueError(word) from None
-    if not 0 <= value <= limit:
+    # Both tools read a number with a leading zero as octal.
+    match = _NUMBER.fullmatch(word)
+    if match is None or (value := int(word, 8 if match["octal"] else 0)) > limit:
         raise ValueError(word)
     return value
 
@@ -147,15 +188,43 @@ def address_range(word: str, version: int) -> tuple[int, int]:
         if ends[0] > ends[1]:
             raise ValueError(word)
         return ends
+    first, host_bits = masked_address(word, version)
+    if host_bits & (host_bits + 1):
+        raise ValueError(word)
+    return first, first | host_bits
+
+
+def masked_address(word: str, version: int) -> tuple[int, int]:
+    """Parse an address with an optional prefix length or netmask, which need not be contiguous.
+
+    Return the first address and the bits that the mask ignores.
+    """
     address, slash, mask = word.partition("/")
-    if version == 4 and address.replace(".", "").isdigit():
-        address = ".".join((address.split(".") + ["0"] * 3)[:4]) if slash else address
+    parse, size = (IPv4Address, 32) if version == 4 else (IPv6Address, 128)
+    if version == 4 and slash:
+        address = ".".join((address.split(".") + ["0"] * 3)[: max(4, address.count(".") + 1)])
     try:
-        text = f"{address}{slash}{mask}"
-        network = IPv4Network(text, strict=False) if version == 4 else IPv6Network(text, strict=False)
+        if mask.isdecimal() or not slash:
+            host_bits = (1 << size - int(mask or size)) - 1
+        else:
+            host_bits = int(parse(mask)) ^ (1 << size) - 1
+        return int(parse(address)) & ~host_bits, host_bits
     except ValueError:
         raise ValueError(word) from None
-    return int(network.network_address), int(network.broadcast_address)
+
+
+def header_condition(asked: Field, words: Iterable[str]) -> RangeCondition:
+    """Return a condition that matches the given DSCP values or source MAC addresses."""
+    ranges = []
+    for word in words:
+        if asked is Field.DSCP:
+            ranges.append(number_range(word, "-", _DSCP_CLASSES, 63))
+        elif _MAC.fullmatch(word):
+            value = int.from_bytes(int(octet, 16) for octet in word.split(":"))
+            ranges.append((value, value))
+        else:
+            raise ValueError(word)
+    return RangeCondition(field=asked, ranges=tuple(ranges))
 
 
 def addresses(asked: Field, words: list[str], version: int, *, negated: bool = False) -> RangeCondition:

@@ -1,28 +1,43 @@
 """Apply nft statements to a host's firewall tables, which are shared with iptables.
 
 The behaviour follows nft(8) 1.0.6. Named sets are collected from all scripts before any rule is parsed, so
-each rule uses the final contents of its sets. The arp and bridge families are rejected because a host's IP
-packets never pass through them. The netdev family is rejected because it acts before any program can capture
-the packets.
+each rule uses the final contents of its sets.
 """
 
 from __future__ import annotations
 
+import re
 from collections.abc import Sequence
-from itertools import takewhile
+from itertools import pairwise
 
-from multicast_harness._internal.net.protocols.firewall.nft_rules import Sets, read_rule
+from multicast_harness._internal.net.protocols.firewall.nft_rules import read_rule
+from multicast_harness._internal.net.protocols.firewall.nft_sets import NamedSet, Sets, split_elements
 from multicast_harness._internal.net.protocols.firewall.nft_statements import (
     Statement,
     join_tokens,
+    properties_of,
     statements,
+    unquoted,
 )
-from multicast_harness._internal.net.protocols.firewall.rules import Chain, Tables, UnsupportedRuleError
+from multicast_harness._internal.net.protocols.firewall.rules import (
+    IP_HOOKS,
+    Chain,
+    Tables,
+    UnsupportedRuleError,
+)
 
 _PRIORITIES = {"raw": -300, "mangle": -150, "dstnat": -100, "filter": 0, "security": 50, "srcnat": 100}
-_HOOKS = frozenset({"prerouting", "input", "forward", "output", "postrouting"})
-_IP_FAMILIES = ("ip", "ip6", "inet")
+_BRIDGE_PRIORITIES = {"dstnat": -300, "filter": -200, "out": 100, "srcnat": 300}
+_PRIORITY = re.compile(r"(?:(?P<name>[a-z]+)(?P<offset>[+-]\d{1,9})?|(?P<number>-?\d{1,10}))")
+_DEVICE_HOOKS = ("ingress", "egress")
+_HOOKS_BY_TYPE = {
+    "filter": (*IP_HOOKS, *_DEVICE_HOOKS),
+    "nat": ("prerouting", "input", "output", "postrouting"),
+    "route": ("output",),
+}
 _HANDLES = ("handle", "position", "index")
+_OTHER_KINDS = frozenset({"ruleset", "table", "chain", "rule", "unknown"})
+"""The kinds of statement that do not concern a named object."""
 
 
 class Nft:
@@ -32,6 +47,7 @@ class Nft:
         self._tables = tables
         self._sets: Sets = {}
         self._texts: dict[str, tuple[Statement, ...]] = {}
+        self._dormant: set[tuple[str, str]] = set()
 
     def gather(self, texts: Sequence[str]) -> None:
         """Parse all nft scripts of a host and collect the named sets that they define.
@@ -41,29 +57,70 @@ class Nft:
         for text in texts:
             self._texts[text] = statements(text)
             for statement in self._texts[text]:
-                if statement.kind in ("set", "element", "map"):
+                try:
                     self.gather_set(statement)
+                except UnsupportedRuleError as error:
+                    self.reject(statement, error)
+        for named in self._sets.values():
+            if problem := named.problem():
+                message = f"cannot apply the nft set {named.statement.name}: {problem}"
+                self.reject(named.statement, UnsupportedRuleError(message))
 
     def gather_set(self, one: Statement) -> None:
-        """Collect the elements that an nft statement adds to a named set or map.
+        """Apply the effect of an nft statement on the named sets, maps and other objects.
 
         Raises UnsupportedRuleError if the statement is unsupported.
         """
-        if one.verb not in ("add", "create"):
-            raise UnsupportedRuleError(f'cannot evaluate "{one.verb} {one.kind}" in "{one.text}"')
-        elements = self._sets.setdefault((one.family, one.table, one.name), [])
-        words = list(one.words)
-        if one.kind != "element":
-            if "elements" not in words:
-                return
-            words = list(takewhile(lambda word: word != "}", words[words.index("elements") + 2 :]))
-        elements.extend(word for word in words if word not in ("\n", ";", "{", "}"))
-        elements.append(",")
+        if one.kind in _OTHER_KINDS:
+            self._update_sets(one)
+            return
+        key = one.family, one.table, one.name
+        if one.verb in ("add", "create") and one.kind != "element":
+            named = self._sets.setdefault(key, NamedSet(statement=one))
+            if one.kind in ("set", "map"):
+                named.declare(one)
+            else:
+                named.declaration += (word for word in one.words if word not in ("\n", ";"))
+        elif key not in self._sets:
+            raise _invalid(one, f"{one.name} does not exist")
+        elif one.verb in ("add", "create"):
+            self._sets[key].elements += split_elements(one.words)
+        elif (one.verb, one.kind) == ("delete", "element"):
+            for element in split_elements(one.words):
+                if element not in self._sets[key].elements:
+                    self._sets[key].flags.add("dynamic")  # the element may be a part of a range
+                    raise _unsupported(element, one)
+                self._sets[key].elements[:] = [
+                    other for other in self._sets[key].elements if other != element
+                ]
+        elif one.verb in ("flush", "delete") and not one.words:
+            self._sets[key].elements.clear()
+        else:
+            raise _unsupported(f"{one.verb} {one.kind}", one)
+
+    def _update_sets(self, one: Statement) -> None:
+        """Empty the sets of deleted tables, and mark the sets that a rule modifies."""
+        if one.kind == "rule":
+            for verb, name in pairwise(one.words):
+                named = self._sets.get((one.family, one.table, name[1:])) if name[0] == "@" else None
+                if named is not None and verb in ("add", "update", "delete"):
+                    named.flags.add("dynamic")
+        elif one.kind == "ruleset" or (one.kind == "table" and one.verb in ("delete", "destroy")):
+            for (family, table, _), named in self._sets.items():
+                if one.family in ("", family) and one.table in ("", table):
+                    named.elements.clear()
 
     def run(self, text: str) -> None:
         """Execute an nft script. Raises UnsupportedRuleError if nft would reject the script."""
         for statement in self._texts.get(text, ()):
-            self.do(statement)
+            try:
+                self.do(statement)
+            except UnsupportedRuleError as error:
+                self.reject(statement, error)
+
+    def reject(self, statement: Statement, error: UnsupportedRuleError) -> None:  # noqa: ARG002
+        """Handle a statement that is invalid or unsupported, by raising its error."""
+        raise error
 
     def do(self, one: Statement) -> None:
         """Execute one nft statement.
@@ -78,6 +135,10 @@ class Nft:
             self._chain(one)
         elif one.kind == "rule":
             self._rule(one)
+        elif one.kind == "unknown":
+            raise _unsupported(one.words[0], one)
+        else:
+            self._chains(one)  # ``gather`` has applied the statement, but its table must exist
 
     def _flush_ruleset(self, statement: Statement) -> None:
         if statement.verb != "flush":
@@ -89,82 +150,93 @@ class Nft:
     def _table(self, statement: Statement) -> None:
         key = statement.family, statement.table
         if statement.verb == "add" or (statement.verb == "create" and key not in self._tables):
-            if statement.family not in _IP_FAMILIES:
-                raise _unsupported(f"table {statement.family}", statement)
-            self._tables.setdefault(key, {})
-            return
-        chains = self._chains(statement)
-        if statement.verb == "delete":
+            self._set_flags(key, self._tables.setdefault(key, {}), statement)
+        elif statement.verb == "destroy":
+            self._tables.pop(key, None)
+        elif statement.verb == "delete":
+            self._chains(statement)
             del self._tables[key]
         elif statement.verb == "flush":
-            for chain in chains.values():
+            for chain in self._chains(statement).values():
                 chain.rules.clear()
         else:
             raise _unsupported(f"{statement.verb} table", statement)
 
+    def _set_flags(self, key: tuple[str, str], chains: dict[str, Chain], statement: Statement) -> None:
+        flags = {word for part in properties_of(statement.words) if part[0] == "flags" for word in part[1:]}
+        (self._dormant.add if "dormant" in flags else self._dormant.discard)(key)
+        for chain in chains.values():
+            chain.is_dormant = "dormant" in flags
+        if unknown := flags - {"dormant", "owner", "persist", ","}:
+            raise _unsupported(f"flags {min(unknown)}", statement)
+
     def _chains(self, statement: Statement) -> dict[str, Chain]:
         chains = self._tables.get((statement.family, statement.table))
         if chains is None:
-            raise UnsupportedRuleError(
-                f'cannot apply "{statement.text}": table {statement.family} {statement.table} does not exist'
-            )
+            raise _invalid(statement, f"table {statement.family} {statement.table} does not exist")
         return chains
 
     def _find(self, statement: Statement) -> Chain:
         chain = self._chains(statement).get(statement.name)
         if chain is None:
-            raise UnsupportedRuleError(
-                f'cannot apply "{statement.text}": chain {statement.name} does not exist'
-            )
+            raise _invalid(statement, f"chain {statement.name} does not exist")
         return chain
 
     def _chain(self, statement: Statement) -> None:
         if statement.verb in ("add", "create"):
             chains = self._chains(statement)
             if statement.name not in chains:
-                chains[statement.name] = Chain(name=statement.name)
+                is_dormant = (statement.family, statement.table) in self._dormant
+                chains[statement.name] = Chain(name=statement.name, is_dormant=is_dormant)
             elif statement.verb == "create":
-                raise UnsupportedRuleError(
-                    f'cannot apply "{statement.text}": chain {statement.name} already exists'
-                )
+                raise _invalid(statement, f"chain {statement.name} already exists")
             self._make_base(chains[statement.name], statement)
             return
         chain = self._find(statement)
-        if statement.verb == "flush":
+        if statement.verb == "flush" and not statement.words:
             chain.rules.clear()
-        elif statement.verb == "delete":
+        elif statement.verb == "delete" and not statement.words:
             chains = self._chains(statement)
             used = any(rule.target == chain.name for other in chains.values() for rule in other.rules)
-            if used or (chain.rules and not chain.hook):
-                raise UnsupportedRuleError(
-                    f'cannot apply "{statement.text}": chain {statement.name} is still in use'
-                )
+            if used:
+                raise _invalid(statement, f"chain {statement.name} is still in use")
             del chains[statement.name]
         else:
             raise _unsupported(f"{statement.verb} chain", statement)
 
     def _make_base(self, chain: Chain, statement: Statement) -> None:
-        words = [word for word in statement.words if word != "\n"]
-        while words:
-            end = words.index(";") if ";" in words else len(words)
-            part, words = words[:end], words[end + 1 :]
+        for part in sorted(properties_of(statement.words), key=lambda part: part[0] != "type"):
             match part:
-                case ["type", kind, "hook", hook, "priority", *priority] if hook in _HOOKS:
-                    chain.hook, chain.translates = hook, kind == "nat"
-                    chain.priority = _priority(priority, statement)
-                    chain.born = 1 + sum(
-                        bool(c.hook) for some in self._tables.values() for c in some.values()
-                    )
+                case ["type", kind, "hook", hook, *rest] if hook in _HOOKS_BY_TYPE.get(kind, ()):
+                    self._attach(chain, hook, rest, statement)
+                    chain.translates = kind == "nat"
                 case ["policy", ("accept" | "drop") as policy]:
                     chain.accepts = policy == "accept"
-                    chain.policy_line = statement.line
+                    chain.policy_line = statement.policy_line
                     chain.policy_text = (
                         f"nft chain {statement.family} {statement.table} {statement.name}: policy {policy}"
                     )
-                case ["comment", _] | []:
+                    if not chain.hook:
+                        raise _invalid(statement, "only a base chain has a policy")
+                case ["comment", _]:
                     pass
                 case _:
                     raise _unsupported(join_tokens(part), statement)
+
+    def _attach(self, chain: Chain, hook: str, words: list[str], statement: Statement) -> None:
+        """Attach a chain to a hook. ``words`` holds the devices and the priority."""
+        start = words.index("priority") if "priority" in words else len(words)
+        devices = tuple(unquoted(word) for word in words[1:start] if word not in "={,}")
+        if bool(start) != (hook in _DEVICE_HOOKS) or (start and words[0] not in ("device", "devices")):
+            raise _unsupported(join_tokens(words), statement)
+        priority = _priority(words[start + 1 :], statement)
+        if chain.hook and (chain.hook, chain.priority) != (hook, priority):
+            raise _invalid(statement, f"chain {chain.name} already has another hook or priority")
+        if not chain.hook:
+            chain.born = 1 + sum(
+                bool(other.hook) for some in self._tables.values() for other in some.values()
+            )
+        chain.hook, chain.priority, chain.devices = hook, priority, devices
 
     def _rule(self, statement: Statement) -> None:
         chain, words = self._find(statement), list(statement.words)
@@ -174,20 +246,18 @@ class Nft:
                 words[0] if words and words[0] in _HANDLES else f"{statement.verb} rule", statement
             )
         if words and words[0] == "index":
-            if len(words) < 2 or not words[1].isdigit():
+            if len(words) < 2 or not words[1].isdecimal():
                 raise _unsupported("index", statement)
             at = int(words[1]) + (statement.verb == "add")
             if at > len(chain.rules) or at - (statement.verb == "add") >= len(chain.rules):
-                raise UnsupportedRuleError(
-                    f'cannot apply "{statement.text}": there is no rule at index {words[1]}'
-                )
+                raise _invalid(statement, f"there is no rule at index {words[1]}")
             words = words[2:]
         rules = read_rule(words, statement, self._sets)
         for rule in rules:
             if rule.target and rule.target not in self._chains(statement):
-                raise UnsupportedRuleError(
-                    f'cannot apply "{statement.text}": chain {rule.target} does not exist'
-                )
+                raise _invalid(statement, f"chain {rule.target} does not exist")
+            if rule.target and self._chains(statement)[rule.target].hook:
+                raise _invalid(statement, f"a rule cannot jump to the base chain {rule.target}")
         chain.rules[at:at] = rules
 
 
@@ -195,13 +265,13 @@ def _unsupported(word: str, statement: Statement) -> UnsupportedRuleError:
     return UnsupportedRuleError(f'cannot evaluate "{word}" in "{statement.text}"')
 
 
+def _invalid(statement: Statement, problem: str) -> UnsupportedRuleError:
+    return UnsupportedRuleError(f'cannot apply "{statement.text}": {problem}')
+
+
 def _priority(words: list[str], statement: Statement) -> int:
-    text = "".join(words)
-    for name, value in _PRIORITIES.items():
-        if text.startswith(name):
-            text = f"{value}{text[len(name) :]}"
-    parts = text.replace("-", " -").replace("+", " +").split()
-    try:
-        return sum(int(part) for part in parts)
-    except ValueError:
-        raise _unsupported(f"priority {join_tokens(words)}", statement) from None
+    names = _BRIDGE_PRIORITIES if statement.family == "bridge" else _PRIORITIES
+    match = _PRIORITY.fullmatch("".join(words))
+    if match is None or (match["name"] and match["name"] not in names):
+        raise _unsupported(f"priority {join_tokens(words)}", statement)
+    return int(match["number"]) if match["number"] else names[match["name"]] + int(match["offset"] or 0)

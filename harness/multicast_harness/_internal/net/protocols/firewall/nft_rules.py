@@ -1,207 +1,127 @@
-"""Parse one nft rule: its selectors, values, statements and verdicts.
+"""Parse one nft rule: its expressions, statements and verdicts.
 
-This follows "Payload expressions", "Meta expressions" and "Statements" in nft(8) 1.0.6. As in nft, a
-selector's implicit dependencies are tested first, so ``udp dport`` matches only UDP and ``ip daddr`` only
-IPv4.
+This follows "Statements" in nft(8) 1.0.6. As in nft, a selector's implicit dependencies are tested first, so
+``udp dport`` matches only UDP and ``ip daddr`` only IPv4. Every token becomes a typed value, or part of an
+unknown match or action.
 """
 
 from __future__ import annotations
 
 import re
-from collections.abc import Callable, Sequence
-from dataclasses import dataclass, replace
-from functools import partial
+from collections.abc import Sequence
+from dataclasses import dataclass, field, replace
 
 from multicast_harness._internal.net.protocols.firewall.conditions import (
     AnyOf,
     Condition,
     Field,
+    MatchKind,
     NameCondition,
     RangeCondition,
-    exactly,
+    UnknownMatch,
+    simple_conditions,
 )
-from multicast_harness._internal.net.protocols.firewall.names import (
-    ICMP_CODES,
-    ICMP_TYPES,
-    ICMPV6_CODES,
-    ICMPV6_TYPES,
-    IGMP_TYPES,
-    PROTOCOLS,
-    SERVICES,
-    address_range,
-    number_range,
+from multicast_harness._internal.net.protocols.firewall.names import header_condition
+from multicast_harness._internal.net.protocols.firewall.nft_selectors import (
+    HEADER_NEEDS,
+    IPV4,
+    IPV6,
+    SELECTORS,
+    UNKNOWN_SELECTOR,
+    Selector,
 )
-from multicast_harness._internal.net.protocols.firewall.nft_statements import Statement, join_tokens, unquoted
-from multicast_harness._internal.net.protocols.firewall.packet import ICMP, ICMPV6, IGMP, AddressType, State
+from multicast_harness._internal.net.protocols.firewall.nft_sets import (
+    NamedSet,
+    Sets,
+    join_value,
+    split_elements,
+    with_definitions,
+)
+from multicast_harness._internal.net.protocols.firewall.nft_statements import Statement, unquoted
+from multicast_harness._internal.net.protocols.firewall.packet import ICMP, ICMPV6, IGMP
 from multicast_harness._internal.net.protocols.firewall.rules import (
     Action,
+    Effect,
     FirewallRule,
+    UnknownAction,
     UnsupportedRuleError,
 )
 
-Sets = dict[tuple[str, str, str], list[str]]
-"""Maps (family, table, set name) to the elements of a named nft set or map, as unparsed tokens."""
-Range = tuple[int, int]
-
-_ALL_BITS = 0xFFFFFFFF
-_IPV6_HEADER = 40
-_VERDICTS = {"accept": Action.ACCEPT, "drop": Action.DROP, "reject": Action.DROP, "return": Action.RETURN}
-_VERDICTS |= {"continue": Action.NOTHING}
+_IP_VERSIONS = {"ip": 4, "ip6": 6}
+_VERDICTS = {
+    "accept": Action.ACCEPT,
+    "drop": Action.DROP,
+    "return": Action.RETURN,
+    "continue": Action.NOTHING,
+}
 _JUMPS = {"jump": Action.JUMP, "goto": Action.GOTO}
-_UNMODELLED_STATEMENTS = frozenset(
-    {"queue", "masquerade", "snat", "dnat", "redirect", "tproxy", "dup", "fwd", "synproxy"}
+_FINAL_STATEMENTS = dict.fromkeys(("masquerade", "snat", "dnat", "redirect"), Effect.TRANSLATES)
+_FINAL_STATEMENTS |= dict.fromkeys(("queue", "tproxy", "dup", "fwd", "synproxy", "xt"), Effect.DECIDES)
+"""The nft statements that are not modelled, and whose arguments extend to the end of the rule."""
+_STARTERS = frozenset(
+    {key.split()[0] for key in SELECTORS}
+    | {*_VERDICTS, *_JUMPS, *_FINAL_STATEMENTS, "reject", "counter", "log", "comment", "notrack"}
 )
-"""The nft statements whose effect on a packet is not modelled."""
-_HARMLESS = frozenset({"limit", "quota"})
-"""The nft statements that do not change a packet and only control whether the rest of the rule runs."""
-_OPERATORS = {"==": "==", "!=": "!=", "<": "<", ">": ">", "<=": "<=", ">=": ">="}
+_OPERATORS = {operator: operator for operator in ("==", "!=", "<", ">", "<=", ">=", "!")}
 _OPERATORS |= {"eq": "==", "ne": "!=", "lt": "<", "gt": ">", "le": "<=", "ge": ">="}
-_KEY_AND_VERDICT = re.compile(r"\s*:\s*(?=(?:accept|drop|return|continue|jump|goto)\b)")
-_ELEMENT_OPTION = re.compile(r' (?:counter(?: packets \d+ bytes \d+)?|comment "[^"]*")')
+_BINARY = frozenset({"&", "|", "^", "<<", ">>", "and", "or", "xor"})
+_CONNECTORS = frozenset(",.-|/")
+_ELEMENT = re.compile(r"(?P<key>.*?) ?: ?(?P<verdict>accept|drop|return|continue|(?:jump|goto) \S+)")
+_HEADER_FIELDS = {"ether saddr": Field.SOURCE_MAC, "ip dscp": Field.DSCP, "ip6 dscp": Field.DSCP}
+_USUAL_ROUTES: dict[tuple[str, ...], bool] = {("exists",): True, ("missing",): False, ("0",): False}
+_LOOKAHEAD = 24
+_UNIT = r"(?:second|minute|hour|day|week)"
+_PHRASE = re.compile(
+    r"(?P<remark>counter(?: packets \d+ bytes \d+| name (?!\w+ \w+ map)\S+)?|(?:meta )?nftrace set [01]"
+    r'|log(?: prefix (?:"[^"]*"|\S+)| level (?:emerg|alert|crit|err|warn|notice|info|debug|audit)'
+    r"| (?:group|snaplen|queue-threshold) \d+| flags (?:all|ether|skuid|ip options"
+    r"|tcp (?:sequence|options)(?: , (?:sequence|options))?))*) "
+    r"|(?P<reject>reject(?: with (?:tcp reset|icmp(?:v6|x)? (?:type )?(?:\d+|no-route|policy-fail"
+    r"|reject-route|(?:net|host|prot|port|addr)-unreachable|(?:net|host|admin)-prohibited|frag-needed)))?) "
+    rf"|(?P<rate>limit rate (?:over )?[1-9]\d*(?: ?[km]?bytes)? ?/ ?{_UNIT}"
+    r"(?: burst \d+ (?:packets|[km]?bytes))?"
+    r"|quota (?:over |until )?\d+ [km]?bytes(?: used \d+ [km]?bytes)?|(?:limit|quota) name \S+) "
+    r"|(?P<record>(?:add|update|delete) @\S+|meter \S+(?: size \d+)?) (?=\{)"
+    r"|(?P<offload>flow (?:add|offload) @\S+) |(?P<extension>xt match \S+) "
+)
+"""Matches the statements that have a fixed syntax. A space follows each token."""
+_TOKEN = re.compile(r'"[^"]*"|\S+')
+_REPLY_NEEDS = {"tcp": HEADER_NEEDS["tcp"], "icmp": IPV4, "icmpv6": IPV6}
+
+
+@dataclass(slots=True)
+class _Key:
+    """The left side of a comparison. ``selectors`` has None for each part that is not modelled."""
+
+    name: str = ""
+    tokens: list[str] = field(default_factory=list)
+    selectors: list[Selector | None] = field(default_factory=list)
+    operations: list[str] = field(default_factory=list)
+    """The binary operators and their operands, as in ``& 0xff``."""
+
+    @property
+    def modelled(self) -> list[Selector]:
+        """The selectors, or an empty list unless the whole key is modelled."""
+        is_masked = (
+            len(self.selectors) == 1 and len(self.operations) == 2 and self.operations[0] in ("&", "and")
+        )
+        if None in self.selectors or (self.operations and not is_masked):
+            return []
+        return [selector for selector in self.selectors if selector is not None]
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
-class Selector:
-    """An nft selector such as ``udp dport``, which identifies a packet field to match.
+class _Value:
+    """The right side of a comparison: a single element, an anonymous set, or the set ``named``."""
 
-    The selector includes its implicit protocol dependencies, and specifies whether values are parsed as
-    numbers or as names.
-    """
-
-    field: Field
-    needs: tuple[RangeCondition, ...] = ()
-    ranges: Callable[[str], Range] | None = None
-    names: dict[str, str] | None = None
-    """Maps each token to its canonical name, for selectors whose values are names.
-
-    If the mapping is empty, tokens are used unchanged.
-    """
-    limit: int = 0
-    shift: int = 0
-
-    def condition(self, words: Sequence[str], *, negated: bool = False) -> RangeCondition | NameCondition:
-        """Return a condition that matches any of the values in ``words``.
-
-        Raises ValueError if a token is invalid. The exception contains the token.
-        """
-        if self.ranges is not None:
-            found = tuple(self.range(word) for word in words)
-            return RangeCondition(field=self.field, ranges=found, negated=negated)
-        names = self.names or {}
-        known = []
-        for word in words:
-            if names and unquoted(word) not in names:
-                raise ValueError(word)
-            known.append(names.get(unquoted(word), unquoted(word)))
-        return NameCondition(field=self.field, names=tuple(known), negated=negated)
-
-    def range(self, word: str) -> Range:
-        """Parse a token into an inclusive numeric range."""
-        assert self.ranges is not None
-        low, high = self.ranges(unquoted(word))
-        return low + self.shift, high + self.shift
-
-
-_IPV4 = exactly(Field.VERSION, 4)
-_IPV6 = exactly(Field.VERSION, 6)
-_IP_VERSIONS = {"ip": 4, "ip6": 6}
-_PORTS = ("udp", "tcp", "udplite", "sctp", "dccp")
-_PROTOCOL_HEADERS = frozenset((*_PORTS, "icmp", "icmpv6", "igmp", "ah", "esp"))
-
-
-def _numbers(names: dict[str, int], limit: int) -> Callable[[str], Range]:
-    return lambda word: number_range(word, "-", names, limit)
-
-
-def _numeric(
-    match_field: Field, limit: int, needs: tuple[RangeCondition, ...] = (), **names: int
-) -> Selector:
-    return Selector(field=match_field, needs=needs, ranges=_numbers(names, limit), limit=limit)
-
-
-def _selectors() -> dict[str, Selector]:
-    self_named = {kind.value: kind.value for kind in AddressType} | {
-        word: word for word in ("anycast", "blackhole", "unreachable", "prohibit")
-    }
-    # With --numeric, nft prints the kernel's constants instead of the names.
-    self_named |= {"1": "unicast", "2": "local", "3": "broadcast", "4": "anycast", "5": "multicast"}
-    states = {"0x1": "invalid", "0x2": "established", "0x4": "related", "0x8": "new", "0x40": "untracked"}
-    link_types = {"0": "host", "unicast": "host", "1": "broadcast", "2": "multicast", "3": "other"}
-    families = {"ipv4": 4, "2": 4, "ipv6": 6, "10": 6}
-    ethertypes = {"ip": 4, "0x0800": 4, "ip6": 6, "0x86dd": 6, "arp": 0, "0x0806": 0}
-    protocols = _numbers(PROTOCOLS, 255)
-    ports = _numbers(SERVICES, 0xFFFF)
-    found = {
-        "meta l4proto": Selector(field=Field.PROTOCOL, ranges=protocols, limit=255),
-        "meta nfproto": Selector(field=Field.VERSION, ranges=_numbers(families, 255), limit=255),
-        "meta protocol": Selector(field=Field.VERSION, ranges=_numbers(ethertypes, 255), limit=255),
-        "meta length": _numeric(Field.LENGTH, 0xFFFF),
-        "meta mark": _numeric(Field.MARK, _ALL_BITS),
-        "meta pkttype": Selector(
-            field=Field.LINK_TYPE, names=link_types | {n: n for n in link_types.values()}
-        ),
-        "ip protocol": Selector(field=Field.PROTOCOL, needs=(_IPV4,), ranges=protocols, limit=255),
-        "ip ttl": _numeric(Field.HOPS, 255, (_IPV4,)),
-        "ip length": _numeric(Field.LENGTH, 0xFFFF, (_IPV4,)),
-        "ip version": _numeric(Field.VERSION, 15, (_IPV4,)),
-        "ip6 version": _numeric(Field.VERSION, 15, (_IPV6,)),
-        "ip6 nexthdr": Selector(field=Field.NEXT_HEADER, needs=(_IPV6,), ranges=protocols, limit=255),
-        "ip6 hoplimit": _numeric(Field.HOPS, 255, (_IPV6,)),
-        "ip6 length": replace(_numeric(Field.LENGTH, 0xFFFF, (_IPV6,)), shift=_IPV6_HEADER),
-        "ct state": Selector(field=Field.STATE, names=states | {state.value: state.value for state in State}),
-        "ct status": Selector(field=Field.TRANSLATED, names={"snat": "snat", "dnat": "dnat"}),
-        # Like NAT, a helper is never attached to a simulated connection.
-        "ct helper": Selector(field=Field.TRANSLATED),
-        "fib saddr type": Selector(field=Field.SOURCE_KIND, names=self_named),
-        "fib daddr type": Selector(field=Field.DESTINATION_KIND, names=self_named),
-    }
-    for name, number, types in (
-        ("igmp", IGMP, IGMP_TYPES),
-        ("icmp", ICMP, ICMP_TYPES),
-        ("icmpv6", ICMPV6, ICMPV6_TYPES),
-    ):
-        needs = (_IPV6 if number == ICMPV6 else _IPV4, exactly(Field.PROTOCOL, number))
-        found[f"{name} type"] = _numeric(Field.MESSAGE_TYPE, 255, needs, **types)
-        if number != IGMP:
-            codes = ICMP_CODES if number == ICMP else ICMPV6_CODES
-            found[f"{name} code"] = _numeric(Field.MESSAGE_CODE, 255, needs, **codes)
-    for end, name in ((Field.SOURCE_PORT_BYTES, "sport"), (Field.DESTINATION_PORT_BYTES, "dport")):
-        found[f"th {name}"] = Selector(field=end, ranges=ports, limit=0xFFFF)
-        for protocol in _PORTS:
-            need = exactly(Field.PROTOCOL, PROTOCOLS[protocol])
-            found[f"{protocol} {name}"] = Selector(field=end, needs=(need,), ranges=ports, limit=0xFFFF)
-    for end, name in ((Field.SOURCE, "saddr"), (Field.DESTINATION, "daddr")):
-        for family, version, need in (("ip", 4, _IPV4), ("ip6", 6, _IPV6)):
-            ranges = partial(address_range, version=version)
-            found[f"{family} {name}"] = Selector(
-                field=end, needs=(need,), ranges=ranges, limit=2 ** (32 if version == 4 else 128) - 1
-            )
-    for key in ("iif", "iifname", "oif", "oifname"):
-        match_field = Field.IN_INTERFACE if key[0] == "i" else Field.OUT_INTERFACE
-        found[key] = found[f"meta {key}"] = Selector(field=match_field)
-    for key in ("mark", "pkttype"):
-        found[key] = found[f"meta {key}"]
-    return found
-
-
-_SELECTORS = _selectors()
-_STARTERS = frozenset(
-    {key.split()[0] for key in _SELECTORS}
-    | set(_VERDICTS)
-    | set(_JUMPS)
-    | _UNMODELLED_STATEMENTS
-    | {"counter", "log", "comment", "notrack"}
-)
+    elements: Sequence[str]
+    is_set: bool = False
+    named: NamedSet | None = None
 
 
 def read_rule(words: Sequence[str], one: Statement, sets: Sets) -> tuple[FirewallRule, ...]:
-    """Parse an nft rule into firewall rules. A verdict map expands to one rule per element."""
-    tokens = list(words)
-    at = tokens.index("vmap") + 1 if "vmap" in tokens[:-1] else 0
-    key = one.family, one.table, tokens[at].removeprefix("@") if at else ""
-    if key in sets:
-        tokens[at : at + 1] = ["{", *sets[key], "}"]
-    return _RuleReader(tokens, one, sets).read()
+    """Parse an nft rule into one firewall rule for each action and each element of a verdict map."""
+    return _RuleReader(words, one, sets).read()
 
 
 class _RuleReader:
@@ -210,155 +130,253 @@ class _RuleReader:
         self._statement = one
         self._sets = sets
         self._conditions: list[Condition] = []
-        self._rule = FirewallRule(text=one.text, line=one.line)
-        self._unsupported: list[str] = []
+        self._unknown: list[UnknownMatch] = []
+        self._changing: list[tuple[Condition, str]] = []
+        self._remarks: list[str] = []
+        self._problem = ""
+        self._is_finished = False
         self._done: list[FirewallRule] = []
-        """The firewall rules generated so far from an nft verdict map or from statements that precede the
-        verdict.
-        """
 
     def read(self) -> tuple[FirewallRule, ...]:
+        comment = ""
+        if self._words[-2:-1] == ["comment"]:
+            comment = unquoted(self._words.pop())
+            self._words.pop()
         while self._words:
-            word = self._words.pop(0)
-            if word in _VERDICTS:
-                self._decide(_VERDICTS[word])
-                if word == "reject" and self._words[:1] == ["with"]:
-                    del self._words[:2]  # icmp, icmpv6 or tcp names the reply here, and is not a match
-                    del self._words[:2]  # The protocol of the reply, such as icmp, does not start a match.
-                    self._skip()
-            elif word in _JUMPS:
-                self._decide(_JUMPS[word], unquoted(self._value()))
-            elif word in ("counter", "log"):
-                self._skip_options(word)
-            elif word == "comment":
-                self._rule = replace(self._rule, comment=unquoted(self._value()))
-            elif word == "notrack":
-                self._emit(Action.NO_TRACKING)
-            elif word in _UNMODELLED_STATEMENTS:
-                self._unknown(word, Action.UNKNOWN)
-            else:
-                self._expression(word)
-        action = self._rule.action
-        if action is Action.NOTHING and not _HARMLESS.issuperset(self._unsupported):
-            action = Action.UNKNOWN
-        last = self._build_rule(action, self._rule.target)
-        return (*self._done, last)
+            if self._is_finished:
+                raise self._error(f'"{self._words[0]}" follows the verdict')
+            self._read_statement()
+        if not self._done:
+            self._emit(Action.NOTHING)
+        remarks, problem = tuple(self._remarks), self._problem
+        if comment or remarks or problem:
+            return tuple(
+                replace(rule, comment=comment, remarks=remarks, problem=problem) for rule in self._done
+            )
+        return tuple(self._done)
 
-    # --- statements -----------------------------------------------------------------------------------------
+    # --- tokens ---------------------------------------------------------------------------------------------
 
-    def _value(self) -> str:
+    def _error(self, problem: str) -> UnsupportedRuleError:
+        return UnsupportedRuleError(f'cannot apply "{self._statement.text}": {problem}')
+
+    def _peek(self) -> str:
+        return self._words[0] if self._words else ""
+
+    def _next(self) -> str:
         if not self._words:
             raise UnsupportedRuleError(f'cannot parse "{self._statement.text}": the rule is incomplete')
         return self._words.pop(0)
 
-    def _build_rule(self, action: Action, target: str = "", *more: Condition) -> FirewallRule:
-        return replace(
-            self._rule,
-            action=action,
-            target=target,
-            conditions=(*self._conditions, *more),
-            unsupported=tuple(self._unsupported),
+    def _take(self, count: int) -> list[str]:
+        taken = self._words[:count]
+        del self._words[:count]
+        return taken
+
+    def _take_pattern(self, pattern: re.Pattern[str]) -> tuple[str, list[str]]:
+        """Consume the tokens that a pattern matches. Return the name of the matching group and the tokens."""
+        match = pattern.match(" ".join((*self._words[:_LOOKAHEAD], "")))
+        return (
+            ("", []) if match is None else (match.lastgroup or "", self._take(len(_TOKEN.findall(match[0]))))
         )
 
-    def _decide(self, action: Action, target: str = "") -> None:
-        self._rule = replace(self._rule, action=action, target=target)
+    def _term(self) -> list[str]:
+        """Consume one token, or all tokens up to the matching closing brace or parenthesis."""
+        depth = 0
+        for count, word in enumerate(self._words, start=1):
+            depth += (word in ("{", "(")) - (word in ("}", ")"))
+            if depth <= 0:
+                return self._take(count)
+        raise UnsupportedRuleError(f'cannot parse "{self._statement.text}": the rule is incomplete')
 
-    def _emit(self, action: Action) -> None:
-        """Add a separate firewall rule for a non-terminal nft statement, after which evaluation continues."""
-        self._done.append(self._build_rule(action))
+    # --- statements -----------------------------------------------------------------------------------------
 
-    def _unknown(self, word: str, action: Action | None = None) -> None:
-        """Record an unsupported nft token, and skip to the next recognised token."""
-        self._unsupported.append(word)
-        if action is not None:
-            self._decide(action)
-        self._skip()
+    def _emit(
+        self,
+        action: Action,
+        target: str = "",
+        unknown_action: UnknownAction | None = None,
+    ) -> None:
+        """Add a firewall rule that has the matches which have been read so far."""
+        rule = FirewallRule(
+            text=self._statement.text,
+            conditions=tuple(self._conditions),
+            unknown_matches=tuple(self._unknown),
+            changing=tuple(self._changing),
+            action=action,
+            target=target,
+            unknown_action=unknown_action,
+            line=self._statement.line,
+        )
+        self._done.append(rule)
 
-    def _skip(self) -> None:
-        while self._words and self._words[0] not in _STARTERS:
-            word = self._words.pop(0)
-            if word == "vmap":  # The key is unsupported, so the map may issue any verdict.
-                self._unsupported.append(word)
-            elif word == "{":
-                self._braces()
+    def _defined(self, words: Sequence[str]) -> tuple[str, ...]:
+        return with_definitions(words, self._statement, self._sets)
 
-    def _skip_options(self, word: str) -> None:
-        if word == "counter":
-            if self._words[:1] == ["name"]:
-                del self._words[:2]
-            while self._words[:1] in (["packets"], ["bytes"]):
-                del self._words[:2]
-            return
-        while self._words and self._words[0] in ("prefix", "level", "group", "snaplen", "queue-threshold"):
-            del self._words[:2]
-        if self._words[:1] == ["flags"]:
-            self._skip()
+    def _emit_unknown(self, name: str, words: Sequence[str], effect: Effect, *fields: Field) -> None:
+        source = words[words.index("to") + 1 :][:1] if name == "snat" and "to" in words else ()
+        action = UnknownAction(
+            name=name,
+            tokens=self._defined(words),
+            effect=effect,
+            fields=frozenset(fields),
+            source="".join(source).partition(":")[0],
+        )
+        self._emit(Action.UNKNOWN, unknown_action=action)
+
+    def _read_statement(self) -> None:
+        word = self._peek()
+        if word in _VERDICTS or word in _JUMPS:
+            self._next()
+            self._emit(*((_JUMPS[word], unquoted(self._next())) if word in _JUMPS else (_VERDICTS[word], "")))
+            self._is_finished = word != "continue"
+        elif word == "notrack":
+            self._next()
+            self._emit(Action.NO_TRACKING)
+        elif (phrase := self._take_pattern(_PHRASE))[0]:
+            self._apply_phrase(*phrase)
+        elif word in _FINAL_STATEMENTS:
+            self._emit_unknown(word, self._take(len(self._words)), _FINAL_STATEMENTS[word])
+        else:
+            self._expression()
+
+    def _apply_phrase(self, kind: str, words: list[str]) -> None:
+        if kind == "remark":
+            self._remarks += words[:1] if "packets" in words[1:2] else words
+        elif kind == "reject":
+            self._remarks += words
+            if need := _REPLY_NEEDS.get("".join(words[2:3])):
+                self._require(need)
+            self._emit(Action.DROP)
+            self._is_finished = True
+        elif kind == "rate":
+            self._add_rate_match(words)
+        elif kind == "record":
+            words += self._term()
+            if words[0] != "meter":
+                self._emit_unknown(words[0], words, Effect.RECORDS)
+            if not {"limit", "count", "quota"}.isdisjoint(words):
+                self._add_rate_match(words)
+        elif kind == "offload":
+            self._emit_unknown(words[0], words, Effect.MODIFIES)
+        else:
+            # nft does not print the options of an iptables extension, so no two rules can share the result.
+            self._unknown.append(UnknownMatch(name="xt", tokens=(self._statement.text,)))
+
+    def _add_rate_match(self, words: Sequence[str]) -> None:
+        tokens = self._defined(words)
+        match = UnknownMatch(name=words[0], tokens=tokens, kind=MatchKind.RATE, usual="over" not in tokens)
+        self._unknown.append(match)
+
+    def _unrecognised(self, name: str, words: Sequence[str]) -> None:
+        """Record tokens that may be invalid as an unknown match."""
+        self._unknown.append(UnknownMatch(name=name, tokens=self._defined(words)))
+        self._problem = self._problem or f'"{name}" is not recognised'
+
+    def _skip_unrecognised(self, read: Sequence[str]) -> None:
+        """Consume the tokens up to the next known statement. They may be a match or an action."""
+        word = self._peek()
+        name = " ".join(self._words[:2]) if word in _STARTERS else word
+        words = [*read, *self._term()]
+        while self._words and self._peek() not in _STARTERS:
+            words += self._term()
+        self._unrecognised(name, words)
+        if "vmap" in words or not self._words:
+            self._emit_unknown(name, words, Effect.DECIDES if "vmap" in words else Effect.MODIFIES)
+
+    def _assignment(self, key: _Key) -> None:
+        """Parse the rest of a statement such as ``meta mark set 1``."""
+        value = self._key(requires=False)
+        words = [*value.tokens, *value.operations] or self._term()
+        while self._peek() in {"map", *_BINARY}:
+            words += [self._next(), *self._term()]
+        fields = [selector.field for selector in key.selectors if selector is not None]
+        fields += [_HEADER_FIELDS[key.name]] if key.name in _HEADER_FIELDS else []
+        if fields == [Field.MARK] and len(words) == 1 and words[0][0].isdigit():
+            try:
+                mark = SELECTORS["mark"].bits(words[0]), SELECTORS["mark"].limit
+            except ValueError:
+                raise self._error(f"the mark {words[0]} is not valid") from None
+            self._emit(Action.SET_MARK)
+            self._done[-1] = replace(self._done[-1], mark=mark)
+        elif key.name == "ct helper":
+            self._emit_unknown(key.name, words, Effect.MODIFIES)
+            # No simulated connection has related connections.
+            self._done[-1] = replace(self._done[-1], action=Action.NOTHING)
+        else:
+            self._emit_unknown(f"{key.name} set", (*key.tokens, *words), Effect.MODIFIES, *fields)
+        # The rest of the rule depends on the value that a field had before the assignment.
+        for condition in list(self._conditions):
+            if any(part.field in fields for part in simple_conditions([condition])):
+                self._conditions.remove(condition)
+                self._unknown.append(UnknownMatch(name=f"{key.name} set", tokens=(repr(condition),)))
 
     # --- expressions ----------------------------------------------------------------------------------------
 
-    def _expression(self, word: str) -> None:
-        if word == "fib" and self._words[1:2] != ["type"]:
-            self._route()
-            return
-        if word == "ct" and self._words[:2] == ["helper", "set"]:
-            del self._words[:3]
-            return
-        if word in ("meta", "mark") and "set" in self._words[:2]:
-            self._set_mark(word)
-            return
-        selectors: list[Selector] = []
+    def _expression(self) -> None:
+        key = self._key()
+        if not key.selectors or key.tokens[-1] == ".":
+            if self._peek() in HEADER_NEEDS and not key.selectors:
+                self._require(HEADER_NEEDS[self._peek()])
+            self._skip_unrecognised(key.tokens)
+        elif self._peek() == "set":
+            self._next()
+            self._assignment(key)
+        elif self._peek() == "vmap":
+            self._next()
+            self._verdict_map(key)
+        else:
+            self._comparison(key)
+
+    def _key(self, *, requires: bool = True) -> _Key:
+        """Consume as much of a key as is recognised, and add its dependencies if ``requires`` is true."""
+        key = _Key()
         while True:
-            found, name = self._selector(word)
-            if found is None:
-                if word in _PROTOCOL_HEADERS:
-                    # As in nft, a header field implies a match on that header's protocol.
-                    self._require(exactly(Field.PROTOCOL, PROTOCOLS[word]))
-                self._unknown(name)
-                return
-            if name.startswith("th ") and not self._matches_only_port_protocols():
-                self._unknown(name)
-                return
-            selectors.append(found)
-            for need in found.needs:
-                self._require(need)
-            if self._words[:1] != ["."]:
+            words, selector = self._selector()
+            if not words:
+                return key
+            if not key.name or selector is None:
+                key.name = " ".join(words)
+            key.tokens += words
+            key.selectors.append(selector)
+            for need in (selector.needs if selector else [HEADER_NEEDS.get(words[0])]) if requires else ():
+                is_optional = words[0] in HEADER_NEEDS.keys() - _IP_VERSIONS and need in (IPV4, IPV6)
+                if need is not None and not (is_optional and self._values_of(Field.VERSION)):
+                    self._require(need)
+            if self._peek() != ".":
                 break
-            self._words.pop(0)
-            word = self._value()
-        try:
-            self._compare(selectors)
-        except ValueError as error:
-            self._unknown(str(error))
+            key.tokens.append(self._next())
+        while self._peek() in _BINARY:
+            key.operations += [self._next(), join_value(self._term())]
+        return key
 
-    def _route(self) -> None:
-        """Consume a routing table lookup, ``fib KEY . KEY oif VALUE``, and record it as unsupported."""
-        tokens = ["fib", self._value()]
-        while self._words[:1] == ["."]:
-            tokens += [self._value(), self._value()]
-        tokens.append(self._value())
-        if self._words[:1] and self._words[0] in _OPERATORS:
-            tokens.append(self._value())
-        word = self._value()
-        self._elements(word)
-        self._unsupported.append(" ".join((*tokens, word)))
+    def _selector(self) -> tuple[list[str], Selector | None]:
+        length = next((count for count in (3, 2, 1) if " ".join(self._words[:count]) in SELECTORS), 0)
+        name = " ".join(self._words[:length])
+        if name.endswith(("if", "status")) or not length:
+            words = self._take_pattern(UNKNOWN_SELECTOR)[1]
+            if words or not length:
+                return words, None
+        is_modelled = not name.startswith("th ") or self._matches_only_port_protocols()
+        return self._take(length), SELECTORS[name] if is_modelled else None
 
-    def _selector(self, word: str) -> tuple[Selector | None, str]:
-        for length in (3, 2, 1):
-            name = " ".join((word, *self._words[: length - 1]))
-            if name in _SELECTORS:
-                del self._words[: length - 1]
-                return _SELECTORS[name], name
-        return None, " ".join((word, *self._words[:1])) if word in _STARTERS else word
+    def _values_of(self, tested: Field) -> list[RangeCondition]:
+        ranges = (condition for condition in self._conditions if isinstance(condition, RangeCondition))
+        return [condition for condition in ranges if condition.field is tested]
 
     def _require(self, need: RangeCondition) -> None:
         family = _IP_VERSIONS.get(self._statement.family)
         if need.field is Field.VERSION and family is not None:
             if not need.holds(family):
-                raise UnsupportedRuleError(
-                    f'cannot apply "{self._statement.text}": '
-                    "the rule's address family differs from the table's"
-                )
+                raise self._error("the rule's address family differs from the table's")
             return
+        for condition in self._values_of(need.field):
+            if (
+                len(condition.ranges) == 1
+                and not condition.negated
+                and not condition.holds(need.ranges[0][0])
+            ):
+                raise self._error("the rule specifies conflicting protocols")
         if need not in self._conditions:
             self._conditions.append(need)
 
@@ -367,135 +385,150 @@ class _RuleReader:
 
         The ``th`` (transport header) selector requires this restriction.
         """
-        of_protocol = [
-            condition
-            for condition in self._conditions
-            if isinstance(condition, RangeCondition) and condition.field is Field.PROTOCOL
-        ]
         return any(
-            not any(condition.holds(number) for number in (ICMP, IGMP, ICMPV6)) for condition in of_protocol
+            not any(condition.holds(number) for number in (ICMP, IGMP, ICMPV6))
+            for condition in self._values_of(Field.PROTOCOL)
         )
 
-    def _set_mark(self, word: str) -> None:
-        words = [word, *self._words[:3]]
-        if words[0] == "meta":
-            words.pop(0)
-        if words[:2] != ["mark", "set"] or len(words) < 3:
-            self._unknown(join_tokens(words[:2]))
+    def _value(self) -> _Value:
+        if self._peek() in _VERDICTS:
+            raise self._error(f'a value is missing before "{self._peek()}"')
+        words = self._term()
+        if words[0] == "{":
+            if len(words) == 2:
+                raise self._error("the set is empty")
+            return _Value(elements=split_elements(words[1:-1]), is_set=True)
+        if words[0].startswith("@"):
+            named = self._sets.get((self._statement.family, self._statement.table, words[0][1:]))
+            if named is None:
+                raise self._error(f"set {words[0]} does not exist")
+            return _Value(elements=named.elements, is_set=True, named=named)
+        while self._words and (self._peek() in _CONNECTORS or words[-1][-1] in _CONNECTORS):
+            words += self._term()
+        return _Value(elements=[join_value(words)])
+
+    def _comparison(self, key: _Key) -> None:
+        operator = _OPERATORS[self._next()] if self._peek() in _OPERATORS else ""
+        value = self._value()
+        if not key.modelled:
+            self._unknown_comparison(key, operator, value)
             return
-        del self._words[: 2 if word == "mark" else 3]
+        types = value.named.types if value.named else ()
+        pairs = zip(key.modelled, types, strict=False)
+        if any(selector.data_type not in {"", data_type} for selector, data_type in pairs):
+            raise self._error("the set has another type")
         try:
-            value, _ = number_range(words[2], "-", {}, _ALL_BITS)
-        except ValueError:
-            self._unknown(f"mark set {words[2]}", Action.UNKNOWN)
+            condition = _condition(key, operator, value)
+        except ValueError as error:
+            self._unrecognised(str(error), (*key.tokens, *key.operations, operator, *value.elements))
             return
-        self._done.append(replace(self._build_rule(Action.SET_MARK), mark=(value, _ALL_BITS)))
+        self._conditions.append(condition)
+        if value.named is not None and value.named.is_changing:
+            self._changing.append(
+                (condition, " ".join((value.named.statement.name, *value.named.declaration)))
+            )
 
-    def _compare(self, selectors: list[Selector]) -> None:
-        if self._words[:1] == ["vmap"]:
-            self._words.pop(0)
-            self._verdict_map(selectors)
+    def _unknown_comparison(self, key: _Key, operator: str, value: _Value) -> None:
+        tokens, values = (*key.tokens, *key.operations), tuple(value.elements)
+        if key.name.startswith("ct count"):
+            self._add_rate_match((*tokens, *values))
             return
-        operator = _OPERATORS.get(self._words[0] if self._words else "", "")
-        if operator:
-            self._words.pop(0)
-        negated = operator == "!="
-        if operator in ("<", ">", "<=", ">="):
-            self._conditions.append(_comparison_condition(selectors[0], operator, self._value()))
-            return
-        if selectors[0].field is Field.STATE:  # nft prints a list of states as "established | new".
-            self._words = ["," if word == "|" else word for word in self._words]
-        elements = self._elements(self._value())
-        if len(selectors) == 1:
-            words = [" ".join(element) for element in elements]
-            self._conditions.append(selectors[0].condition(words, negated=negated))
-            return
-        options = tuple(_concatenated_conditions(selectors, element) for element in elements)
-        self._conditions.append(AnyOf(options=options, negated=negated))
-
-    def _elements(self, word: str) -> list[list[str]]:
-        """Parse the next value: an anonymous set, a named set, a single value or a list of flags."""
-        if word == "{":
-            return _split(self._braces())
-        if word.startswith("@"):
-            key = self._statement.family, self._statement.table, word[1:]
-            if key not in self._sets:
-                raise UnsupportedRuleError(
-                    f'cannot apply "{self._statement.text}": set {word} does not exist'
-                )
-            return _split(self._sets[key])
-        words = [word]
-        while self._words and (self._words[0] in (",", ".", "-") or words[-1] in (",", ".", "-")):
-            words.append(self._words.pop(0))
-        return _split(words)
-
-    def _braces(self) -> list[str]:
-        """Consume and return the tokens up to the matching closing brace."""
-        found: list[str] = []
-        depth = 1
-        while depth:
-            word = self._value()
-            depth += (word == "{") - (word == "}")
-            if word not in ("{", "}"):
-                found.append(word)
-        return found
-
-    def _verdict_map(self, selectors: list[Selector]) -> None:
-        if self._value() != "{":
-            raise ValueError("vmap @")
-        for element in _split(self._braces(), keep_dots=True):
-            text = _ELEMENT_OPTION.sub("", " ".join(element))
-            key, _, verdict = _KEY_AND_VERDICT.sub("\0", text, count=1).partition("\0")
-            if not verdict or key == "*":
-                raise ValueError(f"vmap {key}")
+        # For a bit mask, the default operator tests single bits, and "!=" is not its negation.
+        is_equality = operator in ("", "==", "!=") and key.name not in ("ct status", "ct label", "ct event")
+        header, invalid = None, next((element for element in values if "$" in element), "")
+        if value.named is not None and value.named.is_changing:
+            tokens, values = (*tokens, *self._defined([value.named.statement.name])), ()
+        elif is_equality and (header_field := _HEADER_FIELDS.get(" ".join(tokens))):
             try:
-                conditions = _concatenated_conditions(
-                    selectors, [word for word in key.split() if word != "."]
-                )
-            except ValueError:
-                raise ValueError(f"vmap {key}") from None
-            name, _, target = verdict.partition(" ")
-            action = _VERDICTS.get(name) or _JUMPS[name]
-            self._done.append(self._build_rule(action, unquoted(target), *conditions))
+                header = header_condition(header_field, values)
+            except ValueError as error:
+                invalid = str(error)
+        if invalid:
+            self._problem = self._problem or f'"{invalid}" is not recognised'
+        is_reverse_path = key.tokens[:2] == ["fib", "saddr"] and key.tokens[-1] == "oif"
+        match = UnknownMatch(
+            name=key.name,
+            tokens=tokens if is_equality else (*tokens, operator, "set" * value.is_set),
+            values=values,
+            negated=is_equality and operator == "!=",
+            kind=MatchKind.RANDOM if key.name.startswith(("numgen", "meta random")) else MatchKind.PACKET,
+            usual=_USUAL_ROUTES.get(values) if is_reverse_path else None,
+            header=header,
+        )
+        self._unknown.append(match)
+
+    def _verdict_map(self, key: _Key) -> None:
+        if self._peek().startswith("@") and self._defined(self._words[:1]) == (self._peek(),):
+            self._problem = self._problem or f"map {self._peek()} does not exist"
+            self._emit_unknown("vmap @", (*key.tokens, self._next()), Effect.DECIDES)
+            return
+        value = self._value()
+        if self._words and self._peek() not in ("counter", "log"):
+            raise UnsupportedRuleError(f'cannot evaluate "{self._peek()}" in "{self._statement.text}"')
+        matches = [_ELEMENT.fullmatch(element) for element in value.elements]
+        if not all(matches):
+            raise self._error("the map contains an invalid verdict")
+        found = [(match["key"], *match["verdict"].partition(" ")[::2]) for match in matches if match]
+        if value.named is not None and value.named.is_changing:
+            self._emit(Action.NOTHING, unknown_action=self._run_time_verdict(key, value.named))
+        # "*" is the default for all other keys, so it must come last.
+        for element, verdict, target in sorted(found, key=lambda entry: entry[0] == "*"):
+            action = _VERDICTS.get(verdict) or _JUMPS[verdict]
+            known = len(self._conditions), len(self._unknown)
+            others = [other for other, _, _ in found if other != "*"] if element == "*" else []
+            self._add_map_key(
+                key, "!=" if others else "==", _Value(elements=others or [element], is_set=True)
+            )
+            self._emit(action, unquoted(target))
+            del self._conditions[known[0] :], self._unknown[known[1] :]
+
+    def _run_time_verdict(self, key: _Key, named: NamedSet) -> UnknownAction:
+        """Describe the elements that are added to a verdict map later, which only a comparison considers."""
+        tokens = (*key.tokens, named.statement.name, *named.declaration)
+        return UnknownAction(name="vmap", tokens=tokens, effect=Effect.DECIDES)
+
+    def _add_map_key(self, key: _Key, operator: str, value: _Value) -> None:
+        if not key.modelled:
+            self._unknown_comparison(key, operator, value)
+            return
+        try:
+            self._conditions.append(_condition(key, operator, value))
+        except ValueError as error:
+            self._unrecognised(f"vmap {error}", (*key.tokens, *key.operations, operator, *value.elements))
 
 
-def _split(words: Sequence[str], *, keep_dots: bool = False) -> list[list[str]]:
-    """Split the tokens of an nft set into elements at commas, and split each concatenation at its dots.
+def _condition(key: _Key, operator: str, value: _Value) -> Condition:
+    """Return the condition for a comparison with a modelled key. Raises ValueError with the invalid token."""
+    selectors, negated = key.modelled, operator in ("!=", "!")
+    if (value.is_set or len(selectors) > 1) and operator not in ("", "==", "!="):
+        raise ValueError(operator)
+    if len(selectors) > 1:
+        return AnyOf(options=tuple(_parts(selectors, element) for element in value.elements), negated=negated)
+    selector = selectors[0]
+    mask = selector.bits(key.operations[1]) if key.operations else -1
+    if selector.flags is not None and not value.is_set:
+        text, slash, examined = value.elements[0].partition("/")
+        bits = selector.bits(text)
+        if slash:
+            mask &= selector.bits(examined)
+        elif operator == "!" or not (operator or key.operations):  # tests whether any of the bits is set
+            return selector.bit_condition([(0, 0)], mask & bits, negated=not operator)
+        value = _Value(elements=[str(bits)])
+    if operator == "!" and selector.field is not Field.TRANSLATED:
+        raise ValueError(operator)
+    if operator in ("<", ">", "<=", ">="):
+        bound = selector.range(value.elements[0])[0] if selector.shift else selector.bits(value.elements[0])
+        last = selector.limit + selector.shift
+        ends = {"<": (0, bound - 1), "<=": (0, bound), ">": (bound + 1, last), ">=": (bound, last)}
+        return selector.bit_condition([ends[operator]], mask)
+    if mask == -1:
+        return selector.condition(value.elements, negated=negated)
+    ranges = [(selector.bits(element),) * 2 for element in value.elements]
+    return selector.bit_condition(ranges, mask, negated=negated)
 
-    A range ``a - b`` is kept as a single value.
-    """
-    elements: list[list[str]] = [[]]
-    for word in words:
-        if word == ",":
-            elements.append([])
-        elif word == "-" and elements[-1]:
-            elements[-1][-1] += "-"
-        elif elements[-1] and elements[-1][-1].endswith("-") and word != ".":
-            elements[-1][-1] += word
-        elif word != "." or keep_dots:
-            elements[-1].append(word)
-    return [element for element in elements if element]
 
-
-def _concatenated_conditions(
-    selectors: Sequence[Selector], words: Sequence[str]
-) -> tuple[RangeCondition | NameCondition, ...]:
+def _parts(selectors: Sequence[Selector], element: str) -> tuple[RangeCondition | NameCondition, ...]:
+    words = element.split(" . ")
     if len(words) != len(selectors):
-        raise ValueError(" . ".join(words))
+        raise ValueError(element)
     return tuple(selector.condition([word]) for selector, word in zip(selectors, words, strict=True))
-
-
-def _comparison_condition(selector: Selector, operator: str, word: str) -> RangeCondition:
-    if selector.ranges is None:
-        raise ValueError(word)
-    value, high = selector.range(word)
-    if value != high:
-        raise ValueError(word)
-    ends = {
-        "<": (0, value - 1),
-        "<=": (0, value),
-        ">": (value + 1, selector.limit),
-        ">=": (value, selector.limit),
-    }
-    low, high = ends[operator]
-    return RangeCondition(field=selector.field, ranges=((low, high + selector.shift),))

@@ -8,31 +8,33 @@ remain tokens, which ``read_rule`` interprets.
 from __future__ import annotations
 
 import re
-from collections.abc import Iterator
+from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, replace
+from typing import NamedTuple
 
 from multicast_harness._internal.net.protocols.firewall.rules import UnsupportedRuleError
 
 _WORD = re.compile(
-    r'(?P<skip>[ \t\r]+|\\\n|#[^\n]*)|"[^"\n]*"|\n|[!=<>]=|[{};,()=<>!]|[@$]?[^\s{};,()=<>!"#]+'
+    r'(?P<skip>[^\S\n]+|\\\n|#[^\n]*)|"[^"\n]*"|\n|[!=<>]=|<<|>>|[{};,()=<>!&|^"]|[^\s{};,()=<>!&|^"#]+'
 )
+_VARIABLE = re.compile(r"\$(\w+)")
+_MAX_EXPANSION = 20_000_000
+"""The number of characters that variables may expand to. Nested variables can grow exponentially."""
 FAMILIES = ("ip", "ip6", "inet", "arp", "bridge", "netdev")
-_VERBS = ("add", "create", "insert", "replace", "delete", "destroy", "flush", "rename", "list", "reset")
+VERBS = ("add", "create", "insert", "replace", "delete", "destroy", "flush", "rename", "list", "reset")
 _ENDS = frozenset({"\n", ";"})
 _KINDS = frozenset({"table", "chain", "rule", "set", "map", "element", "ruleset"})
 _OBJECTS = frozenset({"counter", "quota", "limit", "ct", "flowtable", "secmark", "synproxy"})
-"""The types of named object that an nft table can contain.
-
-The parser skips their definitions, and rules that refer to such objects are rejected.
-"""
+"""The other types of named object that an nft table can contain."""
+_CHAIN_PROPERTIES = frozenset({"type", "policy", "comment", "flags", "device", "devices"})
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class Statement:
-    """One nft command.
+    """One nft command. Its ``kind`` is "unknown" if it cannot be parsed.
 
     ``words`` holds the tokens inside the command's braces or, if the command adds a rule, the body of that
-    rule. ``line`` is the line number of a rule in a chain block, or of the policy of such a chain.
+    rule. ``line`` is the number of its first line, and ``policy_line`` is the line of a chain's policy.
     """
 
     verb: str
@@ -43,6 +45,19 @@ class Statement:
     words: tuple[str, ...] = ()
     text: str = ""
     line: int = 0
+    policy_line: int = 0
+
+
+class Expansion(NamedTuple):
+    """A script without its variables, with the same line numbers.
+
+    ``definitions`` holds the numbers of the lines that defined variables. References to the ``undefined``
+    variables remain in the text.
+    """
+
+    text: str
+    definitions: set[int]
+    undefined: list[str]
 
 
 def unquoted(word: str) -> str:
@@ -52,206 +67,218 @@ def unquoted(word: str) -> str:
 
 def statements(text: str) -> tuple[Statement, ...]:
     """Parse a script into statements, in order. Raises UnsupportedRuleError if it cannot be parsed."""
-    return tuple(_Reader(*_words(text)).read())
+    return tuple(_Reader(expand_variables(text).text).read())
 
 
-def _words(text: str) -> tuple[list[str], list[int]]:
-    """Return the tokens of a script, and the line number of each token."""
-    words, lines, at, line = [], [], 0, 1
-    while at < len(text):
-        match = _WORD.match(text, at)
-        if match is None:
-            raise UnsupportedRuleError(f"cannot parse the nft ruleset at {text[at : at + 20]!r}")
-        if match["skip"] is None:
-            words.append(match[0])
-            lines.append(line)
-        at, line = match.end(), line + match[0].count("\n")
-    return words, lines
+def expand_variables(text: str) -> Expansion:
+    """Replace the variables of a script with their values, and blank their definitions.
+
+    Raises UnsupportedRuleError if the result would be too large.
+    """
+    if "$" not in text and "define" not in text:
+        return Expansion(text, set(), [])
+    return _Expander(text).expand()
+
+
+class _Expander:
+    def __init__(self, text: str) -> None:
+        self._tokens = _WORD.finditer(text)
+        self._values: dict[str, str] = {}
+        self._result = Expansion("", set(), [])
+        self._line = 1
+        self._left = _MAX_EXPANSION
+
+    def expand(self) -> Expansion:
+        pieces, previous = [], "\n"
+        for token in self._tokens:
+            word = token[0]
+            if word in ("define", "redefine") and previous in (*_ENDS, "{"):
+                pieces.append(self._define(word))
+                continue
+            self._line += word.count("\n")
+            pieces.append(word if token["skip"] else self._substitute(word, previous))
+            if not token["skip"] and not (word == "\n" and previous in ("{", ",")):
+                previous = word
+        return self._result._replace(text="".join(pieces))
+
+    def _define(self, keyword: str) -> str:
+        """Consume a definition, and return its replacement. An invalid definition is kept."""
+        words, depth, first, end = [keyword], 0, self._line, ""
+        for token in self._tokens:
+            if not depth and token[0] in _ENDS:
+                end = token[0]
+                break
+            self._line += token[0].count("\n")
+            depth += (token[0] == "{") - (token[0] == "}")
+            if not token["skip"] and token[0] != "\n":
+                words.append(self._substitute(token[0], words[-1]))
+        blank = "\n" * (self._line - first) + end
+        lines, self._line = range(first, self._line + 1), self._line + end.count("\n")
+        if depth or len(words) < 4 or words[2] != "=":
+            return join_tokens(words) + blank
+        self._values[words[1]] = join_tokens(words[3:])
+        self._result.definitions.update(lines)
+        return blank
+
+    def _substitute(self, word: str, previous: str) -> str:
+        def value(reference: re.Match[str]) -> str:
+            if reference[1] not in self._values:
+                self._result.undefined.append(reference[0])
+            found = self._values.get(reference[1], reference[0])
+            self._left -= len(found)
+            if self._left < 0:
+                raise UnsupportedRuleError("cannot parse the nft ruleset: its variables are too large")
+            # A set inside a set contributes its elements.
+            return found.strip("{} ,") if previous in ("{", ",") else found
+
+        return word if word.startswith('"') else _VARIABLE.sub(value, word)
 
 
 class _Reader:
-    def __init__(self, words: list[str], lines: list[int]) -> None:
-        self._words = words
-        self._lines = lines
+    def __init__(self, text: str) -> None:
+        self._words: list[str] = []
+        self._lines: list[int] = []
         self._at = 0
-        self._defined: dict[str, list[str]] = {}
+        line = 1
+        for token in _WORD.finditer(text):
+            if token[0] == '"':
+                raise UnsupportedRuleError(
+                    f"cannot parse the nft ruleset: a quote in line {line} is not closed"
+                )
+            if token["skip"] is None:
+                self._words.append(token[0])
+                self._lines.append(line)
+            line += token[0].count("\n")
 
     def read(self) -> Iterator[Statement]:
-        while self._at < len(self._words):
-            word = self._next()
-            if word in _ENDS:
-                continue
-            if word in ("define", "redefine"):
-                self._define()
-            elif word in _VERBS:
-                yield from self._command(word)
-            elif word in _KINDS:
-                self._at -= 1
-                yield from self._command("add")
-            else:
-                raise self._unsupported(word)
+        while self._skip_blank():
+            verb = self._next() if self._peek() in VERBS else "add"
+            yield from self._command(Statement(verb=verb, kind="unknown", line=self._line()))
 
     # --- tokens ---------------------------------------------------------------------------------------------
 
-    def _unsupported(self, word: str) -> UnsupportedRuleError:
-        line = self._line()
-        return UnsupportedRuleError(f'cannot evaluate "{word}" in "nft {line}"')
-
-    def _line(self) -> str:
-        """Return the line that contains the most recently read token."""
-        start = end = max(0, self._at - 1)
-        while start > 0 and self._words[start - 1] not in _ENDS:
-            start -= 1
-        while end < len(self._words) and self._words[end] not in _ENDS:
-            end += 1
-        return join_tokens(self._words[start:end])
+    def _line(self) -> int:
+        return self._lines[min(self._at, len(self._lines) - 1)]
 
     def _next(self) -> str:
         if self._at >= len(self._words):
             raise UnsupportedRuleError("cannot parse the nft ruleset: a brace is not closed")
-        word = self._words[self._at]
         self._at += 1
-        if word.startswith("$"):
-            if word[1:] not in self._defined:
-                raise UnsupportedRuleError(f'cannot parse the nft ruleset: variable "{word}" is not defined')
-            self._words[self._at - 1 : self._at] = self._defined[word[1:]]
-            self._lines[self._at - 1 : self._at] *= len(self._defined[word[1:]])
-            self._at -= 1
-            return self._next()
-        return word
+        return self._words[self._at - 1]
 
     def _peek(self) -> str:
         return self._words[self._at] if self._at < len(self._words) else "\n"
 
-    def _skip_blank(self) -> None:
+    def _skip_blank(self) -> bool:
+        """Skip empty statements, and return whether any token remains."""
         while self._peek() in _ENDS and self._at < len(self._words):
             self._at += 1
+        return self._at < len(self._words)
 
     def _until_end(self) -> list[str]:
         """Consume the tokens up to the end of the statement. Braces may span several lines."""
         found: list[str] = []
         depth = 0
-        while self._at < len(self._words) and (depth or self._peek() not in (*_ENDS, "}")):
+        while depth or self._peek() not in (*_ENDS, "}"):
             word = self._next()
             depth += (word == "{") - (word == "}")
-            if word != "\n":
-                found.append(word)
+            found.append(word)
         return found
 
-    def _block(self) -> list[str]:
-        """Consume the tokens of an nft block after its opening brace, and return the tokens before the
-        closing brace.
-        """
-        found: list[str] = []
-        depth = 1
-        while True:
-            word = self._next()
-            depth += (word == "{") - (word == "}")
-            if not depth:
-                return found
-            found.append(word)
-
-    def _define(self) -> None:
-        name = self._next()
-        if self._next() != "=":
-            raise self._unsupported("define")
-        self._defined[name] = self._until_end()
+    def _members(self) -> Iterator[int]:
+        """Consume the braces of a block. In between, yield the line number at the start of each statement."""
+        self._next()
+        while self._skip_blank() and self._peek() != "}":
+            yield self._line()
+        self._next()
 
     # --- commands -------------------------------------------------------------------------------------------
 
-    def _command(self, verb: str) -> Iterator[Statement]:
-        kind = self._next()
-        if verb in ("list", "reset"):
+    def _unknown(self, place: Statement, *read: str) -> Statement:
+        words = (*read, *self._until_end()) or (self._next(),)
+        return replace(place, kind="unknown", words=words, text=f"nft {join_tokens(words)}")
+
+    def _command(self, place: Statement) -> Iterator[Statement]:
+        kind = self._peek()
+        if place.verb in ("list", "reset"):
             self._until_end()
-            return
-        if kind in _OBJECTS and verb in ("add", "create"):
-            self._until_end()
-            return
-        if kind not in _KINDS or verb in ("replace", "rename", "destroy"):
-            raise self._unsupported(f"{verb} {kind}")
-        if kind == "ruleset":
+        elif kind not in _KINDS | _OBJECTS:
+            yield self._unknown(place)
+        elif kind == "ruleset":
+            self._next()
             family = self._next() if self._peek() in FAMILIES else ""
-            yield Statement(verb=verb, kind=kind, family=family)
+            yield replace(place, kind=kind, family=family, text=f"nft {place.verb} ruleset")
+        else:
+            place = replace(place, kind=self._kind())
+            family = self._next() if self._peek() in FAMILIES else "ip"
+            place = replace(place, family=family, table=unquoted(self._next()))
+            rules: list[Statement] = []
+            yield from self._table(place, rules) if kind == "table" else self._object(place, rules)
+            yield from rules
+        if self._peek() not in _ENDS:
+            yield self._unknown(place)
+
+    def _kind(self) -> str:
+        kind = self._next()
+        return f"ct {self._next()}" if kind == "ct" else kind
+
+    def _table(self, place: Statement, rules: list[Statement]) -> Iterator[Statement]:
+        """Parse a table. Its rules are appended to ``rules``, so that they follow all chains and sets."""
+        flags: list[str] = []
+        members: list[Statement] = []
+        for line in self._members() if self._peek() == "{" else ():
+            member = replace(place, verb="add", line=line)
+            if self._peek() in {"chain", "set", "map", *_OBJECTS}:
+                members += self._object(replace(member, kind=self._kind()), rules)
+            elif self._peek() in ("flags", "comment"):
+                flags += [*self._until_end(), ";"]
+            else:
+                members.append(self._unknown(member))
+        yield _with_words(place, flags)
+        yield from members
+
+    def _object(self, place: Statement, rules: list[Statement]) -> Iterator[Statement]:
+        """Parse the name and the body of a chain, a set, a rule or another object."""
+        place = replace(place, name=unquoted(self._next()))
+        if place.kind == "chain" and self._peek() == "{":
+            yield self._chain(place, rules)
             return
-        family = self._next() if self._peek() in FAMILIES else "ip"
-        table = unquoted(self._next())
-        if kind == "table":
-            yield from self._table(verb, family, table)
-            return
-        name = unquoted(self._next())
         words = self._until_end()
-        if kind != "rule" and words:
-            if words[0] != "{" or words[-1] != "}":
-                raise self._unsupported(words[0])
-            words = words[1:-1]
-        yield self._statement(verb, kind, (family, table, name), words)
+        is_block = place.kind != "rule" and words[:1] == ["{"] and words[-1] == "}"
+        yield _with_words(place, words[1:-1] if is_block else words)
 
-    def _statement(self, verb: str, kind: str, place: tuple[str, str, str], words: list[str]) -> Statement:
-        family, table, name = place
-        text = f"nft {verb} {kind} {family} {table} {name} {join_tokens(words)}".rstrip()
-        return Statement(
-            verb=verb, kind=kind, family=family, table=table, name=name, words=tuple(words), text=text
-        )
-
-    def _table(self, verb: str, family: str, table: str) -> Iterator[Statement]:
-        yield self._statement(verb, "table", (family, table, ""), [])
-        if self._peek() != "{":
-            return
-        self._next()
-        rules: list[Statement] = []
-        while True:
-            self._skip_blank()
-            word = self._next()
-            if word == "}":
-                break
-            if word == "chain":
-                name = unquoted(self._next())
-                yield from self._chain((family, table, name), rules)
-            elif word in ("set", "map"):
-                name = unquoted(self._next())
-                self._skip_blank()
-                if self._next() != "{":
-                    raise self._unsupported(word)
-                yield self._statement("add", word, (family, table, name), self._block())
-            elif word == "flags":
-                self._flags()
-            elif word == "comment" or word in _OBJECTS:
-                self._until_end()
-            else:
-                raise self._unsupported(word)
-        yield from rules
-
-    def _flags(self) -> None:
-        """Consume the flags of an nft table. Ownership flags are ignored, and a dormant table is rejected."""
-        if "dormant" in self._until_end():
-            raise self._unsupported("flags dormant")
-
-    def _chain(self, place: tuple[str, str, str], rules: list[Statement]) -> Iterator[Statement]:
-        """Parse an nft chain block and yield the statement that creates the chain.
-
-        The chain's rules are appended to ``rules``, so that they can be added after all chains exist.
-        """
-        self._skip_blank()
-        if self._next() != "{":
-            raise self._unsupported("chain")
-        base: list[str] = []
-        policy_line = 0
-        while True:
-            self._skip_blank()
-            if self._peek() == "}":
-                self._next()
-                break
-            first = self._at
-            words = self._until_end() or [self._next()]
+    def _chain(self, place: Statement, rules: list[Statement]) -> Statement:
+        properties: list[str] = []
+        for line in self._members():
+            words = self._until_end()
             if words[0] == "policy":
-                policy_line = self._lines[first]
-            if words[0] in ("type", "policy", "comment", "flags", "device"):
-                base += [*words, ";"]
+                place = replace(place, policy_line=line)
+            if words[0] in _CHAIN_PROPERTIES:
+                properties += [*words, ";"]
             else:
-                rules.append(replace(self._statement("add", "rule", place, words), line=self._lines[first]))
-        yield replace(self._statement("add", "chain", place, base), line=policy_line)
+                rules.append(_with_words(replace(place, verb="add", kind="rule", line=line), words))
+        return _with_words(place, properties)
 
 
-def join_tokens(words: list[str]) -> str:
+def _with_words(place: Statement, words: list[str]) -> Statement:
+    shown = [word for word in words if word != "\n"]
+    text = f"nft {place.verb} {place.kind} {place.family} {place.table} {place.name} {join_tokens(shown)}"
+    return replace(place, words=tuple(shown if place.kind == "rule" else words), text=text.rstrip())
+
+
+def properties_of(words: Sequence[str]) -> Iterator[list[str]]:
+    """Split the body of a table, a chain or a set into its properties."""
+    found: list[str] = []
+    depth = 0
+    for word in (*words, ";"):
+        depth += (word == "{") - (word == "}")
+        if word in _ENDS and not depth and found:
+            yield found
+            found = []
+        elif word != "\n" and (depth or word != ";"):
+            found.append(word)
+
+
+def join_tokens(words: Sequence[str]) -> str:
     """Join tokens with conventional spacing for display."""
-    return re.sub(r" ([,;])", r"\1", " ".join(words))
+    return re.sub(r" ([,;)])|(\() ", r"\1\2", " ".join(words))

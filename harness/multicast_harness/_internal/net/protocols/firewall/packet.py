@@ -14,13 +14,13 @@ from ipaddress import IPv4Address, IPv4Interface, IPv6Interface
 
 from multicast_harness._internal.net.wire.membership import Address
 
-ICMP, IGMP, UDP, ICMPV6, VRRP = 1, 2, 17, 58, 112
+ICMP, IGMP, TCP, UDP, ICMPV6, VRRP = 1, 2, 6, 17, 58, 112
 """IANA numbers of the protocols that occur in a simulated network."""
 INTERFACE = "eth0"
 """The name of a simulated host's only network interface apart from ``lo``."""
 OwnAddress = IPv4Interface | IPv6Interface
 
-_UNTRACKED_ICMPV6 = frozenset({130, 131, 132, 133, 134, 135, 136, 137, 143})
+UNTRACKED_ICMPV6 = frozenset({130, 131, 132, 133, 134, 135, 136, 137, 143})
 """The ICMPv6 types of MLD and neighbour discovery, which conntrack does not track.
 
 See nf_conntrack_proto_icmpv6.c in Linux.
@@ -104,7 +104,7 @@ class Packet:
         """The connection tracking state of the packet after conntrack has processed it."""
         if self.state is not None:
             return self.state
-        if self.protocol == ICMPV6 and self.message_type in _UNTRACKED_ICMPV6:
+        if self.protocol == ICMPV6 and self.message_type in UNTRACKED_ICMPV6:
             return State.UNTRACKED
         return State.NEW
 

@@ -2,14 +2,13 @@
 
 A set is an interval decision diagram. Each node divides the values of one variable into intervals, and leads
 to another node for each interval. Equal nodes are shared, so two sets are equal if their numbers are equal.
-A variable is either a packet field or a string that stands for a match whose result is unknown.
+A variable is either a packet field, or any other key, which stands for a match whose result is unknown.
 """
 
 from __future__ import annotations
 
-import math
-from collections.abc import Iterable, Mapping
-from enum import Enum, auto
+from bisect import bisect_left
+from collections.abc import Hashable, Iterable, Iterator, Mapping
 from ipaddress import IPv4Address, IPv6Address
 from typing import NamedTuple, NewType
 
@@ -20,63 +19,74 @@ Packets = NewType("Packets", int)
 NO_PACKETS, ALL_PACKETS = Packets(0), Packets(1)
 PROTOCOL_NUMBERS = {"icmp": 1, "igmp": 2, "tcp": 6, "udp": 17, "pim": 103, "vrrp": 112}
 FIELDS = (
-    *(Field.STATE, Field.IN_INTERFACE, Field.OUT_INTERFACE, Field.PROTOCOL, Field.DESTINATION_PORT),
-    *(Field.MESSAGE_TYPE, Field.MESSAGE_CODE, Field.SOURCE_PORT, Field.DESTINATION_KIND, Field.DESTINATION),
-    Field.SOURCE,
+    *(Field.STATE, Field.IN_INTERFACE, Field.OUT_INTERFACE, Field.PROTOCOL, Field.NEXT_HEADER),
+    *(Field.DESTINATION_PORT, Field.MESSAGE_TYPE, Field.MESSAGE_CODE, Field.SOURCE_PORT, Field.TCP_FLAGS),
+    *(Field.DESTINATION_KIND, Field.LINK_TYPE, Field.SOURCE_KIND, Field.DESTINATION, Field.SOURCE),
+    *(Field.SOURCE_MAC, Field.DSCP, Field.HOPS, Field.LENGTH),
 )
 """The fields that can be variables, in the order of the diagrams. Unknown matches follow them."""
 
-_MAX_STEPS = 1_000_000
-"""The number of intervals that all operations together may process, which takes about a second."""
+_MAX_STEPS = 8_000_000
+"""The number of intervals that all operations together may process, which takes about 15 seconds."""
+_COPIES_PER_STEP = 4
+_END = 1 << 128
+"""The end of the last interval of every node, and the level of the two constant sets."""
+_INTERSECTION, _UNION, _DIFFERENCE = range(3)
 _Range = tuple[int, int]
-_Branches = tuple[tuple[float, Packets], ...]
-"""The last value and the set of each interval. The first interval starts at 0, and the last has no end."""
 
 
 class TooComplexError(Exception):
-    """Raised when the comparison of two packet filters would take too long."""
+    """Raised when the comparison of two packet filters would take too long. The message names the limit."""
 
 
 class _Node(NamedTuple):
-    level: float
-    branches: _Branches
+    """``ends`` holds the last value of each interval, and ``sets`` the set to which the interval leads."""
 
-
-class _Operation(Enum):
-    INTERSECTION = auto()
-    UNION = auto()
-    DIFFERENCE = auto()
+    level: int
+    ends: tuple[int, ...]
+    sets: tuple[Packets, ...]
 
 
 class PacketSets:
-    """Creates and combines sets of packets. Each operation may raise TooComplexError."""
+    """Creates and combines sets of packets of one IP version. Each operation may raise TooComplexError."""
 
-    def __init__(self) -> None:
-        self._levels: dict[Field | str, int] = {field: level for level, field in enumerate(FIELDS)}
-        self._nodes = [_Node(math.inf, ()), _Node(math.inf, ())]
+    def __init__(self, version: int = 4) -> None:
+        self.version = version
+        self._levels: dict[Hashable, int] = {field: level for level, field in enumerate(FIELDS)}
+        self._last: dict[Hashable, int] = dict.fromkeys(FIELDS, 0xFF)
+        self._last |= dict.fromkeys((Field.SOURCE_PORT, Field.DESTINATION_PORT), 0xFFFF)
+        self._last |= dict.fromkeys((Field.SOURCE, Field.DESTINATION), 2 ** (128 if version == 6 else 32) - 1)
+        self._last |= {Field.LENGTH: 2**17, Field.DSCP: 63, Field.SOURCE_MAC: 2**48 - 1}
+        self._nodes = [_Node(_END, (), ()), _Node(_END, (), ())]
         self._numbers: dict[_Node, Packets] = {}
-        self._results: dict[tuple[_Operation, Packets, Packets], Packets] = {}
-        self._certain: dict[Packets, Packets] = {}
+        self._results: dict[tuple[int, Packets, Packets], Packets] = {}
         self._steps = 0
 
-    def where(self, variable: Field | str, ranges: Iterable[_Range]) -> Packets:
-        """Return the packets for which a variable is in one of the inclusive ranges."""
-        branches: list[tuple[float, Packets]] = []
-        end = -1
+    def limit_values(self, field: Field, count: int) -> None:
+        """Set the number of values of a field whose values are indexes of names."""
+        self._last[field] = count - 1
+
+    def where(self, variable: Hashable, ranges: Iterable[_Range] = ((1, 1),)) -> Packets:
+        """Return the packets for which a variable is in one of the inclusive ranges (default: true)."""
+        ends: list[int] = []
+        sets: list[Packets] = []
+        end, limit = -1, self._last.get(variable, 1)
         for first, last in sorted(ranges):
+            if first > min(last, limit) or last <= end:
+                continue
             if first > end + 1:
-                branches.append((first - 1, NO_PACKETS))
-            if last > end:
-                branches.append((last, ALL_PACKETS))
-            end = max(end, first - 1, last)
-        level = self._levels.setdefault(variable, len(self._levels))
-        return self._node(level, [*branches, (math.inf, NO_PACKETS)])
+                _append(ends, sets, first - 1, NO_PACKETS)
+            end = last if last < limit else _END
+            _append(ends, sets, end, ALL_PACKETS)
+        if end < _END:
+            _append(ends, sets, _END, NO_PACKETS)
+        return self._node(self._levels.setdefault(variable, len(self._levels)), ends, sets)
 
     def intersection(self, *sets: Packets) -> Packets:
         """Return the packets that are in all sets."""
         result = ALL_PACKETS
         for packets in sets:
-            result = self._apply(_Operation.INTERSECTION, result, packets)
+            result = self._apply(_INTERSECTION, result, packets)
         return result
 
     def union(self, *sets: Packets) -> Packets:
@@ -84,93 +94,142 @@ class PacketSets:
         if len(sets) <= 1:
             return sets[0] if sets else NO_PACKETS
         middle = len(sets) // 2
-        return self._apply(_Operation.UNION, self.union(*sets[:middle]), self.union(*sets[middle:]))
+        return self._apply(_UNION, self.union(*sets[:middle]), self.union(*sets[middle:]))
 
     def difference(self, packets: Packets, excluded: Packets) -> Packets:
         """Return the packets that are not in ``excluded``."""
-        return self._apply(_Operation.DIFFERENCE, packets, excluded)
+        return self._apply(_DIFFERENCE, packets, excluded)
 
-    def certain(self, packets: Packets) -> Packets:
-        """Return the packets that are in a set for every result of the unknown matches."""
-        level, branches = self._nodes[packets]
-        if level >= len(FIELDS):
-            return ALL_PACKETS if packets == ALL_PACKETS else NO_PACKETS
-        if packets not in self._certain:
-            self._certain[packets] = self._node(level, [(last, self.certain(to)) for last, to in branches])
-        return self._certain[packets]
+    def complement(self, packets: Packets) -> Packets:
+        """Return all other packets."""
+        return self._apply(_DIFFERENCE, ALL_PACKETS, packets)
 
-    def example(self, packets: Packets, within: Packets = ALL_PACKETS) -> dict[Field, _Range]:
+    def certain(self, packets: Packets, assumed: Mapping[Hashable, bool]) -> Packets:
+        """Return the packets that are in a set for every result of the matches that are not ``assumed``."""
+        results = {self._levels[variable]: result for variable, result in assumed.items()}
+        known: dict[Packets, Packets] = {NO_PACKETS: NO_PACKETS, ALL_PACKETS: ALL_PACKETS}
+
+        def visit(number: Packets) -> Packets:
+            if number not in known:
+                level, ends, sets = self._nodes[number]
+                if level in results:
+                    known[number] = visit(sets[results[level]])
+                elif level >= len(FIELDS):
+                    known[number] = min(visit(sets[0]), visit(sets[1]))
+                else:
+                    merged: tuple[list[int], list[Packets]] = [], []
+                    for end, following in zip(ends, sets, strict=True):
+                        _append(*merged, end, visit(following))
+                    known[number] = self._node(level, *merged)
+            return known[number]
+
+        return visit(packets)
+
+    def example(self, packets: Packets, *preferences: Packets) -> dict[Field, _Range]:
         """Return a range for each field that restricts a part of a set, which must not be empty.
 
-        ``within`` contains the valid values of the fields. A field that may have any valid value is omitted.
+        The part meets as many of the ``preferences`` as possible, in their order.
         """
-        ranges, valid = {}, self.example(within) if within != ALL_PACKETS else {}
-        while (level := self._nodes[packets].level) < len(FIELDS):
-            first = 0
-            for last, following in self._nodes[packets].branches:
-                if following != NO_PACKETS:
-                    break
-                first = int(last) + 1
-            ranges[FIELDS[int(level)]], packets = (first, int(min(last, 2**128 - 1))), following
-        return {field: found for field, found in ranges.items() if found != valid.get(field)}
+        preferred = packets
+        for preference in preferences:
+            preferred = self.intersection(preferred, preference) or preferred
+        chosen = {field: ranges[0] for field, ranges in next(self.regions(preferred)).items()}
+        found = {}
+        while (node := self._nodes[packets]).level < len(FIELDS):
+            field = FIELDS[node.level]
+            index = bisect_left(node.ends, chosen.get(field, (0,))[0])
+            found[field], packets = chosen.get(field) or self._range(node, index), node.sets[index]
+        return found
 
-    def valid(self, version: int) -> Packets:
-        """Return the packets of an IP version whose numeric fields have possible values."""
-        bits = dict.fromkeys((Field.PROTOCOL, Field.MESSAGE_TYPE, Field.MESSAGE_CODE), 8)
-        bits |= dict.fromkeys((Field.SOURCE_PORT, Field.DESTINATION_PORT), 16)
-        bits |= dict.fromkeys((Field.SOURCE, Field.DESTINATION), 32 if version == 4 else 128)
-        return self.intersection(*(self.where(field, [(0, 2**size - 1)]) for field, size in bits.items()))
+    def regions(self, packets: Packets) -> Iterator[dict[Field, list[_Range]]]:
+        """Divide a set into disjoint parts, each of which restricts its fields independently."""
+        node = self._nodes[packets]
+        if node.level >= len(FIELDS):
+            yield from [{}] if packets else []
+            return
+        ranges: dict[Packets, list[_Range]] = {}
+        for index, following in enumerate(node.sets):
+            ranges.setdefault(following, []).append(self._range(node, index))
+        for following, own in ranges.items():
+            for region in self.regions(following):
+                yield {FIELDS[node.level]: own} | region
 
-    def _node(self, level: float, branches: Iterable[tuple[float, Packets]]) -> Packets:
-        merged: list[tuple[float, Packets]] = []
-        for branch in branches:
-            self._steps += 1
-            if merged and merged[-1][1] == branch[1]:
-                merged.pop()
-            merged.append(branch)
+    def _range(self, node: _Node, index: int) -> _Range:
+        return node.ends[index - 1] + 1 if index else 0, min(node.ends[index], self._last[FIELDS[node.level]])
+
+    def _node(self, level: int, ends: list[int], sets: list[Packets]) -> Packets:
+        self._steps += 1 + len(ends) // _COPIES_PER_STEP
         if self._steps > _MAX_STEPS:
-            raise TooComplexError
-        if len(merged) == 1:
-            return merged[0][1]
-        node = _Node(level, tuple(merged))
-        if node not in self._numbers:
-            self._numbers[node] = Packets(len(self._nodes))
+            raise TooComplexError(f"more than {_MAX_STEPS:,} steps")
+        if len(sets) == 1:
+            return sets[0]
+        node = _Node(level, tuple(ends), tuple(sets))
+        number = self._numbers.setdefault(node, Packets(len(self._nodes)))
+        if number == len(self._nodes):
             self._nodes.append(node)
-        return self._numbers[node]
+        return number
 
-    def _apply(self, operation: _Operation, left: Packets, right: Packets) -> Packets:
-        if (known := _shortcut(operation, left, right)) is not None:
-            return known
+    def _apply(self, operation: int, left: Packets, right: Packets) -> Packets:
+        if operation == _DIFFERENCE:
+            if not left or right in (ALL_PACKETS, left):
+                return NO_PACKETS
+            if not right:
+                return left
+        else:
+            if left > right:
+                left, right = right, left
+            if left <= ALL_PACKETS or left == right:
+                return right if (left == ALL_PACKETS) is (operation == _INTERSECTION) else left
         key = operation, left, right
-        if key not in self._results:
-            self._results[key] = self._combine(operation, left, right)
-        return self._results[key]
+        result = self._results.get(key)
+        if result is None:
+            result = self._results[key] = self._combine(operation, left, right)
+        return result
 
-    def _combine(self, operation: _Operation, left: Packets, right: Packets) -> Packets:
-        level = min(self._nodes[left].level, self._nodes[right].level)
-        lefts, rights = (
-            self._nodes[side].branches if self._nodes[side].level == level else ((math.inf, side),)
-            for side in (left, right)
-        )
-        branches, left_index, right_index = [], 0, 0
-        while left_index < len(lefts):
-            (left_last, left_set), (right_last, right_set) = lefts[left_index], rights[right_index]
-            branches.append((min(left_last, right_last), self._apply(operation, left_set, right_set)))
-            left_index += left_last <= right_last
-            right_index += right_last <= left_last
-        return self._node(level, branches)
+    def _combine(self, operation: int, left: Packets, right: Packets) -> Packets:
+        """Merge the intervals of two nodes.
+
+        Where the node with fewer intervals leads to a constant set, the other node's intervals are copied or
+        skipped all at once. A rule for one address can then be combined quickly with a list of thousands.
+        """
+        few, many = self._nodes[left], self._nodes[right]
+        level = min(few.level, many.level)
+        few = few if few.level == level else _Node(level, (_END,), (left,))
+        many = many if many.level == level else _Node(level, (_END,), (right,))
+        if is_swapped := len(few.ends) > len(many.ends):
+            few, many = many, few
+        is_excluded = operation == _DIFFERENCE and is_swapped
+        decisive = ALL_PACKETS if operation == _UNION or is_excluded else NO_PACKETS
+        can_copy = operation != _DIFFERENCE or is_swapped
+        ends: list[int] = []
+        sets: list[Packets] = []
+        start = 0
+        for end, own in zip(few.ends, few.sets, strict=True):
+            stop = bisect_left(many.ends, end, start)
+            if own == decisive:
+                _append(ends, sets, end, ALL_PACKETS if operation == _UNION else NO_PACKETS)
+            elif own <= ALL_PACKETS and can_copy:
+                _append(ends, sets, many.ends[start], many.sets[start])
+                ends += many.ends[start + 1 : stop + 1]
+                sets += many.sets[start + 1 : stop + 1]
+            else:
+                self._steps += stop - start
+                for index in range(start, stop + 1):
+                    pair = (many.sets[index], own) if is_swapped else (own, many.sets[index])
+                    _append(ends, sets, many.ends[index], self._apply(operation, pair[0], pair[1]))
+            ends[-1] = end
+            start = stop + (many.ends[stop] == end)
+        self._steps += len(few.ends)
+        return self._node(level, ends, sets)
 
 
-def _shortcut(operation: _Operation, left: Packets, right: Packets) -> Packets | None:
-    """Return the result of an operation if it is a constant or one of the operands, and otherwise None."""
-    if operation is _Operation.DIFFERENCE:
-        if left == NO_PACKETS or right in {ALL_PACKETS, left}:
-            return NO_PACKETS
-        return left if right == NO_PACKETS else None
-    neutral = NO_PACKETS if operation is _Operation.UNION else ALL_PACKETS
-    if left == neutral or right in {neutral, left}:
-        return right if left == neutral else left
-    return min(left, right) if min(left, right) <= ALL_PACKETS else None
+def _append(ends: list[int], sets: list[Packets], end: int, packets: Packets) -> None:
+    """Add an interval to a node, or extend the last interval if it leads to the same set."""
+    if sets and sets[-1] == packets:
+        ends[-1] = end
+    else:
+        ends.append(end)
+        sets.append(packets)
 
 
 def describe_packet(packets: Mapping[Field, _Range], version: int = 4) -> str:

@@ -1,39 +1,71 @@
 """Lenient parsing of pasted rulesets, which may be incomplete or use unknown features.
 
 A rule that the real tool would reject, or that needs missing context, is replaced with a placeholder rule
-that may have any effect (``ANYTHING``). A chain that is referenced but not listed gets one placeholder rule.
+that may have any effect. A chain that is referenced but not listed gets one placeholder rule.
 """
 
 from __future__ import annotations
 
-import re
-import shlex
 from collections.abc import Iterable
+from typing import NamedTuple
 
-from multicast_harness._internal.net.protocols.firewall.iptables import FAMILIES, Call, chains_of
-from multicast_harness._internal.net.protocols.firewall.iptables_options import Spec, read_spec
+from multicast_harness._internal.net.protocols.firewall.conditions import Field
+from multicast_harness._internal.net.protocols.firewall.iptables import Restore
+from multicast_harness._internal.net.protocols.firewall.iptables_options import Spec
 from multicast_harness._internal.net.protocols.firewall.nft import Nft
+from multicast_harness._internal.net.protocols.firewall.nft_sets import with_definitions
 from multicast_harness._internal.net.protocols.firewall.nft_statements import Statement
-from multicast_harness._internal.net.protocols.firewall.outcomes import ANYTHING
 from multicast_harness._internal.net.protocols.firewall.rules import (
     Action,
     Chain,
+    Effect,
     FirewallRule,
     Ruleset,
     Tables,
+    UnknownAction,
     UnsupportedRuleError,
     loops,
 )
 
-_COUNTERS = re.compile(r"^\[\d+:\d+\]\s*")
-_DEFINITION = re.compile(r"define\s+(\w+)")
-_VARIABLE = re.compile(r"(?<=[\s{,=])\$(\w+)")
-_TERMINAL_TARGETS = frozenset({"ACCEPT", "DROP", "RETURN"})
-_HIDDEN = "its rules are not shown"
+
+class Problem(NamedTuple):
+    """The reason why the real tool may reject a line, whose number starts at 1."""
+
+    line: int
+    reason: str
 
 
-def _placeholder_rule(text: str, line: int) -> FirewallRule:
-    return FirewallRule(text=text, action=Action.UNKNOWN, unsupported=(ANYTHING,), line=line)
+class ParsedRules(NamedTuple):
+    """The tables of a ruleset, and the problems of its rules and declarations."""
+
+    tables: Tables
+    problems: list[Problem]
+
+
+def parse_rules(tool: str, lines: Iterable[str]) -> ParsedRules:
+    """Parse the rules of iptables, ip6tables or nft.
+
+    Raises UnsupportedRuleError if nft's braces or quotes are not closed.
+    """
+    parsed = ParsedRules({}, [])
+    if tool == "nft":
+        text, nft = "\n".join(lines), _Nft(parsed)
+        nft.gather([text])
+        nft.run(text)
+    else:
+        restore = _Restore(parsed, tool)
+        for number, line in enumerate(lines, start=1):
+            try:
+                restore.load(line, number)
+            except UnsupportedRuleError as error:
+                parsed.problems.append(Problem(number, _reason(error)))
+    in_loop = {id(rule) for rule in loops(parsed.tables)}
+    for chain in (chain for chains in parsed.tables.values() for chain in chains.values()):
+        for index, rule in enumerate(chain.rules):
+            if id(rule) in in_loop:
+                chain.rules[index] = _placeholder(rule.text, rule.line, "the jump creates a loop")
+        parsed.problems.extend(Problem(rule.line, rule.problem) for rule in chain.rules if rule.problem)
+    return parsed._replace(problems=list(dict.fromkeys(parsed.problems)))
 
 
 def iptables_ruleset(tool: str, lines: Iterable[str]) -> Ruleset:
@@ -43,65 +75,7 @@ def iptables_ruleset(tool: str, lines: Iterable[str]) -> Ruleset:
 
 def iptables_tables(tool: str, lines: Iterable[str]) -> Tables:
     """Like ``iptables_ruleset``, but return the tables."""
-    tables: Tables = {}
-    table = "filter"
-    for number, line in enumerate(lines, start=1):
-        words = line.split()
-        if not words or words[0].startswith("#") or words == ["COMMIT"]:
-            continue
-        if line.startswith("*"):
-            table = words[0][1:]
-            continue
-        try:
-            chains = chains_of(tables, FAMILIES[tool], table, line)
-        except UnsupportedRuleError:
-            continue
-        if line[:1] == ":" or words[0] in ("-P", "-N"):
-            name = words[0][1:] if line[:1] == ":" else words[1] if len(words) > 1 else ""
-            policy = words[1] if line[:1] == ":" and len(words) > 1 else words[2] if len(words) > 2 else ""
-            _declare(chains, name, policy, line, number)
-        else:
-            _add(tables, chains, (tool, table), line, number)
-    return _without_loops(tables)
-
-
-def _declare(chains: dict[str, Chain], name: str, policy: str, line: str, number: int) -> None:
-    chain = chains.get(name)
-    if chain is None or not chain.hook:
-        chains[name] = Chain(name=name)
-    else:
-        chain.accepts, chain.policy_text, chain.policy_line = policy != "DROP", line, number
-
-
-def _add(tables: Tables, chains: dict[str, Chain], place: tuple[str, str], line: str, number: int) -> None:
-    tool, table = place
-    rule = _COUNTERS.sub("", line)
-    shown = f"{tool} {rule}" if table == "filter" else f"{tool} -t {table} {rule}"
-    spec: Spec | None = None
-    try:
-        spec = read_spec(tool, tuple(shlex.split(rule)), shown)
-        spec.table = table
-        _mark_listed(chains, spec.chain)
-        if spec.action is None and spec.target not in _TERMINAL_TARGETS and spec.target not in chains:
-            unlisted = _placeholder_rule(f"{shown} ({_HIDDEN})", number)
-            chains[spec.target] = Chain(name=spec.target, rules=[unlisted])
-        Call(tables, tool, spec, shown, number).run()
-    except (UnsupportedRuleError, ValueError):
-        # ValueError is raised for unclosed quotes.
-        name = spec.chain if spec is not None else "".join(rule.split()[1:2])
-        if name in chains:
-            chains[name].rules.append(_placeholder_rule(shown, number))
-
-
-def _mark_listed(chains: dict[str, Chain], name: str) -> None:
-    """Record that the pasted ruleset lists the rules of a chain.
-
-    The chain is created if necessary. If the chain has a placeholder for unlisted rules, the placeholder is
-    removed.
-    """
-    chain = chains.setdefault(name, Chain(name=name))
-    if chain.rules and chain.rules[0].text.endswith(f"({_HIDDEN})"):
-        chain.rules.clear()
+    return parse_rules(tool, lines).tables
 
 
 def nft_ruleset(text: str) -> Ruleset:
@@ -111,45 +85,84 @@ def nft_ruleset(text: str) -> Ruleset:
 
 def nft_tables(text: str) -> Tables:
     """Like ``nft_ruleset``, but return the tables."""
-    tables: Tables = {}
-    # A variable from another file is read as an unknown set, which affects only the rules that use it.
-    defined = set(_DEFINITION.findall(text))
-    text = _VARIABLE.sub(lambda match: match[0] if match[1] in defined else f"@{match[1]}", text)
-    nft = _Nft(tables)
-    nft.gather([text])
-    nft.run(text)
-    return _without_loops(tables)
+    return parse_rules("nft", [text]).tables
+
+
+def _placeholder(text: str, line: int, problem: str, tokens: tuple[str, ...] = ()) -> FirewallRule:
+    action = UnknownAction(
+        name="anything", tokens=tokens or (text,), effect=Effect.DECIDES, fields=frozenset({Field.MARK})
+    )
+    return FirewallRule(text=text, action=Action.UNKNOWN, unknown_action=action, problem=problem, line=line)
+
+
+def _reason(error: UnsupportedRuleError) -> str:
+    """Return the message of an error without the rule, which may contain a secret and is quoted elsewhere."""
+    message = str(error)
+    return message.partition('" in "')[0] + '"' if '" in "' in message else message.rpartition('": ')[2]
+
+
+class _Restore(Restore):
+    def __init__(self, parsed: ParsedRules, tool: str) -> None:
+        super().__init__(parsed.tables, tool, "filter")
+        self._problems = parsed.problems
+        self._hidden: set[int] = set()
+        """The identities of the chains that are referenced, but have not been listed so far."""
+
+    def load(self, line: str, number: int = 0) -> None:
+        """Apply one line. A declaration shows that the chain's rules are listed."""
+        if line.startswith(":"):
+            self._mark_listed(self.chains(line).get(line.split(maxsplit=1)[0][1:]))
+        super().load(line, number)
+
+    def run(self, command: str, shown: str, number: int) -> None:
+        """Apply a command, or put a placeholder in its chain."""
+        try:
+            super().run(command, shown, number)
+        except UnsupportedRuleError as error:
+            option, name, *_ = *command.split(), "", ""
+            chain = self.chains(shown).get(name)
+            if chain is None or option in ("-N", "-P"):
+                raise
+            position = len(chain.rules) if option == "-A" else 0
+            chain.rules.insert(position, _placeholder(shown, number, _reason(error)))
+
+    def apply(self, spec: Spec, shown: str, number: int) -> None:
+        """Apply a command, and first create the chains that the listing does not declare."""
+        chains = self.chains(shown)
+        if self._mark_listed(chains.get(spec.chain)) and spec.command == "-N":
+            return
+        if spec.command in ("-A", "-I") and spec.chain not in chains:
+            self._problems.append(Problem(number, f"chain {spec.chain} is not declared"))
+            chains[spec.chain] = Chain(name=spec.chain)
+        if spec.action is None and spec.target not in chains:
+            self._problems.append(Problem(number, f"chain {spec.target} is not declared"))
+            hidden = _placeholder(f"{shown} (its rules are not shown)", number, "", (spec.target,))
+            chains[spec.target] = Chain(name=spec.target, rules=[hidden])
+            self._hidden.add(id(chains[spec.target]))
+        super().apply(spec, shown, number)
+
+    def _mark_listed(self, chain: Chain | None) -> bool:
+        """Remove the placeholder for the unlisted rules of a chain, and return whether it had one."""
+        if chain is None or id(chain) not in self._hidden:
+            return False
+        self._hidden.remove(id(chain))
+        chain.rules.clear()
+        return True
 
 
 class _Nft(Nft):
-    def __init__(self, tables: Tables) -> None:
-        super().__init__(tables)
-        self._chains_by_place = tables
+    def __init__(self, parsed: ParsedRules) -> None:
+        super().__init__(parsed.tables)
+        self._problems = parsed.problems
 
-    def do(self, one: Statement) -> None:
-        """Execute an nft statement.
-
-        An unsupported rule is replaced with a placeholder rule that may have any effect.
-        """
-        try:
-            super().do(one)
-        except UnsupportedRuleError:
-            chain = self._chains_by_place.get((one.family, one.table), {}).get(one.name)
-            if one.kind == "rule" and chain is not None:
-                chain.rules.append(_placeholder_rule(one.text, one.line))
-
-
-def _without_loops(tables: Tables) -> Tables:
-    """Replace the jumps that form a loop with placeholder rules.
-
-    The real firewall tools would have rejected such jumps.
-    """
-    wrong = {id(rule) for rule in loops(tables)}
-    if wrong:
-        for chains in tables.values():
-            for chain in chains.values():
-                chain.rules = [
-                    _placeholder_rule(rule.text, rule.line) if id(rule) in wrong else rule
-                    for rule in chain.rules
-                ]
-    return tables
+    def reject(self, statement: Statement, error: UnsupportedRuleError) -> None:
+        """Record the problem of a statement, and put a placeholder in the chain that it concerns."""
+        self._problems.append(Problem(statement.line, _reason(error)))
+        chain = self._tables.get((statement.family, statement.table), {}).get(statement.name)
+        if chain is not None and statement.kind in ("rule", "chain"):
+            is_appended = statement.verb == "add" and {"handle", "position", "index"}.isdisjoint(
+                statement.words[:1]
+            )
+            tokens = with_definitions((statement.verb, *statement.words), statement, self._sets)
+            rule = _placeholder(statement.text, statement.line, _reason(error), tokens)
+            chain.rules.insert(len(chain.rules) if is_appended else 0, rule)

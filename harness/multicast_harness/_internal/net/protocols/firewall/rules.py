@@ -8,12 +8,19 @@ final (nft(8), "Chains"). The iptables priorities come from linux/netfilter_ipv4
 from __future__ import annotations
 
 from collections.abc import Collection, Iterator, Sequence
-from copy import copy
 from dataclasses import dataclass, field
-from enum import Enum
+from enum import Enum, auto
+from functools import lru_cache
 from typing import assert_never
 
-from multicast_harness._internal.net.protocols.firewall.conditions import AnyOf, Condition, Field
+from multicast_harness._internal.net.protocols.firewall.conditions import (
+    AnyOf,
+    Condition,
+    Field,
+    MatchKind,
+    UnknownMatch,
+    simple_conditions,
+)
 from multicast_harness._internal.net.protocols.firewall.packet import (
     ICMP,
     ICMPV6,
@@ -23,30 +30,22 @@ from multicast_harness._internal.net.protocols.firewall.packet import (
     Direction,
     OwnAddress,
     Packet,
-    State,
-    address_type,
-    link_type,
 )
+from multicast_harness._internal.net.protocols.firewall.packet_state import FlowContext, PacketState
 
-_CONNTRACK_PRIORITY = -200
-"""The hook priority of connection tracking (NF_IP_PRI_CONNTRACK).
-
-Chains that run earlier see no connection state.
-"""
+MAX_RULES = 200_000
+"""Maximum number of rules evaluated per packet. Repeated jumps between chains can take exponential time."""
 HOOKS = {Direction.IN: ("prerouting", "input"), Direction.OUT: ("output", "postrouting")}
 LOCAL_HOOKS = (*HOOKS[Direction.IN], *HOOKS[Direction.OUT])
-_FORWARD = "forward"
-_FIRST_HOOKS = ("prerouting", "output")
+IP_HOOKS = (*LOCAL_HOOKS, "forward")
+IP_FAMILIES = {4: frozenset({"ip", "inet"}), 6: frozenset({"ip6", "inet"})}
 _SEE_FRAGMENTS = {4: frozenset({"prerouting"}), 6: frozenset({"prerouting", "input"})}
 """The netfilter hooks that see individual IP fragments, by IP version.
 
 These hooks see whole packets if conntrack has reassembled the fragments first (at priority -400).
 """
-_FRAGMENT_HEADER = 44
-_FIRST_BYTES_OF_IPV6 = 0x6000
-_TRANSPORT_FIELDS = (Field.SOURCE_PORT, Field.DESTINATION_PORT, Field.MESSAGE_TYPE, Field.MESSAGE_CODE)
-_FAMILIES = {4: frozenset({"ip", "inet"}), 6: frozenset({"ip6", "inet"})}
 _SIMULATED_PROTOCOLS = (ICMP, IGMP, UDP, ICMPV6)
+_BELOW_LIMITS = FlowContext(is_worst_case=False)
 
 
 class UnsupportedRuleError(Exception):
@@ -54,6 +53,10 @@ class UnsupportedRuleError(Exception):
 
     The message is a phrase such as ``cannot evaluate "-m u32" in ...``.
     """
+
+
+class TooManyRulesError(Exception):
+    """Raised when evaluating a packet exceeds the rule limit because chains jump to each other too often."""
 
 
 class Action(Enum):
@@ -71,28 +74,87 @@ class Action(Enum):
     UNKNOWN = "unknown"
 
 
+_MODIFIED = {Action.SET_MARK: frozenset({Field.MARK}), Action.NO_TRACKING: frozenset({Field.STATE})}
+
+
+class Effect(Enum):
+    """The possible effect of a target or statement that is not modelled."""
+
+    MODIFIES = auto()
+    """It changes the packet or its metadata, and evaluation continues."""
+    RECORDS = auto()
+    """It stores state that the rules for later packets can test, and evaluation continues."""
+    TRANSLATES = auto()
+    """It rewrites addresses or ports, and accepts the packet."""
+    DECIDES = auto()
+    """It may issue any verdict."""
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class UnknownAction:
+    """A target or statement that is not modelled. Messages call it ``name``.
+
+    ``fields`` lists the modelled fields that it may change. ``source`` is the new source address of a
+    translation, if the rule specifies a single address.
+    """
+
+    name: str
+    tokens: tuple[str, ...]
+    effect: Effect
+    fields: frozenset[Field] = frozenset()
+    source: str = ""
+
+
 @dataclass(frozen=True, slots=True, kw_only=True)
 class FirewallRule:
-    """A firewall rule with its original text, conditions and action.
+    """A firewall rule. Its original ``text`` serves only for quoting.
 
-    ``target`` is the chain to jump to, and ``mark`` is the value and mask for SET_MARK. ``unsupported`` lists
-    the tokens that cannot be evaluated. ``comment`` has no effect on packets but distinguishes otherwise
-    identical rules. ``line`` is the number of the rule's line in the text that was parsed, if it is known.
+    ``target`` is the chain to jump to, ``mark`` is the value and mask for SET_MARK, and ``unknown_action``
+    describes the action UNKNOWN. ``comment`` and ``remarks``, which holds the options for logging and for
+    rejection messages, have no effect on whether packets pass. ``line`` is the number of the rule's first
+    line in the text that was parsed, if it is known.
     """
 
     text: str
     conditions: tuple[Condition, ...] = ()
+    unknown_matches: tuple[UnknownMatch, ...] = ()
+    changing: tuple[tuple[Condition, str], ...] = ()
+    """The conditions that test a set whose members change at run time, each with the set's declaration."""
     action: Action = Action.NOTHING
     target: str = ""
     mark: tuple[int, int] = (0, 0)
-    unsupported: tuple[str, ...] = ()
+    unknown_action: UnknownAction | None = None
     comment: str = ""
+    remarks: tuple[str, ...] = ()
+    problem: str = ""
+    """The reason why the real tool may reject the rule."""
     line: int = field(default=0, compare=False)
+
+    @property
+    def unsupported(self) -> tuple[str, ...]:
+        """The names of the matches and of the action that cannot be evaluated."""
+        parts = (*self.unknown_matches, self.unknown_action)
+        return tuple(dict.fromkeys(part.name for part in parts if part is not None))
+
+    @property
+    def effect(self) -> Effect | None:
+        """The effect of the rule's unknown action, if it has such an action."""
+        return None if self.unknown_action is None else self.unknown_action.effect
+
+    @property
+    def matches(self) -> tuple[object, ...]:
+        """The fields that determine which packets the rule matches."""
+        return self.conditions, self.unknown_matches, self.changing
+
+    @property
+    def behaviour(self) -> tuple[object, ...]:
+        """The fields that determine the rule's effect on packets."""
+        return self.matches, self.action, self.target, self.mark, self.unknown_action
 
     @property
     def content(self) -> tuple[object, ...]:
         """The fields that are compared when a firewall rule is deleted by repeating its specification."""
-        return self.conditions, self.action, self.target, self.mark, self.unsupported, self.comment
+        return self.behaviour, self.comment, self.remarks
 
     @property
     def is_relevant(self) -> bool:
@@ -130,6 +192,9 @@ class Chain:
     hook: str = ""
     priority: int = 0
     born: int = 0
+    devices: tuple[str, ...] = ()
+    """The interfaces of an ingress or egress hook."""
+    is_dormant: bool = False
     translates: bool = False
     """Whether the chain has the type nat."""
     accepts: bool = True
@@ -137,6 +202,17 @@ class Chain:
     policy_text: str = ""
     policy_line: int = 0
     rules: list[FirewallRule] = field(default_factory=list)
+
+    @property
+    def policy(self) -> FirewallRule:
+        """The default policy, as a rule without conditions."""
+        text = self.policy_text or ("" if self.accepts else f"the policy of {self.name}")
+        return _policy_rule(text, self.policy_line, accepts=self.accepts)
+
+
+@lru_cache(maxsize=256)
+def _policy_rule(text: str, line: int, *, accepts: bool) -> FirewallRule:
+    return FirewallRule(text=text, action=Action.ACCEPT if accepts else Action.DROP, line=line)
 
 
 Tables = dict[tuple[str, str], dict[str, Chain]]
@@ -147,97 +223,37 @@ Tables = dict[tuple[str, str], dict[str, Chain]]
 class FirewallVerdict:
     """Whether a packet passes the firewall, and the text of the rule or policy that determined the verdict.
 
-    ``by`` is empty if no rule or policy applied.
+    ``by`` is empty if no rule or policy applied. If the verdict depends on an unknown match, ``is_certain``
+    is false and the packet is assumed to pass.
     """
 
     passes: bool
     by: str = ""
+    is_certain: bool = True
 
 
-class PacketState:
-    """The current field values of a packet as it traverses the netfilter hooks.
+@dataclass(slots=True, kw_only=True)
+class ChainResult:
+    """The effect of one base chain on a packet.
 
-    Fields that the packet does not have are None.
+    ``accept`` and ``drop`` are the first rules that may accept and drop the packet, and may stand for the
+    policy. ``limit`` is the last rate limit or random match. ``translation`` is the rule that certainly
+    translates the packet's addresses.
     """
 
-    def __init__(self, direction: Direction, packet: Packet, own: Sequence[OwnAddress]) -> None:
-        incoming = direction is Direction.IN
-        self.fragments = packet.fragments
-        self._packet = packet
-        self.tracked = True
-        self.values: dict[Field, int | str | None] = {
-            Field.VERSION: packet.version,
-            Field.PROTOCOL: packet.protocol,
-            Field.NEXT_HEADER: 0 if packet.hop_by_hop else packet.protocol,
-            Field.SOURCE: int(packet.source),
-            Field.DESTINATION: int(packet.destination),
-            Field.SOURCE_PORT: packet.source_port,
-            Field.DESTINATION_PORT: packet.destination_port,
-            Field.SOURCE_PORT_BYTES: packet.source_port,
-            Field.DESTINATION_PORT_BYTES: packet.destination_port,
-            Field.MESSAGE_TYPE: packet.message_type,
-            Field.MESSAGE_CODE: None if packet.message_type is None else packet.message_code,
-            Field.HOPS: packet.hops,
-            Field.LENGTH: packet.size,
-            Field.MARK: 0,
-            Field.LINK_TYPE: link_type(packet, direction, own).value,
-            Field.SOURCE_KIND: address_type(packet.source, own).value,
-            Field.DESTINATION_KIND: address_type(packet.destination, own).value,
-            Field.IN_INTERFACE: packet.interface if incoming else "",
-            Field.OUT_INTERFACE: "" if incoming else packet.interface,
-        }
+    family: str
+    table: str
+    chain: Chain
+    accept: FirewallRule | None = None
+    drop: FirewallRule | None = None
+    is_policy: bool = False
+    limit: FirewallRule | None = None
+    translation: FirewallRule | None = None
 
-    def fragment(self, number: int) -> PacketState:
-        """Return the state of one IP fragment of the packet.
-
-        Each fragment has its own size, and only the first fragment has ports. In later IPv4 fragments, the
-        port offsets contain payload, which is zero in simulated datagrams. For IPv6, nft reads the first
-        bytes of the IP header, whose flow label is assumed to be 0.
-        """
-        piece = copy(self)
-        piece.values = self.values | {Field.LENGTH: self.fragments[number]}
-        if self.values[Field.VERSION] == 6:
-            piece.values[Field.NEXT_HEADER] = _FRAGMENT_HEADER
-        if number:
-            piece.values |= dict.fromkeys(_TRANSPORT_FIELDS)
-            first_bytes = 0 if self.values[Field.VERSION] == 4 else _FIRST_BYTES_OF_IPV6
-            piece.values[Field.SOURCE_PORT_BYTES] = first_bytes
-            piece.values[Field.DESTINATION_PORT_BYTES] = 0
-        return piece
-
-    def reassemble(self, piece: PacketState) -> None:
-        """Reassemble the packet, keeping the changes that rules made to the first fragment."""
-        self.tracked = piece.tracked
-        self.values[Field.MARK] = piece.values[Field.MARK]
-
-    def enter(self, base: Chain) -> None:
-        """Update the conntrack fields on entering a base chain."""
-        early = base.hook in _FIRST_HOOKS and base.priority <= _CONNTRACK_PRIORITY
-        state = State.INVALID if early else self._packet.tracked_state
-        self.values[Field.STATE] = state.value if self.tracked else State.UNTRACKED.value
-        known = self.tracked and state is not State.INVALID and state is not State.UNTRACKED
-        self.values[Field.TRANSLATED] = "" if known else None
-
-    def matches(self, condition: Condition) -> bool:
-        """Return whether the packet matches a condition."""
-        if isinstance(condition, AnyOf):
-            met = any(
-                all(member.holds(self.values[member.field]) for member in some) for some in condition.options
-            )
-            return met is not condition.negated
-        return condition.holds(self.values[condition.field])
-
-    def set_mark(self, value: int, bits: int) -> None:
-        """Clear ``bits`` in the packet mark, then XOR the mark with ``value``."""
-        old = self.values[Field.MARK]
-        assert isinstance(old, int)
-        self.values[Field.MARK] = old & ~bits ^ value
-
-    def disable_tracking(self) -> None:
-        """Exempt the packet from connection tracking."""
-        self.tracked = False
-        self.values[Field.STATE] = State.UNTRACKED.value
-        self.values[Field.TRANSLATED] = None
+    @property
+    def passes(self) -> bool | None:
+        """Whether the packet passes the chain, or None if that is undetermined."""
+        return None if self.accept and self.drop else self.drop is None
 
 
 class Ruleset:
@@ -252,16 +268,16 @@ class Ruleset:
         self._table_keys = {id(chains): key for key, chains in named}
         self._uses_conntrack = {
             version: any(_uses_conntrack(some, families) for some in (tables, *others))
-            for version, families in _FAMILIES.items()
+            for version, families in IP_FAMILIES.items()
         }
-        for version, families in _FAMILIES.items():
-            for hook in (*LOCAL_HOOKS, _FORWARD):
+        for version, families in IP_FAMILIES.items():
+            for hook in IP_HOOKS:
                 found = [
                     (chain, chains)
                     for (family, _), chains in named
                     if family in families
                     for chain in chains.values()
-                    if chain.hook == hook
+                    if chain.hook == hook and not chain.is_dormant
                 ]
                 found.sort(key=lambda base: (base[0].priority, -base[0].born))
                 self._bases[version, hook] = tuple(found)
@@ -269,33 +285,28 @@ class Ruleset:
     def evaluate(
         self, direction: Direction, packet: Packet, own: Sequence[OwnAddress] = ()
     ) -> FirewallVerdict:
-        """Return the verdict for a packet on a host that has the addresses ``own``."""
-        whole, by = PacketState(direction, packet, own), ""
+        """Return the verdict for a packet on a host that has the addresses ``own``.
+
+        The traffic is assumed to stay below all rate limits. Raises TooManyRulesError.
+        """
+        whole, by, is_certain = PacketState(direction, packet, own), "", True
         pieces = tuple(whole.fragment(number) for number in range(len(packet.fragments)))
+        walk = PacketWalk(_BELOW_LIMITS)
         for hook in HOOKS[direction]:
             in_pieces = (
                 pieces and hook in _SEE_FRAGMENTS[packet.version] and not self._uses_conntrack[packet.version]
             )
             for passage in pieces if in_pieces else (whole,):
-                ruling = self._pass_hook(hook, packet.version, passage)
-                if not ruling.passes:
-                    return ruling
-                by = ruling.by or by
+                for chain, chains in self._bases[packet.version, hook]:
+                    result = walk.pass_base(passage, chain, chains, self._table_keys[id(chains)])
+                    if result.accept is not None:
+                        by = result.accept.text or by
+                        is_certain &= result.drop is None
+                    elif result.drop is not None:
+                        return FirewallVerdict(passes=False, by=result.drop.text)
             if in_pieces:
                 whole.reassemble(pieces[0])
-        return FirewallVerdict(passes=True, by=by)
-
-    def _pass_hook(self, hook: str, version: int, passage: PacketState) -> FirewallVerdict:
-        by = ""
-        for chain, chains in self._bases[version, hook]:
-            passage.enter(chain)
-            ruling = _walk(chain, chains, passage)
-            if ruling is None:
-                ruling = FirewallVerdict(passes=chain.accepts, by=chain.policy_text)
-            if not ruling.passes:
-                return ruling
-            by = ruling.by or by
-        return FirewallVerdict(passes=True, by=by)
+        return FirewallVerdict(passes=True, by=by, is_certain=is_certain)
 
     def base_chains(self, version: int, hook: str) -> tuple[tuple[Chain, dict[str, Chain]], ...]:
         """Return the base chains of a netfilter hook in evaluation order.
@@ -327,51 +338,120 @@ class Ruleset:
                 yield from _reachable(chain, chains, seen, protocols, interface)
 
 
-def _walk(chain: Chain, chains: dict[str, Chain], passage: PacketState) -> FirewallVerdict | None:
-    """Return the verdict of a firewall chain, or None if the chain ends or returns without a verdict."""
-    for rule in chain.rules:
-        if not all(passage.matches(condition) for condition in rule.conditions):
-            continue
+class PacketWalk:
+    """Sends one packet through chains. An unknown match is evaluated as both true and false."""
+
+    _state: PacketState
+    _result: ChainResult
+
+    def __init__(self, context: FlowContext) -> None:
+        self._context = context
+        self._left = MAX_RULES
+
+    def pass_base(
+        self, state: PacketState, chain: Chain, chains: dict[str, Chain], table: tuple[str, str]
+    ) -> ChainResult:
+        """Evaluate a base chain, and update the packet's state. Raises TooManyRulesError."""
+        self._state = state
+        self._result = result = ChainResult(family=table[0], table=table[1], chain=chain)
+        state.enter(chain)
+        if self._walk(chain, chains, sure=True):
+            if chain.accepts:
+                result.accept = result.accept or chain.policy
+            elif result.drop is None:
+                result.drop, result.is_policy = chain.policy, True
+        return result
+
+    def _walk(self, chain: Chain, chains: dict[str, Chain], *, sure: bool) -> bool:
+        """Evaluate a chain, and return whether the packet may return to the calling chain.
+
+        ``sure`` is true if the packet definitely reaches the chain. In that case, the changes that the
+        chain's rules make to the packet definitely apply.
+        """
+        self._left -= len(chain.rules)
+        if self._left < 0:
+            raise TooManyRulesError
+        returns = False
+        for rule in chain.rules:
+            met = self._state.matches_all(rule.conditions)
+            if met is not False and rule.unknown_matches:
+                met = self._unknown_matches(rule, met=met)
+            if met is False:
+                continue
+            goes_on, may_return = self._act(rule, chains, sure=sure and met is True and not returns)
+            returns |= may_return
+            if met and not goes_on:
+                return returns
+        return True
+
+    def _act(self, rule: FirewallRule, chains: dict[str, Chain], *, sure: bool) -> tuple[bool, bool]:
+        """Apply a rule's action. Return whether the packet may reach the next rule, and may return."""
+        result, goes_on, may_return = self._result, True, False
         match rule.action:
-            case Action.ACCEPT | Action.DROP:
-                return FirewallVerdict(passes=rule.action is Action.ACCEPT, by=rule.text)
+            case Action.ACCEPT:
+                result.accept, goes_on = result.accept or rule, False
+            case Action.DROP:
+                result.drop, goes_on = result.drop or rule, False
             case Action.RETURN:
-                return None
+                goes_on, may_return = False, True
             case Action.JUMP:
-                ruling = _walk(chains[rule.target], chains, passage)
-                if ruling is not None:
-                    return ruling
+                goes_on = self._walk(chains[rule.target], chains, sure=sure)
             case Action.GOTO:
-                return _walk(chains[rule.target], chains, passage)
-            case Action.NO_TRACKING:
-                passage.disable_tracking()
-            case Action.SET_MARK:
-                passage.set_mark(*rule.mark)
-            case Action.NOTHING | Action.UNKNOWN:
+                goes_on, may_return = False, self._walk(chains[rule.target], chains, sure=sure)
+            case Action.SET_MARK if sure:
+                self._state.set_mark(*rule.mark)
+            case Action.NO_TRACKING if sure:
+                self._state.disable_tracking()
+            case Action.SET_MARK | Action.NO_TRACKING | Action.UNKNOWN:
+                self._state.uncertain |= modified_fields(rule)
+                if rule.effect is Effect.TRANSLATES:
+                    result.accept, goes_on = result.accept or rule, False
+                    result.translation = rule if sure else None
+                elif rule.effect is Effect.DECIDES:
+                    result.accept, result.drop, may_return = result.accept or rule, result.drop or rule, True
+            case Action.NOTHING:
                 pass
             case _:
                 assert_never(rule.action)
-    return None
+        return goes_on, may_return
+
+    def _unknown_matches(self, rule: FirewallRule, *, met: bool | None) -> bool | None:
+        """Combine the result of a rule's conditions with the results of its unknown matches."""
+        results, is_worst_case = [met], self._context.is_worst_case
+        for match in rule.unknown_matches:
+            if match.kind not in (MatchKind.RATE, MatchKind.RANDOM):
+                results.append(self._context.result(match, self._state))
+            elif is_worst_case is None or rule.action is Action.NOTHING:
+                results.append(None if match.assumed else match.assumed)
+            else:
+                self._result.limit = rule
+                is_favourable = rule.action in (Action.ACCEPT, Action.RETURN)
+                in_best_case = match.assumed if match.kind is MatchKind.RATE else is_favourable
+                results.append(in_best_case is not is_worst_case)
+        return False if False in results else None if None in results else True
+
+
+def modified_fields(rule: FirewallRule) -> frozenset[Field]:
+    """Return the packet fields that a rule may change before the next rule tests them."""
+    if rule.unknown_action is not None:
+        return rule.unknown_action.fields
+    return _MODIFIED.get(rule.action, frozenset())
 
 
 def loops(tables: Tables) -> Iterator[FirewallRule]:
-    """Yield the jump rules that form a loop between chains. iptables and nft reject such loops."""
+    """Yield the jump rules that close a loop between chains. iptables and nft reject such loops."""
     for chains in tables.values():
-        for chain in chains.values():
-            yield from (
-                rule for rule in chain.rules if rule.target and _reaches(rule.target, chain.name, chains)
-            )
-
-
-def _reaches(start: str, end: str, chains: dict[str, Chain]) -> bool:
-    waiting, seen = [start], {start}
-    for name in waiting:
-        if name == end:
-            return True
-        targets = [rule.target for rule in chains[name].rules if rule.target and rule.target not in seen]
-        waiting += dict.fromkeys(targets)
-        seen.update(targets)
-    return False
+        finished: set[str] = set()
+        for start, chain in chains.items():
+            path = {} if start in finished else {start: iter(chain.rules)}
+            while path:
+                rule = next(path[next(reversed(path))], None)
+                if rule is None:
+                    finished.add(path.popitem()[0])
+                elif rule.target in path:
+                    yield rule
+                elif rule.target in chains and rule.target not in finished:
+                    path[rule.target] = iter(chains[rule.target].rules)
 
 
 def _uses_conntrack(tables: Tables, families: frozenset[str]) -> bool:
@@ -382,12 +462,7 @@ def _uses_conntrack(tables: Tables, families: frozenset[str]) -> bool:
         if family not in families:
             continue
         for chain in chains.values():
-            simple = (
-                condition
-                for rule in chain.rules
-                for condition in rule.conditions
-                if not isinstance(condition, AnyOf)
-            )
+            simple = simple_conditions(condition for rule in chain.rules for condition in rule.conditions)
             if chain.translates or any(condition.field is Field.STATE for condition in simple):
                 return True
     return False

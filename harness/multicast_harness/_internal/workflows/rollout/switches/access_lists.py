@@ -24,7 +24,9 @@ CLUSTER_TCP_PORTS = frozenset(
         *(5403, 21064, 2224, 3121),  # corosync-qnetd, DLM, pcsd, Pacemaker Remote
         *(22, 8006),  # Proxmox VE nodes use SSH and the API between each other
         *(111, 2049, 3260, 3300, 6789),  # NFS, iSCSI and the Ceph monitors
-        *range(6800, 7301),  # the other Ceph daemons
+        *range(6800, 7569),  # the other Ceph daemons
+        *range(7788, 7800),  # DRBD
+        *(16509, 16514, *range(49152, 49216), *range(60000, 60051)),  # live migration of guests
     )
 )
 _PERMIT_ALL = AclEntry(action="permit")
@@ -40,6 +42,8 @@ class StricterList:
     changes: Sequence[Change]
     example: str = ""
     """A packet that is now denied. It is empty if the lists are too complex to compare."""
+    limit: str = ""
+    """The limit that the comparison has reached, if any."""
     deny_line: int = 0
     """The line of the entry that denies the packet. It is responsible if the entries are only reordered."""
     withdraws_permit: bool = False
@@ -61,6 +65,9 @@ class StricterList:
                 if self.changes
                 else (switch.moved(self.deny_line),),
             )
+        elif self.limit:
+            size = f"the access list of {name} has {len(self.new):,} entries"
+            yield from switch.unverified(self.changes, f"{size}, and comparing it needs {self.limit}")
         else:
             example = f", such as {self.example}" if self.example else ""
             reason = f"the access list of {name} may drop traffic that is not simulated{example}{hint}"
@@ -87,8 +94,8 @@ def stricter_lists(
         changes = [*binding, *switch.lines_at(*([entry.line for entry in side] for side in (old, new)))]
         try:
             denied = list(newly_denied(old, new))
-        except TooComplexError:
-            yield StricterList(interface=before, old=old, new=new, changes=changes)
+        except TooComplexError as error:
+            yield StricterList(interface=before, old=old, new=new, changes=changes, limit=str(error))
             continue
         withdrawn = [found for found in denied if _is_withdrawn(found.permit, new)]
         numbers = {found.permit.line for found in withdrawn}, {found.deny.line for found in withdrawn}
