@@ -88,6 +88,7 @@ class AssumptionCode(StrEnum):
     NOT_SIMULATED = "not-simulated", AssumptionKind.NOT_MODELLED
     UNEXPLAINED_STATE = "unexplained-state", AssumptionKind.NOT_MODELLED
     STATE_NOT_RESTORED = "state-not-restored", AssumptionKind.NOT_MODELLED
+    RULES_NOT_LOADED = "rules-not-loaded", AssumptionKind.NOT_MODELLED
     REAL_SWITCH_SETTING = "real-switch-setting", AssumptionKind.NOT_MODELLED
 
     GENERIC_TRAFFIC = "generic-traffic", AssumptionKind.STAND_IN

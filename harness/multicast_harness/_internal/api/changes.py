@@ -16,6 +16,11 @@ from multicast_harness._internal.ingest.load import Site
 from multicast_harness._internal.plan.types.fencing import FencingKind
 from multicast_harness._internal.workflows.rollout.gate import ChangeCheck, Result
 from multicast_harness._internal.workflows.rollout.line_diff import Unverified
+from multicast_harness._internal.workflows.rollout.load_check import (
+    check_loading,
+    decline_to_load,
+    load_in_namespace,
+)
 from multicast_harness._internal.workflows.rollout.losses import IntendedLoss
 from multicast_harness._internal.workflows.rollout.report import ChangeReport
 from multicast_harness._internal.workflows.rollout.snapshot_files import read_snapshots
@@ -41,7 +46,7 @@ def check_change(  # noqa: PLR0913  one parameter for each option
     accept_loss: Sequence[str] = (),
     strict: bool = False,
     fencing: str | None = None,
-    lab: bool = False,
+    lab: bool | None = None,
     alternatives: int = 0,
     profile: Sequence[FilePath] | FilePath = (),
     executor: Batch | None = None,
@@ -56,8 +61,9 @@ def check_change(  # noqa: PLR0913  one parameter for each option
 
     ``accept`` lists reviewed changes as ``FILE[:LINE[-LINE]]``, and ``accept_loss`` lists intended losses as
     ``PORT``, ``DEVICE:PORT``, ``DEVICE:`` or ``vlan:LIST``. ``fencing`` is "proxmox", "pacemaker", "sbd" or
-    "none", and is guessed by default. ``lab`` tests unverified changes to collected hosts in replicas.
-    ``alternatives`` is the maximum number of combinations of unverified vendor defaults to simulate.
+    "none", and is guessed by default. Changed firewall rules are loaded with the installed tools in a
+    namespace, unless ``lab`` is False. If it is True, replicas also test unverified changes to collected
+    hosts. ``alternatives`` is the maximum number of combinations of unverified vendor defaults to simulate.
     ``profile`` lists measured profiles as ``[SWITCH=]FILE``.
 
     ``on_progress`` receives a description of each step, and ``on_inputs`` receives the files that were read,
@@ -117,6 +123,7 @@ def check_change(  # noqa: PLR0913  one parameter for each option
             result = change_trial.try_in_replicas(result, before, after, on_progress)
         else:
             result = change_trial.suggest_lab(result, before, after)
+    result = check_loading(result, before, after, decline_to_load if lab is False else load_in_namespace)
     return evaluate(replace(result, notes=(*describe_fragments(before, after), *result.notes)))
 
 

@@ -6,22 +6,20 @@ host and leave nothing behind. Each failed check includes a suggested fix and th
 
 from __future__ import annotations
 
-import json
-import os
 import platform
 import shutil
 import socket
 import sys
-import traceback
 from collections.abc import Callable, Iterator
-from dataclasses import asdict, dataclass
+from dataclasses import dataclass
 from ipaddress import IPv4Address
 from pathlib import Path
 from typing import TYPE_CHECKING
 
+from multicast_harness._internal.engine.child_process import call_in_child
 from multicast_harness._internal.engine.kernels import cache
 from multicast_harness._internal.engine.kernels.support import require_supported_host
-from multicast_harness._internal.errors import HarnessError, HostError
+from multicast_harness._internal.errors import HarnessError, HostError, LabError
 from multicast_harness._internal.net.sockets.platform import is_linux, system_name
 
 if TYPE_CHECKING:
@@ -190,37 +188,19 @@ _USE_VIRTUAL = "or use --backend virtual"
 
 def _isolated() -> tuple[Finding, ...]:
     """Run the kernel checks in an isolated child process, whose resources vanish when it exits."""
-    reader, writer = os.pipe()
-    sys.stdout.flush()
-    sys.stderr.flush()
-    pid = os.fork()
-    if pid == 0:
-        code = 1
-        try:
-            os.close(reader)
-            with os.fdopen(writer, "w", encoding="utf-8") as pipe:
-                json.dump([asdict(finding) for finding in _probe_kernel()], pipe)
-            code = 0
-        finally:
-            if sys.exc_info()[0] is not None:
-                traceback.print_exc()
-            os._exit(code)
-    os.close(writer)
-    with os.fdopen(reader, encoding="utf-8") as pipe:
-        text = pipe.read()
-    os.waitpid(pid, 0)
-    if not text:
+    try:
+        return call_in_child(lambda: tuple(_probe_kernel()))
+    except LabError as error:
         return (
             Finding(
                 name="kernel probes",
                 ok=False,
-                detail="the test process crashed; see above",
+                detail=str(error),
                 needed=True,
                 cure="report this as a bug and include the traceback above",
                 cost="the capabilities of this host could not be determined",
             ),
         )
-    return tuple(Finding(**finding) for finding in json.loads(text))
 
 
 def _probe_kernel() -> Iterator[Finding]:

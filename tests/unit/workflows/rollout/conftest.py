@@ -3,8 +3,15 @@
 from pathlib import Path
 
 import pytest
+from multicast_harness._internal.api import changes
 from multicast_harness._internal.api.changes import check_change
 from multicast_harness._internal.workflows.rollout.gate import ChangeCheck
+
+
+@pytest.fixture(autouse=True)
+def skip_loading(monkeypatch):
+    """Test the comparison alone. tests/lab/test_rule_loading.py tests the real nft and iptables."""
+    monkeypatch.setattr(changes, "load_in_namespace", lambda _: [])
 
 
 @pytest.fixture

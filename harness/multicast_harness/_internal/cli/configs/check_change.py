@@ -33,7 +33,8 @@ The command compares the reachability between all ports that may carry a host, i
 multicast for one hour with the cluster's own transport, group, port and packet size. A failure names the
 responsible lines. A change whose effect is unknown is listed as not evaluated. Brief loss while the change is
 applied is reported, and fails the check only if a node would be fenced. Changed token, kronosnet and quorum
-settings are tried against single failures.
+settings are tried against single failures. Changed firewall rules are also loaded with the installed nft or
+iptables in a namespace.
 
 \b
 Examples:
@@ -49,7 +50,7 @@ Examples:
 Exit codes:
   0  passed: no host loses more traffic than before the change
   1  failed: a host loses more traffic, or the cluster loses a link, a vote or a node,
-     or a step or the rollback fails its check
+     or a new file is invalid, or a step or the rollback fails its check
   7  unverified: a change may matter and was not evaluated
 """
 
@@ -99,7 +100,10 @@ class _Output:
     help="Accept an intended loss of connectivity on a port, a device or a VLAN. Can be repeated.",
 )
 @click.option(
-    "--lab", is_flag=True, help="Test unverified changes to collected hosts in replicas of the cluster."
+    "--lab/--no-lab",
+    default=None,
+    help="--lab tests unverified changes to collected hosts in replicas of the cluster. "
+    "--no-lab does not even load changed firewall rules in a namespace.",
 )
 @click.option(
     "--strict", is_flag=True, help="Exit with code 7 if a result passes but depends on assumptions."
@@ -124,7 +128,7 @@ def command(  # noqa: PLR0913  one parameter for each option
     rollback: Sequence[str] = (),
     accept_loss: Sequence[str] = (),
     fencing: str | None = None,
-    lab: bool = False,
+    lab: bool | None = None,
     strict: bool = False,
     show_all: bool = False,
     wants_json: bool = False,

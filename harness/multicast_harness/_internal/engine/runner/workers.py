@@ -20,13 +20,13 @@ import signal
 import struct
 import sys
 import traceback
-import warnings
 from collections.abc import Callable
 from contextlib import suppress
 from pathlib import Path
 from typing import NoReturn
 
 from multicast_harness._internal.diagnostics.tools import streams
+from multicast_harness._internal.engine.child_process import fork
 from multicast_harness._internal.engine.common.base import Backend
 from multicast_harness._internal.engine.runner.detach import outlive_parent as outlive_parent  # noqa: PLC0414  re-exported
 from multicast_harness._internal.engine.runner.events import Event, Finished, Listener, Progress
@@ -137,7 +137,7 @@ class Worker:
         sys.stdout.flush()
         sys.stderr.flush()
         with signals_blocked() as mask:
-            pid = _fork()
+            pid = fork()
             if pid == 0:
                 signal.signal(signal.SIGINT, self._raise_interrupt)
                 kept = None if needs is None else (*needs, writer)
@@ -248,18 +248,6 @@ def _release_descriptors(kept: tuple[int, ...]) -> None:
             with suppress(OSError):  # the descriptor that listed the directory
                 os.fstat(descriptor)
                 os.dup2(null, descriptor, inheritable=False)
-
-
-def _fork() -> int:
-    """Fork this process, even if it is multi-threaded, as a pytest-xdist worker is.
-
-    Python 3.12 warns about forking a multi-threaded process. This fork is safe because the child has only the
-    calling thread, uses no locks of other threads, replaces the standard streams and exits through
-    ``os._exit``.
-    """
-    with warnings.catch_warnings():
-        warnings.simplefilter("ignore", DeprecationWarning)
-        return os.fork()
 
 
 def _child(

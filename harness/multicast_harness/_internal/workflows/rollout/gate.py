@@ -74,8 +74,9 @@ the second limits the trials that only need parsing.
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class Rejection:
-    """A new cluster configuration that the cluster would not accept."""
+    """A new file that the software for which it is written would not accept."""
 
+    title: str = "Cluster configuration"
     reason: str
     responsible: tuple[Culprit, ...]
     consequence: str = "the cluster would not start with the new configuration"

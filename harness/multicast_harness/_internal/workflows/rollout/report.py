@@ -81,12 +81,10 @@ class ChangeReport:
 
     @cached_property
     def sections(self) -> tuple[Section, ...]:
-        """The sections of the report: one for each invalid cluster configuration and one for each simulated
-        VLAN.
-        """
+        """The sections of the report: one for each invalid file and one for each simulated VLAN."""
         rejected = (
             Section(
-                title="Cluster configuration",
+                title=found.title,
                 lines=(f"invalid: {found.reason}", *_responsible_lines(found.responsible)),
                 is_failed=True,
                 responsible=found.responsible,

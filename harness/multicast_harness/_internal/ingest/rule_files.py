@@ -1,0 +1,30 @@
+"""Extract the text that nft or iptables-restore would read from a file that contains firewall rules."""
+
+from __future__ import annotations
+
+from multicast_harness._internal.ingest.file_parser import InputFile
+from multicast_harness._internal.ingest.outputs.base.text import parse_prompt
+from multicast_harness._internal.site.firewall import IP_TOOLS
+from multicast_harness._internal.site.rule_files import RuleFile
+
+
+def rule_files(file: InputFile) -> list[RuleFile]:
+    """Return the rule sets in a file.
+
+    A file that a tool can load is returned whole, so that no reading of our parsers can hide an error.
+    A terminal session or the output of ``iptables -S`` is not such a file, and is taken from the parsers.
+    """
+    listings = [rules for rules in file.evidence.rules if rules.tool in IP_TOOLS]
+    if len({rules.tool for rules in listings}) == 1 and _is_loadable(file, listings[0].tool):
+        numbers = tuple(range(1, len(file.lines) + 1))
+        return [RuleFile(tool=listings[0].tool, lines=file.lines, numbers=numbers)]
+    return [RuleFile(tool=rules.tool, lines=rules.lines, numbers=rules.numbers) for rules in listings]
+
+
+def _is_loadable(file: InputFile, tool: str) -> bool:
+    if file.evidence.neighbours or any(found.platform.marks for found in file.configurations):
+        return False
+    others = (text for number, text in enumerate(file.lines, 1) if number not in file.output_lines)
+    if any(parse_prompt(text) for text in others if not text.startswith("#")):
+        return False
+    return tool == "nft" or any(text.startswith("*") for text in file.lines)
