@@ -756,6 +756,7 @@ RENAMED_SINCE_E6DBEE6: dict[str, dict[str, str]] = {
     "net.protocols.firewall.nft_statements": {"shown": "join_tokens"},
     "net.protocols.firewall.outcomes": {
         "MOST_RULES": "MAX_RULES",
+        "assumed_match": "_firewall:assumed_match",
         "named_origins": "matched_interfaces_and_sources",
     },
     "net.protocols.firewall.packet": {"kind_of": "address_type"},
