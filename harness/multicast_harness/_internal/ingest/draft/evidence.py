@@ -24,8 +24,6 @@ class HostRules:
     """Assumptions about the parts of the firewall listing that could not be parsed or had to be guessed."""
     is_legacy: bool = False
     """Whether the rules come from iptables-legacy. Such rules apply in addition to the iptables-nft rules."""
-    owner_path: str = ""
-    """The part of ``source`` that may name the host, if that is not the whole path."""
     filters_bridged: bool | None = None
     """Whether bridged packets traverse the rules (br_netfilter), or None if the input does not show it."""
 

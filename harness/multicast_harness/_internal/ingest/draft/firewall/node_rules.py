@@ -132,7 +132,7 @@ def _convert(
 
 
 def _owner(rules: HostRules, names: Sequence[str]) -> str:
-    return source_device(rules.host, rules.owner_path or rules.source, names)
+    return source_device(rules.host, rules.source, names)
 
 
 def _assume(

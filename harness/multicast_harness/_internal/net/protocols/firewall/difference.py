@@ -52,6 +52,8 @@ _MAX_DEPTH = 50_000
 """The recursion limit during a comparison. A set has one level for each unknown match."""
 _MAX_NESTING = 200
 _MAX_EXAMPLES = 20
+_FIRST_PORTS = 1023
+_MANY_RULES = 1000
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -223,6 +225,18 @@ def _scope(matcher: Matcher, old: Sequence[_Base], new: Sequence[_Base]) -> Pack
     )
 
 
+def _records_only_bans(bases: Sequence[_Base]) -> bool:
+    """Return whether recording fewer packets can only accept more, as with a list of port scanners."""
+    rules = [rule for base in bases for chain in base.chains.values() for rule in chain.rules]
+    for rule in rules:
+        tests = [match for match in rule.unknown_matches if match.name == "-m recent" and not match.assumed]
+        if tests and (
+            rule.action is not Action.DROP or any(test.negated or "!" in test.tokens for test in tests)
+        ):
+            return False
+    return bool(rules) and all(rule.effect is not Effect.RECORDS for rule in rules)
+
+
 class _Traversal:
     """The result of sending packets through one version of a hook's base chains.
 
@@ -295,10 +309,13 @@ class _Comparison:
             passed[bool(old)] = sets.intersection(scope, sets.where("caller"))
         self._dropped = self._if_possible(sets.difference(*passed))
         before, after = self._old.side_effects(scope), self._new.side_effects(scope)
+        only_bans = any(key[0] for key in before) and _records_only_bans(new)
         differing: dict[bool, list[Packets]] = {False: [], True: []}
         for key in before | after:
             was, now = before.get(key, NO_PACKETS), after.get(key, NO_PACKETS)
-            differing[key[0]] += sets.difference(was, now), sets.difference(now, was)
+            differing[key[0]].append(sets.difference(now, was))
+            if not (key[0] and only_bans):
+                differing[key[0]].append(sets.difference(was, now))
         self._recorded = self._if_possible(sets.union(*differing[True]))
         self._modified = self._if_possible(sets.intersection(sets.union(*differing[False]), *passed))
 
@@ -321,19 +338,17 @@ class _Comparison:
     def _withdrawn(self) -> Packets:
         """The dropped packets whose rule was removed or changed, or no longer passes any ordinary packet."""
         sets, kept = self._sets, {rule.behaviour for rule in self._new.rules}
-        candidates = {
-            id(step.rule) for step in self._old.steps(self._dropped) if step.rule.action is not Action.DROP
-        }
-        candidates &= set(map(id, self._old.rules))  # this excludes the policies
-        found = []
-        for rule, packets, _ in self._old.steps(self._scope) if candidates else ():
-            if id(rule) in candidates and (
-                rule.behaviour not in kept
-                or (
-                    rule.action is Action.ACCEPT
-                    and rule.conditions
-                    and not sets.intersection(packets, self._new.passed, self._traffic.ordinary)
-                )
+        rules = set(map(id, self._old.rules))  # this excludes the policies
+        found, shadowed = [], {}
+        for rule, packets, _ in self._old.steps(self._dropped):
+            if id(rule) in rules and rule.action is not Action.DROP and rule.behaviour not in kept:
+                found.append(packets)
+            elif rule.action is Action.ACCEPT and rule.conditions:
+                shadowed[id(rule)] = rule
+        related = sets.union(*(self._matcher.superset(rule, frozenset()) for rule in shadowed.values()))
+        for rule, packets, _ in self._old.steps(sets.intersection(self._scope, related)):
+            if id(rule) in shadowed and not sets.intersection(
+                packets, self._new.passed, self._traffic.ordinary
             ):
                 found.append(packets)
         return sets.intersection(sets.union(*found), self._dropped)
@@ -347,7 +362,8 @@ class _Comparison:
             return
         explained: list[Packets] = []
         for found, side, lines in ((result.removed, self._old, removed), (result.added, self._new, added)):
-            changed = {line: parts for line, parts in side.by_line(differing).items() if line in lines}
+            acting = side.by_line(differing) if lines else {}
+            changed = {line: packets for line, packets in acting.items() if line in lines}
             explained += changed.values()
             self._record(found, changed)
         if unexplained := self._if_possible(sets.difference(differing, sets.union(*explained))):
@@ -373,13 +389,14 @@ class _Comparison:
         if not remaining and not is_protected:
             return DroppedTraffic(exemption=next(iter(exempt)))
         dropped = sets.intersection(packets if is_protected else remaining, self._dropped)
-        # Nothing shows that any packet reaches a chain which no rule calls.
-        certain = (
-            self._if_possible(sets.certain(dropped, self._matcher.assumed)) if self._hook else NO_PACKETS
-        )
-        if not certain:
+        # A few ports usually contain an example, and are much faster to search than all ports.
+        for part in (sets.where(Field.DESTINATION_PORT, [(0, _FIRST_PORTS)]), ALL_PACKETS):
+            certain = self._if_possible(sets.certain(sets.intersection(dropped, part), self._matcher.assumed))
+            ordinary = certain and sets.intersection(certain, self._traffic.ordinary, self._traffic.possible)
+            if ordinary and len(self._old.rules) > _MANY_RULES:
+                break
+        if not certain or not self._hook:  # nothing shows that any packet reaches a chain without a caller
             return DroppedTraffic(is_modified=not dropped)
-        ordinary = sets.intersection(certain, self._traffic.ordinary, self._traffic.possible)
         was_permitted = bool(sets.intersection(ordinary, self._withdrawn))
         example = self._traffic.describe(
             sets.intersection(certain, self._withdrawn) if was_permitted else certain

@@ -26,8 +26,8 @@ FIELDS = (
 )
 """The fields that can be variables, in the order of the diagrams. Unknown matches follow them."""
 
-_MAX_STEPS = 8_000_000
-"""The number of intervals that all operations together may process, which takes about 15 seconds."""
+_MAX_STEPS = 30_000_000
+"""The number of intervals that all operations together may process, which takes about 30 s and 500 MB."""
 _COPIES_PER_STEP = 4
 _END = 1 << 128
 """The end of the last interval of every node, and the level of the two constant sets."""
