@@ -12,7 +12,7 @@ from ipaddress import IPv4Address, IPv6Address
 
 from multicast_harness._internal.net.protocols.firewall.frames import packet_from_frame
 from multicast_harness._internal.net.protocols.firewall.packet import ICMPV6, IGMP, Direction, Packet
-from multicast_harness._internal.net.protocols.firewall.rules import PacketState
+from multicast_harness._internal.net.protocols.firewall.packet_state import PacketState
 from multicast_harness._internal.net.wire.membership import Address
 from multicast_harness._internal.plan.resolve.addresses import mac_bytes
 from multicast_harness._internal.plan.types.filters import FilterRule, SwitchFilter
