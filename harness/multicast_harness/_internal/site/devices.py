@@ -189,6 +189,10 @@ class RoutedInterface:
     description: str = ""
     acl_in: str = ""
     acl_out: str = ""
+    is_anycast: bool = False
+    """Whether the interface is an anycast gateway, whose address other switches have too."""
+    is_unnumbered: bool = False
+    """Whether the interface borrows the address of another interface."""
     declared_kind: InterfaceKind | None = None
     """The kind of the interface on platforms whose interface names are free text."""
     lines: _Lines = field(default_factory=dict, compare=False)

@@ -53,7 +53,7 @@ lines:
   - '19: no shutdown'
   - '20: ip address 10.44.0.4/24'
   - '21: ip igmp enable'
-  - '22: ip igmp version 2 strict'
   - '23: no ip igmp querier'
   not understood:
   - '17: ip igmp snooping forward vlan 44'
+  - '22: ip igmp version 2 strict'

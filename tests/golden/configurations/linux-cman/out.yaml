@@ -32,7 +32,6 @@ device:
 lines:
   used:
   - '3: <cluster name="rack4" config_version="7">'
-  - '4: <cman keyfile="/var/lib/pve-cluster/corosync.authkey"'
   - '5: expected_votes="3">'
   - '6: <altmulticast addr="239.192.4.5" ttl="2"/>'
   - '8: <totem netmtu="2044" token="17000"/>'

@@ -161,7 +161,7 @@ NOT_DRAFTED = {
         "name": "key",
         "description": "label",
         "settings": "tested by key",
-        "declared_kind": "only check-change uses it",
+        **dict.fromkeys(("declared_kind", "is_anycast", "is_unnumbered"), "only check-change uses it"),
         **dict.fromkeys(
             ("vrf", "mtu", "ip_mtu", "parent", "ipv6_addresses"), "applies only to routed packets"
         ),

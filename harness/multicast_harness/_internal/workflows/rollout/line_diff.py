@@ -10,7 +10,6 @@ import re
 from collections import Counter
 from collections.abc import Collection, Hashable, Iterator, Sequence
 from dataclasses import dataclass, replace
-from pathlib import Path
 
 from multicast_harness._internal.assumptions import Assumption, AssumptionCode
 from multicast_harness._internal.ingest.configs.base.line_coverage import Clause, LineStatus
@@ -19,14 +18,9 @@ from multicast_harness._internal.ingest.configs.read import Configuration
 from multicast_harness._internal.ingest.draft.progress import quote
 from multicast_harness._internal.ingest.draft.redaction import redacted_lines
 from multicast_harness._internal.ingest.outputs.base.text import Line
-from multicast_harness._internal.scenario.cluster_config.sections import Section, parse
 
 CLUSTER_ONLY = "the change was simulated only with the cluster's traffic"
-_REVISION = re.compile(r' config_version="\d+"')
-"""Matches the revision counter in cluster.conf, which is on the same line as the cluster's name."""
 _INTERFACE_BLOCK = re.compile(r"interface |/interface (?:bridge port|ethernet|bonding) ")
-_IDENTIFYING_KEYS = {"node": ("name", "nodeid", "ring0_addr"), "interface": ("linknumber", "ringnumber")}
-"""The keys that tell repeated sections of corosync.conf apart, in order of preference."""
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -148,8 +142,6 @@ def _changes(kind: str, settings: Sequence[Setting], configuration: Configuratio
 def _settings(configuration: Configuration, outputs: Collection[int]) -> Iterator[Setting]:
     ledger, is_switch = configuration.ledger, bool(configuration.platform.profile)
     sections = _indented_contexts(ledger.lines) if is_switch else {}
-    if configuration.platform.name == "corosync":
-        sections = _corosync_contexts(ledger.lines)
     for line, fate, note in ledger:
         impact = ledger.impact(line) if is_switch else ledger.change_impact(line)
         clauses, subjects = ledger.clauses(line), ledger.subjects(line)
@@ -159,7 +151,7 @@ def _settings(configuration: Configuration, outputs: Collection[int]) -> Iterato
             continue  # the line only opens a block or continues another line, whose clauses are compared
         unstored = ledger.unstored(line)
         context = (*subjects, *sections.get(line.number, ()))
-        for clause in clauses or (Clause(context, _REVISION.sub("", " ".join(line.text.split()))),):
+        for clause in clauses or (Clause(context, " ".join(line.text.split())),):
             setting = Setting(
                 file=ledger.source,
                 line=line,
@@ -189,26 +181,6 @@ def _indented_contexts(lines: Sequence[Line]) -> dict[int, tuple[str, ...]]:
         above = {depth: text for depth, text in above.items() if depth < indent}
         contexts[line.number] = tuple(above.values())
         above[indent] = line.text.strip()
-    return contexts
-
-
-def _corosync_contexts(lines: Sequence[Line]) -> dict[int, tuple[str, ...]]:
-    """Map each line number of a corosync.conf to the section that contains the line.
-
-    The section distinguishes identical lines of different nodes. The line that identifies a node is mapped to
-    the node list instead, so that a change in node order is detected.
-    """
-    contexts: dict[int, tuple[str, ...]] = {}
-    root = parse("\n".join(line.text for line in lines), Path(), [])
-    waiting: list[tuple[tuple[str, ...], Section]] = [((), section) for section in root.sections]
-    for outer, section in waiting:
-        identity = next(filter(None, map(section.last, _IDENTIFYING_KEYS.get(section.name, ()))), None)
-        context = (*outer, section.name, "0" if identity is None else identity.value)
-        contexts[lines[section.line - 1].number] = context
-        for entry in section.entries:
-            names_node = section.name == "node" and entry is identity
-            contexts[lines[entry.line - 1].number] = outer if names_node else context
-        waiting.extend((context, inner) for inner in section.sections)
     return contexts
 
 

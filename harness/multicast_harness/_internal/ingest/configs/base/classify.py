@@ -23,12 +23,14 @@ from multicast_harness._internal.ingest.configs.base.line_rules import (
 from multicast_harness._internal.ingest.configs.base.setting_effects import RULES
 from multicast_harness._internal.ingest.configs.base.setting_effects.exceptions import DESCRIPTIONS
 from multicast_harness._internal.ingest.configs.base.setting_effects.filters import PORT_AUTHENTICATION
+from multicast_harness._internal.ingest.configs.base.setting_effects.management import MANAGEMENT_BLOCK
 from multicast_harness._internal.ingest.outputs.base.text import Line
 
 _NEGATION = re.compile(r"^(?:no|undo|default) ")
 _GLOBAL = re.compile(
     r"(?:ip igmp|ipv6 mld|igmp|set igmp|switchport|monitor session|interface \S+$|vlan [\d,-]+$"
-    r"|spanning-tree|vtp |vlan filter|system default|ip routing|ip (?:arp inspection|dhcp snooping))",
+    r"|spanning-tree|vtp |vlan filter|system default|ip routing|ip (?:arp inspection|dhcp snooping)"
+    r"|interface range |shutdown vlan |system (?:jumbo ?)?mtu|mac address-table static|vlan configuration)",
     re.IGNORECASE,
 )
 """Matches a command that exits the current configuration block, regardless of its indentation."""
@@ -80,8 +82,9 @@ def rule_for(clause: Clause) -> Rule | None:
     is_nested = outermost.startswith("router bgp") or not _GLOBAL.match(text)  # EVPN has its own VLAN blocks
     if is_nested and _match(text) is not DESCRIPTIONS:
         for depth, block in enumerate(blocks):
-            if _match(block) is not None:
-                return _match(" ".join((*blocks[depth:], text))) or _match(block)
+            rule = _match(block)
+            if rule is not None and (rule.impact is not Impact.NONE or MANAGEMENT_BLOCK.match(block)):
+                return _match(" ".join((*blocks[depth:], text))) or rule
     return _match(text)
 
 

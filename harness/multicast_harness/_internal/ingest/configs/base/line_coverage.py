@@ -156,6 +156,11 @@ class LineCoverage:
         """Record whether the device model contains the whole effect of one setting of a line."""
         self._stored[line.number, clause] = is_stored
 
+    def mark_partly_stored(self, line: Line) -> None:
+        """Record that the device model lacks a part of the effect of a line, even if the line is used."""
+        for clause in self.clauses(line):
+            self.set_stored(line, clause, is_stored=False)
+
     def unstored(self, line: Line) -> tuple[Clause, ...]:
         """Return the settings of a line whose effect is not completely contained in the device model.
 

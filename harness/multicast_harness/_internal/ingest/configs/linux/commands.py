@@ -20,7 +20,7 @@ from multicast_harness._internal.ingest.configs.linux.bridge_settings import (
     parse_unsigned,
 )
 from multicast_harness._internal.ingest.configs.linux.decisions import harmless_if, used_if
-from multicast_harness._internal.ingest.configs.linux.links import PEER_PORT, Host, Kind, Link, address
+from multicast_harness._internal.ingest.configs.linux.links import PEER_PORT, Host, Kind, Link
 from multicast_harness._internal.ingest.configs.linux.ovs_settings import parse_vsctl_command
 from multicast_harness._internal.ingest.configs.linux.shared_rules import bridge_option, mac_address, route
 from multicast_harness._internal.secrets import HIDDEN
@@ -176,7 +176,7 @@ def _ip(host: Host, words: Sequence[str]) -> LineStatus:
         case ["link" | "l", "set", *change] if change and "group" not in change[:1]:
             return _link_set(host, change)
         case ["addr" | "address" | "a", "add", what, "dev", name, *more]:
-            host.link(name).addresses.append(address(what))
+            host.add_address(host.link(name), what)
             return used_if(set(more[::2]) <= {"label", "brd", "broadcast"})
         case ["link" | "l", "add", *new]:
             return _link_add(host, new)
@@ -298,9 +298,10 @@ def _bridge(host: Host, words: Sequence[str]) -> LineStatus:
             return used_if(bool(taken) and all(taken) and len(pairs) % 2 == 0)
         case ["mdb", "add", "dev", bridge, "port", port_name, "grp", group, *more]:
             vlan = parse_unsigned(more[more.index("vid") + 1]) if "vid" in more[:-1] else None
+            options = [word for word in more if word != "permanent"]
             host.device.static_groups.append(StaticGroup(group=group, vlan=vlan, ports=(port_name,)))
             host.decision.interfaces.update(dict.fromkeys((bridge, port_name)))
-            return used_if("src" not in more)
+            return used_if(options in ([], ["vid", str(vlan)]))
         case ["vlan", "global", "set", "dev", bridge, "vid", vid, *pairs] if (
             number := parse_unsigned(vid)
         ) is not None:
@@ -334,7 +335,7 @@ def _vlan_add(host: Host, words: Sequence[str]) -> bool:
     """Parse the arguments of ``bridge vlan add``: ``vid V dev P [pvid] [untagged]``."""
     pairs = dict(pairwise(words))
     vid, name = pairs.get("vid", ""), pairs.get("dev", "")
-    if not vid or not name or "self" in words:
+    if not vid or not name or set(words) - {"vid", vid, "dev", name, "pvid", "untagged", "tagged", "master"}:
         return False
     link = host.link(name)
     if "pvid" in words and (number := parse_unsigned(vid)) is not None:

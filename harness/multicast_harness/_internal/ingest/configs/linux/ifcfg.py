@@ -19,7 +19,7 @@ from multicast_harness._internal.ingest.configs.linux.bridge_settings import (
     parse_unsigned,
 )
 from multicast_harness._internal.ingest.configs.linux.decisions import used_if
-from multicast_harness._internal.ingest.configs.linux.links import Host, Kind, Link, address
+from multicast_harness._internal.ingest.configs.linux.links import Host, Kind, Link
 from multicast_harness._internal.ingest.configs.linux.ovs_settings import (
     parse_assignments,
     parse_vsctl_command,
@@ -70,6 +70,7 @@ These are DNS, the default route, DHCP identifiers, labels, user permissions, an
 """
 _PLAIN_TYPES = frozenset({"ethernet", "ovs", "ovsport", "ovsintport", "teamport"})
 _STARTED = frozenset({"auto", "boot", "on", "onboot", "hotplug", "ifplugd", "nfsroot"})
+_BOOT_PROTOCOL = re.compile(r"dhcp[46]?(?:\+autoip)?|bootp|(?i:static|none)")
 _RED_HAT_KEYS = frozenset({"DEVICE", "ONBOOT", "TYPE", "UUID"})
 _SIMPLE_TEAM = frozenset({"runner", "name", "link_watch", "ethtool"})
 _REST = re.compile(r";?\s*(?:#.*)?")
@@ -170,10 +171,25 @@ class _Reader:
             self._vlan(link)
         if "STARTMODE" not in says and _RED_HAT_KEYS.isdisjoint(says):
             link.options["autostart"] = False  # SUSE's default start mode is manual
+        if first := next((key for key in ("ONBOOT", "STARTMODE", "DEVICE") if key in says), ""):
+            with self._host.parsing(self._file.lines[first], name) as decision:
+                reason = "the file does not declare this interface as a bridge, a VLAN or a bond member"
+                decision.doubt_if(lambda: self._lacks_declaration(link), reason)
         for key, value in says.items():
             with self._host.parsing(self._file.lines[key], name) as decision:
                 if key == "STARTMODE" or (value and not _HARMLESS.fullmatch(f"{key}={value}")):
                     decision.add(self._setting(link, key, value))
+
+    def _lacks_declaration(self, link: Link) -> bool:
+        """Return whether a file does not declare the role that other lines give its interface."""
+        says, kind = self._says, self._says.get("TYPE", "").lower()
+        if ":" in says.get("DEVICE", self._file.name):  # an alias
+            return False
+        if link.kind is Kind.VLAN and kind != "vlan" and not (says.get("VLAN") or says.get("ETHERDEVICE")):
+            return True
+        is_suse_bridge = parse_boolean(says.get("BRIDGE") or says.get("OVS_BRIDGE", ""))
+        is_undeclared_bridge = link.kind is Kind.BRIDGE and not (kind.endswith("bridge") or is_suse_bridge)
+        return is_undeclared_bridge or bool(says.get("MASTER") and not says.get("SLAVE"))
 
     def _kind(self) -> Kind | None:
         says, name = self._says, self._file.interface
@@ -208,7 +224,7 @@ class _Reader:
                 link.mtu = size
             case "BOOTPROTO":
                 link.addresses.extend(("dhcp",) if value.startswith(("dhcp", "bootp")) else ())
-                return used_if(value.lower().startswith(("dhcp", "bootp", "static", "none")))
+                return used_if(_BOOT_PROTOCOL.fullmatch(value) is not None)
             case "VLAN_ID" if (number := parse_unsigned(value)) is not None:
                 link.vlan = number
             case "PHYSDEV" | "ETHERDEVICE":
@@ -236,6 +252,8 @@ class _Reader:
                 fate = LineStatus.USED if is_needed else LineStatus.WITHOUT_INFLUENCE
             case "TYPE" | "DEVICETYPE":
                 fate = used_if(value.lower() in _KINDS or value.lower() in _PLAIN_TYPES)
+                if value.lower() in _KINDS:
+                    self._host.expect_kind(link, _KINDS[value.lower()])
             case "VLAN" | "BONDING_MASTER" | "SLAVE":
                 is_one = {"VLAN": link.kind is Kind.VLAN, "BONDING_MASTER": link.kind is Kind.BOND}
                 fate = used_if(parse_boolean(value) is is_one.get(key, "MASTER" in self._says))
@@ -246,7 +264,8 @@ class _Reader:
             case "ONBOOT" | "STARTMODE":
                 if not (value.lower() in _STARTED if key == "STARTMODE" else parse_boolean(value)):
                     link.options["autostart"] = False
-                fate = LineStatus.USED
+                is_valid = value.lower() in {*_STARTED, "manual", "off"} or parse_boolean(value) is not None
+                fate = used_if(is_valid)
             case _:
                 return None
         return fate
@@ -276,10 +295,12 @@ class _Reader:
         """
         if (found := _ADDRESS.fullmatch(key)) is None:
             if key.startswith("IPV6ADDR"):
-                link.addresses.extend(address(text) for text in value.split())
-            return key.startswith("IPV6ADDR") or bool(_FOR_ADDRESS.fullmatch(key))
+                for text in value.split():
+                    self._host.add_address(link, text)
+            is_mask = _FOR_ADDRESS.fullmatch(key) and (key.startswith("NETMASK") or value.isdecimal())
+            return key.startswith("IPV6ADDR") or bool(is_mask)
         masks = (self._says.get(f"{name}{found['which']}", "") for name in ("PREFIX", "PREFIXLEN", "NETMASK"))
-        link.addresses.append(address(value, next(filter(None, masks), "")))
+        self._host.add_address(link, value, next(filter(None, masks), ""))
         return True
 
     def _member(self, link: Link, key: str, value: str) -> bool:

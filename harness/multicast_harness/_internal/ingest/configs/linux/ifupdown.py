@@ -110,14 +110,15 @@ def _begin(host: Host, line: Line, key: str, value: str) -> Stanza | None:
         )
     elif key == "vlan":
         match = _VLAN_INTERFACE.match(words[0])
-        host.decide(line, used_if(match is not None), match["over"] if match else words[0])
+        host.decide(line, used_if(match is not None and not words[1:]), match["over"] if match else words[0])
         return Stanza(
             link=Link(name=match["over"] if match else words[0]), vlan=int(match["vlan"]) if match else 0
         )
     else:
         with host.parsing(line) as decision:
             is_known = len(words) == 3 and words[1] in {"inet", "inet6"} and words[2] in _METHODS
-            decision.add(used_if(is_known or words[1:] in ([], ["inet"])))
+            is_misplaced = "loopback" in words[2:] and not words[0].startswith("lo")
+            decision.add(used_if((is_known and not is_misplaced) or words[1:] in ([], ["inet"])))
             return _interface(host, words)
     return None
 

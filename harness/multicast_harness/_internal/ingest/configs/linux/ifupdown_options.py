@@ -18,7 +18,7 @@ from multicast_harness._internal.ingest.configs.linux.bridge_settings import (
     parse_unsigned,
 )
 from multicast_harness._internal.ingest.configs.linux.decisions import harmless_if, used_if
-from multicast_harness._internal.ingest.configs.linux.links import Host, Kind, Link, address
+from multicast_harness._internal.ingest.configs.linux.links import Host, Kind, Link
 from multicast_harness._internal.ingest.configs.linux.ovs_settings import parse_assignments
 from multicast_harness._internal.ingest.configs.linux.ovs_settings import (
     parse_vsctl_command as take_ovs_command,
@@ -45,7 +45,7 @@ _DEFAULT_VALUE = re.compile(
     r"|bridge-(?:learning|unicast-flood|broadcast-flood|allow-untagged)=(?:on|yes)"
     r"|bridge-(?:arp-nd-suppress|disable-mac-learning)=(?:off|no|0)"
 )
-_OVS_TYPES = frozenset({"OVSBridge", "OVSBond", "OVSPort", "OVSIntPort"})
+_OVS_TYPES = {"OVSBridge": Kind.BRIDGE, "OVSBond": Kind.BOND, "OVSPort": None, "OVSIntPort": None}
 _BRIDGE = {
     "mcsnoop": "snooping",
     "mcquerier": "querier",
@@ -101,6 +101,7 @@ class Stanza:
     bare: str = ""
     mask: str = ""
     method: str = ""
+    ovs_type: str = ""
 
 
 def can_affect_traffic(key: str) -> bool:
@@ -142,7 +143,9 @@ def _other_option(host: Host, link: Link, name: str, value: str) -> LineStatus:
         return _bridge_option(host, link, name.removeprefix("bridge-"), value)
     if name.startswith("bond-"):
         fate = bond_option(link, name.removeprefix("bond-"), value)
-        link.kind = Kind.BOND if fate is LineStatus.USED else link.kind
+        if fate is LineStatus.USED:
+            link.kind = Kind.BOND
+            host.expect_kind(link, Kind.BOND)
         return fate
     if name in {"ovs-options", "ovs-extra"}:
         words = value.replace("${IFACE}", link.name).replace("$IFACE", link.name).replace('"', "").split()
@@ -173,7 +176,7 @@ def _plain(key: str) -> str:
 
 def _address(host: Host, stanza: Stanza, value: str) -> bool:
     text = value.split(maxsplit=1)[0] if value else ""
-    stanza.link.addresses.append(address(text, stanza.mask))
+    host.add_address(stanza.link, text, stanza.mask)
     stanza.bare = "" if "/" in text else text
     if stanza.method in {"manual", "dhcp"}:
         host.decision.add(
@@ -187,9 +190,9 @@ def _netmask(host: Host, stanza: Stanza, value: str) -> bool:
 
     If no address precedes the option, the netmask applies to the next address.
     """
-    del host
     if stanza.bare:
-        stanza.link.addresses[-1] = address(stanza.bare, value)
+        stanza.link.addresses.pop()
+        host.add_address(stanza.link, stanza.bare, value)
     stanza.bare, stanza.mask = "", value
     return True
 
@@ -274,7 +277,7 @@ def _port_pvids(host: Host, stanza: Stanza, value: str) -> bool:
     del stanza
     for port, vid in _pairs(value):
         host.link(port).pvid = parse_unsigned(vid)
-    return True
+    return all(vid.isdecimal() for _, vid in _pairs(value))
 
 
 def _querier_sources(host: Host, stanza: Stanza, value: str) -> bool:
@@ -356,20 +359,37 @@ def _vxlan_id(host: Host, stanza: Stanza, value: str) -> bool:
 
 
 def _ovs_type(host: Host, stanza: Stanza, value: str) -> bool:
-    del host
     if value == "OVSBridge":
         stanza.link.kind = Kind.BRIDGE
         stanza.link.as_ovs()
     elif value == "OVSBond":
         stanza.link.kind = Kind.BOND
+    stanza.ovs_type = value
+    host.expect_kind(stanza.link, _OVS_TYPES.get(value))
     return value in _OVS_TYPES
 
 
 def _ovs_bridge(host: Host, stanza: Stanza, value: str) -> bool:
     if value:
         host.join(value, stanza.link.name, Kind.BRIDGE)
-        host.link(value).as_ovs()
+        bridge = host.link(value)
+        bridge.as_ovs()
+        host.decision.doubt_if(
+            lambda: _is_orphaned(stanza, bridge),
+            "this port needs an ovs_type, and an entry in the ovs_ports of its bridge",
+        )
     return bool(value)
+
+
+def _is_orphaned(stanza: Stanza, bridge: Link) -> bool:
+    """Return whether a bond, or a port with an address, may not be attached to its Open vSwitch bridge."""
+    is_unlisted = bridge.is_declared and stanza.link.name not in bridge.ovs_ports
+    return bool(stanza.link.addresses or stanza.link.members) and (is_unlisted or not stanza.ovs_type)
+
+
+def _ovs_ports(host: Host, stanza: Stanza, value: str) -> bool:
+    stanza.link.ovs_ports += value.split()
+    return _ports(host, stanza, value)
 
 
 _READERS: dict[str, Callable[[Host, Stanza, str], bool]] = {
@@ -397,7 +417,7 @@ _READERS: dict[str, Callable[[Host, Stanza, str], bool]] = {
     "vxlan-id": _vxlan_id,
     "ovs-type": _ovs_type,
     "ovs-bridge": _ovs_bridge,
-    "ovs-ports": _ports,
+    "ovs-ports": _ovs_ports,
     "ovs-bonds": _slaves,
     "ovs-mtu": _mtu,
 }

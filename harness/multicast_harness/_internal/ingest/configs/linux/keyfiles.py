@@ -15,7 +15,7 @@ from multicast_harness._internal.ingest.configs.linux.bridge_settings import (
     parse_unsigned,
 )
 from multicast_harness._internal.ingest.configs.linux.decisions import used_if
-from multicast_harness._internal.ingest.configs.linux.links import Host, Kind, Link, address
+from multicast_harness._internal.ingest.configs.linux.links import Host, Kind, Link
 from multicast_harness._internal.ingest.configs.linux.shared_rules import (
     bond_option,
     bridge_option,
@@ -37,6 +37,7 @@ KINDS = {
     "ovs-bridge": Kind.BRIDGE,
 }
 _PLAIN_TYPES = frozenset({"ethernet", "802-3-ethernet", "loopback"})
+_WITHOUT_ADDRESSES = frozenset({"disabled", "ignore", "link-local"})
 _REFERENCES = frozenset({"master", "controller", "parent"})
 _ADDRESS = re.compile(r"^address(?:es)?\d*$")
 _ROUTE = re.compile(r"routes?\d*")
@@ -54,7 +55,7 @@ _HARMLESS = re.compile(
     r"|(?:connection\.(?:multi-connect|gateway-ping-timeout)|ipv[46]\.route-table|bond-port\.(?:queue-id|prio)"
     r"|(?:802-3-)?ethernet\.speed|bridge\.group-forward-mask)=0"
     r"|(?:802-3-)?ethernet\.(?:accept-all-mac-addresses=-1|duplex=full)|bridge-port\.hairpin-mode=(?:no|false)"
-    r"|vlan\.flags=1|(?:vlan\.|bridge\.vlan-)protocol=802\.1Q|[\w.-]+="
+    r"|vlan\.flags=1|(?:vlan\.|bridge\.vlan-)protocol=802\.1Q|(?!connection\.type=|ipv[46]\.method=)[\w.-]+="
 )
 """Matches the NetworkManager settings that do not affect cluster traffic.
 
@@ -160,7 +161,7 @@ def _take(
     if link is None:
         return LineStatus.NOT_UNDERSTOOD
     if section.name == "connection" or key == "interface-name":
-        return _connection(link, key, value, references)
+        return _connection(host, link, key, value, references)
     if key in {"mac-address", "cloned-mac-address"}:
         return mac_address(host)
     if section.name in {"ipv4", "ipv6"}:
@@ -168,20 +169,21 @@ def _take(
     return _of_type(host, link, section.name, key, names.get(value, value) if key == "parent" else value)
 
 
-def _connection(link: Link, key: str, value: str, references: Container[str]) -> LineStatus:
+def _connection(host: Host, link: Link, key: str, value: str, references: Container[str]) -> LineStatus:
     match key:
         case "id" | "uuid":
             return (
                 LineStatus.USED if value in references or value == link.name else LineStatus.WITHOUT_INFLUENCE
             )
         case "type":
+            host.expect_kind(link, KINDS.get(value))
             return used_if(value in KINDS or value in _PLAIN_TYPES)
         case "slave-type" | "port-type":
             return used_if(value in KINDS)
         case "autoconnect":
             if not parse_boolean(value):
                 link.options["autostart"] = False
-            return LineStatus.USED
+            return used_if(parse_boolean(value) is not None)
         case _:
             return used_if(key in {"interface-name", "master", "controller"})
 
@@ -227,10 +229,15 @@ def _ip(host: Host, link: Link, section: Section, key: str, value: str) -> LineS
         if section.name == "ipv4" and value == "auto":
             link.addresses.append("dhcp")
         has_addresses = any(_ADDRESS.match(entry.key) and entry.value for entry in section.entries)
-        return used_if(value in {"auto", "manual", "dhcp"} or (value != "shared" and not has_addresses))
+        if value == "manual":
+            return used_if(has_addresses)
+        return used_if(value in {"auto", "dhcp"} or (value in _WITHOUT_ADDRESSES and not has_addresses))
     if _ADDRESS.match(key):  # the address may be followed by a gateway
-        items = (item.strip() for item in re.split(r";|, ", value))
-        link.addresses.extend(address(item.split(",")[0]) for item in items if item)
+        for item in filter(None, map(str.strip, re.split(r";|, ", value))):
+            address, _, gateway = item.partition(",")
+            host.add_address(link, address)
+            if gateway:
+                host.decision.matters_for_routing()
         return LineStatus.USED
     if _ROUTE.fullmatch(key):  # a keyfile has one route per key; nmcli prints { ip = DESTINATION, ... }
         destinations = re.findall(r"\bip = ([^\s,]+)", value) or [value.partition(",")[0]]

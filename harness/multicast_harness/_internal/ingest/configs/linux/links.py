@@ -76,6 +76,8 @@ class Link:
     peer: str = ""
     """The other end of a veth pair."""
     members: dict[str, None] = field(default_factory=dict)
+    ovs_ports: list[str] = field(default_factory=list)
+    """The members that the stanza of an Open vSwitch bridge lists, and that ifupdown starts with it."""
     bridge: Settings = field(default_factory=dict)
     port: Settings = field(default_factory=dict)
     bond: Settings = field(default_factory=dict)
@@ -181,6 +183,20 @@ class Host:
         if kind is not None:
             found.kind = kind
         return found
+
+    def add_address(self, link: Link, text: str, mask: str = "") -> None:
+        """Add an address to an interface. An invalid address or a placeholder is stored as ``masked``."""
+        link.addresses.append(address(text, mask))
+        if link.addresses[-1] == "masked":
+            self.decision.matters_on_change("this address is invalid")
+
+    def expect_kind(self, link: Link, kind: Kind | None) -> None:
+        """Mark the current line as not understood if other lines give an interface a different type.
+
+        If ``kind`` is None, the interface must be neither a bridge nor a bond.
+        """
+        others = {Kind.BRIDGE, Kind.BOND} if kind is None else set(Kind) - {kind}
+        self.decision.doubt_if(lambda: link.kind in others, "other lines give this interface another type")
 
     def join(self, master: str, member: str, kind: Kind) -> None:
         """Add an interface to a bridge or bond."""

@@ -16,7 +16,7 @@ from multicast_harness._internal.ingest.configs.base.line_coverage import LineSt
 from multicast_harness._internal.ingest.configs.base.line_rules import Impact
 from multicast_harness._internal.ingest.configs.linux.bridge_settings import parse_boolean, parse_unsigned
 from multicast_harness._internal.ingest.configs.linux.decisions import Decision, harmless_if, used_if
-from multicast_harness._internal.ingest.configs.linux.links import Host, Kind, Link, address
+from multicast_harness._internal.ingest.configs.linux.links import Host, Kind, Link
 from multicast_harness._internal.ingest.configs.linux.shared_rules import (
     bond_option,
     bridge_option,
@@ -177,17 +177,20 @@ class _Reader:
 
     def _setting(self, link: Link, key: str, node: tree.Node) -> LineStatus:
         texts = [scalar.text for scalar, _ in _scalars(node)]
-        text = texts[0] if texts else ""
+        text = _text(node)
         match key:
             case "interfaces":
                 kind = link.kind if link.kind is not Kind.PLAIN else Kind.BRIDGE
-                for member in texts:
+                for member in filter(None, texts):
                     self._host.join(link.name, member, kind)
-                return used_if(kind is not Kind.VRF)
+                return used_if(kind is not Kind.VRF and isinstance(node, tree.Sequence) and all(texts))
             case "addresses":
-                link.addresses.extend(address(text) for text in _addresses(node))
-                return used_if("lifetime" not in texts)
-            case "dhcp4":  # a later file overrides an earlier one
+                addresses = list(_addresses(node))
+                for address in addresses:
+                    self._host.add_address(link, address)
+                keys = {scalar.text for scalar, is_key in _scalars(node) if is_key}
+                return used_if(keys <= {"label", *addresses})
+            case "dhcp4" if parse_boolean(text) is not None:  # a later file overrides an earlier one
                 link.addresses = [other for other in link.addresses if other != "dhcp"]
                 link.addresses.extend(("dhcp",) if parse_boolean(text) else ())
             case "mtu" if (size := parse_unsigned(text)) is not None:
@@ -241,7 +244,7 @@ def _other_setting(host: Host, link: Link, key: str, texts: Sequence[str]) -> Li
 def _ovs_parameter(link: Link, key: str, text: str) -> LineStatus:
     if key == "mcast-snooping" and (on := parse_boolean(text)) is not None:
         link.bridge["snooping"] = on
-    elif key == "lacp":
+    elif key == "lacp" and text in {"active", "passive", "off"}:
         link.bond["mode"] = "static" if text == "off" else "lacp"
     elif key == "fail-mode":
         link.bridge["fail_mode"] = text
@@ -287,8 +290,7 @@ def _of_tunnel(link: Link, key: str, text: str) -> bool:
         return text == "vxlan"
     if key == "id":
         link.tunnel.vni = parse_unsigned(text)
-    elif key in _VXLAN:
+        return link.tunnel.vni is not None
+    if key in _VXLAN:
         setattr(link.tunnel, _VXLAN[key], text)
-    else:
-        return False
-    return True
+    return key in _VXLAN

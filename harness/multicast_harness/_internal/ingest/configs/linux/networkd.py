@@ -17,7 +17,7 @@ from multicast_harness._internal.ingest.configs.linux.bridge_settings import (
     parse_unsigned,
 )
 from multicast_harness._internal.ingest.configs.linux.decisions import Decision, used_if
-from multicast_harness._internal.ingest.configs.linux.links import Host, Kind, Link, address
+from multicast_harness._internal.ingest.configs.linux.links import Host, Kind, Link
 from multicast_harness._internal.ingest.configs.linux.option_effects import rule_for
 from multicast_harness._internal.ingest.configs.linux.shared_rules import (
     bond_option,
@@ -58,7 +58,6 @@ _BOND = {
     "TransmitHashPolicy": "xmit_hash_policy",
     "ResendIGMP": "resend_igmp",
 }
-_MDB_KEYS = frozenset({"MulticastGroupAddress", "VLANId"})
 _VXLAN = {"VNI": "vni", "Id": "vni", "Local": "local", "Remote": "remote", "Group": "group"}
 _ITEM_KEYS = {
     "Route": "Destination",
@@ -175,8 +174,11 @@ def _of_netdev(host: Host, link: Link | None, section: Section, entry: Entry) ->
             fate = _mtu(link, value)
         case "NetDev", "MACAddress":
             fate = mac_address(host)
+        case "NetDev", "Kind" if value.lower() in _KINDS:
+            host.expect_kind(link, _KINDS[value.lower()])
+            fate = LineStatus.USED
         case "NetDev", _:
-            fate = used_if(key == "Name" or (key == "Kind" and value.lower() in _KINDS))
+            fate = used_if(key == "Name" and bool(section.last("Kind")))
         case "Bridge", _:
             fate = _bridge(host, link, key, value)
         case "Bond", _:
@@ -246,7 +248,7 @@ def _take(host: Host, link: Link, section: Section, entry: Entry) -> LineStatus:
         case "Network", _:
             fate = used_if(_network(host, link, entry.key, value))
         case "Address", "Address" if value:
-            link.addresses.append(address(value))
+            host.add_address(link, value)
         case ("Link", "MACAddress") | ("Match", _):
             fate = mac_address(host)
         case "Link", "MTUBytes":
@@ -260,7 +262,8 @@ def _take(host: Host, link: Link, section: Section, entry: Entry) -> LineStatus:
         case "BridgeVLAN", key:
             fate = used_if(_bridge_vlan(link, section, key, value))
         case _:
-            fate = used_if(section.name == "BridgeMDB" and entry.key in _MDB_KEYS)
+            is_valid = entry.key == "MulticastGroupAddress" or (entry.key == "VLANId" and value.isdecimal())
+            fate = used_if(section.name == "BridgeMDB" and is_valid)
     return fate
 
 
@@ -278,10 +281,11 @@ def _network(host: Host, link: Link, key: str, value: str) -> bool:
         case "VRF":
             link.vrf = value
         case "Address":
-            link.addresses.append(address(value))
+            host.add_address(link, value)
+        case "DHCP" if parse_boolean(value) or value.lower() in {"both", "ipv4", "v4"}:
+            link.addresses.append("dhcp")
         case "DHCP":
-            if value.lower() in {"yes", "true", "both", "ipv4", "v4", "1", "on"}:
-                link.addresses.append("dhcp")
+            return parse_boolean(value) is False or value.lower() in {"ipv6", "v6", "none"}
         case _:
             return False
     return True

@@ -23,7 +23,8 @@ _DEVICE = re.compile(
     r"^(?P<name>[\w.@-]+): (?P<state>connected|connecting|disconnected|unavailable|unmanaged)\b"
 )
 _DETAIL = re.compile(
-    r"(?P<kind>[a-z-]+)(?: \([^)]*\))?, .*|inet[46] (?P<address>\S+)|(?:master|controller) (?P<master>\S+)"
+    r"(?P<kind>[a-z-]+)(?: \([^)]*\))?, .*|inet[46] (?P<address>\S+)"
+    r"|(?:master|controller) (?P<master>[^\s,]+)(?:,.*)?"
 )
 _MTU = re.compile(r"\bmtu (\d+)")
 _REMARK = re.compile(r" \([^)]*\)$")
@@ -56,7 +57,7 @@ def read(host: Host, lines: Sequence[Line]) -> None:
             if (state := _STATE.match(text)) is not None:
                 if state["key"] == "GENERAL.DEVICE":
                     link = host.link(state["value"])
-                is_used = link is not None and _device_line(link, state["key"], state["value"])
+                is_used = link is not None and _device_line(host, link, state["key"], state["value"])
             elif (device := _DEVICE.match(line.text)) is not None:
                 link, is_used = host.link(device["name"]), True
                 if device["state"] not in {"connected", "unmanaged"}:
@@ -97,17 +98,17 @@ def _is_unset(key: str, value: str) -> bool:
     return value in _NOTHING or (value == "auto" and key != "method")
 
 
-def _device_line(link: Link, key: str, value: str) -> bool:
+def _device_line(host: Host, link: Link, key: str, value: str) -> bool:
     """Parse one line of the output of ``nmcli device show``."""
     match key:
         case "GENERAL.DEVICE":
             pass
         case "GENERAL.TYPE" if value in KINDS:
             link.kind = KINDS[value]
-        case "GENERAL.MTU":
+        case "GENERAL.MTU" if value.isdecimal():
             link.mtu = parse_unsigned(value)
         case "IP4.ADDRESS" | "IP6.ADDRESS":
-            _add(link, value)
+            _add(host, link, value)
         case _:
             return False
     return True
@@ -115,21 +116,22 @@ def _device_line(link: Link, key: str, value: str) -> bool:
 
 def _detail_line(host: Host, link: Link, text: str) -> bool:
     """Parse an indented line under a device in the output of plain ``nmcli``."""
-    detail = _DETAIL.match(text)
+    detail = _DETAIL.fullmatch(text)
     if detail is None or _HARMLESS.fullmatch(text):
         return False
     if detail["address"]:
-        _add(link, detail["address"])
+        _add(host, link, detail["address"])
     elif detail["master"]:
-        master = detail["master"].rstrip(",")
+        master = detail["master"]
         host.join(master, link.name, host.link(master).kind if master in host.links else Kind.BRIDGE)
     elif size := _MTU.search(text):
         link.mtu = int(size[1])
         link.kind = KINDS.get(detail["kind"], link.kind)
-    return True
+    return detail["kind"] is None or text.endswith(f" mtu {link.mtu}")
 
 
-def _add(link: Link, text: str) -> None:
+def _add(host: Host, link: Link, text: str) -> None:
     """Add an IP address to an interface, unless the connection settings already list the address."""
-    if (found := address(text)) not in link.addresses:
-        link.addresses = [existing for existing in link.addresses if existing != "dhcp"] + [found]
+    if address(text) not in link.addresses:
+        link.addresses = [existing for existing in link.addresses if existing != "dhcp"]
+        host.add_address(link, text)

@@ -182,7 +182,7 @@ def _interface(host: Host, port: Link, name: str, lines: Sequence[Line]) -> None
         if "options" in values:
             line, options = values["options"]
             for key, setting in _OPTION.findall(options):
-                host.decide(line, used_if(key == "key" or key in _TUNNEL), name)
+                host.decide(line, used_if((key == "key" and setting.isdecimal()) or key in _TUNNEL), name)
                 if key == "key":
                     link.tunnel.vni = parse_unsigned(setting)
                 elif key in _TUNNEL:

@@ -19,7 +19,7 @@ _PORT_OTHER = {
     "mcast-snooping-flood-reports": "flood_reports",
 }
 _NO_FLOOD = "mcast-snooping-disable-flood-unregistered"
-_PAIR = re.compile(r'"?([\w-]+)"? ?= ?"?([\w.-]+)"?')
+_PAIR = re.compile(r'"?([\w-]+)"? ?= ?"?([^,}]*?)"?(?= ?[,}]|$)')
 _HARMLESS_COLUMN = re.compile(
     r"_uuid|external[_-]ids(?::.*)?|datapath_(?:id|version)|statistics|status|rstp_stat(?:us|istics)|protocols"
     r"|bond_active_slave|bond_fake_iface|netflow|sflow|ipfix|ifindex|ofport|mac_in_use|link_(?:resets|speed)"
@@ -146,9 +146,9 @@ def parse_port_column(link: Link, column: str, value: str) -> bool:
         link.port["vlan_mode"] = value
     elif column == "mtu_request" and number is not None:
         link.mtu = number
-    elif column == "lacp" and value.strip("[]"):
+    elif column == "lacp" and value in {"active", "passive", "off"}:
         link.bond["mode"] = "static" if value == "off" else "lacp"
-    elif column == "bond_mode" and value.strip("[]"):
+    elif column == "bond_mode" and value in {"active-backup", "balance-slb", "balance-tcp"}:
         link.bond.setdefault("mode", value)
     elif (column, key) == ("other_config", "lacp-time"):
         link.bond["lacp_rate"] = value

@@ -74,7 +74,7 @@ def _end(lines: Sequence[Line], first: Line, at: int) -> int:
         text = lines[index].text.lstrip()
         if re.match(r"% ?(?:for|if|while|try)\b", text):
             opened += 1
-        elif re.match(r"% ?end|</%|%>", text):
+        elif re.match(r"% ?end\w+\s*$|</%|%>", text):
             opened -= 1
             if not opened:
                 return index

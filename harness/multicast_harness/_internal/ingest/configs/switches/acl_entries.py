@@ -339,7 +339,7 @@ def _junos_term(statements: Sequence[re.Match[str]]) -> list[AclEntry]:
                 values = [_protocol(value) if name == "protocol" else _prefix(value)]
             fields.setdefault(name, []).extend(values)
         elif keyword not in {"count", "log", "syslog"}:
-            fields["action"] = [{"accept": "permit", "discard": "deny"}[keyword]]
+            fields["action"] = [{"accept": "permit", "discard": "deny"}[f"{keyword} {value}".strip()]]
     has_ports = "source_ports" in fields or "destination_ports" in fields
     if has_ports and not set(fields.get("protocol", [""])) <= {"tcp", "udp"}:
         return []

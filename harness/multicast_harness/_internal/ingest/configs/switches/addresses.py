@@ -44,6 +44,13 @@ def parse_address(words: Sequence[str]) -> str:
         return "masked"
 
 
+def has_options(words: Sequence[str]) -> bool:
+    """Return whether an address is followed by anything that ``parse_address`` does not convert."""
+    first, *rest = [word for word in words if word not in _KEYWORDS] or [""]
+    # The options of a DHCP client only identify the client.
+    return len(rest) > ("/" not in first) and parse_address(words) != "dhcp"
+
+
 def add_address(interface: RoutedInterface, address: str, *, is_primary: bool = False) -> bool:
     """Add an address to an interface and keep its other addresses. Return False if it cannot be stored."""
     known = [text for text in interface.addresses if "/" in text and text != address]
@@ -88,6 +95,8 @@ def read_management(device: Device, statement: Statement, ledger: LineCoverage) 
             found.vlan = numbers[0]
         case ("network", "parms", *words) | ("ip", "address", *words) if "/" in parse_address(words):
             found.address = parse_address(words)
+            if has_options(words):  # such as the gateway
+                ledger.mark_partly_stored(statement.line)
         case _:
             return
     device.management[found.name] = found

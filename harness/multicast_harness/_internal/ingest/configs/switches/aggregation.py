@@ -14,6 +14,7 @@ from multicast_harness._internal.site.devices import Device, Port
 from multicast_harness._internal.site.vlan_ranges import vlans
 
 _MEMBER_MODE = r"(?:channel-group|port-channel) \d+(?: force)?(?: mode (?P<mode>\w+).*)?"
+_PORT_MODE = r"(?:switchport mode|port link-type) (.+)"
 _PAGP = {"desirable": "active", "auto": "passive"}
 _MLAG_ID = (
     r"(?:vpc|mlag|vlt-port-channel|vlt-peer-lag port-channel|port (?:m-lag|drni) group|dfs-group \d+ m-lag"
@@ -159,11 +160,14 @@ def _check_members(index: SettingIndex) -> None:
     the member ports.
     """
     device = index.device
+    modes = {port.name: "access" if s.is_no else match[1] for port, s, match in index.of_ports(_PORT_MODE)}
     for port in device.ports.values():
         lag = device.lags.get(port.lag)
         if lag is None or lag.lines.get("port") == lag.lines.get("members"):
             continue
+        shared_mode = modes.get(lag.name)
         for key, own, shared in (
+            ("mode", shared_mode and modes.get(port.name, shared_mode), shared_mode),
             ("vlan", port.vlan or 1, lag.vlan or 1),
             ("native", port.native or 1, lag.native or 1),
             ("vlans", _allowed(port), _allowed(lag)),
@@ -180,7 +184,7 @@ def _inherit_from_members(index: SettingIndex) -> None:
     """
     device = index.device
     trunks = {
-        port.name for port, s, _ in index.of_ports("(?:switchport mode|port link-type) trunk") if not s.is_no
+        port.name for port, s, match in index.of_ports(_PORT_MODE) if match[1] == "trunk" and not s.is_no
     }
     for lag in device.lags.values():
         first = device.ports.get(lag.members[0]) if lag.members else None

@@ -43,7 +43,8 @@ _HEADING = re.compile(
     r"!\s*(?:Version (?:Aruba)?(?:AOS|OS)-CX (?P<release>\S+)|Product Name +: (?P<product>.{1,80}))"
 )
 _SNOOPS_BY_DEFAULT_SINCE = (10, 16)
-_INTERFACE = re.compile(r"interface (vlan|lag|loopback|tunnel|vxlan) ?(\d\S*)")
+_INTERFACE = re.compile(r"interface (vlan|lag|loopback|tunnel|vxlan) ?(\d.*)")
+_MULTI_CHASSIS = {("lag", "multi-chassis"), ("lag", "multi-chassis", "static")}
 _LAYER3_INTERFACE = ("mgmt", "vlan", "loopback", "tunnel", "vxlan")
 _PORTS = {
     "forward": "forward_ports",
@@ -81,12 +82,12 @@ def _vlan(device: Device, statement: Statement, ledger: LineCoverage) -> None:
         vlan = device.vlan(number)
         for child in statement.children:
             match child.words:
-                case ("name", _, *_):
+                case _ if child.begins("name"):
                     vlan.name = interfaces.parse_name(child)
                 case ("shutdown",):
                     vlan.is_down = not child.is_no
-                case ("ip" | "ipv6" as family, "igmp" | "mld", "snooping", *rest):
-                    groups = device if family == "ip" else device.mld
+                case ("ip", "igmp", "snooping", *rest) | ("ipv6", "mld", "snooping", *rest):
+                    groups = device if child.begins("ip") else device.mld
                     if not _snooping(groups, tuple(rest), number, is_no=child.is_no):
                         continue
                 case _:
@@ -104,11 +105,12 @@ def _snooping(groups: Groups, rest: tuple[str, ...], vlan: int, *, is_no: bool) 
                 snooping.settings.clear()
         case ("enable" | "disable" as how,):
             snooping.state = state((how == "enable") != is_no)
-        case ("static-group" | "static", *_, group) if interfaces.is_group(group):
+        case ("static-group" | "static", group) | ("static", "group", group) if interfaces.is_group(group):
             interfaces.set_static_group(groups, group, vlan, is_no=is_no)
         case (how, which) if how in _PORTS and (listed := ports.parse_port_list(which)) is not None:
             if not is_no:
                 interfaces.add_ports(snooping.settings, _PORTS[how], listed)
+            return not is_no
         case _:
             return interfaces.parse_numeric_setting(snooping.settings, _SNOOPING, rest, is_no=is_no)
     return True
@@ -120,7 +122,7 @@ def _global_setting(device: Device, statement: Statement, ledger: LineCoverage) 
     match statement.words[3:]:
         case ("all-vlans",):
             snooping.state = _default_state(device) if statement.is_no else State.ENABLED
-        case ("drop-unknown", *how):
+        case ("drop-unknown", *how) if len(how) < 2:
             settings["drop_unknown"] = False if statement.is_no else how[0] if how else True
         case ("filter-unknown-mcast",):
             settings["drop_unknown"] = not statement.is_no
@@ -147,12 +149,15 @@ def _default_state(device: Device) -> State:
 
 
 def _interface(device: Device, statement: Statement, ledger: LineCoverage) -> None:
-    if vlan := interface_vlan(" ".join(statement.words[1:])):
+    if not statement.words[3:] and (vlan := interface_vlan(" ".join(statement.words[1:]))):
         statement.words = ("interface", "vlan", str(vlan))
-    elif (joined := _INTERFACE.match(" ".join(statement.words))) is not None:
-        statement.words = ("interface", *joined.groups(), *statement.words[3:])
+    elif (joined := _INTERFACE.fullmatch(" ".join(statement.words))) is not None:
+        statement.words = ("interface", joined[1], *joined[2].split())
     kind = statement.words[1]
     ledger.mark_used(statement.line)
+    options = statement.words[3 if kind in {"lag", *_LAYER3_INTERFACE} else 2 :]
+    if options and (kind, *options) not in _MULTI_CHASSIS:
+        ledger.mark_not_understood(statement.line, "unrecognised option after the interface name")
     if kind == "lag":
         if len(statement.words) == 2:
             ledger.mark_not_understood(statement.line, "the LAG number is missing")
@@ -177,11 +182,15 @@ def _interface(device: Device, statement: Statement, ledger: LineCoverage) -> No
 
 def _of_port(device: Device, port: Port, child: Statement) -> bool:
     match child.words:
+        case ("routing",) if child.is_no:
+            port.mode = "default" if port.mode == "routed" else port.mode
         case ("routing",):
-            port.mode = port.mode if child.is_no else "routed"
+            port.mode = "routed"
+        case _ if child.begins("vlan") and port.mode == "routed":
+            return False  # the switch rejects VLAN commands on a routed port
         case ("lag", number) if not child.is_no:
             interfaces.add_to_lag(device, port, f"lag {number}", "")
-        case ("lacp", "mode", *_):
+        case ("lacp", "mode", *mode) if mode in (["active"], ["passive"]) or child.is_no:
             port.bundling = "static" if child.is_no else "lacp"
         case ("rate-limit", "multicast", *limit) if not child.is_no:
             port.settings["multicast_limit"] = " ".join(limit)
@@ -193,20 +202,26 @@ def _of_port(device: Device, port: Port, child: Statement) -> bool:
 def _of_vlans(device: Device, port: Port, child: Statement) -> bool:
     """Parse a VLAN-related line in the configuration block of a switch port."""
     match child.words:
-        case ("ip" | "ipv6" as family, _, "snooping", how, "vlan", which) if how in _PORTS and (
-            numbers := vlans(which)
-        ):
-            groups = device if family == "ip" else device.mld
-            for number in numbers if not child.is_no else ():
+        case ("ip", "igmp", "snooping", how, "vlan", which) | (
+            "ipv6",
+            "mld",
+            "snooping",
+            how,
+            "vlan",
+            which,
+        ) if how in _PORTS and (numbers := vlans(which)) and not child.is_no:
+            groups = device if child.begins("ip") else device.mld
+            for number in numbers:
                 interfaces.add_ports(groups.snooping.of(number).settings, _PORTS[how], [port.name])
-        case ("vlan", "access", vlan) if not child.is_no and (numbers := vlans(vlan)):
-            port.mode, port.vlan = "access", numbers[0]
-            device.named.add(numbers[0])
-        case ("vlan", "trunk", "native", vlan, *tag) if not child.is_no and (numbers := vlans(vlan)):
-            port.mode, port.native = "trunk", numbers[0]
-            device.named.add(numbers[0])
+        case ("vlan", "access", vlan) if not child.is_no and interfaces.is_vlan(vlan):
+            port.mode, port.vlan = "access", int(vlan)
+            device.named.add(int(vlan))
+        case ("vlan", "trunk", "native", vlan, *tag) if not child.is_no and interfaces.is_vlan(vlan):
+            port.mode, port.native = "trunk", int(vlan)
+            device.named.add(int(vlan))
             if tag:
                 port.settings["native_tagged"] = True
+            return tag in ([], ["tag"])
         case ("vlan", "trunk", "allowed", *which) if which:
             port.mode = "trunk"
             earlier = ("remove",) if child.is_no else ("add",) if port.allowed and which != ["all"] else ()

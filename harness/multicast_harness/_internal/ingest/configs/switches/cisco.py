@@ -77,6 +77,7 @@ _SNOOPING: dict[tuple[str, ...], str] = {
     ("last-listener-query-interval",): "last_member_interval_ms",
     ("last-listener-query-count",): "last_member_count",
     ("group-timeout",): "membership_interval",
+    ("tcn", "flood", "query", "count"): "topology_change_queries",
 }
 _SWITCHES = {
     "fast-leave": "fast_leave",
@@ -141,8 +142,14 @@ def _take_policies(device: Device, found: Sequence[Statement], ledger: LineCover
         if statement.begins("policy-map", "type", "network-qos"):
             for child in walk_statements(statement.children):
                 if child.begins("mtu") and statement.words[-1] in applied:
-                    device.mtu = max(device.mtu or 0, interfaces.parse_integer(child.words[1:]) or 0) or None
-                    ledger.mark_used(child.line)
+                    _raise_mtu(device, child, child.words[1:], ledger)
+
+
+def _raise_mtu(device: Device, statement: Statement, rest: Sequence[str], ledger: LineCoverage) -> None:
+    """Parse one of several statements of which the largest size applies to all ports."""
+    if (size := interfaces.parse_integer(rest)) and not statement.is_no:
+        device.mtu = max(device.mtu or 0, size)
+        ledger.mark_used(statement.line)
 
 
 def _check_access_lists(device: Device, found: Sequence[Statement], ledger: LineCoverage) -> None:
@@ -179,11 +186,6 @@ def _restrict_to_trunk_groups(device: Device) -> None:
 # --- the switch ---------------------------------------------------------------------------------------------
 
 
-def _version(device: Device, statement: Statement, ledger: LineCoverage) -> None:
-    device.release = statement.rest
-    ledger.mark_used(statement.line)
-
-
 def _vlan(device: Device, statement: Statement, ledger: LineCoverage) -> None:
     if statement.begins("vlan", "configuration"):
         _vlan_configuration(device, statement, ledger)
@@ -192,9 +194,9 @@ def _vlan(device: Device, statement: Statement, ledger: LineCoverage) -> None:
         vlan = device.vlan(number)
         for child in statement.children:
             if child.begins("name"):
-                vlan.name = child.rest
+                vlan.name = "" if child.is_no else child.rest
                 ledger.mark_used(child.line)
-            elif child.begins("shutdown") or child.begins("state", "suspend"):
+            elif child.words in {("shutdown",), ("state", "suspend")}:
                 vlan.is_down = not child.is_no
                 ledger.mark_used(child.line)
             elif child.begins("trunk", "group") and not child.is_no:
@@ -205,8 +207,8 @@ def _vlan(device: Device, statement: Statement, ledger: LineCoverage) -> None:
 def _vlan_configuration(device: Device, statement: Statement, ledger: LineCoverage) -> None:
     """Parse a ``vlan configuration`` block, where NX-OS keeps per-VLAN snooping settings."""
     numbers = vlans(" ".join(statement.words[2:]))
-    if numbers is None:
-        ledger.mark_not_understood(statement.line, "expected a valid VLAN list")
+    if numbers is None or statement.is_no:
+        ledger.mark_not_understood(statement.line, "the VLAN list is invalid, or the block is being removed")
         return
     ledger.mark_used(statement.line)
     device.named.update(numbers)
@@ -256,8 +258,6 @@ def _set(groups: Groups, rest: tuple[str, ...], vlan: int | None, *, is_no: bool
             interfaces.set_static_group(groups, group, vlan, ["".join(port)], is_no=is_no)
         case ("tcn", "query", "solicit"):
             snooping.settings["on_topology_change"] = "flood" if is_no else "solicit"
-        case ("tcn", "flood", "query", "count", count) if count.isdecimal() and not is_no:
-            snooping.settings["topology_change_queries"] = int(count[:2])
         case ("optimise-multicast-flood",):
             snooping.settings["flood_unregistered"] = is_no  # if optimised, router ports only
         case (name,) if name in _SWITCHES:
@@ -282,8 +282,9 @@ def _querier(groups: Groups, rest: tuple[str, ...], vlan: int | None, *, is_no: 
         case ("address",) if is_no:
             querier.settings.pop("address", None)
         case ("address" | "source", address) if interfaces.is_address(address):
-            if not is_no:
-                querier.settings["address"] = address
+            querier.settings["address"] = address
+            if is_no:
+                del querier.settings["address"]
         case (address,) if interfaces.is_address(address):
             querier.state = state(not is_no)
             if not is_no:
@@ -299,9 +300,6 @@ def _querier(groups: Groups, rest: tuple[str, ...], vlan: int | None, *, is_no: 
 def _interfaces(device: Device, statement: Statement, ledger: LineCoverage) -> None:
     """Parse a block such as ``interface Gi1/0/1`` or ``interface range Gi1/0/1 - 4, Gi1/0/9``."""
     if _TUNNEL.match(statement.rest):
-        return
-    if statement.is_no:
-        ledger.mark_not_understood(statement.line, "removing an interface is not modelled")
         return
     ledger.mark_used(statement.line)
     _note_defaults(statement.children, ledger)
@@ -328,7 +326,7 @@ def listed_interfaces(text: str) -> Iterator[str]:
             yield text
             return
         first, last = span["first"], span["last"]
-        names += ports.expand_port_range(first, last) or (first,) if last else (first,)
+        names += ports.expand_port_range(first, last) or (part,) if last else (first,)
     yield from names
 
 
@@ -393,8 +391,10 @@ def _routed(device: Device, name: str, children: Iterable[Statement], ledger: Li
     accumulates = device.platform == "cisco-sg"
     for child in children:
         match child.words:
-            case ("encapsulation", _, vlan, *_) if (numbers := vlans(vlan)) is not None:
-                found.vlan = numbers[0]
+            case ("encapsulation", "dot1q" | "dot1Q", vlan, *options) if interfaces.is_vlan(vlan):
+                found.vlan = None if child.is_no else int(vlan)
+                if options:
+                    ledger.mark_partly_stored(child.line)
             case _ if not interfaces.parse_routed_command(found, child, accumulates=accumulates):
                 continue
         ledger.mark_used(child.line)
@@ -405,13 +405,13 @@ def _routed(device: Device, name: str, children: Iterable[Statement], ledger: Li
 
 def _of_port(device: Device, port: Port, child: Statement) -> bool:
     match child.words:
-        case ("channel-group", number, *mode) if not child.is_no:
-            interfaces.add_to_lag(device, port, _lag(device, number), "lacp" if _is_lacp(mode) else "static")
-        case ("channel-group", *_):
+        case ("channel-group", *rest) if rest and not child.is_no:
+            return interfaces.parse_channel_group(device, port, _lag(device, ""), rest)
+        case _ if child.begins("channel-group") and child.is_no:
             interfaces.remove_from_lag(device, port)
         case ("vpc" | "mlag", number) if number.isdecimal():
             port.settings["multi_chassis"] = not child.is_no
-        case ("storm-control", "action", action, *_) if not child.is_no:
+        case ("storm-control", "action", action) if not child.is_no:
             port.settings["multicast_limit_action"] = action
         case ("storm-control", "all", *limit) if not child.is_no:
             port.settings["multicast_limit"] = " ".join(limit).removeprefix("level ")
@@ -420,7 +420,7 @@ def _of_port(device: Device, port: Port, child: Statement) -> bool:
         case ("switchport", "access", "vlan", "none") if port.mode in {"general", "trunk"}:
             port.vlan = None
         case ("l2", "mtu", *size):
-            port.mtu = interfaces.parse_integer(size)
+            return interfaces.parse_mtu(port, size, is_no=child.is_no)
         case _:
             return interfaces.parse_port_command(device, port, child)
     return True
@@ -430,12 +430,10 @@ def _lag(device: Device, number: str) -> str:
     return _LAGS.get(device.platform, "Port-Channel") + number
 
 
-def _is_lacp(mode: Sequence[str]) -> bool:
-    return "mode" in mode and "on" not in mode
-
-
 def _mld(device: Device, statement: Statement, ledger: LineCoverage) -> None:
     """Parse Arista's ``mld snooping`` block, which lists the VLANs with MLD snooping."""
+    if statement.is_no or statement.words[2:]:
+        return
     ledger.mark_used(statement.line)
     for child in statement.children:
         for number in vlans(child.rest) or () if child.begins("vlan") else ():
@@ -452,15 +450,13 @@ def _system_mtu(device: Device, statement: Statement, ledger: LineCoverage) -> N
     if statement.words[2:3] == ("routing",):
         ledger.assess(statement.line, Impact.ROUTING, "the MTU for routed packets is not modelled")
         return
-    size = interfaces.parse_integer(statement.words[3 if statement.words[2:3] == ("jumbo",) else 2 :])
-    device.mtu = max(device.mtu or 0, size or 0) or None
-    ledger.mark_used(statement.line)
+    _raise_mtu(device, statement, statement.after("system", "mtu", "jumbo") or statement.words[2:], ledger)
 
 
 _READERS = (
     (("hostname",), interfaces.read_hostname),
     (("switchname",), interfaces.read_hostname),
-    (("version",), _version),
+    (("version",), interfaces.read_release),
     (("vlan",), _vlan),
     (_IGMP, _snooping),
     (_MLD, _snooping),

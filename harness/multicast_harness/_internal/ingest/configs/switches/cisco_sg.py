@@ -21,6 +21,11 @@ from multicast_harness._internal.site.devices import Device, Groups, State
 from multicast_harness._internal.site.vlan_ranges import vlans
 
 _FILTERING = ("bridge", "multicast", "filtering")
+_LOOKUPS: dict[tuple[str, ...], str] = {
+    ("mac-group",): "mac",
+    ("ipv4-group",): "ip",
+    ("ipv4-src-group",): "ip",
+}
 _HEADER = "config-file-header"
 _MAX_HEADER_LINES = 20
 _JUMBO = 9216
@@ -35,18 +40,21 @@ def _read(ledger: LineCoverage, device: Device) -> None:
     _skip_header(ledger)
     filters = False
     for statement in found:
-        if statement.begins(*_FILTERING):
+        if statement.words == _FILTERING:
             filters = not statement.is_no
             ledger.mark_used(statement.line)
-        elif statement.begins("port", "jumbo-frame"):
+        elif statement.words == ("port", "jumbo-frame"):
             device.mtu = None if statement.is_no else _JUMBO
             ledger.mark_used(statement.line)
-        elif statement.begins("vlan", "database"):
+        elif statement.words == ("vlan", "database") and not statement.is_no:
             ledger.mark_used(statement.line)
         elif statement.begins("interface"):
             _interface(device, statement, ledger)
+    is_excerpt = all(line.text.strip() != _HEADER for line in ledger.lines)  # it may omit the global command
     for groups in (device, device.mld):
-        _apply_global_state(groups, filters=filters)
+        _apply_global_state(
+            groups, filters=filters and (is_excerpt or groups.snooping.state is State.ENABLED)
+        )
     for vlan, querier in device.querier.vlans.items():
         interval = next(
             (
@@ -94,9 +102,8 @@ def _interface(device: Device, statement: Statement, ledger: LineCoverage) -> No
         if child.begins("name"):
             for number in numbers:
                 device.vlan(number).name = parse_name(child)
-        elif child.begins("bridge", "multicast", "mode") and child.words[3:]:
+        elif (lookup := _LOOKUPS.get(child.after("bridge", "multicast", "mode") or ())) and not child.is_no:
             for number in numbers:
-                lookup = "mac" if child.words[3] == "mac-group" else "ip"
                 device.snooping.of(number).settings["lookup"] = lookup
             ledger.mark_used(child.line)
         elif child.begins(*_UNREGISTERED) and not child.is_no:

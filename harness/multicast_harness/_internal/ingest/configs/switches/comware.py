@@ -27,31 +27,27 @@ from multicast_harness._internal.site.devices import (
     Device,
     Feature,
     Groups,
-    Settings,
     State,
     state,
 )
 from multicast_harness._internal.site.vlan_ranges import vlans
 
-_QUERIER = {
-    "query-interval": "interval",
-    "max-response-time": "max_response",
-    "last-member-query-interval": "last_member_interval",
-    "last-listener-query-interval": "last_member_interval",
-    "lastmember-queryinterval": "last_member_interval",
+_QUERIER: dict[tuple[str, ...], str] = {
+    ("query-interval",): "interval",
+    ("max-response-time",): "max_response",
+    ("last-member-query-interval",): "last_member_interval",
+    ("last-listener-query-interval",): "last_member_interval",
+    ("lastmember-queryinterval",): "last_member_interval",
+    ("query", "interval"): "interval",  # the syntax of newer VRP releases
+    ("query", "max-response-time"): "max_response",
+    ("query", "last-member-interval"): "last_member_interval",
 }
-_QUERY = {
-    "interval": "interval",
-    "max-response-time": "max_response",
-    "last-member-interval": "last_member_interval",
-}
-"""Maps the keywords that follow ``igmp snooping query`` in newer Huawei VRP releases to querier settings."""
-_SNOOPING = {
-    "version": "version",
-    "robust-count": "robustness",
-    "host-aging-time": "membership_interval",
-    "router-aging-time": "router_port_interval",
-    "group-limit": "max_groups",
+_SNOOPING: dict[tuple[str, ...], str] = {
+    ("version",): "version",
+    ("robust-count",): "robustness",
+    ("host-aging-time",): "membership_interval",
+    ("router-aging-time",): "router_port_interval",
+    ("group-limit",): "max_groups",
 }
 _SWITCHES = {
     "fast-leave": "fast_leave",
@@ -79,22 +75,22 @@ def _read(ledger: LineCoverage, device: Device) -> None:
     _about(device, ledger)
     for statement in views(ledger):
         match statement.words:
-            case ("sysname", *_) if device.host and statement.rest != device.host:
+            case ("sysname", *name) if device.host and name != device.host.split():
                 ledger.mark_not_understood(statement.line, SECOND_CONFIGURATION)
                 break
-            case ("sysname", *_):
+            case _ if statement.begins("sysname"):
                 device.host = "" if statement.is_no else statement.rest
                 ledger.mark_used(statement.line)
-            case ("version", *_):
+            case _ if statement.begins("version") and not statement.is_no:
                 device.release = device.release or statement.rest
                 ledger.mark_used(statement.line)
             case ("vlan", *which):
                 _vlan(device, statement, " ".join(which), ledger)
             case ("igmp-snooping" | "mld-snooping" as word, *rest):
                 _system(_groups(device, word), statement, rest, ledger)
-            case ("interface", *_):
+            case _ if statement.begins("interface"):
                 read_interface(device, statement, ledger)
-            case ("multicast", "routing" | "routing-enable", *_):
+            case _ if statement.words[:2] in {("multicast", "routing"), ("multicast", "routing-enable")}:
                 ledger.assess(
                     statement.line,
                     Impact.ON_CHANGE,
@@ -155,7 +151,7 @@ def _in_vlan(device: Device, child: Statement, numbers: Sequence[int]) -> bool:
     Return False if the command is unknown.
     """
     match child.words:
-        case ("name", *_) | ("description", *_) if not child.is_no:
+        case _ if child.words[0] in {"name", "description"} and not child.is_no:
             for number in numbers:
                 vlan = device.vlan(number)
                 if child.words[0] == "name" or not vlan.name:
@@ -165,7 +161,7 @@ def _in_vlan(device: Device, child: Statement, numbers: Sequence[int]) -> bool:
         case ("multicast", "drop-unknown") | ("unknown-multicast", "discard"):
             for number in numbers:
                 device.snooping.of(number).settings["drop_unknown"] = not child.is_no
-        case ("l2-multicast", "forwarding-mode", mode):
+        case ("l2-multicast", "forwarding-mode", mode) if not child.is_no:
             for number in numbers:
                 device.snooping.of(number).settings["lookup"] = mode
         case ("port", *ports) if (names := parse_interface_list(ports)) and not child.is_no:
@@ -226,24 +222,22 @@ def _snooping(groups: Groups, statement: Statement, rest: list[str], vlan: int |
     match rest:
         case ["enable"]:
             snooping.state = state(not statement.is_no)
-        case ["disable"]:
+        case ["disable"] if not statement.is_no:
             snooping.state = State.DISABLED
         case ["querier"] | ["querier", "enable"]:
             querier.state = state(not statement.is_no)
-        case ["general-query", "source-ip", address, *_] | ["send-query", "source-address", address]:
+        case ["general-query", "source-ip", address] | ["send-query", "source-address", address]:
             _address(querier, address, is_no=statement.is_no)
-        case ["query", word, value] if word in _QUERY:
-            return _number(querier.settings, _QUERY[word], value)
-        case [word, *_] if word in _OPTIONS:
-            snooping.settings[_OPTIONS[word]] = not statement.is_no
+        case _ if rest and rest[0] in _OPTIONS:  # reported as not modelled, whatever the arguments are
+            snooping.settings[_OPTIONS[rest[0]]] = not statement.is_no
         case [word] | [word, "enable"] if word in _SWITCHES:
             snooping.settings[_SWITCHES[word]] = not statement.is_no
-        case [word, value, *_] if word in _QUERIER:
-            return _number(querier.settings, _QUERIER[word], value)
-        case [word, value, *_] if word in _SNOOPING:
-            return _number(snooping.settings, _SNOOPING[word], value)
         case _:
-            return statement.is_no and rest[0] in {**_QUERIER, **_SNOOPING}
+            words, is_no = tuple(rest), statement.is_no
+            is_querier = interfaces.parse_numeric_setting(querier.settings, _QUERIER, words, is_no=is_no)
+            return is_querier or interfaces.parse_numeric_setting(
+                snooping.settings, _SNOOPING, words, is_no=is_no
+            )
     return True
 
 
@@ -252,13 +246,6 @@ def _address(querier: Feature, address: str, *, is_no: bool) -> None:
         querier.settings.pop("address", None)
     else:
         querier.settings["address"] = address
-
-
-def _number(settings: Settings, name: str, value: str) -> bool:
-    if not (value.isascii() and value.isdigit() and len(value) < 10):
-        return False
-    settings[name] = int(value)
-    return True
 
 
 _SHARED = (

@@ -15,6 +15,11 @@ from multicast_harness._internal.ingest.configs.switches.addresses import (
     interface_vlan,
     parse_address_command,
 )
+from multicast_harness._internal.ingest.configs.switches.interfaces import (
+    parse_integer,
+    parse_numeric_setting,
+    parse_routed_command,
+)
 from multicast_harness._internal.ingest.configs.syntax.clauses import Statement, about
 from multicast_harness._internal.site.devices import (
     Device,
@@ -32,7 +37,16 @@ _LAYER3_INTERFACE = re.compile(
     r"|dialer)|\.\d+$",
     re.IGNORECASE,
 )
+_LAG_MODES = {
+    **dict.fromkeys(("dynamic", "lacp", "lacp-static", "lacp-dynamic"), "lacp"),
+    **dict.fromkeys(("static", "manual", "manual load-balance"), "static"),
+}
 _ALL = "all"
+_IGMP: dict[tuple[str, ...], str] = {
+    ("igmp", "version"): "igmp_version",
+    ("igmp", "query-interval"): "igmp_interval",
+    ("igmp", "timer", "query"): "igmp_interval",
+}
 _MAX_STANDARD_FRAME = 1536
 """The maximum frame size in bytes when jumbo frames are disabled."""
 _MAX_GROUPS = 100
@@ -78,15 +92,13 @@ def read_interface(device: Device, one: Statement, ledger: LineCoverage) -> None
     """Parse the configuration block (view) of an interface or an interface range."""
     if one.is_no:
         return
-    names = (
-        parse_interface_list(one.words[2:])
-        if one.words[1:2] == ("range",)
-        else [parse_interface_name(one.words[1:])]
-    )
+    is_range = one.begins("interface", "range")
+    names = parse_interface_list(one.words[2:]) if is_range else [parse_interface_name(one.words[1:])]
     if not names or not names[0]:
         ledger.mark_not_understood(one.line, "expected an interface name")
         return
-    ledger.mark_used(one.line)
+    if is_range or names == ["".join(one.words[1:])]:
+        ledger.mark_used(one.line)
     for name in names:
         if _is_routed(name, one.children):
             _routed(device, name, one.children, ledger)
@@ -120,19 +132,22 @@ def _is_routed(name: str, children: Sequence[Statement]) -> bool:
 def _in_port(device: Device, port: Port, child: Statement) -> bool:
     """Parse a command in the configuration view of a port. Return False if the command is unknown."""
     match child.words:
-        case ("description", *_):
+        case _ if child.begins("description"):
             port.description = "" if child.is_no else child.rest
         case ("shutdown",):
             port.is_down = not child.is_no
         case ("jumboframe", "enable", *size):
-            is_told = size and size[0].isdecimal() and not child.is_no
-            port.mtu = int(size[0][:9]) if is_told else _MAX_STANDARD_FRAME if child.is_no else None
-        case ("port", "link-aggregation", "group", number, *_) | ("eth-trunk", number, *_) if not child.is_no:
+            port.mtu = _MAX_STANDARD_FRAME if child.is_no else parse_integer(size)
+            return not size or parse_integer(size) is not None
+        case ("port", "link-aggregation", "group", number, *options) | ("eth-trunk", number, *options) if (
+            not child.is_no
+        ):
             kind = "Eth-Trunk" if child.words[0] == "eth-trunk" else "Bridge-Aggregation"
             port.lag, port.mode = f"{kind}{number}", "member"
             device.lag(port.lag).members.append(port.name)
-        case ("link-aggregation", "mode", mode) | ("mode", mode, *_):
-            port.bundling = "lacp" if mode.startswith(("dynamic", "lacp")) else "static"
+            return options in ([], ["force"])
+        case ("link-aggregation", "mode", *mode) | ("mode", *mode) if " ".join(mode) in _LAG_MODES:
+            port.bundling = "static" if child.is_no else _LAG_MODES[" ".join(mode)]
         case ("multicast-suppression", *limit):
             port.settings.pop("multicast_limit", None)
             if limit and not child.is_no:
@@ -143,7 +158,7 @@ def _in_port(device: Device, port: Port, child: Statement) -> bool:
             *limit,
         ):
             port.settings["multicast_limit"] = " ".join(limit) + (" %" if len(limit) == 1 else "")
-        case ("dfs-group", _, "m-lag", *_):
+        case ("dfs-group", group, "m-lag", number) if (group + number).isdecimal():
             port.settings["multi_chassis"] = not child.is_no
         case ("igmp-snooping" | "mld-snooping" | "l2-multicast" as word, *rest):
             groups = device.mld if word == "mld-snooping" else device
@@ -196,10 +211,10 @@ def _listed_groups(words: Sequence[str]) -> list[str]:
     """
     try:
         first = int(ip_address(words[0]))
-        last = int(ip_address(words[2])) if words[1:2] == ["to"] else first
+        last = int(ip_address("".join(words[2:]))) if words[1:2] == ["to"] else first
     except (ValueError, IndexError):
         return []
-    if last - first >= _MAX_GROUPS:
+    if last - first >= _MAX_GROUPS or words[1:2] not in ([], ["to"]):
         return []
     return [str(ip_address(number)) for number in range(first, last + 1)]
 
@@ -211,20 +226,24 @@ def _vlans(device: Device, port: Port, rest: Sequence[str], *, is_no: bool) -> b
             port.mode = port.mode if port.mode == "member" else "default" if is_no else mode
             if mode in {"trunk", "hybrid"} and not port.allowed and not is_no:
                 port.allowed = "1"
-        case ["link-mode", _]:
+        case ["link-mode", "bridge"] if not is_no:
             pass
         case ["access" | "default", "vlan", *vlan]:
             port.vlan = None if is_no else _single_vlan(device, vlan)
             port.mode = "access" if port.mode == "default" else port.mode
             return is_no or port.vlan is not None
-        case ["trunk" | "hybrid", "pvid", *_]:
-            port.native = None if is_no else _single_vlan(device, rest[-1:])
-        case ["trunk", "permit" | "allow-pass", "vlan", *which]:
+        case ["trunk" | "hybrid", "pvid", *vlan]:
+            port.native = None if is_no else _single_vlan(device, vlan[vlan[:1] == ["vlan"] :])
+            return is_no or port.native is not None
+        case ["trunk", "permit" | "allow-pass", "vlan", *which] | [
+            "hybrid",
+            "tagged" | "untagged",
+            "vlan",
+            *which,
+        ]:
             return _allow(device, port, which, is_no=is_no)
-        case ["hybrid", "tagged" | "untagged", "vlan", *which]:
-            return _allow(device, port, which, is_no=is_no)
-        case ["hybrid", "vlan", *which]:
-            return _allow(device, port, [word for word in which if "tagged" not in word], is_no=is_no)
+        case ["hybrid", "vlan", *which, "tagged" | "untagged"] | ["hybrid", "vlan", *which]:
+            return _allow(device, port, which, is_no=is_no) and (is_no or rest[-1].endswith("tagged"))
         case _:
             return False
     return True
@@ -233,7 +252,7 @@ def _vlans(device: Device, port: Port, rest: Sequence[str], *, is_no: bool) -> b
 def _single_vlan(device: Device, words: Sequence[str]) -> int | None:
     numbers = vlans(" ".join(words))
     device.named.update(numbers or ())
-    return numbers[0] if numbers else None
+    return numbers[0] if numbers and len(numbers) == 1 else None
 
 
 def _allow(device: Device, port: Port, which: Sequence[str], *, is_no: bool) -> bool:
@@ -269,24 +288,25 @@ def _routed(device: Device, name: str, children: Sequence[Statement], ledger: Li
 def _take_routed(device: Device, found: RoutedInterface, child: Statement) -> bool:
     is_no = child.is_no
     match child.words:
-        case ("description", *_):
+        case _ if child.begins("description"):
             found.description = "" if is_no else child.rest
         case ("shutdown",):
             found.is_down = not is_no
-        case ("mtu", size) if size.isdecimal():
-            found.mtu = int(size)
-        case ("ipv6", "address", *_):
-            found.has_ipv6 = not is_no
+        case _ if child.begins("mtu") or child.begins("ipv6", "address"):
+            return parse_routed_command(found, child)
         case ("mld", "enable"):
             found.runs_mld = not is_no
-        case ("ip" | "pim" | "igmp", *_):
-            return _take_ip(found, child.words, is_no=is_no)
-        case ("port", "link-mode", "route") | ("portswitch",) | ("jumboframe", *_):
+        case ("port", "link-mode", "route") | ("portswitch",):
             pass
-        case ("vlan-type", "dot1q", *_) | ("dot1q", "termination", "vid", *_):
-            found.vlan = _single_vlan(device, child.words[-1:])
+        case (
+            ("vlan-type", "dot1q", "vid", vlan)
+            | ("vlan-type", "dot1q", vlan)
+            | ("dot1q", "termination", "vid", vlan)
+        ) if not is_no:
+            found.vlan = _single_vlan(device, [vlan])
+            return found.vlan is not None
         case _:
-            return False
+            return _take_ip(found, child.words, is_no=is_no)
     return True
 
 
@@ -300,10 +320,6 @@ def _take_ip(found: RoutedInterface, words: Sequence[str], *, is_no: bool) -> bo
             found.pim = "" if is_no else {"sm": "sparse", "dm": "dense"}[mode]
         case ("igmp", "enable"):
             found.runs_igmp = not is_no
-        case ("igmp", "version", version) if version.isdecimal():
-            found.settings["igmp_version"] = int(version)
-        case ("igmp", "query-interval" | "timer", *_) if words[-1].isdecimal():
-            found.settings["igmp_interval"] = int(words[-1])
         case _:
-            return False
+            return parse_numeric_setting(found.settings, _IGMP, tuple(words), is_no=is_no)
     return True

@@ -115,14 +115,15 @@ def _flood_restrict(device: Device, statement: Statement, ledger: LineCoverage) 
 
     Unless the command is negated, traffic for unregistered groups is forwarded only to router ports.
     """
-    device.snooping.settings["flood_unregistered"] = statement.is_no
-    ledger.mark_used(statement.line)
+    if not statement.words[3:]:
+        device.snooping.settings["flood_unregistered"] = statement.is_no
+        ledger.mark_used(statement.line)
 
 
 def _mtu(device: Device, statement: Statement, ledger: LineCoverage) -> None:
     """Parse an OS10 line such as ``default mtu 9216``, which applies to all ports."""
-    device.mtu = None if statement.is_no else interfaces.parse_integer(statement.words[2:])
-    ledger.mark_used(statement.line)
+    if interfaces.parse_mtu(device, statement.words[2:], is_no=statement.is_no):
+        ledger.mark_used(statement.line)
 
 
 # --- interfaces ---------------------------------------------------------------------------------------------
@@ -141,11 +142,9 @@ def _listed(device: Device, kind: str, which: str) -> list[str] | None:
 def _interface(device: Device, statement: Statement, ledger: LineCoverage) -> None:
     parts = _NEXT_KIND.split(_HEADER_EXTRAS.sub("", " ".join(statement.words)))
     listed = [found for part in parts if (found := _INTERFACE.fullmatch(part))]
-    if len(listed) < len(parts) or statement.is_no:
+    if len(listed) < len(parts):
         if not statement.begins("interface", "breakout"):
-            ledger.mark_not_understood(
-                statement.line, "unrecognised interface name, or an interface is being removed"
-            )
+            ledger.mark_not_understood(statement.line, "unrecognised interface name")
         return
     ledger.mark_used(statement.line)
     for found in listed:
@@ -191,7 +190,7 @@ def _vlan(device: Device, number: int, statement: Statement, ledger: LineCoverag
                     continue
                 change = ports.remove if child.is_no else ports.add
                 change(vlan.tagged if how == "tagged" else vlan.untagged, listed)
-            case ("name", *_):
+            case _ if child.begins("name"):
                 vlan.name = interfaces.parse_name(child)
             case ("ip", "igmp", *rest) if _of_vlan(device, device, number, rest, is_no=child.is_no):
                 pass
@@ -232,8 +231,9 @@ def _of_vlan(device: Device, groups: Groups, vlan: int, rest: Sequence[str], *, 
             interfaces.add_ports(
                 snooping.settings, "router_ports", _members(device, which) or [" ".join(which)]
             )
-        case ("static-group", group, *_) if interfaces.is_group(group):
+        case ("static-group", group, *options) if interfaces.is_group(group):
             interfaces.set_static_group(groups, group, vlan, is_no=is_no)
+            return not options
         case ("snooping", *more):
             return interfaces.parse_numeric_setting(querier.settings, _SNOOPING, tuple(more), is_no=is_no)
         case _:
@@ -250,19 +250,20 @@ def _of_port(device: Device, port: Port, child: Statement) -> bool:
         case ("channel-member", *which) if not child.is_no and (listed := _members(device, which)):
             for name in listed:
                 interfaces.add_to_lag(device, device.port(name), port.name, "static")
-        case ("channel-group", number, *mode) if not child.is_no:
-            how = "lacp" if mode[-1:] in (["active"], ["passive"]) else "static"
-            interfaces.add_to_lag(device, port, f"port-channel{number}", how)
-        case ("port-channel", number, "mode", *_) if not child.is_no:
-            interfaces.add_to_lag(device, port, f"Port-channel {number}", "lacp")
-        case ("vlt-peer-lag" | "vlt-port-channel", *_) if not child.is_no:
+        case ("channel-group", *rest) if rest and not child.is_no:
+            return interfaces.parse_channel_group(device, port, "port-channel", rest)
+        case ("port-channel", number, "mode", *mode) if not child.is_no:
+            return interfaces.parse_channel_group(device, port, "Port-channel ", (number, "mode", *mode))
+        case _ if child.words[0] in {"vlt-peer-lag", "vlt-port-channel"} and not child.is_no:
             port.settings["multi_chassis"] = True
         case ("switchport", "trunk", "allowed", "vlan", which) if device.platform == "dell-os10":
             port.allowed = port.allowed or "none"  # each command adds to the list or removes from it
             return interfaces.parse_allowed_vlans(device, port, ("remove" if child.is_no else "add", which))
         case ("portmode", "hybrid"):  # untagged frames are in the default VLAN unless a VLAN lists the port
             port.native = None if child.is_no else DEFAULT_VLAN
-        case ("port-channel-protocol", *_) | ("ip", "address"):
+        case ("port-channel-protocol", "LACP" | "lacp") if not child.is_no:
+            pass
+        case ("ip", "address") if child.is_no:
             pass
         case _:
             return interfaces.parse_port_command(device, port, child)

@@ -45,6 +45,7 @@ _HEADING = re.compile(
     r'!\s*System (?:Description "(?P<product>[^",]{1,60})|Software Version "?(?P<release>[^"\s]{1,40}))'
 )
 _INTERFACE = re.compile(r"(?:range )?(?:ethernet )?(?P<kind>[A-Za-z-]*) ?(?P<which>\d[\w/, -]*)")
+_OTHER_INTERFACE = re.compile(r"out-of-band|(?:loopback|tunnel) ?\d+", re.IGNORECASE)
 _SNOOPS_BY_DEFAULT_SINCE = 6
 
 
@@ -70,10 +71,10 @@ def _vlan(device: Device, statement: Statement, ledger: LineCoverage) -> None:
 
     A single VLAN may be followed by its name.
     """
-    if statement.begins("vlan", "database"):
+    if statement.words == ("vlan", "database") and not statement.is_no:
         ledger.mark_used(statement.line)
         return
-    numbers = vlans("".join(statement.words[1:]))
+    numbers = vlans(" ".join(statement.words[1:]))
     if numbers is None or statement.is_no:
         ledger.mark_not_understood(statement.line, "the VLAN ID is invalid, or the VLAN is being removed")
         return
@@ -115,8 +116,10 @@ def _interface(device: Device, statement: Statement, ledger: LineCoverage) -> No
 
 def _routed(device: Device, statement: Statement, ledger: LineCoverage) -> None:
     """Parse the block of a layer 3 interface. Older switches also set the VLAN name in this block."""
-    name = " ".join(statement.words[1:3])
+    name = " ".join(statement.words[1:])
     vlan = interface_vlan(name)
+    if not vlan and not _OTHER_INTERFACE.fullmatch(name):
+        ledger.mark_not_understood(statement.line, "unrecognised interface name")
     name = f"vlan {vlan}" if vlan else name
     found = device.routed.get(name) or RoutedInterface(name=name, vlan=vlan)
     about(ledger, statement, found.subject)
@@ -134,22 +137,20 @@ def _routed(device: Device, statement: Statement, ledger: LineCoverage) -> None:
 
 def _of_port(device: Device, port: Port, child: Statement) -> bool:
     match child.words:
-        case ("channel-group", number, *mode) if not child.is_no:
-            how = "lacp" if mode[-1:] in (["active"], ["auto"]) else "static"
-            interfaces.add_to_lag(device, port, f"port-channel {number}", how)
+        case ("channel-group", *rest) if rest and not child.is_no:
+            return interfaces.parse_channel_group(device, port, "port-channel ", rest)
         case _:
             return interfaces.parse_port_command(device, port, child)
-    return True
 
 
 def _jumbo(device: Device, statement: Statement, ledger: LineCoverage) -> None:
     """Parse a line such as ``system jumbo mtu 9216``, which applies to all ports that set no MTU
     themselves.
     """
-    device.mtu = size = interfaces.parse_integer(statement.words[3:])
-    for port in (*device.ports.values(), *device.lags.values()):
-        port.mtu = port.mtu or size
-    ledger.mark_used(statement.line)
+    if interfaces.parse_mtu(device, statement.words[3:], is_no=statement.is_no):
+        for port in (*device.ports.values(), *device.lags.values()):
+            port.mtu = port.mtu or device.mtu
+        ledger.mark_used(statement.line)
 
 
 _READERS = (

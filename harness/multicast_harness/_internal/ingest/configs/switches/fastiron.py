@@ -16,7 +16,10 @@ from multicast_harness._internal.ingest.configs.base.line_coverage import LineCo
 from multicast_harness._internal.ingest.configs.base.line_rules import Impact
 from multicast_harness._internal.ingest.configs.base.platform import FRAME_HEADER, Platform
 from multicast_harness._internal.ingest.configs.switches import interfaces
-from multicast_harness._internal.ingest.configs.switches.addresses import interface_vlan
+from multicast_harness._internal.ingest.configs.switches.addresses import (
+    has_options,
+    interface_vlan,
+)
 from multicast_harness._internal.ingest.configs.syntax.clauses import Statement, about
 from multicast_harness._internal.ingest.configs.syntax.sections import (
     Grammar,
@@ -45,7 +48,9 @@ _GRAMMAR = Grammar(
     bare_ends=True,
 )
 _VLAN = re.compile(r"vlan (?P<numbers>\d[\d ]*(?:to [\d ]+)*)(?:name (?P<name>.{1,64}?) ?)?(?:by port)?")
-_LAG = re.compile(r'lag "?(?P<name>[^"]{1,64}?)"? (?P<how>dynamic|static|keep-alive)(?: id (?P<id>\d{1,4}))?')
+_LAG = re.compile(
+    r'lag "?(?P<name>[^"]{1,64}?)"? (?P<how>dynamic|static|keep-alive)(?: id (?P<id>\d{1,4}|auto))?'
+)
 _PORT = re.compile(r"(?:ethe?|ethernet|lag|e) (\S+)(?: to (\S+))?(?: |$)")
 _DEFAULT_VLAN = "4095"
 """The ID of the default VLAN in FastIron release 09. This ID is outside the range of valid VLAN tags."""
@@ -102,11 +107,6 @@ def _assign_interface_vlans(device: Device) -> None:
         device.management["management"].address = device.routed["management"].address
 
 
-def _release(device: Device, statement: Statement, ledger: LineCoverage) -> None:
-    device.release = statement.rest
-    ledger.mark_used(statement.line)
-
-
 def _listed(words: tuple[str, ...]) -> list[str] | None:
     """Expand a list such as ``ethe 1/1/1 to 1/1/4 lag 13`` to interface names.
 
@@ -153,7 +153,7 @@ def _of_vlan(device: Device, vlan: Vlan, child: Statement, ledger: LineCoverage)
                 return
             change = ports.remove if child.is_no else ports.add
             change(vlan.tagged if how == "tagged" else vlan.untagged, listed)
-        case ("router-interface", "ve", number):
+        case ("router-interface", "ve", number) if not child.is_no:
             device.routed.setdefault(f"ve {number}", RoutedInterface(name=f"ve {number}")).vlan = vlan.number
         case ("management-vlan",) if not child.is_no:
             device.management["management"] = RoutedInterface(name="management", vlan=vlan.number)
@@ -161,7 +161,7 @@ def _of_vlan(device: Device, vlan: Vlan, child: Statement, ledger: LineCoverage)
             groups = device if word == "multicast" else device.mld
             if not _set_snooping(groups, tuple(rest), is_no=child.is_no, vlan=vlan.number):
                 return
-        case ("uplink-switch", *_):
+        case _ if child.begins("uplink-switch"):
             ledger.mark_not_understood(
                 child.line, "frames for unknown destinations are flooded only to the uplink ports"
             )
@@ -224,10 +224,10 @@ def _switch(snooping: Feature, querier: Feature, how: str, *, is_no: bool, is_vl
 
 
 def _lag(device: Device, statement: Statement, ledger: LineCoverage) -> None:
-    found = _LAG.match(" ".join(statement.words))
+    found = _LAG.fullmatch(" ".join(statement.words))
     if found is None or statement.is_no:
         return
-    lag = device.lag(f"lag {found['id'] or found['name']}")
+    lag = device.lag(f"lag {found['name'] if found['id'] in {None, 'auto'} else found['id']}")
     lag.settings["name"] = found["name"]
     lag.bundling = "lacp" if found["how"] == "dynamic" else "static"
     ledger.mark_used(statement.line)
@@ -237,7 +237,7 @@ def _lag(device: Device, statement: Statement, ledger: LineCoverage) -> None:
             case ("ports", *which) if not child.is_no and (listed := _listed(tuple(which))) is not None:
                 for name in listed:
                     interfaces.add_to_lag(device, device.port(name), lag.name, "")
-            case ("port-name", *name, "ethernet", port):
+            case ("port-name", *name, "ethernet", port) if not child.is_no:
                 device.port(f"ethernet {port}").description = " ".join(name).strip('"')
             case _:
                 continue
@@ -268,20 +268,20 @@ def _interface(device: Device, statement: Statement, ledger: LineCoverage) -> No
 
 def _of_port(device: Device, port: Port, child: Statement, ledger: LineCoverage) -> None:
     match child.words:
-        case ("dual-mode", vlan) if not child.is_no and (numbers := vlans(vlan)):
-            port.native = numbers[0]
+        case ("dual-mode", vlan) if not child.is_no and interfaces.is_vlan(vlan):
+            port.native = int(vlan)
         case ("multicast", "limit", *limit) if limit:
             port.settings["multicast_limit"] = " ".join(limit)
         case ("vlan-config", "add", "tagged-vlan" | "untagged-vlan" as how, *which):
             numbers = vlans(" ".join(which))
-            if numbers is None:
+            if numbers is None or child.is_no:
                 return
             for member_vlan in map(device.vlan, numbers):
                 ports.add(member_vlan.tagged if how == "tagged-vlan" else member_vlan.untagged, [port.name])
-        case ("mtu", *_):
+        case _ if child.begins("mtu"):
             ledger.assess(child.line, Impact.ROUTING, "the MTU for routed packets is not modelled")
             return
-        case ("link-aggregate", *_):
+        case _ if child.begins("link-aggregate"):
             ledger.mark_not_understood(
                 child.line, "key-based LACP configuration (link-aggregate) is not parsed"
             )
@@ -293,20 +293,22 @@ def _of_port(device: Device, port: Port, child: Statement, ledger: LineCoverage)
 
 def _address(device: Device, statement: Statement, ledger: LineCoverage) -> None:
     """Parse the single management address of a switch that does not route."""
-    device.routed["management"] = RoutedInterface(
-        name="management", address="none" if statement.is_no else interfaces.address(statement.words[2:])
-    )
+    address = "none" if statement.is_no else interfaces.address(statement.words[2:])
+    device.routed["management"] = RoutedInterface(name="management", address=address)
     ledger.mark_used(statement.line)
+    if address == "masked" or has_options(statement.words[2:]):
+        ledger.mark_partly_stored(statement.line)
 
 
 def _frame_size(device: Device, statement: Statement, ledger: LineCoverage) -> None:
     """Parse the frame size of all ports: ``jumbo`` (FastIron) or ``default-max-frame-size`` (NetIron)."""
-    device.mtu = None if statement.is_no else interfaces.parse_integer(statement.words[1:]) or _JUMBO
-    ledger.mark_used(statement.line)
+    size = (str(_JUMBO),) if statement.words == ("jumbo",) else statement.words[1:]
+    if interfaces.parse_mtu(device, size, is_no=statement.is_no):
+        ledger.mark_used(statement.line)
 
 
 _READERS = (
-    (("ver",), _release),
+    (("ver",), interfaces.read_release),
     (("hostname",), interfaces.read_hostname),
     (("vlan",), _vlan),
     (("ip", "multicast"), _multicast),

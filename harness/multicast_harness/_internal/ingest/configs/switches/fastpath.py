@@ -72,7 +72,7 @@ class _Membership:
         if self.takes_tagged_only:
             carried, self.own = carried & self.tagged, None
         untagged = carried - self.tagged
-        if not carried & self.tagged and len(untagged) == 1 and self.own in {*untagged, None}:
+        if not carried & self.tagged and untagged == {self.own or 1}:
             port.mode, port.vlan = "access", *untagged
         else:
             port.mode = "trunk" if carried & self.tagged else "general"
@@ -142,17 +142,18 @@ def _hostname(device: Device, statement: Statement, ledger: LineCoverage) -> Non
 
 
 def _database(device: Device, statement: Statement, ledger: LineCoverage) -> None:
-    ledger.mark_used(statement.line)
+    if not (statement.is_no or statement.words[2:]):
+        ledger.mark_used(statement.line)
     for child in statement.children:
         match child.words:
-            case ("vlan", "name", which, *_) if (numbers := vlans(which)) is not None:
-                name = child.line.text.split(maxsplit=3)[3:]
-                device.vlan(numbers[0]).name = name[0].strip('"') if name else ""
-            case ("vlan", *several) if (numbers := vlans("".join(several))) is not None and not child.is_no:
+            case ("vlan", "name", which, *name) if interfaces.is_vlan(which):
+                device.vlan(int(which)).name = "" if child.is_no else " ".join(name).strip('"')
+            case ("vlan", *several) if (numbers := vlans(" ".join(several))) is not None and not child.is_no:
                 for number in numbers:
                     device.vlan(number)
-            case ("vlan", "routing", which, *_) if (numbers := vlans(which)) is not None:
-                device.named.update(numbers)
+            case ("vlan", "routing", *which) if which and interfaces.is_vlan(which[0]) and not child.is_no:
+                device.named.add(int(which[0]))
+                ledger.mark_partly_stored(child.line)  # routing is assumed for every VLAN interface
             case ("set", "igmp" | "mld" as protocol, *rest):
                 groups = device if protocol == "igmp" else device.mld
                 if not parse_snooping(groups, tuple(rest), is_no=child.is_no):
@@ -248,7 +249,7 @@ def _carry(device: Device, found: Iterable[Statement], ledger: LineCoverage) -> 
 
 
 def _routed(device: Device, statement: Statement, ledger: LineCoverage) -> None:
-    name = " ".join(statement.words[1:3])
+    name = " ".join(statement.words[1:])
     found = device.routed.setdefault(name, RoutedInterface(name=name))
     numbers = vlans("".join(statement.words[2:3])) if name.startswith("vlan ") else None
     if numbers is not None:
@@ -263,10 +264,10 @@ def _routed(device: Device, statement: Statement, ledger: LineCoverage) -> None:
 
 def _of_port(device: Device, port: Port, child: Statement) -> bool:
     match child.words:
-        case ("addport", *lag) if lag:
-            interfaces.add_to_lag(device, port, f"lag {lag[-1]}", "")
-        case ("port-channel", "name", *_):
-            port.settings["name"] = child.words[-1].strip('"')
+        case ("addport", lag) | ("addport", "lag", lag) if not child.is_no:
+            interfaces.add_to_lag(device, port, f"lag {lag}", "")
+        case ("port-channel", "name", *name) if name:
+            port.settings["name"] = name[-1].strip('"')
         case ("port-channel", "static"):
             port.bundling = "lacp" if child.is_no else "static"
         case ("set", "igmp" | "mld" as protocol, "mrouter", which) if not child.is_no:
@@ -282,20 +283,21 @@ def _of_port(device: Device, port: Port, child: Statement) -> bool:
 
 
 def _membership(device: Device, membership: _Membership, rest: tuple[str, ...], *, is_no: bool) -> bool:
-    numbers = set(vlans("".join(rest[2 if rest[:1] == ("participation",) else 1 :])) or ())
-    match rest:
-        case ("participation", "include", *_) if numbers:
+    length = 2 if rest[:1] == ("participation",) else 1
+    numbers = set(vlans(" ".join(rest[length:])) or ())
+    match rest[:length] if numbers else rest:
+        case ("participation", "include") if numbers and not is_no:
             membership.included |= numbers
             membership.excluded -= numbers
             device.named |= numbers
-        case ("participation", "exclude" | "auto", *_) if numbers:
+        case ("participation", "exclude" | "auto") if numbers and not is_no:
             membership.included -= numbers
             membership.excluded |= numbers
-        case ("tagging", *_) if numbers:
+        case ("tagging",) if numbers:
             membership.tagged = membership.tagged - numbers if is_no else membership.tagged | numbers
-        case ("acceptframe", what):
+        case ("acceptframe", "vlanonly" | "all" as what):
             membership.takes_tagged_only = what == "vlanonly" and not is_no
-        case ("pvid", *_) if numbers:
+        case ("pvid",) if len(numbers) == 1:
             membership.own = None if is_no else min(numbers)
             device.named |= numbers
         case _:
@@ -306,9 +308,8 @@ def _membership(device: Device, membership: _Membership, rest: tuple[str, ...], 
 def _lag(device: Device, statement: Statement, ledger: LineCoverage) -> None:
     """Parse ``port-channel name 1/10 NAME``, which names a LAG outside the LAG's ``interface`` block."""
     match statement.words:
-        case ("port-channel" | "lag", "name", number, *_):
-            name = statement.line.text.split(maxsplit=3)[3:]
-            device.lag(f"lag {number}").settings["name"] = name[0].strip('"') if name else ""
+        case ("port-channel" | "lag", "name", number, *name) if not statement.is_no:
+            device.lag(f"lag {number}").settings["name"] = " ".join(name).strip('"')
             ledger.mark_used(statement.line)
 
 

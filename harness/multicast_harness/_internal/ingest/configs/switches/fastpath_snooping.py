@@ -57,6 +57,7 @@ def parse_snooping(groups: Groups, rest: tuple[str, ...], *, is_no: bool) -> boo
         case (name, vlan, value) if name in _TIMES and (numbers := vlans(vlan)) and value.isdecimal():
             for number in numbers:
                 groups.snooping.of(number).settings[_TIMES[name]] = parse_integer((value,)) or 0
+            return not is_no
         case (name, vlan) if name in _VLAN_SETTINGS and (numbers := vlans(vlan)) is not None:
             for number in numbers:
                 groups.snooping.of(number).settings[_VLAN_SETTINGS[name]] = not is_no
@@ -97,7 +98,7 @@ def _take_querier(groups: Groups, rest: tuple[str, ...], *, is_no: bool) -> bool
             for querier in map(groups.querier.of, numbers):
                 if not address:
                     querier.state = state(not is_no)
-                elif address[0] == "address" and is_address(address[-1]) and not is_no:
+                elif address[:-1] == ["address"] and is_address(address[-1]) and not is_no:
                     querier.settings["address"] = address[-1]
                 elif is_no and address == ["address"]:
                     querier.settings.pop("address", None)

@@ -32,10 +32,12 @@ _ALLOW_ALL = frozenset({"cisco-ios", "cisco-nxos", "arista-eos"})
 
 On these platforms, adding a VLAN to a trunk that has no list of allowed VLANs changes nothing.
 """
-_ROUTER_SETTINGS = {
-    "query-interval": "igmp_interval",
-    "query-max-response-time": "igmp_max_response",
-    "max-response-time": "igmp_max_response",
+_CHANNEL_GROUP = re.compile(r"\d+(?: force)?(?: mode (?:on|active|passive|auto|desirable))?")
+_ROUTER_SETTINGS: dict[tuple[str, ...], str] = {
+    ("version",): "igmp_version",
+    ("query-interval",): "igmp_interval",
+    ("query-max-response-time",): "igmp_max_response",
+    ("max-response-time",): "igmp_max_response",
 }
 """Maps each keyword that can follow ``ip igmp`` to the corresponding querier setting of a router
 interface.
@@ -61,8 +63,24 @@ def address(words: Iterable[str]) -> str:
 
 
 def parse_integer(rest: Sequence[str]) -> int | None:
-    """Return the first token as an integer, or None if it is not a number."""
-    return int(rest[0]) if rest and rest[0].isdecimal() and len(rest[0]) < 10 else None
+    """Return the only token as an integer. Return None if it is not a number, or if other tokens follow."""
+    return int(rest[0]) if len(rest) == 1 and rest[0].isdecimal() and len(rest[0]) < 10 else None
+
+
+def parse_mtu(target: Device | Port | RoutedInterface, rest: Sequence[str], *, is_no: bool) -> bool:
+    """Set or reset an MTU. Return False if the arguments are not a size."""
+    size = parse_integer(rest)
+    if size is None and (rest or not is_no):
+        return False
+    target.mtu = None if is_no else size
+    return True
+
+
+def parse_channel_group(device: Device, port: Port, prefix: str, rest: Sequence[str]) -> bool:
+    """Add a port to the LAG in arguments such as ``5 mode active``. Return False if an option is unknown."""
+    is_negotiated = "mode" in rest and "on" not in rest
+    add_to_lag(device, port, prefix + rest[0], "lacp" if is_negotiated else "static")
+    return _CHANNEL_GROUP.fullmatch(" ".join(rest)) is not None
 
 
 def parse_name(one: Statement) -> str:
@@ -80,7 +98,13 @@ def parse_name(one: Statement) -> str:
 
 def read_hostname(device: Device, one: Statement, ledger: LineCoverage) -> None:
     """Parse the host name of the switch."""
-    device.host = parse_name(one)
+    device.host = "" if one.is_no else parse_name(one)
+    ledger.mark_used(one.line)
+
+
+def read_release(device: Device, one: Statement, ledger: LineCoverage) -> None:
+    """Parse the software release of the switch."""
+    device.release = "" if one.is_no else one.rest
     ledger.mark_used(one.line)
 
 
@@ -89,8 +113,8 @@ def parse_numeric_setting(
 ) -> bool:
     """Parse a command that sets a number, and store the value in ``settings``.
 
-    ``names`` maps command keywords to setting names. Return False if no keywords match or the number is
-    missing.
+    ``names`` maps command keywords to setting names. Return False unless the command consists of known
+    keywords and a number, which a negated command may omit.
     """
     for words, name in names.items():
         if rest[: len(words)] == words:
@@ -99,7 +123,7 @@ def parse_numeric_setting(
                 settings.pop(name, None)
             elif value is not None:
                 settings[name] = value
-            return is_no or value is not None
+            return value is not None or (is_no and rest == words)
     return False
 
 
@@ -108,33 +132,29 @@ def parse_routed_command(found: RoutedInterface, child: Statement, *, accumulate
 
     ``accumulates`` is true on platforms where each ``ip address`` command adds an address.
     """
-    rest, is_no = child.words[1:], child.is_no
-    match child.words[0]:
-        case "mtu":
-            found.mtu = parse_integer(rest)
-        case "shutdown" | "disable":
-            found.is_down = not is_no
-        case "enable":
-            found.is_down = is_no
-        case "description" | "name" | "port-name":
-            found.description = parse_name(child)
-        case "vrf":
-            found.vrf = "" if is_no or not rest else rest[-1]
-        case "ip" | "ipv4" if rest[:1] == ("address",):
+    is_no = child.is_no
+    match child.words:
+        case ("mtu", *size):
+            return parse_mtu(found, size, is_no=is_no)
+        case ("shutdown" | "disable" | "enable" as how,):
+            found.is_down = (how == "enable") == is_no
+        case ("description" | "name" | "port-name", *text):
+            found.description = parse_name(child) if text and not is_no else ""
+        case ("vrf", "forwarding" | "member" | "attach", name) | ("vrf", name):
+            found.vrf = "" if is_no else name
+        case ("ip" | "ipv4", "address", *words):
             found.lines["address"] = child.line.number
-            return parse_address_command(found, rest[1:], is_no=is_no, accumulates=accumulates)
-        case "ip" if rest:
-            return _take_ip(found, rest, is_no=is_no)
-        case "ipv6" if rest:
-            return _take_ipv6(found, rest, is_no=is_no)
-        case "pim" if rest[:1] == ("ipv6",):  # Arista syntax
+            return parse_address_command(found, words, is_no=is_no, accumulates=accumulates)
+        case ("ip", *words):
+            return _take_ip(found, tuple(words), is_no=is_no)
+        case _ if child.begins("ipv6"):
+            return _take_ipv6(found, child.words[1:], is_no=is_no)
+        case ("pim", "ipv6", "sparse-mode") | ("mld",):  # Arista syntax
             found.runs_mld = not is_no
-        case "pim" if rest[:1] == ("ipv4",):
-            return _take_ip(found, ("pim", *rest[1:]), is_no=is_no)
-        case "mld" if not rest:
-            found.runs_mld = not is_no
+        case ("pim", "ipv4", "sparse-mode"):
+            found.pim = "" if is_no else "sparse"
         case _:
-            return child.words == ("switchport",)
+            return is_no and child.words == ("switchport",)
     return True
 
 
@@ -146,9 +166,9 @@ def _take_ipv6(found: RoutedInterface, rest: tuple[str, ...], *, is_no: bool) ->
             others = tuple(other for other in found.ipv6_addresses if words and other != address)
             found.ipv6_addresses = others if is_no else (*others, address)
             found.has_ipv6 = bool(found.ipv6_addresses) or not is_no
-        case ("enable", *_):
+        case ("enable",):
             found.has_ipv6 = bool(found.ipv6_addresses) or not is_no
-        case ("mld",) | ("mld", "enable" | "router") | ("pim", *_) | ("pim-sparse", *_):
+        case ("mld" | "pim" | "pim-sparse",) | ("mld", "enable" | "router") | ("pim", "sparse-mode"):
             found.runs_mld = not is_no
         case ("mld", "disable"):
             found.runs_mld = is_no
@@ -162,10 +182,10 @@ def _take_ip(found: RoutedInterface, rest: tuple[str, ...], *, is_no: bool) -> b
         case ("dhcp",):
             found.address = "none" if is_no else "dhcp"
         case ("mtu", size) if size.isdecimal():
-            found.ip_mtu = parse_integer((size,))
+            found.ip_mtu = None if is_no else parse_integer((size,))
         case ("vrf", "forwarding", name):
             found.vrf = "" if is_no else name
-        case ("pim-sparse" | "pim-dense" as mode, *_):
+        case ("pim-sparse" | "pim-dense" as mode, *how) if how in ([], ["enable"], ["disable"]):
             found.pim = "" if is_no or "disable" in rest else mode.removeprefix("pim-")
         case ("pim",):
             found.pim = "" if is_no else "enabled"
@@ -182,14 +202,11 @@ def _take_igmp(found: RoutedInterface, words: Sequence[str], *, is_no: bool) -> 
     match words:
         case () | ("enable" | "disable",):
             found.settings["igmp"] = not is_no and "disable" not in words
-        case (word, *_) if is_no and word in {"version", *_ROUTER_SETTINGS}:
-            found.settings.pop(_ROUTER_SETTINGS.get(word, "igmp_version"), None)
-        case ("version", version, *_) if version.isdecimal():
-            found.settings["igmp_version"] = int(version[:1])
-        case (word, value, *_) if word in _ROUTER_SETTINGS and value.isdecimal():
-            found.settings[_ROUTER_SETTINGS[word]] = int(value[:9])
-        case _:
+        case ("version", version, "strict"):  # the model does not ignore the other versions
+            _take_igmp(found, ("version", version), is_no=is_no)
             return False
+        case _:
+            return parse_numeric_setting(found.settings, _ROUTER_SETTINGS, tuple(words), is_no=is_no)
     return True
 
 
@@ -214,15 +231,15 @@ def declare_vlans(device: Device, one: Statement, text: str, ledger: LineCoverag
 def parse_port_command(device: Device, port: Port, child: Statement) -> bool:
     """Parse a vendor-independent command of a switch port. Return False if the command is unknown."""
     match child.words:
-        case ("description" | "port-name" | "name", *_):
-            port.description = "" if child.is_no else parse_name(child)
+        case ("description" | "port-name" | "name", *text):
+            port.description = parse_name(child) if text and not child.is_no else ""
         case ("shutdown",):
             port.is_down = not child.is_no
         case ("disable" | "enable" as how,):
             port.is_down = (how == "disable") != child.is_no
         case ("mtu", *size):
-            port.mtu = None if child.is_no else parse_integer(size)
-        case ("switchport", *_):
+            return parse_mtu(port, size, is_no=child.is_no)
+        case _ if child.begins("switchport"):
             return parse_switchport(device, port, child)
         case ("storm-control", "multicast", *limit):
             if child.is_no:
@@ -246,11 +263,16 @@ def parse_switchport(device: Device, port: Port, child: Statement) -> bool:
             port.mode = "member" if port.lag else "default" if is_no else mode[0]
         case ("access", "vlan") if is_no:
             port.vlan = None
-        case ("access", "vlan", vlan) if vlan.isdecimal():
+        case ("access", "vlan", vlan) if is_vlan(vlan):
             port.vlan = None if is_no else _named(device, vlan)
-        case ("trunk", "native", "vlan", vlan) | ("general", "pvid", vlan) if vlan.isdecimal():
+        case ("trunk", "native", "vlan", vlan) | ("general", "pvid", vlan) if is_vlan(vlan):
             port.native = None if is_no else _named(device, vlan)
-        case ("trunk" | "general", "allowed", "vlan", *which) if which and not is_no:
+        case ("general", "allowed", "vlan", *which, "tagged" | "untagged") | (
+            "trunk" | "general",
+            "allowed",
+            "vlan",
+            *which,
+        ) if which and not is_no:
             return parse_allowed_vlans(device, port, which)
         case ("trunk", "allowed", "vlan") if is_no:
             port.allowed = ""
@@ -258,13 +280,18 @@ def parse_switchport(device: Device, port: Port, child: Statement) -> bool:
             port.native = None
         case ("general", "acceptable-frame-type", "tagged-only"):
             port.native, port.is_tagged_only = None, not is_no
-        case ("voice", "vlan", vlan) if vlan.isdecimal():
+        case ("voice", "vlan", vlan) if is_vlan(vlan):
             port.settings.pop("voice_vlan", None)
             if not is_no and (number := _named(device, vlan)) is not None:
                 port.settings["voice_vlan"] = number
         case _:
             return False
     return True
+
+
+def is_vlan(text: str) -> bool:
+    """Return whether the text is a single valid VLAN ID."""
+    return text.isdecimal() and vlans(text) is not None
 
 
 def _named(device: Device, vlan: str) -> int | None:
@@ -275,15 +302,13 @@ def _named(device: Device, vlan: str) -> int | None:
 
 
 def parse_allowed_vlans(device: Device, port: Port, which: Sequence[str]) -> bool:
-    """Parse a trunk's allowed VLANs: ``2,3``, ``add 4 tagged``, ``remove 5``, ``all`` or ``none``."""
+    """Parse a trunk's allowed VLANs: ``2,3``, ``add 4``, ``remove 5``, ``all`` or ``none``."""
     how = which[0] if which[0] in {"add", "remove", "except"} else ""
-    text = "".join(word for word in which if word not in {how, "tagged", "untagged"})
+    text = " ".join(which[bool(how) :])
     numbers = vlans(text)
     if numbers is None:
-        if how == "remove" and text == "all":
-            text = "none"
-        port.allowed = text
-        return text in {"all", "none"}
+        port.allowed = "none" if (how, text) == ("remove", "all") else text
+        return (how, text) in {("", "all"), ("", "none"), ("add", "all"), ("remove", "all")}
     if how == "add" and port.allowed in ({"all", ""} if device.platform in _ALLOW_ALL else {"all"}):
         return True
     before = set(vlans(port.allowed) or ())

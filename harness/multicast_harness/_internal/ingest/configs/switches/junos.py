@@ -25,6 +25,10 @@ from multicast_harness._internal.ingest.configs.syntax.junos_tree import Node, c
 from multicast_harness._internal.site.devices import Device, State, vlan_subject
 
 _PORT = re.compile(r"(?:ge|xe|et|fe|mge)-\d+/\d+/\d+(?::\d+)?|(?:ae|reth)\d+")
+_UNIT_REFERENCE = re.compile(
+    r"interfaces \S+ unit (?!0 )\S+ family ethernet-switching.*|vlans \S+ interface \S+\.(?!0$)\S+"
+    r"|.* (?:l3|routing)-interface (?P<gateway>\S+)|routing-instances \S+ interface (?P<member>\S+)"
+)
 
 
 def _read(ledger: LineCoverage, device: Device) -> None:
@@ -51,6 +55,7 @@ def _read(ledger: LineCoverage, device: Device) -> None:
         read_protocols(device, place, names)
     classify_lines(root, ledger, _classify_path)
     _record_subjects(device, ledger, names, range_members(root))
+    _mark_lost_units(device, ledger)
     for line, note in names.doubts:
         ledger.mark_not_understood(line, note)
     for line, topic in names.topics:
@@ -63,7 +68,8 @@ def _classify_path(path: tuple[str, ...]) -> LineStatus | None:
     Return None if the general classification rules should decide. Configuration groups and interface ranges
     are templates, so their lines are classified at the place that inherits them.
     """
-    is_template = path[0] == "groups" or path[:2] == ("interfaces", "interface-range")
+    is_range = path[:2] == ("interfaces", "interface-range") and not "".join(path[3:4]).startswith("member")
+    is_template = path[0] == "groups" or is_range
     return LineStatus.WITHOUT_INFLUENCE if is_template else None
 
 
@@ -92,6 +98,19 @@ def _record_subjects(
                     listed = [port for word in rest for port in ranges.get(word, (word,))]
                     ports = (word.partition(".")[0] for word in listed)
                     ledger.about(line, *filter(_PORT.fullmatch, ports))
+
+
+def _mark_lost_units(device: Device, ledger: LineCoverage) -> None:
+    """Mark the statements that name a logical unit which the device model does not contain.
+
+    The model contains the routed units, and unit 0 of each switch port.
+    """
+    for line in ledger.lines:
+        for clause in ledger.clauses(line):
+            unit = _UNIT_REFERENCE.fullmatch(clause.text)
+            routed = device.routed.get(unit["gateway"] or unit["member"]) if unit else None
+            if unit and (routed is None or (unit["gateway"] and routed.vlan is None)):
+                ledger.set_stored(line, clause, is_stored=False)
 
 
 _ETHERNET = 14

@@ -44,7 +44,8 @@ class _Inheritance:
         """Add the statements inherited from Junos configuration groups to a tree node and its descendants."""
         excepted = node.at("apply-groups-except")
         if excepted is not None:
-            excepted.use_all()
+            for reference in excepted.below:
+                reference.is_used = any(name == reference.word for name, _ in sources)
             sources = tuple(entry for entry in sources if entry[0] not in excepted.children)
         sources = (*self._applied(node, path), *sources)
         for _, source in sources:
@@ -70,8 +71,9 @@ class _Inheritance:
                     (line, f"group {reference.word} is not defined in the input") for line in reference.lines
                 )
             else:
-                reference.is_used = True
-                found.extend((reference.word, place) for place in _places(group, path))
+                places = _places(group, path)
+                reference.is_used = bool(places)
+                found.extend((reference.word, place) for place in places)
         return tuple(found)
 
     def copy(self, node: Node, source: Node) -> None:
@@ -154,7 +156,6 @@ def _members(port_range: Node, interfaces: Node, doubts: list[tuple[Line, str]])
     found: list[str] = []
     ranges = port_range.at("member-range")
     for first in ranges.below if ranges is not None else ():
-        first.use_all()
         ports = _expand_range(first.word, first.value("to"))
         found.extend(ports)
         if ports[1:] and ports[0].rpartition("/")[0] != ports[-1].rpartition("/")[0]:
@@ -162,7 +163,7 @@ def _members(port_range: Node, interfaces: Node, doubts: list[tuple[Line, str]])
             doubts.extend((line, reason) for last in _range_end(first) for line in last.lines)
     members = port_range.at("member")
     for member in members.below if members is not None else ():
-        member.use_all()
+        member.is_used = True
         for name in _choices(member.word):
             if "*" in name or "?" in name:
                 found.extend(port for port in interfaces.children if fnmatchcase(port, name))

@@ -68,5 +68,5 @@ def _vlan(device: Device, node: Node, names: VlanIndex) -> None:
         names.routed[routed] = numbers[0]
     ports = node.at("interface")
     for port in ports.below if ports is not None else ():
-        port.use_all()
+        port.is_used = True
         names.ports.setdefault(port.word.partition(".")[0], []).extend(numbers)

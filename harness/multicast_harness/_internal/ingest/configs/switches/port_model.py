@@ -7,6 +7,7 @@ from __future__ import annotations
 from multicast_harness._internal.ingest.configs.base.line_coverage import LineCoverage
 from multicast_harness._internal.ingest.configs.base.transcribed import PortFeature
 from multicast_harness._internal.ingest.configs.switches.acl_entries import read_access_lists
+from multicast_harness._internal.ingest.configs.switches.addresses import has_options
 from multicast_harness._internal.ingest.configs.switches.aggregation import read_aggregation
 from multicast_harness._internal.ingest.configs.switches.isolation import read_isolation
 from multicast_harness._internal.ingest.configs.switches.partial_features import read_partial_features
@@ -24,12 +25,11 @@ from multicast_harness._internal.site.vlan_ranges import format_ranges, vlans
 _LEARNS_VLANS = r"[gm]vrp(?: (?:global )?enable)?|protocols [gm]vrp .*|feature vtp|set gvrp adminmode"
 _PARTLY_STORED = (
     r"(?:switchport mode|port link-type|(?:port|interface)-mode) (?!(?:access|trunk|general|hybrid)$).*"
-    r"|aggregated-ether-options lacp (?!active|passive|periodic).*|encapsulation \S+ \d+ .+"
-    r"|family inet address \S+ (?!primary$|preferred$).*"
+    r"|aggregated-ether-options lacp (?!(?:active|passive|periodic (?:fast|slow))$).*"
 )
 """Matches the statements that the parsers accept although the device model lacks a part of their effect.
 
-Examples are a QinQ or negotiated port mode, and a VRRP group below a Junos address.
+Examples are a QinQ or negotiated port mode.
 """
 _TAGGING = (
     r"(?:switchport general allowed|port hybrid)(?: (?P<before>(?:un)?tagged))?"
@@ -54,6 +54,7 @@ def complete_port_model(device: Device, ledger: LineCoverage) -> SettingIndex:
     _default_shutdown(index)
     for setting, _ in index.find(_PARTLY_STORED):
         ledger.set_stored(setting.line, setting.clause, is_stored=False)
+    _address_options(index)
     read_aggregation(index)
     read_isolation(index)
     lists = read_access_lists(index)
@@ -63,6 +64,17 @@ def complete_port_model(device: Device, ledger: LineCoverage) -> SettingIndex:
         if port.mode == "default" and port.allowed:
             port.settings["negotiated_mode"] = True
     return index
+
+
+def _address_options(index: SettingIndex) -> None:
+    """Find the anycast and unnumbered interfaces, and the addresses that the model stores only in part."""
+    for routed, setting, _ in index.of_routed(r".*(?:address virtual|anycast-gateway).*"):
+        routed.is_anycast = not setting.is_no
+    for routed, setting, _ in index.of_routed(r".*\bunnumbered\b.*"):
+        routed.is_unnumbered = not setting.is_no
+    for routed, setting, match in index.of_routed(r"(?:ip|ipv4|family inet) address (.+)"):
+        if "masked" in routed.addresses or has_options(match[1].removesuffix(" preferred").split()):
+            index.ledger.mark_partly_stored(setting.line)
 
 
 def _vlan_states(index: SettingIndex) -> None:

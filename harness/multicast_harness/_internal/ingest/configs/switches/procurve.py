@@ -11,6 +11,7 @@ import re
 
 from multicast_harness._internal.ingest.configs.base import ports
 from multicast_harness._internal.ingest.configs.base.line_coverage import LineCoverage
+from multicast_harness._internal.ingest.configs.base.line_rules import Impact
 from multicast_harness._internal.ingest.configs.base.platform import FRAME_HEADER, Platform
 from multicast_harness._internal.ingest.configs.switches import interfaces
 from multicast_harness._internal.ingest.configs.switches.addresses import interface_vlan
@@ -79,17 +80,14 @@ def _listed(text: str) -> list[str] | None:
 def _trunk(device: Device, statement: Statement, ledger: LineCoverage) -> None:
     """Parse a line such as ``trunk 1-4 trk1 lacp``, which combines ports into a LAG."""
     match () if statement.is_no else statement.words:
-        case ("trunk", which, name, *how) if (
-            not statement.is_no and (members := _listed(which)) and (lag := _listed(name))
-        ):
+        case ("trunk", which, name, *how) if (members := _listed(which)) and (lag := _listed(name)):
+            protocol = " ".join(how).lower()
             for member in members:
                 interfaces.add_to_lag(
-                    device,
-                    device.port(member),
-                    lag[0],
-                    "lacp" if "lacp" in " ".join(how).lower() else "static",
+                    device, device.port(member), lag[0], "lacp" if "lacp" in protocol else "static"
                 )
-            ledger.mark_used(statement.line)
+            if protocol in {"", "trunk", "lacp", "dt-trunk", "dt-lacp"}:
+                ledger.mark_used(statement.line)
             ledger.about(statement.line, lag[0])
         case _:
             ledger.mark_not_understood(statement.line, "expected a port list followed by a trunk name")
@@ -116,7 +114,7 @@ def _vlan(device: Device, statement: Statement, ledger: LineCoverage) -> None:
 
 def _of_vlan(device: Device, vlan: Vlan, child: Statement) -> bool:
     match child.words:
-        case ("name", *_):
+        case _ if child.begins("name"):
             vlan.name = (
                 interfaces.parse_name(child)
                 if child.line.text.split()[0] == "name"
@@ -131,9 +129,9 @@ def _of_vlan(device: Device, vlan: Vlan, child: Statement) -> bool:
             return _snooping(device, vlan.number, tuple(rest), is_no=child.is_no)
         case ("ipv6", "mld", *rest):
             return _snooping(device.mld, vlan.number, tuple(rest), is_no=child.is_no)
-        case ("ip", "address", *_) if child.is_no and f"vlan {vlan.number}" not in device.routed:
+        case ("ip", "address") if child.is_no and f"vlan {vlan.number}" not in device.routed:
             return True
-        case ("ip", "address" | "pim-sparse" | "pim-dense", *_):
+        case _ if child.words[:2] in {("ip", "address"), ("ip", "pim-sparse"), ("ip", "pim-dense")}:
             return _of_routed(device, vlan.number, child)
         case _:
             return False
@@ -159,8 +157,8 @@ def _snooping(groups: Groups, vlan: int, rest: tuple[str, ...], *, is_no: bool) 
             querier.state = state(not is_no)
         case ("static-group", group) if interfaces.is_group(group):
             interfaces.set_static_group(groups, group, vlan, is_no=is_no)
-        case ("auto", *_):
-            pass
+        case ("auto", *which):  # the default for all ports
+            return not is_no and _listed("".join(which)) is not None
         case (how, *which) if how in _PORTS and (listed := _listed("".join(which))) is not None:
             snooping.settings[("no_" if is_no else "") + _PORTS[how]] = ports.format_port_list(listed)
         case _:
@@ -174,14 +172,13 @@ def _jumbo(device: Device, statement: Statement, ledger: LineCoverage) -> None:
     The size applies to the VLANs that have ``jumbo`` enabled. The member ports of those VLANs forward frames
     of this size in all VLANs.
     """
-    size = (
-        interfaces.parse_integer(statement.words[2:])
-        if statement.begins("jumbo", "max-frame-size") and not statement.is_no
-        else None
-    )
-    for vlan in device.vlans.values():
-        vlan.mtu = size or vlan.mtu if vlan.mtu else None
-    ledger.mark_used(statement.line)
+    size = None if statement.is_no else interfaces.parse_integer(statement.words[2:])
+    if size and statement.begins("jumbo", "ip-mtu"):
+        ledger.assess(statement.line, Impact.ROUTING, "the MTU for routed packets is not modelled")
+    elif size and statement.begins("jumbo", "max-frame-size"):
+        for vlan in device.vlans.values():
+            vlan.mtu = vlan.mtu and size
+        ledger.mark_used(statement.line)
 
 
 def _global_setting(device: Device, statement: Statement, ledger: LineCoverage) -> None:

@@ -7,6 +7,7 @@ only if each of its properties is either stored or harmless.
 from __future__ import annotations
 
 import re
+from ipaddress import IPv4Interface
 
 from multicast_harness._internal.ingest.configs.base.classify import rule_for
 from multicast_harness._internal.ingest.configs.base.line_coverage import (
@@ -16,15 +17,26 @@ from multicast_harness._internal.ingest.configs.base.line_coverage import (
     topic_of_keyword,
 )
 from multicast_harness._internal.ingest.configs.base.line_rules import Impact
+from multicast_harness._internal.ingest.configs.switches.addresses import parse_address
 from multicast_harness._internal.ingest.configs.switches.routeros_lists import InterfaceLists
 from multicast_harness._internal.ingest.configs.switches.routeros_tables import Row, Tables
 from multicast_harness._internal.site.devices import Device, vlan_subject
 from multicast_harness._internal.site.vlan_ranges import vlans
 
-_ALWAYS = "comment|disabled|name"
+_ALWAYS, _EVERYTHING = "comment|disabled", ".*"
+_SYNTAX = {
+    "disabled|igmp-snooping|multicast-querier|vlan-filtering": "yes|no",
+    r"pvid|vid|vlan-id": r"[1-9]\d{0,2}|[1-3]\d{3}|40[0-8]\d|409[0-4]",
+    r"l2mtu|mtu|\w+-version|\S+-count": r"\d{1,5}",
+    r"\S+-interval": r"(?:\d+(?:[dhms]|ms))+|\d+(?::\d\d:\d\d)?",
+    "frame-types": "admit-all|admit-only-vlan-tagged|admit-only-untagged-and-priority-tagged",
+    "bridge|interface|name|group|vlan-ids|network": ".+",
+    ".*=.*": "",  # a repeated property, which the syntax parser keeps as a flag
+}
+"""Maps properties to a pattern for their values. A property with any other value is not stored."""
 _STORED = {
     "interface bridge": (
-        r"igmp-snooping|multicast-querier|(?:igmp|mld)-version|vlan-filtering|pvid|frame-types"
+        r"name|igmp-snooping|multicast-querier|(?:igmp|mld)-version|vlan-filtering|pvid|frame-types"
         r"|(?:membership|querier|query|query-response|startup-query)-interval|startup-query-count"
         r"|ether-type=0x8100"
     ),
@@ -34,18 +46,18 @@ _STORED = {
         r"|learn=auto|\S+-flood=yes|(?:auto-isolate|restricted-\S+|tag-stacking|fast-leave)=no"
     ),
     "interface bridge vlan": "bridge|vlan-ids|tagged|untagged",
-    "interface bonding": "slaves|mode|mtu",
-    "interface ethernet": "default-name|mtu|l2mtu",
-    "interface ethernet switch port": "",
-    "interface list": "include|exclude",
+    "interface bonding": "name|slaves|mode|mtu",
+    "interface ethernet": "name|default-name|mtu|l2mtu",
+    "interface ethernet switch port": "name",
+    "interface list": "name|include|exclude",
     "interface list member": "interface|list",
-    "interface vlan": "interface|vlan-id|mtu",
+    "interface vlan": "name|interface|vlan-id|mtu",
     "ip address": "address|interface|network|netmask",
-    "ip dhcp-client": "interface",
+    "ip dhcp-client": "name|interface",
     "ipv6 address": "address|interface",
     "routing pim interface": "interface",
     "routing pimsm interface-template": "interfaces|instance",
-    "system identity": "",
+    "system identity": "name",
 }
 """Maps each RouterOS menu that the parser reads to a pattern for the properties that the parser stores.
 
@@ -151,7 +163,12 @@ def _record(menu: str, row: Row, ledger: LineCoverage, *, stored: str) -> None:
     for key, value in row.values.items():
         clause = Clause((f"/{menu}", identity), f"{key}={value}")
         ledger.record(row.line(key), clause.text, clause.context)
-        ledger.set_stored(row.line(key), clause, is_stored=_matches(stored, clause))
+        is_stored = stored == _EVERYTHING or (_matches(stored, clause) and _is_valid(key, value))
+        ledger.set_stored(row.line(key), clause, is_stored=is_stored)
+
+
+def _is_valid(key: str, value: str) -> bool:
+    return all(re.fullmatch(values, value) for keys, values in _SYNTAX.items() if re.fullmatch(keys, key))
 
 
 def _matches(pattern: str, clause: Clause) -> bool:
@@ -161,7 +178,7 @@ def _matches(pattern: str, clause: Clause) -> bool:
 
 def _use(found: Tables, ledger: LineCoverage, menu: str, row: Row) -> None:
     is_absent = row.is_off and row.is_added
-    _record(menu, row, ledger, stored=".*" if is_absent else f"{_ALWAYS}|{_STORED[menu]}")
+    _record(menu, row, ledger, stored=_EVERYTHING if is_absent else f"{_ALWAYS}|{_STORED[menu]}")
     for line in row.lines:
         unknown = [
             clause.text.partition("=")[0]
@@ -188,6 +205,10 @@ def _check_item(device: Device, ledger: LineCoverage, menu: str, row: Row) -> No
             ledger.note(line, LineStatus.WITHOUT_INFLUENCE, "vlan-filtering is not enabled on the bridge")
     elif menu == "interface bridge vlan" and vlans(row.get("vlan-ids")) is None:
         problem = "expected a valid VLAN list"
+    elif menu == "interface bridge mdb" and row.get("bridge") not in device.bridges:
+        problem = "this bridge is not defined in the input"
+    elif menu == "ip address" and not _is_plain_address(row):
+        _record(menu, row, ledger, stored="comment")
     elif menu == "interface bridge port" and row.get("interface") in {"all", "static"}:
         problem = "this interface list is applied only to ports that other lines mention"
     elif menu == "interface vlan" and row.get("name") in device.ports:
@@ -196,6 +217,12 @@ def _check_item(device: Device, ledger: LineCoverage, menu: str, row: Row) -> No
         _record(menu, row, ledger, stored="comment")
         for line in row.lines:
             ledger.mark_not_understood(line, problem)
+
+
+def _is_plain_address(row: Row) -> bool:
+    """Return whether an address is valid, and has the network that its prefix length implies."""
+    address = parse_address((row.get("address"), row.get("netmask") or "32"))
+    return "/" in address and row.get("network") in {"", str(IPv4Interface(address).network.network_address)}
 
 
 def _list_users(found: Tables, lists: InterfaceLists) -> dict[str, set[str]]:

@@ -18,7 +18,11 @@ from multicast_harness._internal.ingest.outputs.base.text import Line
 PROMPT = re.compile(r"^\[[^\]@\s]+@[^\]]{1,80}\] ?(?P<menu>/?[\w /-]{0,80})> ?(?P<command>.*)$")
 _VERBS = frozenset({"add", "set", "remove", "disable", "enable", "unset", "print", "export", "move", "edit"})
 _WITHOUT_EFFECT = frozenset({"print", "export", ":log", ":put", ":delay", ":beep"})
+_INTERACTIVE = re.compile(r"[^=\[]*|(?:\S+ ){0,3}/?(?:monitor\S*|ping|torch|traceroute|get|find) .*")
+"""Matches the other input at a prompt that changes nothing, such as the name of a submenu."""
 _LINK_MENUS = ("interface bridge", "interface bonding", "interface vlan")
+_LIST_MENUS = (*_LINK_MENUS, *(f"interface bridge {name}" for name in ("port", "vlan", "mdb")), "ip address")
+"""The modelled menus that have several items, so that a command must select its items."""
 _BOOLEANS = {"true": "yes", "false": "no"}
 _ROOTS = frozenset({"interface", "ip", "ipv6", "routing", "system", "tool", "queue", "user", "snmp"})
 _QUOTED = r'"(?:[^"\\]|\\.){0,4000}"'
@@ -142,7 +146,7 @@ def tables(ledger: LineCoverage) -> Tables:
             menu, named = path, line
         below, rest = _below(rest)
         verb = rest.split(maxsplit=1)[0] if rest else "print"
-        if verb in _WITHOUT_EFFECT or (typed is not None and verb not in _VERBS):
+        if verb in _WITHOUT_EFFECT or (typed and verb not in _VERBS and _INTERACTIVE.fullmatch(text)):
             ledger.mark_irrelevant(line)
         else:
             found.menus[line.number] = named or line
@@ -219,17 +223,21 @@ def _command(text: str) -> _Command:
     verb, _, rest = text.partition(" ")
     values: dict[str, str] = {}
     wanted: dict[str, str] | None = {}
-    names: list[str] = []
+    words: list[str] = []
     search = ""
     for match in WORD.finditer(rest):
-        if match["find"]:
+        if match["find"] and not search and verb != "add":
             search, wanted = match["find"], _conditions(match["find"])
-        elif match["key"]:
+        elif match["key"] and match["key"] not in values:
             values[match["key"]] = unquote(match["value"])
             search = match["value"] if match["value"].startswith("[") else search
         else:
-            names.extend(unquote(match["word"]).split(","))
-    names.extend(values.pop("numbers", "").split(",") if "numbers" in values else ())
+            words.append(unquote(match[0]))
+    names = values.pop("numbers").split(",") if "numbers" in values else []
+    if words and not (names or search or verb == "add"):
+        names = words.pop(0).split(",")
+    # The other words are flags, such as "blackhole". A verbose export writes an unset property as "!name".
+    values |= {word: "yes" for word in words if verb != "add" or not word.startswith("!")}
     return _Command(verb=verb, values=values, wanted=wanted, names=tuple(names), search=search)
 
 
@@ -265,8 +273,10 @@ def _execute(found: Tables, menu: str, line: Line, command: _Command) -> None:
     if command.verb in {"disable", "enable"}:
         values = {"disabled": "yes" if command.verb == "disable" else "no"}
     sources = dict.fromkeys(values, line)
-    if any(value.startswith("$") for key, value in values.items() if key != "comment"):  # a script variable
-        found.unclear.append((menu, Row(values={"numbers": command.search, **values}, lines=[line])))
+    has_variable = any(value.startswith("$") for key, value in values.items() if key != "comment")
+    if has_variable or (command.values and command.verb not in {"add", "set"}):
+        target = command.search if has_variable else " ".join((command.verb, *command.names, command.search))
+        found.unclear.append((menu, Row(values={"numbers": target, **command.values}, lines=[line])))
     elif command.verb == "add":
         rows.append(Row(values=values, lines=[line], sources=sources, is_added=True))
     elif command.verb in {"set", "remove", "disable", "enable"}:
@@ -292,6 +302,8 @@ def _chosen(found: Tables, menu: str, command: _Command) -> list[Row] | None:
     A target item that no earlier line has added is assumed to exist on the device already.
     """
     if command.wanted is None or found.left < 0 or any(name.isdigit() for name in command.names):
+        return None
+    if not (command.names or command.search) and menu in _LIST_MENUS:
         return None
     wanted = [{**command.wanted, "name": name} for name in command.names] or [command.wanted]
     chosen: list[Row] = []

@@ -22,7 +22,7 @@ CISCO_LIKE = frozenset({"cisco-ios", "cisco-nxos", "arista-eos"})
 COMWARE = frozenset({"comware", "comware-5"})
 _NEGATION = re.compile(r"(?:no|undo) ")
 _JUNOS_INTERFACE = re.compile(
-    r"interfaces (?P<name>\S+)(?: unit (?P<unit>\S+))?(?: family (?:ethernet-switching|bridge))? ?"
+    r"interfaces (?P<name>\S+)(?: unit (?P<unit>\S+))?(?:(?<= 0) family ethernet-switching| family bridge)? ?"
 )
 _JUNOS_VLAN = re.compile(r"(?:vlans|bridge-domains) \S+ ")
 
@@ -61,7 +61,7 @@ class SettingIndex:
         self.lines = {line.number: line for line in ledger.lines}
         self.settings = [setting for line in ledger.lines for setting in self._settings(line)]
         self._ports = {**device.ports, **device.lags}
-        self._routed = {routed.subject: routed for routed in device.routed.values()}
+        self._routed = device.routed | {routed.subject: routed for routed in device.routed.values()}
         self._by_text: dict[str, list[tuple[int, Setting]]] = {}
         for position, setting in enumerate(self.settings):
             self._by_text.setdefault(setting.text, []).append((position, setting))

@@ -137,7 +137,7 @@ class _Session:
         elif view_match is not None:
             if self.view != view_match[0]:
                 yield None
-                yield Line(number=line.number, text=_opening(view_match))
+                yield Line(number=0, text=_opening(view_match))  # its status must not apply to the command
             self.opened_at, self.view = "", view_match[0]
             yield Line(number=line.number, text=f" {command}")
         else:

@@ -23,6 +23,7 @@ _PROMPT = re.compile(r"^[\w.-]+@[\w.-]+(?P<mode>[>#%]) ?(?P<command>.*)$")
 _WALK = re.compile(r"^(?:show configuration\b.*|edit [^;{]*|top|up|exit)$")
 """Matches Junos CLI navigation commands, such as ``edit`` and ``top``, that were pasted without a prompt."""
 _SESSION = re.compile(r"configure(?: private| exclusive)?$|commit(?: [^;{]*)?$")
+_WITHOUT_EFFECT = re.compile(r"commit|configure|help|quit|run|save|status")
 _COMMENT = re.compile(r'^((?:[^"#]|"[^"]*")*?) #.*')
 _UNIT = re.compile(r"(?P<port>[\w/:-]+)\.(?P<unit>\d+)")
 _COMPARED = re.compile(r"^[+-] ")
@@ -104,6 +105,9 @@ class _Reader:
             self.edited = self.shown = ()
         elif configures and words[:1] == ("up",):
             self.edited = self.shown = self.edited[:-1]
+        elif configures and words and not _WITHOUT_EFFECT.fullmatch(words[0]):
+            self.ledger.mark_not_understood(line, "this command is not supported")
+            return
         else:
             self.shown = self.edited if configures else ()
         self._begin(line)

@@ -33,7 +33,7 @@ Such a prompt is accepted only if a known command follows.
 _GLOBAL_MODES = {"config", "conf", "configure", "global"}
 _NO_SETTING = re.compile(
     r"(?:en(?:able)?|conf(?:igure)?(?: t(?:erm(?:inal)?)?)?|terminal|no page|skip-page-display|copy"
-    r"|wr(?:ite)?|save|reload|reboot|ping|clear|debug|delete|erase|y|n|yes|no)(?: \S.*)?"
+    r"|wr(?:ite)?|save|reload|reboot|ping|clear|debug|delete|erase)(?: \S.*)?|y|n|yes|no"
 )
 """Matches commands that do not change the configuration."""
 _SHOW = re.compile(r"(?:do )?(?:sh|sho|show)\s+(?P<what>\S+(?:\s+\S+)?)")
@@ -129,10 +129,13 @@ def read_each(
     """Pass each statement to the first handler in ``readers`` whose keywords match the start of the
     statement.
 
-    Interface, VLAN and LAG statements without a name are skipped.
+    Interface, VLAN and LAG statements without a name are skipped, and so is the removal of an interface.
     """
     for statement in found:
         if len(statement.words) == 1 and statement.words[0] in _WITH_LINES:
+            continue
+        if statement.is_no and statement.begins("interface"):
+            ledger.mark_not_understood(statement.line, "removing an interface is not modelled")
             continue
         reader = next((reader for words, reader in readers if statement.begins(*words)), None)
         if reader is not None:
@@ -266,7 +269,8 @@ def _rows(ledger: LineCoverage, grammar: Grammar) -> Iterator[_Row]:
         typed = None if at <= banner_ends else _typed(line, base)
         if typed is not None:
             is_output, stands = _is_output(typed.line.text), _Position.AS_INDENTED
-            if is_output or _changes_nothing(typed.line.text):
+            enables_port = typed.stands is _Position.INSIDE and text.endswith("enable")
+            if is_output or (_changes_nothing(typed.line.text) and not enables_port):
                 ledger.mark_irrelevant(line)
             else:
                 stands = _Position.BEHIND_TYPED

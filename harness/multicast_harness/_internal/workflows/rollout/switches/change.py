@@ -8,7 +8,6 @@ from dataclasses import dataclass, replace
 from difflib import SequenceMatcher
 from functools import cached_property
 
-from multicast_harness._internal.ingest.configs.read import Configuration
 from multicast_harness._internal.ingest.draft.progress import quote
 from multicast_harness._internal.ingest.draft.redaction import redacted_lines
 from multicast_harness._internal.ingest.outputs.base.text import Line
@@ -20,7 +19,6 @@ from multicast_harness._internal.workflows.rollout.inventory import Inventory, U
 from multicast_harness._internal.workflows.rollout.line_diff import Change, Unverified
 from multicast_harness._internal.workflows.rollout.pairing import DevicePair
 from multicast_harness._internal.workflows.rollout.switches.fabric import addresses
-from multicast_harness._internal.workflows.rollout.switches.spanning_tree import statements
 
 Configured = Port | Vlan | RoutedInterface | Device
 """A part of the device model that records the configuration line of each of its settings."""
@@ -65,12 +63,12 @@ class SwitchChange:
     @cached_property
     def old_addresses(self) -> Mapping[str, RoutedInterface]:
         """The interface of each address before the change."""
-        return addresses(self.old, _unnumbered(self.pair.old))
+        return addresses(self.old)
 
     @cached_property
     def new_addresses(self) -> Mapping[str, RoutedInterface]:
         """The interface of each address after the change."""
-        return self.old_addresses if self.new is self.old else addresses(self.new, _unnumbered(self.pair.new))
+        return self.old_addresses if self.new is self.old else addresses(self.new)
 
     def usage(self, port: str) -> Usage:
         """Return whether a device is connected to a port before the change.
@@ -221,12 +219,6 @@ def _unmatched(*sides: Sequence[Line]) -> list[set[int]]:
             {line.number for index, line in enumerate(lines) if index not in kept and line.text.strip()}
         )
     return found
-
-
-def _unnumbered(switch: Configuration) -> set[str]:
-    return {
-        name for clause, subjects in statements(switch) if "unnumbered" in clause.text for name in subjects
-    }
 
 
 def _statement(change: Change) -> tuple[str, ...]:

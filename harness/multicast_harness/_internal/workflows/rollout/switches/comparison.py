@@ -103,7 +103,7 @@ class SwitchComparison:
             vlans = self._inventory.active_vlans & {DEFAULT_VLAN, *device.named, *device.vlans}
             risks = {
                 "has an address that is in use": any(
-                    address in self._addresses and not is_shared_address(switch, interface)
+                    address in self._addresses and not is_shared_address(interface)
                     for address, interface in addresses(device).items()
                 ),
                 "has a querier": any(vlan_settings(device, vlan).get("querier") for vlan in vlans),

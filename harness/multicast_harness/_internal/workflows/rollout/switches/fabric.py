@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Collection, Iterator, Mapping
+from collections.abc import Iterator, Mapping
 from contextlib import suppress
 from dataclasses import dataclass
 from ipaddress import ip_address
@@ -143,16 +143,16 @@ def is_enabled(ports: Mapping[str, Port], name: str) -> bool:
     )
 
 
-def addresses(device: Device, unnumbered: Collection[str] = ()) -> dict[str, RoutedInterface]:
+def addresses(device: Device) -> dict[str, RoutedInterface]:
     """Map the addresses of a switch's enabled interfaces, without their prefix lengths, to the interfaces.
 
     An address that is not unique is identified together with its interface, as in "dhcp in VLAN 10". An
-    interface without an address is listed as "unnumbered" if it runs IPv6 or is a subject in ``unnumbered``.
+    interface without an address is listed as "unnumbered" if it runs IPv6 or borrows an address.
     """
     found = {}
     for interface in (*device.management.values(), *device.routed.values()):
         own = [address for address in (*interface.addresses, *interface.ipv6_addresses) if address != "none"]
-        if not own and (interface.has_ipv6 or interface.subject in unnumbered):
+        if not own and (interface.has_ipv6 or interface.is_unnumbered):
             own = ["unnumbered"]
         for address in own if not interface.is_down else ():
             host = address.partition("/")[0].lower()

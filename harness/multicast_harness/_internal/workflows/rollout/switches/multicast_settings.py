@@ -66,6 +66,8 @@ def multicast_settings(device: Device, vlan: int) -> dict[str, object]:
             "parent",
             "ipv6_addresses",
             "declared_kind",
+            "is_anycast",
+            "is_unnumbered",
         }
         values = {field.name: getattr(interface, field.name) for field in fields(interface)}
         values = {key: value for key, value in (values | interface.settings).items() if key not in skipped}

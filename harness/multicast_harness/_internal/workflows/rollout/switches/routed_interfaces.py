@@ -11,7 +11,6 @@ from collections.abc import Collection, Iterator
 from contextlib import suppress
 from ipaddress import IPv4Interface, IPv6Interface, ip_interface
 
-from multicast_harness._internal.ingest.configs.read import Configuration
 from multicast_harness._internal.site.devices import STANDARD_MTU, Device, InterfaceKind, RoutedInterface
 from multicast_harness._internal.site.names import is_management_port
 from multicast_harness._internal.workflows.rollout.inventory import monitors_mlag_peer
@@ -31,7 +30,6 @@ from multicast_harness._internal.workflows.rollout.switches.routes import names_
 
 _UNATTACHED = re.compile(r"(?:irb|vlan)\.\d")
 """Matches the name of a Junos VLAN interface, which carries no traffic unless a VLAN refers to it."""
-_ANYCAST = re.compile(r"address virtual|anycast-gateway")
 
 
 def routed_findings(switch: SwitchChange, other_addresses: Collection[str]) -> Iterator[Finding]:
@@ -53,7 +51,7 @@ def routed_findings(switch: SwitchChange, other_addresses: Collection[str]) -> I
         is_taken = address not in old and address in other_addresses
         overlaps = is_new and any(_overlaps(after, other) for other in new.values())
         changes = switch.lines_setting([], [after], ("address",)) or switch.lines_about(after.subject)
-        if overlaps or (is_taken and not is_shared_address(switch.pair.new, after)):
+        if overlaps or (is_taken and not is_shared_address(after)):
             reason = f"the address of {after.name} conflicts with an address or subnet in use"
             yield from switch.unverified(changes, reason)
         elif is_taken and after.address[:1].isdigit():
@@ -61,13 +59,13 @@ def routed_findings(switch: SwitchChange, other_addresses: Collection[str]) -> I
             yield switch.unverified(changes, reason)[0].out_of_scope()
 
 
-def is_shared_address(switch: Configuration, interface: RoutedInterface) -> bool:
+def is_shared_address(interface: RoutedInterface) -> bool:
     """Return whether other switches may have the address of an interface, as with an anycast gateway."""
-    if interface.kind is not InterfaceKind.LINK or not interface.address[:1].isdigit():
-        return True
-    ledger = switch.ledger
-    lines = (line for line in ledger.lines if interface.subject in ledger.subjects(line))
-    return any(_ANYCAST.search(clause.text) for line in lines for clause in ledger.clauses(line))
+    return (
+        interface.is_anycast
+        or interface.kind is not InterfaceKind.LINK
+        or not interface.address[:1].isdigit()
+    )
 
 
 def _is_on_same_link(switch: SwitchChange, before: RoutedInterface, after: RoutedInterface) -> bool:

@@ -1,5 +1,7 @@
 """Monitoring and administration, which do not affect forwarding."""
 
+import re
+
 from multicast_harness._internal.ingest.configs.base.line_rules import Effect
 from multicast_harness._internal.ingest.configs.base.setting_effects.common import (
     JUNOS_ANY,
@@ -7,6 +9,21 @@ from multicast_harness._internal.ingest.configs.base.setting_effects.common impo
     irrelevant,
     setting,
 )
+
+MANAGEMENT_BLOCK = re.compile(
+    r"line|user-interface|console|management|oobm|vrf context management|apply access-list"
+    r"|aaa(?:$| group| authentication-server| server-group| attribute| ias-user)|(?:hw)?tacacs|radius|ldap"
+    r"|(?:local-user|user-group|user-identity|role|domain) |crypto|pki|public-key|rsa|ssl|key-string|user-key"
+    r"|ip (?:ssh pubkey-chain|dns )|username \S+$|netconf|restconf|nxapi|aruba-central|cli-session"
+    r"|archive|log config|logging (?:filter|policy|tls-profile)|call-?home|event-monitor"
+    r"|flow |telemetry|sflow$|daemon |queue-monitor|monitor |protocol lldp|snmp-server (?:group|context)"
+    r"|(?:s?ntp|clock|lldp|snmp)$",
+    re.IGNORECASE,
+)
+"""Matches the irrelevant statements that open a block, whose statements are irrelevant too.
+
+A statement that is indented below any other irrelevant statement is classified by itself.
+"""
 
 MANAGEMENT = (
     setting(Effect.ENABLES, "phones learn their VLAN here", r"(?:lldp (?:med )?)?network-policy"),
@@ -20,7 +37,7 @@ MANAGEMENT = (
         r"protocols (?:lldp|lldp-med|sflow)|protocol lldp|accounting-options|enable (?:snmp|log)",
         r"services (?:analytics|rpm|flow-monitoring)|forwarding-options sampling|daemon TerminAttr",
         r"queue-monitor|event-monitor|fault-finder(?!.*disable)|ip accounting|chassis alarm|callhome",
-        rf"{JUNOS_ANY}(?:traceoptions|(?:no-)?traps)|{JUNOS_UNIT} family \S+ sampling",
+        rf"{JUNOS_ANY}(?:traceoptions|(?:no-)?traps$)|{JUNOS_UNIT} family \S+ sampling",
         r"/(?:snmp|system (?:logging|note|leds|health|resource)|ip (?:neighbor|traffic-flow|accounting))",
         r"/tool (?:e-mail|graphing|bandwidth-server|sms|sniffer)",
         r"/(?:lcd|dude|system (?:ups|gps))|monitor (?:connectivity|layer1|telemetry)|icam|hardware counter",
