@@ -10,8 +10,8 @@ from multicast_harness._internal.analysis.observations.model import ClusterLink,
 from multicast_harness._internal.analysis.observations.record import read
 from multicast_harness._internal.engine.netns.linux.userns import has_capabilities
 
-from benchmarks import cluster_agreement
-from benchmarks.cluster_agreement_cases.generator import generate
+from benchmarks.agreement import cluster_agreement
+from benchmarks.agreement.cluster_agreement_cases.generator import generate
 
 pytestmark = [
     pytest.mark.lab,

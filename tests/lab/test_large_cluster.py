@@ -8,7 +8,7 @@ from multicast_harness._internal.engine.runner.pool import Pool
 from multicast_harness._internal.engine.runner.session import RunRequest
 from multicast_harness._internal.plan.build import build_all
 
-SCENARIO = Path(__file__).parents[2] / "benchmarks" / "large_cluster.scenario.yaml"
+SCENARIO = Path(__file__).parents[2] / "benchmarks" / "speed" / "large_cluster.scenario.yaml"
 
 
 @pytest.mark.lab

@@ -1,11 +1,11 @@
-"""Two labs of ``benchmarks/replica.py``. Their changes are stored, because the search for them is slow."""
+"""Two labs of ``benchmarks/accuracy/replica.py``. Their changes are stored, because the search is slow."""
 
 import json
 from pathlib import Path
 
 import pytest
 
-from benchmarks.replica_cases import scoring, stages
+from benchmarks.accuracy.replica_cases import scoring, stages
 
 pytestmark = pytest.mark.lab
 BROKEN, HEALTHY = json.loads(Path(__file__).with_name("replica_benchmark_cases.json").read_text())

@@ -157,7 +157,7 @@ def test_no_lab_is_an_assumption(tmp_path):
 
 
 def test_check_agrees_with_the_kernel_on_random_changes():
-    script = Path(__file__).parents[2] / "benchmarks/firewall_changes.py"
+    script = Path(__file__).parents[2] / "benchmarks/agreement/firewall_changes.py"
     command = (sys.executable, script, "--pairs", "40", "--jobs", "1")
     done = subprocess.run(command, capture_output=True, text=True, check=False)
     assert done.returncode == 0, done.stdout + done.stderr

@@ -1,13 +1,13 @@
-"""The case generator and the comparison of ``benchmarks/cluster_agreement.py``."""
+"""The case generator and the comparison of ``benchmarks/agreement/cluster_agreement.py``."""
 
 import pytest
 from multicast_harness._internal.analysis.observations.model import ClusterFormed, ClusterQuorum
 from multicast_harness._internal.plan.build import build
 from multicast_harness._internal.scenario.loader import load
 
-from benchmarks.cluster_agreement import write_scenario
-from benchmarks.cluster_agreement_cases.comparison import compare, compare_random, trace
-from benchmarks.cluster_agreement_cases.generator import generate
+from benchmarks.agreement.cluster_agreement import write_scenario
+from benchmarks.agreement.cluster_agreement_cases.comparison import compare, compare_random, trace
+from benchmarks.agreement.cluster_agreement_cases.generator import generate
 
 STEPS_S, END_S = [10.0], 40.0
 

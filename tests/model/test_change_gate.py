@@ -1,4 +1,4 @@
-"""A few cases of ``benchmarks/change_gate.py``, and checks of the benchmark itself."""
+"""A few cases of ``benchmarks/accuracy/change_gate.py``, and checks of the benchmark itself."""
 
 from __future__ import annotations
 
@@ -8,10 +8,10 @@ from pathlib import Path
 import pytest
 from multicast_harness._internal.cli import execute
 
-from benchmarks.change_gate import DEFAULT_SEED, Result, main, run_case, unmet_requirements
-from benchmarks.change_gate_cases.cases import every_edit, generate, make_case
-from benchmarks.change_gate_cases.sites import EDITS, PLATFORMS
-from benchmarks.change_gate_cases.template import source
+from benchmarks.accuracy.change_gate import DEFAULT_SEED, Result, main, run_case, unmet_requirements
+from benchmarks.accuracy.change_gate_cases.cases import every_edit, generate, make_case
+from benchmarks.accuracy.change_gate_cases.sites import EDITS, PLATFORMS
+from benchmarks.accuracy.change_gate_cases.template import source
 
 
 def test_the_quick_cases_of_a_switch_and_a_host_meet_the_requirements(
@@ -64,7 +64,7 @@ def test_is_edited_matches_only_lines_of_harmful_edit() -> None:
 
 
 def test_a_crash_is_counted_as_an_error(monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr("benchmarks.change_gate.execute", lambda arguments: 1 / 0)
+    monkeypatch.setattr("benchmarks.accuracy.change_gate.execute", lambda arguments: 1 / 0)
     assert run_case(make_case(1, "cisco-ios", 0)).outcome == "error"
 
 

@@ -1,4 +1,4 @@
-"""Tests of the scoring in ``benchmarks/change_history.py``, with invented commits."""
+"""Tests of the scoring in ``benchmarks/accuracy/change_history.py``, with invented commits."""
 
 from __future__ import annotations
 
@@ -7,7 +7,7 @@ from pathlib import Path
 
 import pytest
 
-from benchmarks.change_history import Case, Result, main, score, unmet_requirements
+from benchmarks.accuracy.change_history import Case, Result, main, score, unmet_requirements
 
 SWITCH = """\
 hostname alder

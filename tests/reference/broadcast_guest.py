@@ -1,4 +1,6 @@
-"""The init process for ``benchmarks/real_ports.py``. It builds networks and records which broadcasts arrive.
+"""The init process for ``benchmarks/agreement/real_ports.py``.
+
+It builds networks and records which broadcasts arrive.
 
 Like ``guest.py``, whose helpers it uses, it shares no code with the product.
 """

@@ -1,4 +1,7 @@
-"""The model against hosts that Debian's ifupdown2 has configured. benchmarks/real_hosts.py runs many more."""
+"""The model against hosts that Debian's ifupdown2 has configured.
+
+benchmarks/agreement/real_hosts.py runs many more.
+"""
 
 import pytest
 from multicast_harness._internal.engine.kernels import cache

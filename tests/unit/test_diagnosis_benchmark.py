@@ -1,13 +1,13 @@
-"""The case generator and the scoring of ``benchmarks/diagnosis.py``."""
+"""The case generator and the scoring of ``benchmarks/accuracy/diagnosis.py``."""
 
 from collections import Counter
 
 import pytest
 
-from benchmarks.diagnosis_cases.faults import KINDS
-from benchmarks.diagnosis_cases.generator import generate
-from benchmarks.diagnosis_cases.scoring import meets_targets, score
-from benchmarks.diagnosis_cases.switch_files import switch_files
+from benchmarks.accuracy.diagnosis_cases.faults import KINDS
+from benchmarks.accuracy.diagnosis_cases.generator import generate
+from benchmarks.accuracy.diagnosis_cases.scoring import meets_targets, score
+from benchmarks.accuracy.diagnosis_cases.switch_files import switch_files
 
 TRUTH = {"seed": 1, "kind": "port-shut", "accepted": ["port-disabled"], "place": ["n1", "Ethernet3"]}
 TRUTH |= {"nodes": ["n1", "n2", "n10"]}

@@ -4,7 +4,7 @@ from random import Random
 
 import pytest
 
-from benchmarks.replica_cases import experiments, grammar, scoring, sites
+from benchmarks.accuracy.replica_cases import experiments, grammar, scoring, sites
 
 
 def change(host, kind, *identifiers):

@@ -10,7 +10,7 @@ from multicast_harness._internal.errors import ExitCode
 from multicast_harness._internal.workflows.rollout.gate import ChangeCheck
 from multicast_harness._internal.workflows.rollout.snapshot_files import read_snapshots
 
-from benchmarks.change_scale import LAYOUTS, Size, write_site
+from benchmarks.speed.change_scale import LAYOUTS, Size, write_site
 
 
 def test_the_simulated_networks_do_not_grow_with_the_site(tmp_path):

@@ -1,7 +1,7 @@
 """Find the settings that prevent corosync from starting.
 
 The rules are those of corosync 3.1 (exec/coroparse.c, totemconfig.c and votequorum.c).
-``benchmarks/config_acceptance.py`` compares them with the installed corosync.
+``benchmarks/agreement/config_acceptance.py`` compares them with the installed corosync.
 """
 
 from __future__ import annotations

@@ -1,0 +1,1 @@
+"""The real switches and the scenarios of ``benchmarks/accuracy/calibration.py``."""

@@ -1,1 +1,0 @@
-"""The real switches and the scenarios of ``benchmarks/calibration.py``."""

@@ -1,4 +1,0 @@
-"""Generator of labelled configuration changes for ``benchmarks/change_gate.py``.
-
-``edits.toml`` labels each edit, ``templates/`` spells it for each platform, and ``cases`` combines them.
-"""

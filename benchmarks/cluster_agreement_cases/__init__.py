@@ -1,1 +1,0 @@
-"""The cases and the comparison of ``benchmarks/cluster_agreement.py``."""

@@ -1,1 +1,0 @@
-"""The labs, faults and scoring of ``benchmarks/diagnosis.py``. Nothing here imports the harness."""

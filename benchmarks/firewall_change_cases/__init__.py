@@ -1,4 +1,0 @@
-"""The rule sets, packets and namespaces of ``benchmarks/firewall_changes.py``.
-
-These modules import nothing from the harness, so they cannot share a misreading with its parsers.
-"""

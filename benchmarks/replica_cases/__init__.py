@@ -1,1 +1,0 @@
-"""Labs with random changes for ``benchmarks/replica.py``. They share no code with the diagnosis."""

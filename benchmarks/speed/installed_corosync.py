@@ -1,0 +1,155 @@
+"""Compare the speed of `tool: system` in virtual time with that of idle corosync daemons.
+
+python benchmarks/speed/installed_corosync.py [--transports udp knet] [--messages 2] [--seconds 120]
+    [--rounds 3]
+
+Both cases run a healthy ring of three nodes with the same corosync.conf, alternately. The
+idle daemons are started with `open_lab`. They have no clients, and send no messages.
+
+The start-up covers the first 10 s, without the kernel's boot. The speed is that of the following --seconds;
+for `tool: system`, it comes from the difference between two runs. CPU time is that of the kernel and its
+programs, and depends less on the host's load than wall-clock time. A stop is a switch from a guest program to
+the guest kernel, usually for a system call. The number of stops hardly depends on the host. Medians are
+printed.
+"""
+
+from __future__ import annotations
+
+import argparse
+import os
+import statistics
+import sys
+import tempfile
+import time
+from contextlib import suppress
+from pathlib import Path
+from typing import NamedTuple
+
+from multicast_harness import HostError, open_lab, run_scenario
+from multicast_harness._internal.engine.common.corosync_config import configuration
+from multicast_harness._internal.plan.build import build_all
+from multicast_harness._internal.plan.workloads.corosync_fields import CONFIG_FILE
+
+STARTUP_S = 10
+SCENARIO = """\
+scenario: A healthy ring
+source: benchmark
+duration: {seconds}s
+network:
+  switches: {{sw1: {{profile: linux-bridge, snooping: off}}}}
+  nodes: {{n: {{count: 3, on: sw1}}}}
+traffic:
+  ring: {{corosync: all, transport: {transport}, tool: system, messages: {messages}/s}}
+expect:
+  - {{cluster: ring, at: {seconds}s, ring: whole, quorate: all, since: 8s, new_rings: 0}}
+"""
+
+
+class Cost(NamedTuple):
+    wall_s: float
+    cpu_s: float
+    stops: float
+
+
+def read_counters() -> Cost:
+    """Return the time, and the CPU time and stops of the guest kernels that this process has started."""
+    processes = {}
+    for path in Path("/proc").glob("[0-9]*/stat"):
+        with suppress(OSError):
+            name, _, rest = path.read_text().rpartition(")")
+            processes[int(path.parent.name)] = (name.partition("(")[2], rest.split())
+    own = str(os.getpid())
+    kernels = [pid for pid, (name, fields) in processes.items() if name == "linux" and fields[1] == own]
+    ticks = sum(sum(map(int, fields[11:15])) for _, fields in processes.values() if int(fields[2]) in kernels)
+    stops = 0
+    for kernel in kernels:
+        for line in Path(f"/proc/{kernel}/status").read_text().splitlines():
+            if "ctxt_switches" in line:
+                stops += int(line.split()[1])
+    return Cost(time.monotonic(), ticks / os.sysconf("SC_CLK_TCK"), stops)
+
+
+def subtract(after: Cost, before: Cost) -> Cost:
+    return Cost(*(a - b for a, b in zip(after, before, strict=True)))
+
+
+def write_scenario(folder: Path, ring: dict[str, object], seconds: int) -> Path:
+    file = folder / "ring.scenario.yaml"
+    file.write_text(SCENARIO.format(seconds=seconds, **ring), encoding="utf-8")
+    return file
+
+
+def measure_tool(folder: Path, ring: dict[str, object], seconds: int) -> tuple[Cost, Cost]:
+    """Return the cost of the start-up, and the additional cost of a run that lasts ``seconds`` longer."""
+    costs = []
+    for duration in (STARTUP_S, STARTUP_S + seconds):
+        file = write_scenario(folder, ring, duration)
+        before = read_counters()
+        outcome = run_scenario(file, backend="virtual", folder=folder)
+        costs.append(subtract(read_counters(), before))
+        if outcome.exit_code:
+            raise SystemExit(f"the ring was not healthy: {outcome.error or outcome.verdicts[0].got}")
+    return costs[0], subtract(costs[1], costs[0])
+
+
+def measure_idle_daemons(folder: Path, ring: dict[str, object], seconds: int) -> tuple[Cost, Cost]:
+    """Return the cost of the start-up, and the cost of the following ``seconds``."""
+    file = write_scenario(folder, ring, STARTUP_S)
+    (plan,) = build_all(file)
+    files = {CONFIG_FILE: configuration(plan.tools[0], tuple(host.address for host in plan.hosts))}
+    before = read_counters()
+    with open_lab(file, backend="virtual", folder=folder) as lab:
+        daemons = [
+            node.start("corosync", "-f", files=files, private=["/var/lib/corosync"])
+            for node in lab.nodes.values()
+        ]
+        lab.sleep(STARTUP_S)
+        for daemon in daemons:
+            daemon.wait_for(r"Members\[3\]", within=0.1)
+        started = read_counters()
+        lab.sleep(seconds)
+        return subtract(started, before), subtract(read_counters(), started)
+
+
+def median(costs: tuple[Cost, ...]) -> Cost:
+    return Cost(*map(statistics.median, zip(*costs, strict=True)))
+
+
+def main() -> int:
+    parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawTextHelpFormatter)
+    parser.add_argument("--transports", nargs="+", default=["udp", "udpu", "knet"])
+    parser.add_argument("--messages", type=float, default=2, help="the messages per second of tool: system")
+    parser.add_argument("--seconds", type=int, default=120)
+    parser.add_argument("--rounds", type=int, default=3)
+    options = parser.parse_args()
+    cases = {"tool: system": measure_tool, "idle daemons": measure_idle_daemons}
+    rings = [{"transport": transport, "messages": options.messages} for transport in options.transports]
+    with tempfile.TemporaryDirectory() as name:
+        folder = Path(name)
+        try:
+            for measure in cases.values():  # boot the kernels, and fill their caches
+                measure(folder, rings[0], 1)
+        except HostError as error:
+            print(f"skipped: {error}")
+            return 0
+        print(
+            f"{'':<18} {'speed (CPU)':>11} {'(wall)':>7} {'stops/s':>8} {'start-up (CPU)':>15} {'(wall)':>7}"
+        )
+        for ring in rings:
+            results: dict[str, list[tuple[Cost, Cost]]] = {case: [] for case in cases}
+            for _ in range(options.rounds):
+                for case, measure in cases.items():
+                    results[case].append(measure(folder, ring, options.seconds))
+            for case, rounds in results.items():
+                startup, extra = map(median, zip(*rounds, strict=True))
+                print(
+                    f"{ring['transport']:<5}{case:<13} {options.seconds / extra.cpu_s:>10.1f}x "
+                    f"{options.seconds / extra.wall_s:>6.1f}x {extra.stops / options.seconds:>8.0f} "
+                    f"{startup.cpu_s:>13.2f} s {startup.wall_s:>5.2f} s",
+                    flush=True,
+                )
+    return 0
+
+
+if __name__ == "__main__":
+    sys.exit(main())

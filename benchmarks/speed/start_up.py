@@ -1,0 +1,83 @@
+"""Measure how long the commands that need no lab take, from the start of the process to its exit.
+
+python benchmarks/speed/start_up.py [--rounds 11] [--small FILE] [--all FOLDER]
+
+Each command runs in a new process. An unmeasured first round creates the bytecode files in a temporary
+folder. The baseline is `python -I -S -c pass`, and "dependencies" imports click, PyYAML and pydantic and
+defines one model, which no command that reads a scenario can avoid. The table shows the median and maximum
+elapsed time, the median CPU time, and the median elapsed time as a multiple of the baseline.
+"""
+
+from __future__ import annotations
+
+import argparse
+import os
+import resource
+import statistics
+import subprocess
+import sys
+import tempfile
+import time
+from pathlib import Path
+
+ROOT = Path(__file__).resolve().parents[2]
+SMALL = ROOT / "scenarios" / "querier-missing" / "juniper-ex.scenario.yaml"
+FINE = (0, 1)
+"""The exit codes of a command that produced a result."""
+BASELINE = "python -I -S -c pass"
+DEPENDENCIES = "import gc; gc.disable(); import click, yaml, pydantic; pydantic.create_model('M', x=(int, 0))"
+
+
+def processor_s() -> float:
+    """Return the CPU time of the child processes that have exited."""
+    used = resource.getrusage(resource.RUSAGE_CHILDREN)
+    return used.ru_utime + used.ru_stime
+
+
+def seconds(command: list[str], environment: dict[str, str]) -> tuple[float, float]:
+    """Run a command, and return its elapsed time and its CPU time."""
+    began_s, used_s = time.perf_counter(), processor_s()
+    done = subprocess.run(command, env=environment, capture_output=True, text=True, check=False)
+    took_s = time.perf_counter() - began_s
+    if done.returncode not in FINE:
+        sys.exit(f"{' '.join(command)} exited with {done.returncode}:\n{done.stderr[-2000:]}")
+    return took_s, processor_s() - used_s
+
+
+def main() -> None:
+    parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawTextHelpFormatter)
+    parser.add_argument("--rounds", type=int, default=11)
+    parser.add_argument("--small", type=Path, default=SMALL, help="one small scenario file")
+    parser.add_argument("--all", type=Path, default=ROOT / "scenarios", help="a folder of scenario files")
+    given = parser.parse_args()
+    mcast = [sys.executable, "-m", "multicast_harness"]
+    commands = {
+        BASELINE: [sys.executable, "-I", "-S", "-c", "pass"],
+        "dependencies": [sys.executable, "-c", f"{DEPENDENCIES}; gc.freeze()"],
+        "mcast --help": [*mcast, "--help"],
+        f"mcast check {given.small.name}": [*mcast, "check", "--quiet", str(given.small)],
+        f"mcast predict {given.small.name}": [*mcast, "predict", str(given.small)],
+        f"mcast check {given.all.name}/": [*mcast, "check", "--quiet", str(given.all)],
+        f"mcast predict {given.all.name}/": [*mcast, "predict", "--quiet", str(given.all)],
+    }
+    with tempfile.TemporaryDirectory(prefix="mcast-start-up-") as compiled:
+        environment = {key: value for key, value in os.environ.items() if key != "PYTHONDONTWRITEBYTECODE"}
+        environment |= {"PYTHONPYCACHEPREFIX": compiled, "PYTHONPATH": str(ROOT)}
+        taken: dict[str, list[tuple[float, float]]] = {name: [] for name in commands}
+        for number in range(given.rounds + 1):
+            for name, command in commands.items():
+                once = seconds(command, environment)
+                if number:
+                    taken[name].append(once)
+    width = max(len(name) for name in commands)
+    baseline_s = statistics.median(elapsed_s for elapsed_s, _ in taken[BASELINE])
+    print(f"{'':{width}}  median   maximum  CPU      factor   ({given.rounds} rounds)")
+    for name, values in taken.items():
+        elapsed_s, cpu_s = zip(*values, strict=True)
+        median_s = statistics.median(elapsed_s)
+        times = "  ".join(f"{value:.3f} s" for value in (median_s, max(elapsed_s), statistics.median(cpu_s)))
+        print(f"{name:{width}}  {times}  {median_s / baseline_s:4.0f}")
+
+
+if __name__ == "__main__":
+    main()
