@@ -144,7 +144,9 @@ class Recording:
         content = self._content(member)
         if not isinstance(content, str):
             items = None if content is None else listing.from_json(content)
-            return items and [(item, Row(_words(str(item)), member.name, 1)) for item in items]
+            if items is None:
+                return None
+            return [(item, Row(_words(str(item)), member.name, 1)) for item in items]
         texts = (replace_unprintable(text.expandtabs().rstrip()) for text in content.split("\n"))
         lines = [Line(number=number, text=text) for number, text in enumerate(texts, 1) if text]
         parsed = listing.from_text(lines)

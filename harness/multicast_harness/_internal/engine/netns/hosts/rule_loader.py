@@ -122,7 +122,7 @@ class _Loader:
         if error.subject.startswith("-"):
             return False
         if error.requirement is Requirement.INTERFACE:
-            argv = ("ip", "link", "add", "name", error.subject, "type", "bridge")
+            argv: tuple[str, ...] = ("ip", "link", "add", "name", error.subject, "type", "bridge")
         elif error.requirement is Requirement.IP_SET:
             family = "inet6" if self._tool == "ip6tables" else "inet"
             argv = ("ipset", "create", error.subject, "hash:net", "family", family)

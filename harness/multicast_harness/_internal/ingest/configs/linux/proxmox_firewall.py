@@ -118,7 +118,7 @@ def uncompiled_settings(cluster: FirewallFile | None, own: FirewallFile) -> dict
     options = (cluster.options if cluster else {}) | own.options
     for name, value in (_DEFAULTS[own.scope] | {name: value for name, (value, _) in options.items()}).items():
         if not _COMPILED_OR_HARMLESS.fullmatch(name) and value != _PERMISSIVE_VALUES.get(name):
-            origins = (options[name][1],) if name in options else ()
+            origins: tuple[SourceLine, ...] = (options[name][1],) if name in options else ()
             settings[name] = Setting(value, origins, only_restricts=name in _PERMISSIVE_VALUES)
     for name in filter(lambda name: name.startswith("ipfilter-"), own.ipsets):
         matches = [

@@ -23,7 +23,6 @@ from multicast_harness._internal.net.protocols.firewall.packet_sets import (
     PacketSets,
     TooComplexError,
 )
-from multicast_harness._internal.net.protocols.firewall.packet_state import precedes_conntrack
 from multicast_harness._internal.net.protocols.firewall.rules import (
     IP_FAMILIES,
     Action,
@@ -216,7 +215,7 @@ def _scope(matcher: Matcher, old: Sequence[_Base], new: Sequence[_Base]) -> Pack
         return ALL_PACKETS
     rules = (rule for chain in (*before.values(), *after.values()) for rule in chain)
     modified = frozenset[Field]().union(*map(modified_fields, rules))
-    if any(precedes_conntrack(base.chain) for base in old):
+    if any(base.chain.precedes_conntrack for base in old):
         modified |= {Field.STATE}
     # The jump to a chain that only one version reaches has changed, so the chain's own rules do not matter.
     common = (key for key in before if key in after)

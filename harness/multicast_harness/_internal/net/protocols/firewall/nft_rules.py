@@ -514,6 +514,8 @@ def _condition(key: _Key, operator: str, value: _Value) -> Condition:
         elif operator == "!" or not (operator or key.operations):  # tests whether any of the bits is set
             return selector.bit_condition([(0, 0)], mask & bits, negated=not operator)
         value = _Value(elements=[str(bits)])
+    if key.name == "ct status" and operator in ("", "!") and not value.is_set:
+        value = _Value(elements=value.elements[0].split(","))  # tests whether any of the bits is set
     if operator == "!" and selector.field is not Field.TRANSLATED:
         raise ValueError(operator)
     if operator in ("<", ">", "<=", ">="):

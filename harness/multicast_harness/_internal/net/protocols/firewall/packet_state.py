@@ -7,7 +7,6 @@ from copy import copy
 from dataclasses import dataclass, field
 from functools import cached_property
 from ipaddress import ip_network
-from typing import TYPE_CHECKING
 
 from multicast_harness._internal.net.protocols.firewall.conditions import (
     AnyOf,
@@ -27,13 +26,7 @@ from multicast_harness._internal.net.protocols.firewall.packet import (
     link_type,
 )
 
-if TYPE_CHECKING:
-    from multicast_harness._internal.net.protocols.firewall.rules import Chain
-
 SYN, ACK = 0x02, 0x10
-_CONNTRACK_PRIORITY = -200
-"""The hook priority of connection tracking (NF_IP_PRI_CONNTRACK)."""
-_FIRST_HOOKS = ("prerouting", "output")
 _FRAGMENT_HEADER = 44
 _FIRST_BYTES_OF_IPV6 = 0x6000
 _TRANSPORT_FIELDS = (
@@ -43,11 +36,6 @@ _TRANSPORT_FIELDS = (
     Field.MESSAGE_TYPE,
     Field.MESSAGE_CODE,
 )
-
-
-def precedes_conntrack(base: Chain) -> bool:
-    """Return whether a base chain runs before connection tracking, and therefore sees no connection state."""
-    return base.hook in _FIRST_HOOKS and base.priority <= _CONNTRACK_PRIORITY
 
 
 def _tcp_flags(packet: Packet) -> int:
@@ -113,9 +101,9 @@ class PacketState:
         self.tracked, self.uncertain = piece.tracked, piece.uncertain
         self.values[Field.MARK] = piece.values[Field.MARK]
 
-    def enter(self, base: Chain) -> None:
+    def enter(self, *, precedes_conntrack: bool) -> None:
         """Update the conntrack fields on entering a base chain."""
-        state = State.INVALID if precedes_conntrack(base) else self._packet.tracked_state
+        state = State.INVALID if precedes_conntrack else self._packet.tracked_state
         self.values[Field.STATE] = state.value if self.tracked else State.UNTRACKED.value
         known = self.tracked and state is not State.INVALID and state is not State.UNTRACKED
         self.values[Field.TRANSLATED] = "" if known else None

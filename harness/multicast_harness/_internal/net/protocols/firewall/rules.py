@@ -33,6 +33,9 @@ from multicast_harness._internal.net.protocols.firewall.packet import (
 )
 from multicast_harness._internal.net.protocols.firewall.packet_state import FlowContext, PacketState
 
+_CONNTRACK_PRIORITY = -200
+"""The hook priority of connection tracking (NF_IP_PRI_CONNTRACK)."""
+_FIRST_HOOKS = ("prerouting", "output")
 MAX_RULES = 200_000
 """Maximum number of rules evaluated per packet. Repeated jumps between chains can take exponential time."""
 HOOKS = {Direction.IN: ("prerouting", "input"), Direction.OUT: ("output", "postrouting")}
@@ -204,6 +207,11 @@ class Chain:
     rules: list[FirewallRule] = field(default_factory=list)
 
     @property
+    def precedes_conntrack(self) -> bool:
+        """Whether this base chain runs before connection tracking, and therefore sees no connection state."""
+        return self.hook in _FIRST_HOOKS and self.priority <= _CONNTRACK_PRIORITY
+
+    @property
     def policy(self) -> FirewallRule:
         """The default policy, as a rule without conditions."""
         text = self.policy_text or ("" if self.accepts else f"the policy of {self.name}")
@@ -354,7 +362,7 @@ class PacketWalk:
         """Evaluate a base chain, and update the packet's state. Raises TooManyRulesError."""
         self._state = state
         self._result = result = ChainResult(family=table[0], table=table[1], chain=chain)
-        state.enter(chain)
+        state.enter(precedes_conntrack=chain.precedes_conntrack)
         if self._walk(chain, chains, sure=True):
             if chain.accepts:
                 result.accept = result.accept or chain.policy

@@ -17,7 +17,6 @@ from multicast_harness._internal.net.protocols.firewall.packet_sets import (
     Packets,
     TooComplexError,
 )
-from multicast_harness._internal.net.protocols.firewall.packet_state import precedes_conntrack
 from multicast_harness._internal.net.protocols.firewall.rules import (
     Action,
     Chain,
@@ -97,7 +96,7 @@ class SetWalk:
         """Evaluate a base chain. ``default`` holds the packets that an unknown policy accepts."""
         fields = self._history.fields - {Field.STATE}
         self._history = self._history._replace(
-            fields=fields | {Field.STATE} if precedes_conntrack(chain) else fields
+            fields=fields | {Field.STATE} if chain.precedes_conntrack else fields
         )
         if chain.translates:  # only the first translation applies, so the order of these chains matters
             self._history = self._matcher.extend(self._history, "nat")

@@ -46,7 +46,7 @@ def deviations(case: FactIndex) -> list[Deviation]:
     """Return the deviations of all hosts. Use it through ``case.derived``."""
     listed = [host for host in case.derived(host_states).values() if host.interfaces]
     unnamed = [fact for fact in case.all(ConfiguredInterface) if not fact.where]
-    found = []
+    found: list[Deviation] = []
     for host in listed:
         configured = host.all(ConfiguredInterface) or (unnamed if len(listed) == 1 else [])
         if host.is_ambiguous or _is_of_other_host(host, configured):

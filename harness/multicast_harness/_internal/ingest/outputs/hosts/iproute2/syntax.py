@@ -90,8 +90,9 @@ class Syntax:
             items = value if isinstance(value, list) else [value]
             if not name or not items:
                 continue
-            if all(isinstance(item, dict) for item in items):
-                for item in items:
+            nested = [item for item in items if isinstance(item, dict)]
+            if len(nested) == len(items):
+                for item in nested:
                     yield from self._pairs(item)
             elif name == "flags":
                 yield from ((word(item), ON) for item in items)
