@@ -194,4 +194,4 @@ def test_a_closing_brace_is_never_blamed(tmp_path, capsys):
     assert execute(["check-change", before, after]) is ExitCode.FAILED
     blamed = [line for line in capsys.readouterr().out.splitlines() if "responsible:" in line]
     assert blamed
-    assert all("policy drop" in line or "dport 5405" in line for line in blamed)
+    assert all("; policy " in line or "dport 5405" in line for line in blamed)

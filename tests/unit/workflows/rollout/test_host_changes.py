@@ -276,7 +276,7 @@ def test_flow_style_yaml_hides_no_setting(check_hosts, before, after, status):
     ("table", "rule", "status"),
     [
         ("filter", "-A INPUT -p tcp --dport 443 -j ACCEPT", "passed"),
-        ("filter", "-A INPUT -p tcp --dport 443 -j DROP", "unverified"),
+        ("filter", "-A INPUT -p tcp --dport 443 -j DROP", "failed"),
         ("nat", "-A INPUT -j ACCEPT", "unverified"),
     ],
 )
