@@ -53,6 +53,8 @@ nav:
       - docs/reference/diagnosis-input.md
       - docs/reference/logs.md
       - docs/reference/assumptions.md
+      - docs/reference/change-rules.md
+      - docs/reference/ticket-syntax.md
       - docs/reference/platforms.md
       - docs/reference/switch-configurations.md
       - docs/reference/port-selection.md
