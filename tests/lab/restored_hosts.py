@@ -20,8 +20,8 @@ from multicast_harness._internal.diagnostics.collect.node import inspect_node
 from multicast_harness._internal.engine.netns.hosts.commands import run_commands
 from multicast_harness._internal.engine.netns.linux.tools import PATH
 from multicast_harness._internal.ingest.bundles import open_inputs
-from multicast_harness._internal.ingest.kernel_state.hosts import Snapshots
 from multicast_harness._internal.net.sockets.system_calls import setns, unshare
+from multicast_harness._internal.workflows.replica.kernel_state.hosts import Snapshots
 
 CLONE_NEWNET = 0x40000000
 SOS_COMMANDS = (

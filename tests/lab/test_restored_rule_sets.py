@@ -12,13 +12,15 @@ import pytest
 from multicast_harness._internal.engine.netns.hosts.commands import find_tool, run_commands
 from multicast_harness._internal.engine.netns.linux.namespaces import create_namespace, inside
 from multicast_harness._internal.engine.netns.linux.userns import has_capabilities
+from multicast_harness._internal.engine.netns.replica.paths import Path
 from multicast_harness._internal.ingest.bundles import Member
-from multicast_harness._internal.ingest.kernel_state.documents import (
+from multicast_harness._internal.site.linux_commands import command
+from multicast_harness._internal.workflows.replica.kernel_state.documents import (
     document_suspects,
     drop_rejected,
     read_documents,
 )
-from multicast_harness._internal.site.kernel_state import Interface, Path, command
+from multicast_harness._internal.workflows.replica.kernel_state.model import Interface
 
 TOOLS = ("ip", "nft", "iptables-nft", "ebtables-nft")
 pytestmark = [

@@ -17,14 +17,14 @@ from multicast_harness._internal.reporting.case import (
     CaseSource,
     Check,
     FixStep,
-    MembershipSpan,
     Quote,
     Reproduction,
     ReproductionStatus,
-    Summary,
 )
 from multicast_harness._internal.reporting.html.case_page import case_page
 from multicast_harness._internal.reporting.html.local_paths import make_path_shortener
+from multicast_harness._internal.reporting.summary import Summary
+from multicast_harness._internal.reporting.timeline.spans import MembershipSpan
 from selenium.webdriver import ActionChains, Keys
 from selenium.webdriver.common.by import By
 

@@ -10,7 +10,6 @@ from pathlib import Path
 import pytest
 from multicast_harness._internal.engine.runner.predict import predict
 from multicast_harness._internal.plan.build import build
-from multicast_harness._internal.reporting.case import MembershipSpan
 from multicast_harness._internal.reporting.diagram.layout import lay_out
 from multicast_harness._internal.reporting.html.assumptions import for_customer
 from multicast_harness._internal.reporting.html.chart import Axis, membership_section
@@ -20,6 +19,7 @@ from multicast_harness._internal.reporting.html.picture import lay_out_for_custo
 from multicast_harness._internal.reporting.html.report import render_run_page
 from multicast_harness._internal.reporting.timeline.builder import build_timeline
 from multicast_harness._internal.reporting.timeline.sentences import join_sentences, without_internal_notes
+from multicast_harness._internal.reporting.timeline.spans import MembershipSpan
 from multicast_harness._internal.scenario.loader import load
 
 pytestmark = pytest.mark.xdist_group("browser")

@@ -372,7 +372,7 @@ RENAMED_SINCE_E6DBEE6: dict[str, dict[str, str]] = {
         "begin": "run_tool",
         "failed": "report_os_error",
     },
-    "diagnostics.tools.streams": {"forgetful": "best_effort_stream"},
+    "streams": {"forgetful": "best_effort_stream"},
     "engine.batch.cache": {"Cache.keep": "store", "MOST_BYTES": "MAX_BYTES", "PATIENCE_S": "CACHE_AFTER_S"},
     "engine.batch.coordinator": {"Campaign": "Batch", "PlanOf": "PlanFactory"},
     "engine.batch.processes": {"PATIENCE_S": "PARALLEL_AFTER_S", "in_turn": "in_index_order"},
@@ -693,7 +693,7 @@ RENAMED_SINCE_E6DBEE6: dict[str, dict[str, str]] = {
     "ingest.outputs.probes.listen_summary": {"SHAPES": "FORMATS"},
     "ingest.outputs.probes.omping_boundaries": {"beginnings": "find_output_starts"},
     "ingest.outputs.probes.ping": {"SHAPES": "FORMATS"},
-    "ingest.outputs.probes.probe_lines": {
+    "net.protocols.probes.output_lines": {
         "AnswerRead": "ParsedReply",
         "FiguresRead": "ParsedStatistics",
         "Joined": "JoinEvent",

@@ -6,7 +6,7 @@ from ipaddress import ip_address
 import pytest
 from multicast_harness._internal.ingest.bundles import open_inputs
 from multicast_harness._internal.ingest.bundles.limits import InputFileError
-from multicast_harness._internal.ingest.kernel_state.hosts import Snapshots
+from multicast_harness._internal.workflows.replica.kernel_state.hosts import Snapshots
 
 UP = "BROADCAST,MULTICAST,UP,LOWER_UP"
 PORT = "bridge_slave state forwarding priority 32 cost 2 learning on isolated off"

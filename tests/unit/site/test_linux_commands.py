@@ -1,8 +1,7 @@
 """Tests of the validator for native commands. No command is executed."""
 
 import pytest
-from multicast_harness._internal.site.kernel_state import LinuxCommand
-from multicast_harness._internal.site.linux_commands import parse_command
+from multicast_harness._internal.site.linux_commands import LinuxCommand, parse_command
 
 ALLOWED = """
 ip link add name bond0 type bond mode active-backup

@@ -17,8 +17,8 @@ from types import TracebackType
 import click
 
 import multicast_harness
+from multicast_harness._internal import streams
 from multicast_harness._internal.cli.shared.command_group import SuggestingGroup
-from multicast_harness._internal.diagnostics.tools import streams
 from multicast_harness._internal.diagnostics.tools.__main__ import TOOLS
 from multicast_harness._internal.errors import ExitCode, HarnessError, HostError
 from multicast_harness._internal.terminal import fit_terminal

@@ -13,7 +13,16 @@ PARTS = ("diagnostics", "net", "site")
 
 These packages depend only on the standard library, as enforced by the import contract.
 """
-_MODULES = ("__init__.py", "assumptions.py", "errors.py", "files.py", "secrets", "terminal.py", "text.py")
+_MODULES = (
+    "__init__.py",
+    "assumptions.py",
+    "errors.py",
+    "files.py",
+    "secrets",
+    "streams.py",
+    "terminal.py",
+    "text.py",
+)
 _MAIN = """\
 import sys
 

@@ -12,18 +12,11 @@ from typing import TYPE_CHECKING
 
 from multicast_harness._internal.assumptions import Assumption
 from multicast_harness._internal.errors import ExitCode
+from multicast_harness._internal.reporting.summary import Summary
+from multicast_harness._internal.reporting.timeline.spans import MembershipSpan
 
 if TYPE_CHECKING:
     from multicast_harness._internal.plan.types.model import Plan
-
-
-@dataclass(frozen=True, slots=True, kw_only=True)
-class Summary:
-    """The opening sentences of a report: the impact, the cause and the action."""
-
-    impact: str
-    cause: str
-    action: str
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -91,21 +84,6 @@ class CaseEvent:
     location: str = ""
     is_current: bool = False
     """Whether the event occurred during the incidents that were diagnosed."""
-
-
-@dataclass(frozen=True, slots=True, kw_only=True)
-class MembershipSpan:
-    """A period in which one node's view of the membership and of quorum did not change.
-
-    ``members`` is empty and ``is_quorate`` is None if the logs do not show them.
-    """
-
-    host: str
-    start_s: float
-    end_s: float
-    members: tuple[str, ...] = ()
-    is_quorate: bool | None = None
-    is_running: bool = True
 
 
 class ReproductionStatus(StrEnum):

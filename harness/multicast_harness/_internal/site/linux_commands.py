@@ -10,9 +10,11 @@ from __future__ import annotations
 import re
 import shlex
 from collections.abc import Sequence
+from dataclasses import dataclass
 from itertools import pairwise
 
-from multicast_harness._internal.site.kernel_state import LinuxCommand
+HANDLE = "HANDLE"
+"""In an undo command, the placeholder for the handle that nft printed when it added a rule."""
 
 _XTABLES = re.compile(r"(?P<family>ip|ip6|eb|arp)tables(?:-nft|-legacy)?(?P<mode>-restore|-save)?")
 _SHELL_OPERATOR = re.compile(r"\|\|?|&&?|;|[12]?>.*|<.*")
@@ -67,6 +69,22 @@ _IPSET_OPTION = re.compile(r"-[!qnostNADXFRLSEWT]|--?(?:exist|quiet|name|output|
 _IPSET_FILE_OPTION = re.compile(r'(?<![^\s"])-["\\-]*f["\\ile]*(?!\S)')
 MAX_LINE_BYTES = 1000
 """The restore tools read lines into fixed buffers, and would take the rest of a longer line for a command."""
+
+
+@dataclass(frozen=True, slots=True)
+class LinuxCommand:
+    """A command that changes a network namespace, and its standard input. It is never run by a shell."""
+
+    argv: tuple[str, ...]
+    input: str = ""
+
+    def __str__(self) -> str:
+        return shlex.join(self.argv)
+
+
+def command(*words: object) -> LinuxCommand:
+    """Return a command whose arguments are the given values, converted to strings."""
+    return LinuxCommand(tuple(map(str, words)))
 
 
 def parse_command(text: str, input: str = "") -> LinuxCommand:  # noqa: A002  the name of the field

@@ -18,7 +18,7 @@ from multicast_harness._internal.engine.common.probe_programs import programs_of
 from multicast_harness._internal.engine.common.probe_records import ToolRecords
 from multicast_harness._internal.engine.netns.workloads.installed_programs import scheduled_command_line
 from multicast_harness._internal.engine.netns.workloads.probe_output import ToolOutput
-from multicast_harness._internal.ingest.outputs.probes.probe_lines import ParsedReply
+from multicast_harness._internal.net.protocols.probes.output_lines import ParsedReply
 from multicast_harness._internal.net.protocols.probes.program import Join, RequestSentToAll
 from multicast_harness._internal.net.protocols.quorum.service import QuorumChanged
 from multicast_harness._internal.net.protocols.totem.effects import GatherReason

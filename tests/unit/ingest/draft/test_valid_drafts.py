@@ -6,8 +6,8 @@ from pathlib import Path
 
 import pytest
 from multicast_harness._internal.cli import execute
-from multicast_harness._internal.ingest.draft.cluster_text import without_secrets
 from multicast_harness._internal.scenario.cluster_config.read import read as read_cluster
+from multicast_harness._internal.scenario.cluster_config.redaction import without_secrets
 from multicast_harness._internal.scenario.source import read, to_data
 
 from tests.unit.ingest.draft.conftest import CLUSTER

@@ -4,9 +4,9 @@ from pathlib import Path
 
 import pytest
 from multicast_harness._internal.errors import ScenarioError
-from multicast_harness._internal.ingest.draft.cluster_text import without_secrets
 from multicast_harness._internal.scenario.cluster_config.corosync_safety import unsafe_lines
 from multicast_harness._internal.scenario.cluster_config.read import read
+from multicast_harness._internal.scenario.cluster_config.redaction import without_secrets
 
 
 def nested(key, value):

@@ -2,7 +2,7 @@
 
 import pytest
 from multicast_harness._internal.ingest.bundles import open_inputs
-from multicast_harness._internal.ingest.kernel_state.hosts import Snapshots
+from multicast_harness._internal.workflows.replica.kernel_state.hosts import Snapshots
 
 from tests.sosreports import write_sosreport
 

@@ -5,18 +5,18 @@ from ipaddress import ip_address
 from itertools import permutations
 
 from multicast_harness._internal.engine.netns.replica.daemon_logs import CorosyncCheck
+from multicast_harness._internal.engine.netns.replica.paths import Path
 from multicast_harness._internal.engine.netns.replica.trial import Observation
-from multicast_harness._internal.site.kernel_state import (
+from multicast_harness._internal.site.linux_commands import command
+from multicast_harness._internal.workflows.replica.application import Application
+from multicast_harness._internal.workflows.replica.experiments import Experiments
+from multicast_harness._internal.workflows.replica.kernel_state.model import (
     Change,
     HostState,
-    Path,
     StateClass,
     Step,
     Suspect,
-    command,
 )
-from multicast_harness._internal.workflows.replica.application import Application
-from multicast_harness._internal.workflows.replica.experiments import Experiments
 from multicast_harness._internal.workflows.replica.replica import Replica
 from multicast_harness._internal.workflows.replica.wiring import wire
 

@@ -3,8 +3,8 @@
 from ipaddress import ip_address, ip_interface
 
 import pytest
-from multicast_harness._internal.site.kernel_state import HostState, Interface
 from multicast_harness._internal.workflows.replica.application import COROSYNC_CONF, corosync_application
+from multicast_harness._internal.workflows.replica.kernel_state.model import HostState, Interface
 from multicast_harness._internal.workflows.replica.wiring import wire
 
 

@@ -2,8 +2,8 @@
 
 import pytest
 from multicast_harness._internal.ingest.bundles import open_inputs
-from multicast_harness._internal.ingest.kernel_state.hosts import Snapshots
 from multicast_harness._internal.workflows.replica.application import COROSYNC_CONF, corosync_application
+from multicast_harness._internal.workflows.replica.kernel_state.hosts import Snapshots
 from multicast_harness._internal.workflows.replica.wiring import wire
 
 from tests.sosreports import RULES, write_sosreport

@@ -8,7 +8,7 @@ from __future__ import annotations
 import sys
 from importlib import import_module
 
-from multicast_harness._internal.diagnostics.tools import streams
+from multicast_harness._internal import streams
 from multicast_harness._internal.errors import ExitCode, HostError
 
 TOOLS = {

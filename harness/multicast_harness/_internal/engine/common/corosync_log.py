@@ -12,7 +12,7 @@ from dataclasses import dataclass
 from ipaddress import ip_address
 
 from multicast_harness._internal.engine.common.corosync_config import configuration as configuration  # noqa: PLC0414  re-exported
-from multicast_harness._internal.ingest.outputs.probes.probe_lines import OmpingParser, ProbeEvent
+from multicast_harness._internal.net.protocols.probes.output_lines import OmpingParser, ProbeEvent
 from multicast_harness._internal.net.protocols.probes.program import Event, Join, RequestSentToAll
 from multicast_harness._internal.net.protocols.quorum.service import QuorumChanged
 from multicast_harness._internal.net.protocols.totem.effects import GatherReason

@@ -12,7 +12,7 @@ from enum import Enum
 from typing import Any, Protocol
 
 from multicast_harness._internal.engine.common.event_records import COMMON, RecordConverter
-from multicast_harness._internal.ingest.outputs.probes.probe_lines import ProbeEvent
+from multicast_harness._internal.net.protocols.probes.output_lines import ProbeEvent
 from multicast_harness._internal.net.protocols.probes.program import Event, Program
 from multicast_harness._internal.net.wire.membership import Address
 from multicast_harness._internal.plan.types.model import Plan, PlanHost

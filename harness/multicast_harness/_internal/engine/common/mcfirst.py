@@ -12,8 +12,8 @@ from multicast_harness._internal.engine.common.host_programs import (
     ToolKind,
     address_of,
 )
-from multicast_harness._internal.ingest.outputs.probes.probe_lines import McFirstParser
 from multicast_harness._internal.net.protocols.probes.mcfirst import McFirst, McFirstConfig
+from multicast_harness._internal.net.protocols.probes.output_lines import McFirstParser
 from multicast_harness._internal.plan.types.model import Plan, PlanHost
 from multicast_harness._internal.plan.workloads.mcfirst import PlanMcfirst
 

@@ -12,13 +12,13 @@ from multicast_harness._internal.engine.common.host_programs import (
     ToolKind,
     address_of,
 )
-from multicast_harness._internal.ingest.outputs.probes.probe_lines import OmpingParser
 from multicast_harness._internal.net.protocols.probes.omping import (
     Omping,
     OmpingConfig,
     Peer,
     TransportMethod,
 )
+from multicast_harness._internal.net.protocols.probes.output_lines import OmpingParser
 from multicast_harness._internal.plan.types.model import Plan, PlanHost
 from multicast_harness._internal.plan.workloads.omping import PlanOmping
 

@@ -16,7 +16,7 @@ from multicast_harness._internal.engine.common.host_programs import (
     ToolKind,
     address_of,
 )
-from multicast_harness._internal.ingest.outputs.probes.probe_lines import SsmpingParser
+from multicast_harness._internal.net.protocols.probes.output_lines import SsmpingParser
 from multicast_harness._internal.net.protocols.probes.ssmping import (
     SsmpingClient,
     SsmpingConfig,

@@ -125,6 +125,6 @@ def _redacted_configuration(value: str) -> str:
     """Return a cluster configuration without its secrets. Any other text is returned unchanged."""
     if _CONFIGURATION.search(value) is None:
         return value
-    from multicast_harness._internal.ingest.draft.cluster_text import without_secrets  # noqa: PLC0415  rarely needed
+    from multicast_harness._internal.scenario.cluster_config.redaction import without_secrets  # noqa: PLC0415  rarely needed
 
     return f"{without_secrets(value) or HIDDEN}\n"

@@ -25,7 +25,7 @@ from contextlib import suppress
 from pathlib import Path
 from typing import NoReturn
 
-from multicast_harness._internal.diagnostics.tools import streams
+from multicast_harness._internal import streams
 from multicast_harness._internal.engine.child_process import fork
 from multicast_harness._internal.engine.common.base import Backend
 from multicast_harness._internal.engine.runner.detach import outlive_parent as outlive_parent  # noqa: PLC0414  re-exported

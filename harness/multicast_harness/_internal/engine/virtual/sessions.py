@@ -20,7 +20,7 @@ from collections.abc import Iterable, Mapping
 from contextlib import closing, suppress
 from typing import NoReturn
 
-from multicast_harness._internal.diagnostics.tools import streams
+from multicast_harness._internal import streams
 from multicast_harness._internal.engine.control import addresses, local_exec, messages
 from multicast_harness._internal.engine.control.frames import (
     CHUNK,

@@ -7,7 +7,6 @@ import re
 from collections.abc import Iterable, Iterator, Mapping
 
 from multicast_harness._internal.ingest.draft.bonds import _HASHING_MODES
-from multicast_harness._internal.ingest.draft.cluster_text import without_secrets
 from multicast_harness._internal.ingest.draft.model import (
     Draft,
     DraftLink,
@@ -15,6 +14,7 @@ from multicast_harness._internal.ingest.draft.model import (
     DraftSwitch,
     ScenarioValue,
 )
+from multicast_harness._internal.scenario.cluster_config.redaction import without_secrets
 from multicast_harness._internal.site.names import join_names
 
 _PLAIN = re.compile(r"[A-Za-z0-9_./][A-Za-z0-9_./:@+-]*(?:(?<!:) [A-Za-z0-9_./(][A-Za-z0-9_./:@()-]*)*(?<!:)")

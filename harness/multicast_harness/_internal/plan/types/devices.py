@@ -18,7 +18,7 @@ from multicast_harness._internal.plan.types.filters import SwitchFilter
 from multicast_harness._internal.plan.types.impairment import Impairment
 from multicast_harness._internal.plan.types.optional import optional
 from multicast_harness._internal.scenario.profiles import DataPlane
-from multicast_harness._internal.site.kernel_state import LinuxCommand
+from multicast_harness._internal.site.linux_commands import LinuxCommand
 
 _LINK_SCOPE = 2
 """The link-local scope value of IPv6 multicast addresses (RFC 4291 section 2.7)."""

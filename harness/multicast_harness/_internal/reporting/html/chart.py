@@ -12,8 +12,7 @@ from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import dataclass, replace
 from itertools import groupby
 
-from multicast_harness._internal.reporting.case import MembershipSpan
-from multicast_harness._internal.reporting.timeline.spans import merge_spans
+from multicast_harness._internal.reporting.timeline.spans import MembershipSpan, merge_spans
 from multicast_harness._internal.reporting.timeline.summary import _by_number, format_names
 
 _MAX_NODE_TRACKS = 24

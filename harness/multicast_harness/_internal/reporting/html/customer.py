@@ -12,7 +12,6 @@ from dataclasses import dataclass, field, replace
 from functools import partial
 
 from multicast_harness._internal.analysis.explanation.model import HopKind
-from multicast_harness._internal.reporting.case import Summary
 from multicast_harness._internal.reporting.diagram.model import Diagram, Highlight, HighlightKind
 from multicast_harness._internal.reporting.diagram.svg import STYLE
 from multicast_harness._internal.reporting.html.chart import Section
@@ -20,6 +19,7 @@ from multicast_harness._internal.reporting.html.path_highlight import locate_los
 from multicast_harness._internal.reporting.html.picture import MarkedPicture, boxes_of, mark_picture
 from multicast_harness._internal.reporting.html.templating import render_template
 from multicast_harness._internal.reporting.html.timeline import Timeline, timeline_of
+from multicast_harness._internal.reporting.summary import Summary
 from multicast_harness._internal.reporting.timeline.model import LaneKind, RunTimeline
 from multicast_harness._internal.reporting.timeline.opening import FIND_FIX, summary_of
 from multicast_harness._internal.reporting.timeline.sentences import as_sentence, without_internal_notes

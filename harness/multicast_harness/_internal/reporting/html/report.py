@@ -20,7 +20,6 @@ from multicast_harness._internal.engine.runner.predict import predict
 from multicast_harness._internal.engine.runner.stored_runs import StoredRun, load
 from multicast_harness._internal.errors import ScenarioError
 from multicast_harness._internal.plan.types.model import Plan
-from multicast_harness._internal.reporting.case import Summary
 from multicast_harness._internal.reporting.diagram.layout import lay_out
 from multicast_harness._internal.reporting.diagram.model import Diagram
 from multicast_harness._internal.reporting.diagram.svg import STYLE, svg
@@ -34,6 +33,7 @@ from multicast_harness._internal.reporting.html.playback_data import playback_da
 from multicast_harness._internal.reporting.html.templating import render_template
 from multicast_harness._internal.reporting.html.timeline import timeline_of
 from multicast_harness._internal.reporting.results import Result
+from multicast_harness._internal.reporting.summary import Summary
 from multicast_harness._internal.reporting.timeline.builder import build_timeline
 from multicast_harness._internal.reporting.timeline.model import RunTimeline
 from multicast_harness._internal.reporting.timeline.opening import FIND_FIX

@@ -8,7 +8,7 @@ from multicast_harness._internal.analysis.observations.history import History
 from multicast_harness._internal.analysis.verdicts.model import Status, Verdict
 from multicast_harness._internal.engine.model.limits import refusals
 from multicast_harness._internal.plan.types.model import Plan
-from multicast_harness._internal.reporting.case import Summary
+from multicast_harness._internal.reporting.summary import Summary
 from multicast_harness._internal.reporting.timeline.model import RunTimeline
 from multicast_harness._internal.reporting.timeline.sentences import as_sentence, join_sentences
 from multicast_harness._internal.reporting.timeline.summary import proven_cause

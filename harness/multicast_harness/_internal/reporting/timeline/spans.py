@@ -1,11 +1,24 @@
-"""Merge the periods in which a node's membership and quorum do not change."""
+"""The periods in which a node's membership and quorum do not change."""
 
 from __future__ import annotations
 
 from collections.abc import Iterable
-from dataclasses import replace
+from dataclasses import dataclass, replace
 
-from multicast_harness._internal.reporting.case import MembershipSpan
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class MembershipSpan:
+    """A period in which one node's view of the membership and of quorum did not change.
+
+    ``members`` is empty and ``is_quorate`` is None if the logs do not show them.
+    """
+
+    host: str
+    start_s: float
+    end_s: float
+    members: tuple[str, ...] = ()
+    is_quorate: bool | None = None
+    is_running: bool = True
 
 
 def merge_spans(spans: Iterable[MembershipSpan]) -> list[MembershipSpan]:

@@ -24,10 +24,10 @@ from multicast_harness._internal.reporting.case import (
     CaseReport,
     CaseSource,
     Check,
-    MembershipSpan,
     Quote,
     Reproduction,
 )
+from multicast_harness._internal.reporting.timeline.spans import MembershipSpan
 from multicast_harness._internal.secrets import HIDDEN
 from multicast_harness._internal.workflows.case.reading import Reading
 from multicast_harness._internal.workflows.case.summary import summarize

@@ -28,7 +28,7 @@ from multicast_harness._internal.workflows.valid_draft import (
 )
 
 if TYPE_CHECKING:
-    from multicast_harness._internal.workflows.case.replication import Replication
+    from multicast_harness._internal.workflows.case.replica.replication import Replication
 
 _NO_FLOWS = "the model does not simulate the flows of other applications"
 
@@ -80,7 +80,7 @@ class Case:
         """
         fix, replication = self.report.fix, self.replication
         if fix is not None and fix.tested_in == "replica" and replication and replication.investigation:
-            from multicast_harness._internal.workflows.case.replica_scenario import replica_scenario_text  # noqa: PLC0415  loads the lab code
+            from multicast_harness._internal.workflows.case.replica.scenario import replica_scenario_text  # noqa: PLC0415  loads the lab code
 
             return replica_scenario_text(replication.investigation, self.report)
         return regression_text(self.simulation, self.report)
@@ -114,14 +114,14 @@ def diagnose_site(site: Site, *, within_s: float, on_progress: OnProgress, lab: 
     fix = recommend_fix(reading, simulation)
     replication = None
     if material.inputs.snapshots and (fix is None or not fix.is_verified or fix.remaining):
-        from multicast_harness._internal.workflows.case.replication import replicate  # noqa: PLC0415  loads the lab code
+        from multicast_harness._internal.workflows.case.replica.replication import replicate  # noqa: PLC0415  loads the lab code
 
         replication = replicate(reading, observed, on_progress, lab=lab)
     if replication is not None:
         reading = replication.with_causes(reading)
         fix = replication.fix(reading) or fix
     elif lab and material.inputs.snapshots and reading.exit_code is ExitCode.UNVERIFIED:
-        from multicast_harness._internal.workflows.case.replica_clearance import evaluate_rules  # noqa: PLC0415  loads the lab code
+        from multicast_harness._internal.workflows.case.replica.clearance import evaluate_rules  # noqa: PLC0415  loads the lab code
 
         reading, replication = evaluate_rules(reading, on_progress)
     report = build_report(reading, index.timeline, observed, simulation.reproduction, fix)

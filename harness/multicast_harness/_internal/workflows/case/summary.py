@@ -14,7 +14,8 @@ from multicast_harness._internal.diagnostics.diagnosis.incidents.types import Ti
 from multicast_harness._internal.diagnostics.diagnosis.ranking import cited_facts, is_strong
 from multicast_harness._internal.diagnostics.diagnosis.topics.pacemaker.resource_findings import states_reason
 from multicast_harness._internal.errors import ExitCode
-from multicast_harness._internal.reporting.case import CaseFix, Summary
+from multicast_harness._internal.reporting.case import CaseFix
+from multicast_harness._internal.reporting.summary import Summary
 from multicast_harness._internal.workflows.case.reading import Reading
 from multicast_harness._internal.workflows.case.symptom import Symptom
 

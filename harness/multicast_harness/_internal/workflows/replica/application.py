@@ -12,13 +12,14 @@ from itertools import product
 from pathlib import Path as FilePath
 
 from multicast_harness._internal.engine.netns.replica.daemon_logs import CorosyncCheck, DaemonCheck
+from multicast_harness._internal.engine.netns.replica.paths import Path
 from multicast_harness._internal.errors import ScenarioError
 from multicast_harness._internal.net.protocols.totem.group import group_of
 from multicast_harness._internal.net.wire.membership import Address
 from multicast_harness._internal.scenario.cluster_config.read import read
 from multicast_harness._internal.scenario.fields import NAME
 from multicast_harness._internal.site.cluster import ClusterConfig, ClusterNode, Transport
-from multicast_harness._internal.site.kernel_state import HostState, Path
+from multicast_harness._internal.workflows.replica.kernel_state.model import HostState
 from multicast_harness._internal.workflows.replica.wiring import owners_of, stack_of
 
 COROSYNC_CONF = "/etc/corosync/corosync.conf"

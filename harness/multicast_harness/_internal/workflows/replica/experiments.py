@@ -7,8 +7,9 @@ from collections.abc import Callable, Iterable, Sequence
 from dataclasses import dataclass, field
 from itertools import zip_longest
 
+from multicast_harness._internal.engine.netns.replica.paths import Path
 from multicast_harness._internal.engine.netns.replica.trial import Observation
-from multicast_harness._internal.site.kernel_state import Change, Path, StateClass, Suspect
+from multicast_harness._internal.workflows.replica.kernel_state.model import Change, StateClass, Suspect
 from multicast_harness._internal.workflows.replica.replica import HostChange, Replica
 from multicast_harness._internal.workflows.replica.search import smallest_set, without_redundant
 

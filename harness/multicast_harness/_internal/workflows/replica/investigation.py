@@ -10,10 +10,10 @@ from multicast_harness._internal.assumptions import Assumption, AssumptionCode
 from multicast_harness._internal.engine.runner import backends
 from multicast_harness._internal.errors import HarnessError
 from multicast_harness._internal.ingest.bundles import Inputs
-from multicast_harness._internal.ingest.kernel_state.hosts import Snapshots
-from multicast_harness._internal.site.kernel_state import HostState
 from multicast_harness._internal.workflows.replica.application import Application
 from multicast_harness._internal.workflows.replica.experiments import Experiments, Findings
+from multicast_harness._internal.workflows.replica.kernel_state.hosts import Snapshots
+from multicast_harness._internal.workflows.replica.kernel_state.model import HostState
 from multicast_harness._internal.workflows.replica.replica import Replica
 from multicast_harness._internal.workflows.replica.trial_lab import StalledError, TrialLab
 from multicast_harness._internal.workflows.replica.wiring import querier_addresses, wire

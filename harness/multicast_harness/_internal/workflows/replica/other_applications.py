@@ -10,10 +10,11 @@ from itertools import permutations
 
 from multicast_harness._internal.diagnostics.diagnosis.fact_types.traffic import VrrpInUse
 from multicast_harness._internal.engine.netns.replica.daemon_logs import KeepalivedCheck
+from multicast_harness._internal.engine.netns.replica.paths import Path
 from multicast_harness._internal.net.wire.membership import Address
 from multicast_harness._internal.site.flows import Flow
-from multicast_harness._internal.site.kernel_state import HostState, Path
 from multicast_harness._internal.workflows.replica.application import Application
+from multicast_harness._internal.workflows.replica.kernel_state.model import HostState
 
 _KEEPALIVED_CONF = "/etc/keepalived/keepalived.conf"
 _INSTANCE = re.compile(r"vrrp_instance\s+(\S+)((?:(?!vrrp_instance\s).)*)", re.DOTALL)

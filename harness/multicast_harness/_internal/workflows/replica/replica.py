@@ -8,11 +8,13 @@ from itertools import count
 
 from multicast_harness._internal.assumptions import AssumptionCode
 from multicast_harness._internal.engine.netns.hosts.commands import find_tool
+from multicast_harness._internal.engine.netns.replica.paths import Path
 from multicast_harness._internal.engine.netns.replica.trial import Observation, Stage, Trial, TrialHost
-from multicast_harness._internal.ingest.kernel_state.documents import drop_rejected
 from multicast_harness._internal.net.wire.membership import Address
-from multicast_harness._internal.site.kernel_state import Change, HostState, LinuxCommand, Path, Step, command
+from multicast_harness._internal.site.linux_commands import LinuxCommand, command
 from multicast_harness._internal.workflows.replica.application import Application
+from multicast_harness._internal.workflows.replica.kernel_state.documents import drop_rejected
+from multicast_harness._internal.workflows.replica.kernel_state.model import Change, HostState, Step
 from multicast_harness._internal.workflows.replica.wiring import (
     MEMBERSHIP_S,
     Wiring,

@@ -8,9 +8,11 @@ from ipaddress import IPv6Address
 
 from networkx.utils import UnionFind
 
+from multicast_harness._internal.engine.netns.replica.paths import Path
 from multicast_harness._internal.engine.netns.replica.trial import Adapter, TrialHost
 from multicast_harness._internal.net.wire.membership import Address
-from multicast_harness._internal.site.kernel_state import HostState, Interface, LinuxCommand, Path, command
+from multicast_harness._internal.site.linux_commands import LinuxCommand, command
+from multicast_harness._internal.workflows.replica.kernel_state.model import HostState, Interface
 
 ROUTER = "stand-in-router"
 QUERY_S, RESPONSE_S, MEMBERSHIP_S = 0.3, 0.1, 0.9

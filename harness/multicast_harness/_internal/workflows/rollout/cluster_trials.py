@@ -19,12 +19,12 @@ from multicast_harness._internal.analysis.verdicts.availability import Availabil
 from multicast_harness._internal.analysis.verdicts.fencing import assess_cluster
 from multicast_harness._internal.analysis.verdicts.outages import STALL_S
 from multicast_harness._internal.engine.runner.predict import Prediction
-from multicast_harness._internal.ingest.draft.cluster_text import without_secrets
 from multicast_harness._internal.ingest.draft.model import Draft
 from multicast_harness._internal.ingest.draft.text import network_text
 from multicast_harness._internal.plan.build import build
 from multicast_harness._internal.plan.types.model import Plan
 from multicast_harness._internal.plan.workloads.corosync import PlanCorosync
+from multicast_harness._internal.scenario.cluster_config.redaction import without_secrets
 from multicast_harness._internal.site.cluster import ClusterConfig, Transport
 from multicast_harness._internal.workflows.trial import trial_scenario
 

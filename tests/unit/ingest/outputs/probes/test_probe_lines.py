@@ -5,7 +5,7 @@ from pathlib import Path
 import pytest
 from hypothesis import given
 from hypothesis import strategies as st
-from multicast_harness._internal.ingest.outputs.probes.probe_lines import (
+from multicast_harness._internal.net.protocols.probes.output_lines import (
     JoinEvent,
     McFirstParser,
     McFirstStatistics,

@@ -19,8 +19,7 @@ from pathlib import Path
 from multicast_harness._internal.engine.netns.linux.tools import PATH
 from multicast_harness._internal.errors import LabError
 from multicast_harness._internal.net.sockets.system_calls import memfd_create
-from multicast_harness._internal.site.kernel_state import LinuxCommand
-from multicast_harness._internal.site.linux_commands import sysctl_path
+from multicast_harness._internal.site.linux_commands import LinuxCommand, sysctl_path
 
 LIMIT_S = 10.0
 """The time limit, in seconds, for one process. A command normally takes a few milliseconds."""

@@ -16,8 +16,7 @@ from multicast_harness._internal.engine.netns.hosts.rule_errors import parse_err
 from multicast_harness._internal.engine.netns.linux.userns import isolate
 from multicast_harness._internal.errors import HostError, LabError
 from multicast_harness._internal.site.firewall import count_open_braces
-from multicast_harness._internal.site.kernel_state import LinuxCommand
-from multicast_harness._internal.site.linux_commands import check_command
+from multicast_harness._internal.site.linux_commands import LinuxCommand, check_command
 from multicast_harness._internal.site.rule_files import LoadError, Requirement, RuleFile
 
 MAX_ATTEMPTS = 200

@@ -16,7 +16,7 @@ from multicast_harness._internal.net.wire.membership import Address
 from multicast_harness._internal.plan.topology.next_hops import NextHops, Routes
 from multicast_harness._internal.plan.types.model import Cast, Plan, PlanHost
 from multicast_harness._internal.plan.types.tools import PlanTool
-from multicast_harness._internal.site.kernel_state import LinuxCommand, command
+from multicast_harness._internal.site.linux_commands import LinuxCommand, command
 
 
 class StaticNeighbours:

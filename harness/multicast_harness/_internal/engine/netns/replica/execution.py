@@ -21,7 +21,7 @@ from multicast_harness._internal.engine.netns.replica.probes import Probes
 from multicast_harness._internal.engine.netns.replica.trial import Observation, Trial
 from multicast_harness._internal.errors import LabError
 from multicast_harness._internal.net.sockets.loop import Loop
-from multicast_harness._internal.site.kernel_state import HANDLE, LinuxCommand, command
+from multicast_harness._internal.site.linux_commands import HANDLE, LinuxCommand, command
 
 _PRINTED_HANDLE = re.compile(r"^(?:insert|add) rule .*# handle (\d+)$", re.MULTILINE)
 _SWITCH_MTU = 65535

@@ -11,8 +11,8 @@ from ipaddress import IPv4Address, IPv6Address, ip_address
 
 from multicast_harness._internal.engine.netns.linux.interfaces import find_address
 from multicast_harness._internal.engine.netns.linux.namespaces import inside
+from multicast_harness._internal.engine.netns.replica.paths import Path
 from multicast_harness._internal.net.sockets.loop import Loop
-from multicast_harness._internal.site.kernel_state import Path
 
 _Address = IPv4Address | IPv6Address
 _INTERVAL_S = 0.1

@@ -6,7 +6,8 @@ from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field
 
 from multicast_harness._internal.engine.netns.replica.daemon_logs import DaemonCheck, DaemonState
-from multicast_harness._internal.site.kernel_state import LinuxCommand, Path
+from multicast_harness._internal.engine.netns.replica.paths import Path
+from multicast_harness._internal.site.linux_commands import LinuxCommand
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)

@@ -13,7 +13,7 @@ from ipaddress import ip_address
 from typing import assert_never
 
 from multicast_harness._internal.engine.common.probe_programs import installed_program
-from multicast_harness._internal.ingest.outputs.probes.probe_lines import (
+from multicast_harness._internal.net.protocols.probes.output_lines import (
     JoinEvent,
     McFirstStatistics,
     NoResponse,

@@ -12,7 +12,6 @@ from collections.abc import Collection, Iterator, Mapping, Sequence
 from typing import Any
 
 from multicast_harness._internal.assumptions import Assumption, AssumptionCode
-from multicast_harness._internal.ingest.draft.cluster_text import without_secrets
 from multicast_harness._internal.ingest.draft.firewall.rule_texts import UNSUPPORTED_RULE
 from multicast_harness._internal.ingest.draft.model import Draft, DraftLink, DraftNode, DraftSwitch
 from multicast_harness._internal.ingest.draft.reimport.yaml_edit import normalized
@@ -23,6 +22,7 @@ from multicast_harness._internal.ingest.draft.text import (
     _link_data,
     _node_data,
 )
+from multicast_harness._internal.scenario.cluster_config.redaction import without_secrets
 
 Data = Mapping[str, Any]
 _FORMER_UNSUPPORTED_RULE = "# not known here:"

@@ -29,7 +29,7 @@ from multicast_harness._internal.ingest.outputs.base.output_format import (
 )
 from multicast_harness._internal.ingest.outputs.base.text import Line
 from multicast_harness._internal.ingest.outputs.probes.omping_boundaries import find_output_starts
-from multicast_harness._internal.ingest.outputs.probes.probe_lines import (
+from multicast_harness._internal.net.protocols.probes.output_lines import (
     JoinEvent,
     McFirstParser,
     McFirstStatistics,

@@ -6,8 +6,10 @@ import re
 from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import dataclass, replace
 
-from multicast_harness._internal.ingest.kernel_state.rule_lines import RuleLine
-from multicast_harness._internal.site.kernel_state import HANDLE, Change, Edit, LinuxCommand, Path, command
+from multicast_harness._internal.engine.netns.replica.paths import Path
+from multicast_harness._internal.site.linux_commands import HANDLE, LinuxCommand, command
+from multicast_harness._internal.workflows.replica.kernel_state.model import Change, Edit
+from multicast_harness._internal.workflows.replica.kernel_state.rule_lines import RuleLine
 
 _INBOUND_HOOKS = frozenset({"ingress", "brouting", "prerouting", "input"})
 _OUTBOUND_HOOKS = frozenset({"output", "postrouting", "egress"})

@@ -30,10 +30,9 @@ from multicast_harness._internal.reporting.case import (
     ReplicaStatus,
 )
 from multicast_harness._internal.site.flows import Flow
-from multicast_harness._internal.site.kernel_state import Change, HostState, Suspect
 from multicast_harness._internal.terminal import replace_unprintable
 from multicast_harness._internal.workflows.case.reading import Reading
-from multicast_harness._internal.workflows.case.replica_symptom import (
+from multicast_harness._internal.workflows.case.replica.symptom import (
     affected_hosts,
     describe_replica,
     matches_cluster,
@@ -45,6 +44,7 @@ from multicast_harness._internal.workflows.replica.investigation import (
     NoReplicaError,
     investigate,
 )
+from multicast_harness._internal.workflows.replica.kernel_state.model import Change, HostState, Suspect
 from multicast_harness._internal.workflows.replica.other_applications import (
     flow_application,
     vrrp_application,

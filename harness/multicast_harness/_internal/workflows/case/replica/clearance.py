@@ -8,13 +8,13 @@ from multicast_harness._internal.assumptions import Assumption, AssumptionCode
 from multicast_harness._internal.diagnostics.diagnosis.facts import Place
 from multicast_harness._internal.diagnostics.diagnosis.findings import join_names
 from multicast_harness._internal.errors import ExitCode, HarnessError
-from multicast_harness._internal.ingest.kernel_state.rule_lines import parse_rule_lines
 from multicast_harness._internal.reporting.case import ReplicaReport, ReplicaStatus
 from multicast_harness._internal.workflows.case.reading import Reading, apply_rules, require_health
-from multicast_harness._internal.workflows.case.replica_symptom import describe_replica
-from multicast_harness._internal.workflows.case.replication import Replication
+from multicast_harness._internal.workflows.case.replica.replication import Replication
+from multicast_harness._internal.workflows.case.replica.symptom import describe_replica
 from multicast_harness._internal.workflows.replica.application import corosync_application
 from multicast_harness._internal.workflows.replica.investigation import investigate
+from multicast_harness._internal.workflows.replica.kernel_state.rule_lines import parse_rule_lines
 from multicast_harness._internal.workflows.replica.replica import Replica
 from multicast_harness._internal.workflows.trial import OnProgress
 

@@ -18,10 +18,10 @@ from multicast_harness._internal.net.wire.membership import Address
 from multicast_harness._internal.plan.build import build_all
 from multicast_harness._internal.reporting.case import CaseReport
 from multicast_harness._internal.scenario.source import Data
-from multicast_harness._internal.site.kernel_state import LinuxCommand
+from multicast_harness._internal.site.linux_commands import LinuxCommand
 from multicast_harness._internal.workflows.audit.reproduction import BlockList, dump_scenario
 from multicast_harness._internal.workflows.case.regression import FAULT, FIX, MARK, NoScenarioError
-from multicast_harness._internal.workflows.case.replica_symptom import describe_replica
+from multicast_harness._internal.workflows.case.replica.symptom import describe_replica
 from multicast_harness._internal.workflows.replica.investigation import Investigation
 from multicast_harness._internal.workflows.replica.replica import Replica
 from multicast_harness._internal.workflows.trial import duration

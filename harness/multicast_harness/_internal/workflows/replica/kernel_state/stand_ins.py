@@ -12,18 +12,18 @@ from collections.abc import Mapping, Sequence
 from dataclasses import replace
 from ipaddress import IPv4Address, IPv6Address, ip_interface, ip_network
 
-from multicast_harness._internal.ingest.kernel_state.comparison import Host
-from multicast_harness._internal.ingest.kernel_state.daemon_files import AUTHKEY, COROSYNC, HOSTS
-from multicast_harness._internal.ingest.kernel_state.link_listing import Address, Link
-from multicast_harness._internal.ingest.kernel_state.links import (
+from multicast_harness._internal.workflows.replica.kernel_state.comparison import Host
+from multicast_harness._internal.workflows.replica.kernel_state.daemon_files import AUTHKEY, COROSYNC, HOSTS
+from multicast_harness._internal.workflows.replica.kernel_state.link_listing import Address, Link
+from multicast_harness._internal.workflows.replica.kernel_state.links import (
     LOOPBACK_MTU,
     activation_steps,
     creation_steps,
     stack,
 )
-from multicast_harness._internal.ingest.kernel_state.listings import Row
-from multicast_harness._internal.ingest.kernel_state.routing import Route, Routing, routing_steps
-from multicast_harness._internal.site.kernel_state import HostState
+from multicast_harness._internal.workflows.replica.kernel_state.listings import Row
+from multicast_harness._internal.workflows.replica.kernel_state.model import HostState
+from multicast_harness._internal.workflows.replica.kernel_state.routing import Route, Routing, routing_steps
 
 _Addresses = Sequence[IPv4Address | IPv6Address]
 _USUAL_PREFIX = {4: 24, 6: 64}

@@ -8,10 +8,16 @@ from ipaddress import IPv6Address
 from itertools import groupby
 
 from multicast_harness._internal.diagnostics.collect.kernel_state import GUEST_INTERFACE
-from multicast_harness._internal.ingest.kernel_state.link_listing import Address, Link
-from multicast_harness._internal.ingest.kernel_state.listings import Option, Recording, defaults, option_words
 from multicast_harness._internal.ingest.outputs.hosts.iproute2.links import ADDRESS_FLAGS
-from multicast_harness._internal.site.kernel_state import LinuxCommand, StateClass, Step, command
+from multicast_harness._internal.site.linux_commands import LinuxCommand, command
+from multicast_harness._internal.workflows.replica.kernel_state.link_listing import Address, Link
+from multicast_harness._internal.workflows.replica.kernel_state.listings import (
+    Option,
+    Recording,
+    defaults,
+    option_words,
+)
+from multicast_harness._internal.workflows.replica.kernel_state.model import StateClass, Step
 
 Links = Mapping[str, Link]
 

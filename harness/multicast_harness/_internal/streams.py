@@ -1,6 +1,6 @@
-"""Set up stdin, stdout and stderr for the probe tools.
+"""Set up stdin, stdout and stderr for commands, worker processes and the probe tools.
 
-The setup ensures that all three streams exist, and that a failure to write a tool's result is reported.
+The setup ensures that all three streams exist, and that a failure to write a result is reported.
 """
 
 from __future__ import annotations

@@ -5,9 +5,15 @@ from __future__ import annotations
 import re
 from collections.abc import Iterator, Sequence
 
-from multicast_harness._internal.ingest.kernel_state.links import Links
-from multicast_harness._internal.ingest.kernel_state.listings import Option, Recording, Row, defaults
-from multicast_harness._internal.site.kernel_state import StateClass, Step, command
+from multicast_harness._internal.site.linux_commands import command
+from multicast_harness._internal.workflows.replica.kernel_state.links import Links
+from multicast_harness._internal.workflows.replica.kernel_state.listings import (
+    Option,
+    Recording,
+    Row,
+    defaults,
+)
+from multicast_harness._internal.workflows.replica.kernel_state.model import StateClass, Step
 
 _NEIGHBOUR = """anycast_delay=100 app_solicit base_reachable_time_ms=30000 delay_first_probe_time=5
     gc_stale_time=60 interval_probe_time_ms=5000 mcast_resolicit mcast_solicit=3 proxy_delay=80 proxy_qlen=64

@@ -6,9 +6,15 @@ import hashlib
 from collections.abc import Iterator
 from itertools import product
 
-from multicast_harness._internal.ingest.kernel_state.comparison import Candidate, Comparison, Host, Peer
-from multicast_harness._internal.ingest.kernel_state.link_listing import Link
-from multicast_harness._internal.ingest.kernel_state.links import (
+from multicast_harness._internal.site.linux_commands import LinuxCommand, command
+from multicast_harness._internal.workflows.replica.kernel_state.comparison import (
+    Candidate,
+    Comparison,
+    Host,
+    Peer,
+)
+from multicast_harness._internal.workflows.replica.kernel_state.link_listing import Link
+from multicast_harness._internal.workflows.replica.kernel_state.links import (
     CREATION_OPTIONS,
     DEFAULT_MTU,
     LOOPBACK_MTU,
@@ -24,7 +30,7 @@ from multicast_harness._internal.ingest.kernel_state.links import (
     stack,
     vlan_commands,
 )
-from multicast_harness._internal.site.kernel_state import LinuxCommand, StateClass, command
+from multicast_harness._internal.workflows.replica.kernel_state.model import StateClass
 
 _IDENTITY = {"vlan": "id protocol", "vxlan": "id group dstport", "bond": "mode", "ipvlan": "mode"}
 """The options that must agree between hosts, and that only a new interface can change."""

@@ -8,13 +8,6 @@ from dataclasses import replace
 from itertools import pairwise
 
 from multicast_harness._internal.diagnostics.collect.kernel_state import FILTER_HOOKS
-from multicast_harness._internal.ingest.kernel_state.links import Links
-from multicast_harness._internal.ingest.kernel_state.listings import (
-    Entry,
-    Recording,
-    Row,
-    option_words,
-)
 from multicast_harness._internal.ingest.outputs.base.records import Record, child, text_of
 from multicast_harness._internal.ingest.outputs.hosts.iproute2.bridges import (
     FORWARDING,
@@ -22,7 +15,15 @@ from multicast_harness._internal.ingest.outputs.hosts.iproute2.bridges import (
     GROUPS,
 )
 from multicast_harness._internal.ingest.outputs.hosts.iproute2.routes import NEIGHBOURS
-from multicast_harness._internal.site.kernel_state import LinuxCommand, StateClass, command
+from multicast_harness._internal.site.linux_commands import LinuxCommand, command
+from multicast_harness._internal.workflows.replica.kernel_state.links import Links
+from multicast_harness._internal.workflows.replica.kernel_state.listings import (
+    Entry,
+    Recording,
+    Row,
+    option_words,
+)
+from multicast_harness._internal.workflows.replica.kernel_state.model import StateClass
 
 _NO_MULTICAST_ENTRIES = "the replica has no static multicast entries"
 _GROUP_MAC = re.compile(r".[13579bdf]:.*")

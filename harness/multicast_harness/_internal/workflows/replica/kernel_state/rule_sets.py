@@ -8,11 +8,6 @@ from dataclasses import dataclass, field, replace
 
 from multicast_harness._internal.assumptions import Assumption, AssumptionCode
 from multicast_harness._internal.ingest.bundles import Member
-from multicast_harness._internal.ingest.kernel_state.rule_lines import (
-    block_range,
-    disable_rule,
-    parse_rule_lines,
-)
 from multicast_harness._internal.ingest.outputs.base.text import Line
 from multicast_harness._internal.ingest.outputs.firewall.iptables_listing import (
     HIDDEN_INTERFACE,
@@ -21,8 +16,13 @@ from multicast_harness._internal.ingest.outputs.firewall.iptables_listing import
 )
 from multicast_harness._internal.secrets import HIDDEN, redact_rules
 from multicast_harness._internal.site.firewall import count_open_braces
-from multicast_harness._internal.site.kernel_state import HostState, LinuxCommand, Step, command
-from multicast_harness._internal.site.linux_commands import check_command
+from multicast_harness._internal.site.linux_commands import LinuxCommand, check_command, command
+from multicast_harness._internal.workflows.replica.kernel_state.model import HostState, Step
+from multicast_harness._internal.workflows.replica.kernel_state.rule_lines import (
+    block_range,
+    disable_rule,
+    parse_rule_lines,
+)
 
 OWNER_MARK = "# flags owner"
 """Replaces the flag of a table that only its owner can change. The table would vanish when nft exits."""

@@ -8,14 +8,15 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
-from multicast_harness._internal.ingest.kernel_state.address_suspects import (
+from multicast_harness._internal.site.linux_commands import LinuxCommand
+from multicast_harness._internal.workflows.replica.kernel_state.address_suspects import (
     extra_addresses,
     extra_routes,
     missing_addresses,
     missing_routes,
 )
-from multicast_harness._internal.ingest.kernel_state.comparison import Candidate, Comparison, Host
-from multicast_harness._internal.ingest.kernel_state.link_suspects import (
+from multicast_harness._internal.workflows.replica.kernel_state.comparison import Candidate, Comparison, Host
+from multicast_harness._internal.workflows.replica.kernel_state.link_suspects import (
     duplicate_macs,
     extra_interfaces,
     identities,
@@ -24,8 +25,8 @@ from multicast_harness._internal.ingest.kernel_state.link_suspects import (
     mtus,
     vlans,
 )
-from multicast_harness._internal.ingest.kernel_state.listings import Option
-from multicast_harness._internal.site.kernel_state import Change, LinuxCommand, Suspect
+from multicast_harness._internal.workflows.replica.kernel_state.listings import Option
+from multicast_harness._internal.workflows.replica.kernel_state.model import Change, Suspect
 
 _COPIED_FROM = {
     "net.ipv4.conf.*.forwarding": "net.ipv4.ip_forward",

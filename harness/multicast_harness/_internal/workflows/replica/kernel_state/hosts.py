@@ -8,15 +8,16 @@ from dataclasses import dataclass, replace
 from ipaddress import IPv4Address, IPv6Address
 
 from multicast_harness._internal.ingest.bundles.model import Inputs, Member
-from multicast_harness._internal.ingest.kernel_state.comparison import Comparison, Host
-from multicast_harness._internal.ingest.kernel_state.documents import (
+from multicast_harness._internal.site.linux_commands import LinuxCommand, check_command
+from multicast_harness._internal.workflows.replica.kernel_state.comparison import Comparison, Host
+from multicast_harness._internal.workflows.replica.kernel_state.documents import (
     document_suspects,
     read_documents,
     share_unknown_keys,
 )
-from multicast_harness._internal.ingest.kernel_state.entries import read_entries
-from multicast_harness._internal.ingest.kernel_state.link_listing import read_links
-from multicast_harness._internal.ingest.kernel_state.links import (
+from multicast_harness._internal.workflows.replica.kernel_state.entries import read_entries
+from multicast_harness._internal.workflows.replica.kernel_state.link_listing import read_links
+from multicast_harness._internal.workflows.replica.kernel_state.links import (
     activation_steps,
     creation_steps,
     link_options,
@@ -24,13 +25,16 @@ from multicast_harness._internal.ingest.kernel_state.links import (
     select_links,
     vlan_steps,
 )
-from multicast_harness._internal.ingest.kernel_state.listings import Recording, Row
-from multicast_harness._internal.ingest.kernel_state.routing import read_routing, routing_steps
-from multicast_harness._internal.ingest.kernel_state.stand_ins import stand_in_files, stand_in_host
-from multicast_harness._internal.ingest.kernel_state.suspects import find_suspects
-from multicast_harness._internal.ingest.kernel_state.sysctls import dad_steps, read_sysctls, sysctl_steps
-from multicast_harness._internal.site.kernel_state import HostState, Interface, LinuxCommand, Suspect
-from multicast_harness._internal.site.linux_commands import check_command
+from multicast_harness._internal.workflows.replica.kernel_state.listings import Recording, Row
+from multicast_harness._internal.workflows.replica.kernel_state.model import HostState, Interface, Suspect
+from multicast_harness._internal.workflows.replica.kernel_state.routing import read_routing, routing_steps
+from multicast_harness._internal.workflows.replica.kernel_state.stand_ins import stand_in_files, stand_in_host
+from multicast_harness._internal.workflows.replica.kernel_state.suspects import find_suspects
+from multicast_harness._internal.workflows.replica.kernel_state.sysctls import (
+    dad_steps,
+    read_sysctls,
+    sysctl_steps,
+)
 
 _Addresses = Mapping[str, Sequence[IPv4Address | IPv6Address]]
 _NEEDS_RUNNING_LINK = re.compile(r"^bridge | state dormant$|\.mtu=")

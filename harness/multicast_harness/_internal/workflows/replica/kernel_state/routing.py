@@ -12,14 +12,6 @@ from collections.abc import Iterator
 from dataclasses import dataclass, field
 from ipaddress import IPv4Address, IPv4Network, IPv6Address, IPv6Network, ip_address, ip_network
 
-from multicast_harness._internal.ingest.kernel_state.link_listing import Link
-from multicast_harness._internal.ingest.kernel_state.links import Links
-from multicast_harness._internal.ingest.kernel_state.listings import (
-    Entry,
-    Recording,
-    Row,
-    option_words,
-)
 from multicast_harness._internal.ingest.outputs.hosts.iproute2.routes import (
     REJECTING,
     ROUTE_STATES,
@@ -29,7 +21,16 @@ from multicast_harness._internal.ingest.outputs.hosts.iproute2.routes import (
     RULES,
     RouteRecord,
 )
-from multicast_harness._internal.site.kernel_state import LinuxCommand, StateClass, Step, command
+from multicast_harness._internal.site.linux_commands import LinuxCommand, command
+from multicast_harness._internal.workflows.replica.kernel_state.link_listing import Link
+from multicast_harness._internal.workflows.replica.kernel_state.links import Links
+from multicast_harness._internal.workflows.replica.kernel_state.listings import (
+    Entry,
+    Recording,
+    Row,
+    option_words,
+)
+from multicast_harness._internal.workflows.replica.kernel_state.model import StateClass, Step
 
 _SELECTORS = ("from", "tos", "via", "dev", "table", "metric")
 _ATTRIBUTES = ("proto", "scope", "src", "onlink", "mtu", "advmss", "hoplimit")

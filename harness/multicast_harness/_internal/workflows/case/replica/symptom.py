@@ -9,7 +9,7 @@ from itertools import combinations, permutations
 from multicast_harness._internal.analysis.verdicts.phrases import listed
 from multicast_harness._internal.analysis.verdicts.redundancy import DownLink
 from multicast_harness._internal.engine.netns.replica.daemon_logs import CorosyncCheck, DaemonState
-from multicast_harness._internal.site.kernel_state import Path
+from multicast_harness._internal.engine.netns.replica.paths import Path
 from multicast_harness._internal.workflows.case.symptom import Symptom, View
 from multicast_harness._internal.workflows.replica.investigation import Investigation
 

@@ -9,7 +9,8 @@ from dataclasses import dataclass
 from typing import TypeVar
 
 from multicast_harness._internal.ingest.bundles import Member
-from multicast_harness._internal.ingest.kernel_state.daemon_files import (
+from multicast_harness._internal.site.firewall import count_open_braces
+from multicast_harness._internal.workflows.replica.kernel_state.daemon_files import (
     AUTHKEY,
     COROSYNC,
     HOSTS,
@@ -18,9 +19,14 @@ from multicast_harness._internal.ingest.kernel_state.daemon_files import (
     link_names,
     resolve_name,
 )
-from multicast_harness._internal.ingest.kernel_state.rule_lines import block_range
-from multicast_harness._internal.site.firewall import count_open_braces
-from multicast_harness._internal.site.kernel_state import Change, Edit, HostState, StateClass, Suspect
+from multicast_harness._internal.workflows.replica.kernel_state.model import (
+    Change,
+    Edit,
+    HostState,
+    StateClass,
+    Suspect,
+)
+from multicast_harness._internal.workflows.replica.kernel_state.rule_lines import block_range
 
 _Value = TypeVar("_Value", bound=Hashable)
 _Key = tuple[str, ...]

@@ -7,15 +7,30 @@ from collections.abc import Iterator, Sequence
 from functools import partial
 
 from multicast_harness._internal.ingest.bundles import Member
-from multicast_harness._internal.ingest.kernel_state.rule_lines import (
+from multicast_harness._internal.ingest.outputs.firewall.iptables_listing import without_padding
+from multicast_harness._internal.workflows.replica.kernel_state.model import (
+    Change,
+    Edit,
+    HostState,
+    StateClass,
+    Step,
+    Suspect,
+)
+from multicast_harness._internal.workflows.replica.kernel_state.rule_lines import (
     RuleLine,
     disable_rule,
     parse_rule_lines,
 )
-from multicast_harness._internal.ingest.kernel_state.rule_repairs import Culprit, jump_targets, repair_rule
-from multicast_harness._internal.ingest.kernel_state.rule_sets import OWNER_MARK, rule_tool, without_free_text
-from multicast_harness._internal.ingest.outputs.firewall.iptables_listing import without_padding
-from multicast_harness._internal.site.kernel_state import Change, Edit, HostState, StateClass, Step, Suspect
+from multicast_harness._internal.workflows.replica.kernel_state.rule_repairs import (
+    Culprit,
+    jump_targets,
+    repair_rule,
+)
+from multicast_harness._internal.workflows.replica.kernel_state.rule_sets import (
+    OWNER_MARK,
+    rule_tool,
+    without_free_text,
+)
 
 _NFT_OPERANDS = re.compile(r'"[^"]*"|\{[^{}]*\}|\b(?:jump|goto|type|status|event) (?:!= |& )?(?!set )\S+')
 """Matches the names and values that can look like a statement, as in ``ct status dnat``."""

@@ -9,11 +9,12 @@ from functools import cached_property
 from ipaddress import IPv4Address, IPv6Address
 from itertools import product
 
-from multicast_harness._internal.ingest.kernel_state.link_listing import Address, Link
-from multicast_harness._internal.ingest.kernel_state.links import Links, lower_links, stack
-from multicast_harness._internal.ingest.kernel_state.listings import Entry, Option, Row
-from multicast_harness._internal.ingest.kernel_state.routing import Routing
-from multicast_harness._internal.site.kernel_state import LinuxCommand, StateClass, Step
+from multicast_harness._internal.site.linux_commands import LinuxCommand
+from multicast_harness._internal.workflows.replica.kernel_state.link_listing import Address, Link
+from multicast_harness._internal.workflows.replica.kernel_state.links import Links, lower_links, stack
+from multicast_harness._internal.workflows.replica.kernel_state.listings import Entry, Option, Row
+from multicast_harness._internal.workflows.replica.kernel_state.model import StateClass, Step
+from multicast_harness._internal.workflows.replica.kernel_state.routing import Routing
 
 
 @dataclass(frozen=True, kw_only=True)

@@ -2,32 +2,14 @@
 
 from __future__ import annotations
 
-import shlex
 from collections.abc import Callable, Iterable, Mapping, Sequence
 from dataclasses import dataclass, field, replace
 from enum import StrEnum
 from ipaddress import IPv4Address, IPv4Interface, IPv6Address, IPv6Interface
 
 from multicast_harness._internal.assumptions import Assumption
-
-HANDLE = "HANDLE"
-"""In an undo command, the placeholder for the handle that nft printed when it added a rule."""
-
-
-@dataclass(frozen=True, slots=True)
-class LinuxCommand:
-    """A command that changes a network namespace, and its standard input. It is never run by a shell."""
-
-    argv: tuple[str, ...]
-    input: str = ""
-
-    def __str__(self) -> str:
-        return shlex.join(self.argv)
-
-
-def command(*words: object) -> LinuxCommand:
-    """Return a command whose arguments are the given values, converted to strings."""
-    return LinuxCommand(tuple(map(str, words)))
+from multicast_harness._internal.engine.netns.replica.paths import Path
+from multicast_harness._internal.site.linux_commands import LinuxCommand
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -121,27 +103,6 @@ class HostState:
             changed[edit.document][edit.line - 1] = edit.text
         texts = {name: "\n".join(lines) for name, lines in changed.items()}
         return replace(self, documents={**self.documents, **texts})
-
-
-@dataclass(frozen=True, slots=True, kw_only=True)
-class Path:
-    """Packets that one host must be able to send to another. The destination can be a multicast group.
-
-    The ports are 0 for a protocol other than UDP. A source port of 0 is chosen by the kernel. ``link`` is the
-    number of the corosync link. ``receiver_address`` identifies the interface that joins a group.
-    """
-
-    sender: str
-    receiver: str
-    source: IPv4Address | IPv6Address
-    destination: IPv4Address | IPv6Address
-    receiver_address: IPv4Address | IPv6Address
-    protocol: int = 17
-    source_port: int = 0
-    port: int = 0
-    ttl: int = 64
-    size: int = 64
-    link: int = 0
 
 
 class StateClass(StrEnum):

@@ -7,12 +7,18 @@ from dataclasses import replace
 from ipaddress import IPv4Address, IPv6Address, ip_interface, ip_network
 from statistics import mode
 
-from multicast_harness._internal.ingest.kernel_state.comparison import Candidate, Comparison, Host, Peer
-from multicast_harness._internal.ingest.kernel_state.link_listing import Address, Link
-from multicast_harness._internal.ingest.kernel_state.link_suspects import missing_interface
-from multicast_harness._internal.ingest.kernel_state.links import add_address
-from multicast_harness._internal.ingest.kernel_state.routing import Route, route_groups
-from multicast_harness._internal.site.kernel_state import LinuxCommand, StateClass, command
+from multicast_harness._internal.site.linux_commands import LinuxCommand, command
+from multicast_harness._internal.workflows.replica.kernel_state.comparison import (
+    Candidate,
+    Comparison,
+    Host,
+    Peer,
+)
+from multicast_harness._internal.workflows.replica.kernel_state.link_listing import Address, Link
+from multicast_harness._internal.workflows.replica.kernel_state.link_suspects import missing_interface
+from multicast_harness._internal.workflows.replica.kernel_state.links import add_address
+from multicast_harness._internal.workflows.replica.kernel_state.model import StateClass
+from multicast_harness._internal.workflows.replica.kernel_state.routing import Route, route_groups
 
 _MULTICAST = (ip_network("224.0.0.0/4"), ip_network("ff00::/8"))
 
