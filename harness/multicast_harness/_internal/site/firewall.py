@@ -1,23 +1,32 @@
-"""The firewall listings of a host and their parsed tables, for the diagnosis, the importer and the gate."""
+"""The firewall listings of a host: as parsed tables for evaluation, and as parsed lines for editing."""
 
 from __future__ import annotations
 
 import re
+from collections.abc import Iterator, Sequence
+from contextlib import suppress
 from dataclasses import dataclass
 from functools import cached_property
 from itertools import pairwise
 
 from multicast_harness._internal.net.protocols.firewall.iptables import FAMILIES
+from multicast_harness._internal.net.protocols.firewall.nft_rules import read_rule
+from multicast_harness._internal.net.protocols.firewall.nft_statements import statements
 from multicast_harness._internal.net.protocols.firewall.pasted import iptables_tables, nft_tables
 from multicast_harness._internal.net.protocols.firewall.rules import (
     Action,
     Chain,
+    FirewallRule,
     Tables,
     UnsupportedRuleError,
 )
 
 IP_TOOLS = frozenset({"iptables", "ip6tables", "nft"})
 """The tools whose rules can be evaluated."""
+_COUNTER = re.compile(r"^\[(\d{1,20}):\d+\] | \[(\d{1,20}):\d+\]$|\bcounter packets (\d{1,20}) bytes \d+ ?")
+"""Matches the packet counter of an iptables rule, of an iptables policy, or of an nftables rule."""
+_SAVED_LINE = re.compile(r"(?:\[\d+:\d+\] )?(-A |-P |:)(\S+)")
+_HOOK = re.compile(r"type \w+ hook (\w+)")
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -65,6 +74,10 @@ class Listing:
         """Return the indexes of the lines that match a regular expression."""
         search = re.compile(pattern).search
         return [index for index, rule in enumerate(self.rules) if search(rule.text)]
+
+    def warns_of_iptables(self, table: Table) -> bool:
+        """Return whether nft has printed its warning that iptables-nft manages a table."""
+        return bool(self.matching(f"table {re.escape(' '.join(table.key))} is managed by iptables"))
 
 
 class Table(Listing):
@@ -126,3 +139,152 @@ def count_open_braces(text: str) -> int:
     """Return the number of braces that a line of nft opens, minus the number that it closes."""
     code = re.sub(r'"[^"]*"|#.*', "", text)
     return code.count("{") - code.count("}")
+
+
+@dataclass(frozen=True, kw_only=True)
+class RuleLine:
+    """A rule, or the line that declares a chain's hook and policy.
+
+    ``tool`` is the program that changes the chain, such as ``nft`` or ``ip6tables-legacy``. ``family`` is the
+    nftables family. ``hook`` is set only on the declaration of a base chain, and is empty otherwise.
+    """
+
+    tool: str
+    family: str
+    table: str
+    chain: str
+    line: int
+    text: str
+    is_rule: bool
+    hook: str = ""
+
+    @property
+    def place(self) -> tuple[str, str, str]:
+        """The family, the table and the chain."""
+        return self.family, self.table, self.chain
+
+    @property
+    def packets(self) -> int | None:
+        """The number of matched packets, or None if the line has no counter."""
+        counter = _COUNTER.search(self.text)
+        return int(counter[counter.lastindex or 0]) if counter else None
+
+    @property
+    def bare(self) -> str:
+        """The text without counters."""
+        return _COUNTER.sub("", self.text).strip()
+
+    @cached_property
+    def parsed(self) -> tuple[FirewallRule, ...]:
+        """The parsed rule, with one item for each action. Named sets count as unknown matches.
+
+        A line that cannot be parsed has the action UNKNOWN. Of an ebtables rule, only the IP protocol and
+        the target are parsed.
+        """
+        if not self.is_rule:
+            drops = re.search(r" DROP\b|policy drop", self.text)
+            return (FirewallRule(text=self.text, action=Action.DROP if drops else Action.NOTHING),)
+        rules: Sequence[FirewallRule] = ()
+        if self.tool == "nft":
+            with suppress(UnsupportedRuleError):
+                statement = statements(f"add rule {' '.join(self.place)} {self.text}")[0]
+                rules = read_rule(statement.words, statement, {})
+        else:
+            tool, table, text = self.tool.partition("-")[0], self.table, self.bare
+            if self.family == "bridge":
+                options = re.findall(r"(?<!!) (?:--ip6?(-p)roto|(-j)) (?!CONTINUE\b|!)(\S+)", text)
+                kept = (f"{protocol or jump} {value}" for protocol, jump, value in options)
+                tool, table, text = "iptables", "filter", " ".join(("-A", self.chain, *kept))
+            chains = iptables_tables(tool, [f"*{table}", text]).get((FAMILIES[tool], table), {})
+            rules = chains[self.chain].rules if self.chain in chains else ()
+        return tuple(rules) or (FirewallRule(text=self.text, action=Action.UNKNOWN),)
+
+    @property
+    def actions(self) -> set[Action]:
+        """The actions of the rule or policy."""
+        return {rule.action for rule in self.parsed}
+
+    @property
+    def targets(self) -> set[tuple[str, str, str]]:
+        """The places that the rule jumps to. An unknown target of iptables or ebtables counts as a chain."""
+        return {(self.family, self.table, rule.target) for rule in self.parsed if rule.target}
+
+
+def reaching_hooks(rule: RuleLine, listing: Sequence[RuleLine]) -> set[str]:
+    """Return the hooks of the base chains from which the lines of a listing lead to a rule."""
+    callers: dict[tuple[str, str, str], set[tuple[str, str, str]]] = {}
+    for other in listing:
+        for target in other.targets:
+            callers.setdefault(target, set()).add(other.place)
+    reached, pending = set(), {rule.place}
+    while pending:
+        place = pending.pop()
+        reached.add(place)
+        pending |= callers.get(place, set()) - reached
+    return {other.hook for other in listing if other.hook and other.place in reached}
+
+
+def parse_rule_lines(tool: str, lines: Sequence[str]) -> list[RuleLine]:
+    """Return the rules and chain declarations of a listing. Each rule of an anonymous chain is included."""
+    return list(_parse_nft(lines) if tool == "nft" else _parse_saved(tool, lines))
+
+
+def _parse_nft(lines: Sequence[str]) -> Iterator[RuleLine]:
+    family = table = chain = ""
+    depth = 0
+    for number, line in enumerate(lines, 1):
+        text, opened = line.strip(), count_open_braces(line)
+        words = text.split()
+        if depth == 0 and len(words) > 3:
+            family, table = words[1:3]
+        elif depth == 1:
+            chain = words[1] if len(words) > 2 and words[0] == "chain" else ""
+        elif chain and text and not opened:
+            hook = _HOOK.match(text)
+            yield RuleLine(
+                tool="nft",
+                family=family,
+                table=table,
+                chain=chain,
+                line=number,
+                text=text,
+                is_rule=hook is None,
+                hook=hook[1] if hook else "",
+            )
+        depth += opened
+
+
+def _parse_saved(tool: str, lines: Sequence[str]) -> Iterator[RuleLine]:
+    table = ""
+    for number, text in enumerate(lines, 1):
+        if text.startswith("*"):
+            table = text[1:]
+        elif match := _SAVED_LINE.match(text):
+            is_rule, chain = match[1] == "-A ", match[2]
+            is_built_in = chain in {"PREROUTING", "INPUT", "FORWARD", "OUTPUT", "POSTROUTING", "BROUTING"}
+            yield RuleLine(
+                tool=tool,
+                family=FAMILIES.get(tool.partition("-")[0], "bridge"),
+                table=table,
+                chain=chain,
+                line=number,
+                text=text,
+                is_rule=is_rule,
+                hook=chain.lower() if is_built_in and not is_rule else "",
+            )
+
+
+def block_range(lines: Sequence[str], start: int) -> range:
+    """Return the indexes of a line and, if the line opens a brace, of all lines up to the closing brace."""
+    depth = 0
+    for index in range(start, len(lines)):
+        depth += count_open_braces(lines[index])
+        if depth <= 0:
+            return range(start, index + 1)
+    return range(start, len(lines))
+
+
+def disable_rule(text: str) -> str:
+    """Return a line without effect. An iptables rule stays as an empty rule, to preserve the rule numbers."""
+    match = _SAVED_LINE.match(text)
+    return f"-A {match[2]}" if match and match[1] == "-A " else ""

@@ -89,3 +89,20 @@ def test_hosts_with_different_firewalls_get_different_commands():
 def test_all_links_of_a_host_are_opened():
     commands = cause_of(PORT, [*cluster(), LOST, *on_n1("-A INPUT -p udp -j DROP")]).commands
     assert commands == tuple(f"iptables -I INPUT -p udp --dport {port} -j ACCEPT" for port in (5405, 5406))
+
+
+def test_comment_does_not_select_a_front_end():
+    rules = '-A INPUT -p igmp -m comment --comment "like PVEFW-HOST-IN or ufw-user-input" -j DROP\n'
+    assert cause_of(IGMP, on_n1(rules)).commands == ("iptables -I INPUT -p igmp -j ACCEPT",)
+
+
+def test_dropped_mld_reports_name_the_nexthdr_rule_and_open_only_mld():
+    rule = "ip6 nexthdr ipv6-icmp icmpv6 type mld2-listener-report accept"
+    chain = f"type filter hook output priority 0; policy drop;\n{rule}\nmeta nfproto ipv4 accept"
+    cause = cause_of(
+        IGMP, on_n1(f"table inet own {{\nchain out {{\n{chain}\nmeta l4proto udp accept\n}}\n}}\n")
+    )
+    assert "MLD" in cause.title
+    assert "IGMP" not in cause.title + cause.kind.tells
+    assert rule in cause.supports[0].text
+    assert "icmpv6 type { mld-listener-query," in cause.commands[0]

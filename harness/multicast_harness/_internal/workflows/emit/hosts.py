@@ -14,6 +14,7 @@ from multicast_harness._internal.scenario.profiles import Profile
 from multicast_harness._internal.scenario.sections.bonds import Bond
 from multicast_harness._internal.scenario.sections.network import Firewall, Network, Nodes
 from multicast_harness._internal.scenario.sections.tools import CorosyncUse
+from multicast_harness._internal.site.openings import nft_arguments
 from multicast_harness._internal.workflows.emit import data
 from multicast_harness._internal.workflows.emit.cluster_steps import cluster_steps, fence_delay_steps
 from multicast_harness._internal.workflows.emit.model import Kind
@@ -156,7 +157,7 @@ def _of_firewall(old: Firewall | None, new: Firewall | None) -> Iterator[Step]:
     for rule in new.nft or ():
         if rule not in (old.nft or ()) and rule.startswith("insert rule "):
             words = rule.split()
-            values = {"chain": shlex.join(words[2:5]), "rule": shlex.join(words[5:])}
+            values = {"chain": shlex.join(words[2:5]), "rule": shlex.join(nft_arguments(" ".join(words[5:])))}
             step = _step(data.HOST, Kind.NFT_RULE, values, "firewall rule")
             yield replace(step, watch=MANAGED_TABLES[words[3]]) if words[3] in MANAGED_TABLES else step
 

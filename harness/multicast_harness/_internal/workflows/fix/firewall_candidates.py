@@ -21,6 +21,7 @@ from multicast_harness._internal.net.protocols.firewall.outcomes import (
 from multicast_harness._internal.net.protocols.firewall.packet import (
     ICMPV6,
     IGMP,
+    TCP,
     UDP,
     VRRP,
     Direction,
@@ -33,6 +34,7 @@ from multicast_harness._internal.plan.types.model import Plan, PlanHost
 from multicast_harness._internal.plan.workloads.corosync import PlanCorosync
 from multicast_harness._internal.scenario.sections.firewall import Firewall
 from multicast_harness._internal.scenario.sections.network import Nodes
+from multicast_harness._internal.site.openings import ALL_GROUPS, MEMBERSHIP, ChainAddress, Opening
 from multicast_harness._internal.text import join_names
 from multicast_harness._internal.workflows.emit.network import device_names
 from multicast_harness._internal.workflows.fix.model import CandidateChange, Change, Permitted, Risk
@@ -42,31 +44,29 @@ _Place = tuple[str, str, str]
 """The family, table and name of a base chain."""
 
 _DEFAULT_PORTS = (5404, 5405)
-_PROTOCOLS = {"udp": UDP, "tcp": 6}
 _IN, _OUT = (Direction.IN,), (Direction.OUT,)
 _MAX_SAMPLED_HOSTS = 8
-_QUERIES_AND_REPORTS = {4: (0x11, 0x16, 0x22), 6: (130, 131, 143)}
-"""The IGMP and MLD message types that keep a membership alive, by IP version."""
+_IGMP_QUERIES_AND_REPORTS = (0x11, 0x16, 0x22)
 _ALL_HOSTS = {4: ip_address("224.0.0.1"), 6: ip_address("ff02::1")}
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
-class _Opening:
-    """Traffic to allow through a firewall, with its iptables and nft matches.
+class _Proposal:
+    """Traffic to allow through a firewall, with the destinations and ports of typical packets.
 
-    The remaining fields describe typical packets. A destination of None is the receiver's own address.
+    A destination of None is the receiver's own address.
     """
 
     traffic: str
     permits: Permitted = Permitted.APPLICATION
-    iptables: tuple[str, ...]
-    nft: tuple[str, ...]
-    version: int
+    openings: tuple[Opening, ...]
     directions: tuple[Direction, ...] = _IN
-    protocol: int = UDP
     destinations: tuple[Address | None, ...]
     ports: tuple[int | None, ...] = (None,)
-    message_types: tuple[int | None, ...] = (None,)
+
+    @property
+    def version(self) -> int:
+        return self.openings[0].version
 
 
 def cluster_ports(plan: Plan | None) -> tuple[int, ...]:
@@ -88,13 +88,13 @@ def firewall_changes(entries: Mapping[str, Nodes], plan: Plan | None) -> Iterato
         owners = {owner for name in names for owner in device_names(name, entries[name].count)}
         rulesets = dict(_rulesets(firewall))
         filters_output = any(_filtering_chains(*pair, _OUT) for pair in product(rulesets.values(), (4, 6)))
-        for opening in _openings(plan, filters_output=filters_output):
-            samples = () if plan is None else tuple(_samples(plan, owners, opening))
+        for proposal in _proposals(plan, filters_output=filters_output):
+            samples = () if plan is None else tuple(_samples(plan, owners, proposal))
             if changes := tuple(
-                _changes(names, firewall, opening, _chains_to_open(rulesets, opening, samples))
+                _changes(names, firewall, proposal, _chains_to_open(rulesets, proposal, samples))
             ):
-                text = f"allow {opening.traffic} in the firewall of {nodes_text}"
-                yield CandidateChange(text=text, risk=Risk.NONE, changes=changes, permits=opening.permits)
+                text = f"allow {proposal.traffic} in the firewall of {nodes_text}"
+                yield CandidateChange(text=text, risk=Risk.NONE, changes=changes, permits=proposal.permits)
 
 
 def _rulesets(firewall: Firewall) -> Iterator[tuple[str, Ruleset]]:
@@ -107,7 +107,7 @@ def _rulesets(firewall: Firewall) -> Iterator[tuple[str, Ruleset]]:
                 yield tool, ruleset
 
 
-def _openings(plan: Plan | None, *, filters_output: bool) -> Iterator[_Opening]:
+def _proposals(plan: Plan | None, *, filters_output: bool) -> Iterator[_Proposal]:
     streams, tools = (plan.streams, plan.tools) if plan else ((), ())
     groups = tuple(
         dict.fromkeys([*(stream.group for stream in streams), *(tool.heard_group for tool in tools)])
@@ -119,104 +119,84 @@ def _openings(plan: Plan | None, *, filters_output: bool) -> Iterator[_Opening]:
     traffic = "the cluster's UDP ports" if of_cluster else "the application's UDP ports"
     for version in sorted({group.version for group in groups} or {4}):
         own = tuple(group for group in groups if group.version == version)
-        yield _memberships(version, own)
+        yield _Proposal(
+            traffic="IGMP" if version == 4 else "MLD",
+            permits=Permitted.MEMBERSHIP,
+            openings=(MEMBERSHIP[version],),
+            directions=(*_IN, *_OUT),
+            destinations=(_ALL_HOSTS[version], *own),
+        )
         if any(stream.protocol == VRRP for stream in streams):
-            yield _Opening(
-                traffic="VRRP",
-                iptables=(f"-p {VRRP}",),
-                nft=(f"{'ip protocol' if version == 4 else 'meta l4proto'} {VRRP}",),
-                version=version,
-                protocol=VRRP,
-                destinations=(None, *own),
-            )
-        yield _Opening(
+            vrrp = Opening(version=version, protocol=VRRP)
+            yield _Proposal(traffic="VRRP", openings=(vrrp,), destinations=(None, *own))
+        yield _Proposal(
             traffic="multicast",
             permits=Permitted.MULTICAST,
-            iptables=("-m addrtype --dst-type MULTICAST" if version == 4 else "-d ff00::/8",),
-            nft=("ip daddr 224.0.0.0/4" if version == 4 else "ip6 daddr ff00::/8",),
-            version=version,
+            openings=(Opening(version=version, destinations=(ALL_GROUPS[version],)),),
             destinations=own,
             ports=ports,
         )
         if ports:
-            yield _ports(traffic, "udp", ports, _IN, version, own)
+            yield _ports(traffic, UDP, ports, _IN, version, own)
         if ports and filters_output:
-            yield _ports(f"outgoing packets to {traffic}", "udp", ports, _OUT, version, own)
+            yield _ports(f"outgoing packets to {traffic}", UDP, ports, _OUT, version, own)
     for tool in tools:
         if isinstance(tool, PlanCorosync) and (device := tool.quorum.device) is not None:
-            yield _ports("connections to qnetd", "tcp", (device.port,), _IN, tool.version, ())
-
-
-def _memberships(version: int, groups: Sequence[Address]) -> _Opening:
-    types = _QUERIES_AND_REPORTS[version]
-    return _Opening(
-        traffic="IGMP" if version == 4 else "MLD",
-        permits=Permitted.MEMBERSHIP,
-        iptables=("-p igmp",) if version == 4 else tuple(f"-p ipv6-icmp --icmpv6-type {n}" for n in types),
-        nft=("ip protocol igmp",) if version == 4 else tuple(f"icmpv6 type {n}" for n in types),
-        version=version,
-        directions=(*_IN, *_OUT),
-        protocol=IGMP if version == 4 else ICMPV6,
-        destinations=(_ALL_HOSTS[version], *groups),
-        message_types=types,
-    )
+            yield _ports("connections to qnetd", TCP, (device.port,), _IN, tool.version, ())
 
 
 def _ports(
     traffic: str,
-    protocol: str,
+    protocol: int,
     ports: tuple[int, ...],
     directions: tuple[Direction, ...],
     version: int,
     groups: Sequence[Address],
-) -> _Opening:
+) -> _Proposal:
     is_default = directions == _IN and set(ports) <= set(_DEFAULT_PORTS)
     spans = [_DEFAULT_PORTS] if is_default else [(port,) for port in ports]
-    return _Opening(
+    return _Proposal(
         traffic=traffic,
-        iptables=tuple(f"-p {protocol} --dport {':'.join(map(str, span))}" for span in spans),
-        nft=tuple(f"{protocol} dport {'-'.join(map(str, span))}" for span in spans),
-        version=version,
+        openings=tuple(Opening(version=version, protocol=protocol, ports=span) for span in spans),
         directions=directions,
-        protocol=_PROTOCOLS[protocol],
         destinations=(None, *groups),
         ports=ports,
     )
 
 
-def _samples(plan: Plan, owners: set[str], opening: _Opening) -> Iterator[_Sample]:
+def _samples(plan: Plan, owners: set[str], proposal: _Proposal) -> Iterator[_Sample]:
     """Yield typical packets between the interfaces of the given nodes and the other hosts."""
-    hosts = [host for host in plan.hosts if opening.version == 4 or host.address6 is not None]
+    hosts = [host for host in plan.hosts if proposal.version == 4 or host.address6 is not None]
     local = [host for host in hosts if host.owner in owners][:_MAX_SAMPLED_HOSTS]
     for host in local:
         peers = [peer for peer in hosts if peer.owner != host.owner and peer.interface == host.interface]
-        for peer, direction in product(peers[:_MAX_SAMPLED_HOSTS], opening.directions):
-            yield from _samples_between(host, peer, direction, opening)
+        for peer, direction in product(peers[:_MAX_SAMPLED_HOSTS], proposal.directions):
+            yield from _samples_between(host, peer, direction, proposal)
 
 
 def _samples_between(
-    host: PlanHost, peer: PlanHost, direction: Direction, opening: _Opening
+    host: PlanHost, peer: PlanHost, direction: Direction, proposal: _Proposal
 ) -> Iterator[_Sample]:
-    own, other = (end.unicast_for(_ALL_HOSTS[opening.version]) for end in (host, peer))
+    own, other = (end.unicast_for(_ALL_HOSTS[proposal.version]) for end in (host, peer))
     source, receiver = (other, own) if direction is Direction.IN else (own, other)
-    for destination, port, message_type in product(
-        opening.destinations, opening.ports, opening.message_types
-    ):
+    protocol = proposal.openings[0].protocol or UDP
+    types = _IGMP_QUERIES_AND_REPORTS if protocol == IGMP else proposal.openings[0].message_types
+    for destination, port, message_type in product(proposal.destinations, proposal.ports, types or [None]):
         packet = Packet(
-            protocol=opening.protocol,
+            protocol=protocol,
             source=source,
             destination=destination or receiver,
             source_port=port,
             destination_port=port,
             message_type=message_type,
             interface=host.interface,
-            hop_by_hop=opening.protocol == ICMPV6,
+            hop_by_hop=protocol == ICMPV6,
         )
         yield packet, direction, FlowContext(own=(ip_interface(own),))
 
 
 def _chains_to_open(
-    rulesets: Mapping[str, Ruleset], opening: _Opening, samples: Sequence[_Sample]
+    rulesets: Mapping[str, Ruleset], proposal: _Proposal, samples: Sequence[_Sample]
 ) -> dict[str, list[_Place]]:
     """Return the chains of each tool that drop the traffic.
 
@@ -231,7 +211,9 @@ def _chains_to_open(
                     dropping[tool].append((result.family, result.table, result.chain.name))
     if any(dropping.values()):
         return dropping
-    return {tool: _filtering_chains(rulesets[tool], opening.version, opening.directions) for tool in rulesets}
+    return {
+        tool: _filtering_chains(rulesets[tool], proposal.version, proposal.directions) for tool in rulesets
+    }
 
 
 def _filtering_chains(ruleset: Ruleset, version: int, directions: Sequence[Direction]) -> list[_Place]:
@@ -246,18 +228,15 @@ def _filtering_chains(ruleset: Ruleset, version: int, directions: Sequence[Direc
 
 
 def _changes(
-    names: Sequence[str], firewall: Firewall, opening: _Opening, chains: Mapping[str, Sequence[_Place]]
+    names: Sequence[str], firewall: Firewall, proposal: _Proposal, chains: Mapping[str, Sequence[_Place]]
 ) -> Iterator[Change]:
     """Yield the new rule lists, with an accept rule at the top of each of the chains."""
     for tool in (tool for tool in chains if chains[tool]):
         before: tuple[str, ...] = getattr(firewall, tool)
         # iptables-legacy has its own tables, which a rule for the other back end would not affect.
-        program = f"{tool}-legacy " if any(f"{tool}-legacy" in text for text in before) else ""
+        program = f"{tool}-legacy" if any(f"{tool}-legacy" in text for text in before) else tool
         rules = list(before)
-        for family, table, chain in dict.fromkeys(chains[tool]):
-            if tool == "nft":
-                rules += [f"insert rule {family} {table} {chain} {match} accept" for match in opening.nft]
-            else:
-                start = program + ("" if table == "filter" else f"-t {table} ")
-                rules += [f"{start}-I {chain} {match} -j ACCEPT" for match in opening.iptables]
+        for place, opening in product(dict.fromkeys(chains[tool]), proposal.openings):
+            chain = ChainAddress(program, *place)
+            rules += map(chain.scenario_rule, chain.matches(opening))
         yield from ((("network", "nodes", name, "firewall", tool), json.dumps(rules)) for name in names)

@@ -2,27 +2,43 @@
 
 from __future__ import annotations
 
-import re
-
 from multicast_harness._internal.assumptions import Assumption, AssumptionCode
 from multicast_harness._internal.diagnostics.diagnosis.facts import Place
 from multicast_harness._internal.diagnostics.diagnosis.findings import join_names
 from multicast_harness._internal.errors import ExitCode, HarnessError
+from multicast_harness._internal.net.protocols.firewall.conditions import (
+    Field,
+    RangeCondition,
+    simple_conditions,
+)
+from multicast_harness._internal.net.protocols.firewall.packet import IGMP
+from multicast_harness._internal.net.protocols.firewall.rules import Action, FirewallRule
 from multicast_harness._internal.reporting.case import ReplicaReport, ReplicaStatus
+from multicast_harness._internal.site.firewall import ListedRule, Listing
+from multicast_harness._internal.site.openings import MEMBERSHIP
 from multicast_harness._internal.workflows.case.reading import Reading, apply_rules, require_health
 from multicast_harness._internal.workflows.case.replica.replication import Replication
 from multicast_harness._internal.workflows.case.replica.symptom import describe_replica
 from multicast_harness._internal.workflows.replica.application import corosync_application
 from multicast_harness._internal.workflows.replica.investigation import investigate
-from multicast_harness._internal.workflows.replica.kernel_state.rule_lines import parse_rule_lines
 from multicast_harness._internal.workflows.replica.replica import Replica
 from multicast_harness._internal.workflows.trial import OnProgress
 
 _FAMILIES = frozenset({"arp", "bridge", "netdev"})
-_NOT_TESTED = re.compile(
-    r"\b(?:limit|quota|meter|numgen|[js]\w*hash|length|frag|igmp|mld2?|cpu)\b|@(?:ll|nh|th|ih),|sport .*\d{5}"
+_CONSTANT_HEADERS = (
+    "arp",
+    "ether",
+    "vlan",
+    "tcp",
+    "meta protocol",
+    "ip dscp",
+    "ip6 dscp",
+    "meta ibr",
+    "meta obr",
 )
-"""Matches the conditions that an idle cluster does not test: rates, sizes, contents, queries and chance."""
+"""The selectors that are not modelled, but that have the same result for an idle and a busy cluster."""
+_MEMBERSHIP_VALUES = {Field.PROTOCOL: (IGMP,), Field.MESSAGE_TYPE: MEMBERSHIP[6].message_types}
+_FIRST_EPHEMERAL_PORT = 32768
 
 
 def evaluate_rules(reading: Reading, on_progress: OnProgress) -> tuple[Reading, Replication | None]:
@@ -62,15 +78,30 @@ def _host_of_testable_rule(reading: Reading, entry: Assumption) -> str | None:
     """Return the host of a line, or None unless it is in a link-layer table that an idle cluster can test."""
     for member in reading.material.inputs.members:
         if member.snapshot and member.name == entry.file and member.command.endswith(" list ruleset"):
-            rules = parse_rule_lines("nft", list(member.lines()))
-            tables = {
-                rule.place[:2] for rule in rules if rule.line == entry.line and rule.family in _FAMILIES
-            }
-            if tables and not any(
-                _NOT_TESTED.search(rule.text) for rule in rules if rule.place[:2] in tables
-            ):
-                return member.host
+            lines = (ListedRule(text=text, line=number) for number, text in enumerate(member.lines(), 1))
+            for table in Listing(tool="nft", rules=tuple(lines)).tables:
+                if table.rules[0].line <= entry.line <= table.rules[-1].line and table.key[0] in _FAMILIES:
+                    rules = (rule for chain in table.chains.values() for rule in chain.rules)
+                    return member.host if table.chains and all(map(_is_testable, rules)) else None
     return None
+
+
+def _is_testable(rule: FirewallRule) -> bool:
+    """Return whether a rule is independent of rates, sizes, contents, queries and chance."""
+    if rule.action is Action.UNKNOWN:
+        return False
+    for condition in simple_conditions(rule.conditions):
+        if not isinstance(condition, RangeCondition):
+            continue
+        ends = {end for span in condition.ranges for end in span}
+        is_source_port = condition.field in {Field.SOURCE_PORT, Field.SOURCE_PORT_BYTES}
+        if condition.field is Field.LENGTH or (
+            is_source_port and max(ends, default=0) >= _FIRST_EPHEMERAL_PORT
+        ):
+            return False
+        if not ends.isdisjoint(_MEMBERSHIP_VALUES.get(condition.field, ())):
+            return False
+    return all(match.name.startswith(_CONSTANT_HEADERS) for match in rule.unknown_matches)
 
 
 def _is_faithful(replica: Replica, name: str) -> bool:

@@ -21,9 +21,8 @@ from multicast_harness._internal.scenario.cluster_config import cmap, sections
 from multicast_harness._internal.scenario.cluster_config.corosync_safety import LAB_SETTINGS, classify_lines
 from multicast_harness._internal.secrets import HIDDEN, scrub_configuration
 from multicast_harness._internal.site.corosync_keys import HEADER, Trait, has_trait, split_key
-from multicast_harness._internal.site.firewall import count_open_braces
+from multicast_harness._internal.site.firewall import block_range, count_open_braces
 from multicast_harness._internal.workflows.replica.kernel_state.model import HostState
-from multicast_harness._internal.workflows.replica.kernel_state.rule_lines import block_range
 
 HOSTS = "/etc/hosts"
 COROSYNC = "/etc/corosync/corosync.conf"

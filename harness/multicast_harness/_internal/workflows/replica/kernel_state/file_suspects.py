@@ -9,7 +9,7 @@ from dataclasses import dataclass
 from typing import TypeVar
 
 from multicast_harness._internal.ingest.bundles import Member
-from multicast_harness._internal.site.firewall import count_open_braces
+from multicast_harness._internal.site.firewall import block_range, count_open_braces
 from multicast_harness._internal.workflows.replica.kernel_state.daemon_files import (
     AUTHKEY,
     COROSYNC,
@@ -26,7 +26,6 @@ from multicast_harness._internal.workflows.replica.kernel_state.model import (
     StateClass,
     Suspect,
 )
-from multicast_harness._internal.workflows.replica.kernel_state.rule_lines import block_range
 
 _Value = TypeVar("_Value", bound=Hashable)
 _Key = tuple[str, ...]

@@ -14,15 +14,16 @@ from multicast_harness._internal.ingest.outputs.firewall.iptables_listing import
     convert_listing,
     without_padding,
 )
+from multicast_harness._internal.net.protocols.firewall.rules import Action
 from multicast_harness._internal.secrets import HIDDEN, redact_rules
-from multicast_harness._internal.site.firewall import count_open_braces
-from multicast_harness._internal.site.linux_commands import LinuxCommand, check_command, command
-from multicast_harness._internal.workflows.replica.kernel_state.model import HostState, Step
-from multicast_harness._internal.workflows.replica.kernel_state.rule_lines import (
+from multicast_harness._internal.site.firewall import (
     block_range,
+    count_open_braces,
     disable_rule,
     parse_rule_lines,
 )
+from multicast_harness._internal.site.linux_commands import LinuxCommand, check_command, command
+from multicast_harness._internal.workflows.replica.kernel_state.model import HostState, Step
 
 OWNER_MARK = "# flags owner"
 """Replaces the flag of a table that only its owner can change. The table would vanish when nft exits."""
@@ -240,7 +241,7 @@ def _has_effect(rule_set: _RuleSet) -> bool:
     if tool == "ipset" or rule_set.step.document.endswith(" chains"):
         return any(rule_set.lines)
     rules = parse_rule_lines(tool, rule_set.lines)
-    return any(rule.is_rule or re.search(r" DROP\b|policy drop", rule.text) for rule in rules)
+    return any(rule.is_rule or Action.DROP in rule.actions for rule in rules)
 
 
 def drop_rejected(state: HostState, step: Step, error: str) -> HostState | None:

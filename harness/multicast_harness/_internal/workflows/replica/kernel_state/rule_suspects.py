@@ -4,10 +4,17 @@ from __future__ import annotations
 
 import re
 from collections.abc import Iterator, Sequence
+from dataclasses import replace
 from functools import partial
 
 from multicast_harness._internal.ingest.bundles import Member
 from multicast_harness._internal.ingest.outputs.firewall.iptables_listing import without_padding
+from multicast_harness._internal.net.protocols.firewall.rules import Action
+from multicast_harness._internal.site.firewall import (
+    RuleLine,
+    disable_rule,
+    parse_rule_lines,
+)
 from multicast_harness._internal.workflows.replica.kernel_state.model import (
     Change,
     Edit,
@@ -16,14 +23,8 @@ from multicast_harness._internal.workflows.replica.kernel_state.model import (
     Step,
     Suspect,
 )
-from multicast_harness._internal.workflows.replica.kernel_state.rule_lines import (
-    RuleLine,
-    disable_rule,
-    parse_rule_lines,
-)
 from multicast_harness._internal.workflows.replica.kernel_state.rule_repairs import (
     Culprit,
-    jump_targets,
     repair_rule,
 )
 from multicast_harness._internal.workflows.replica.kernel_state.rule_sets import (
@@ -32,12 +33,9 @@ from multicast_harness._internal.workflows.replica.kernel_state.rule_sets import
     without_free_text,
 )
 
-_NFT_OPERANDS = re.compile(r'"[^"]*"|\{[^{}]*\}|\b(?:jump|goto|type|status|event) (?:!= |& )?(?!set )\S+')
-"""Matches the names and values that can look like a statement, as in ``ct status dnat``."""
-_NFT_ACTION = re.compile(
-    r"(?<!\S)(?:drop|reject|queue|[sd]nat|masquerade|redirect|tproxy|synproxy|notrack|set|fwd|dup|reset"
-    r"|(?:vmap|add|update|delete|offload) @\S+)(?!\S)"
-)
+_HARMFUL = frozenset({Action.DROP, Action.NO_TRACKING, Action.SET_MARK, Action.UNKNOWN})
+_PASSING = frozenset({Action.ACCEPT, Action.JUMP, Action.GOTO})
+"""The actions that accept packets, or pass them to a chain that may accept them."""
 _NFT_MANGLING = re.compile(
     r"(?:(?:@\S+|tcp option \S+ \S+|\S+ [^@\s]+) set |notrack |(?:add|update) @)"
     r".*?(?=\b(?:accept|jump \S+|goto \S+)$)"
@@ -48,8 +46,6 @@ _LIMIT = re.compile(
     r"|\bquota (?:over )?\d+ \w+(?: used \d+ \w+)? |\bct count (?:over )?\d+ |\bmeter \S+ [^{]*\{.*\} "
     r"|-m (?:limit|hashlimit|quota|connlimit|statistic) .*?(?=-[mjg] )|--limit \S+ --limit-burst \d+ "
 )
-_PASSES = re.compile(r"\b(?:accept|jump|goto)\b| -[jg] (?!DROP|REJECT|RETURN)")
-"""Matches a rule that accepts packets, or passes them to a chain that may accept them."""
 
 
 def rule_suspects(host: HostState, peers: Sequence[HostState], members: Sequence[Member]) -> list[Suspect]:
@@ -60,16 +56,15 @@ def rule_suspects(host: HostState, peers: Sequence[HostState], members: Sequence
     for step, rules in _rule_sets(host):
         recorded = next((list(member.lines()) for member in members if member.name == step.file), [])
         chains = {rule.place for rule in rules}
-        last_accepts = {rule.place: rule.line for rule in rules if _PASSES.search(rule.text)}
+        last_accepts = {rule.place: rule.line for rule in rules if rule.actions & _PASSING}
         owned = re.findall(rf"(?m)^table (\S+) (\S+) \{{\s*{OWNER_MARK}", host.documents[step.document])
         for rule in rules:
             is_shared = (rule.place, rule.bare) in shared
-            targets = {(rule.family, rule.table, chain) for chain in jump_targets(rule)}
             # A return that peers have too is the firewall's design. The drop that follows it is the suspect.
             skips = rule.line < last_accepts.get(rule.place, 0) and not is_shared
-            text = _reset(rule, is_jump=bool(targets & chains), skips=skips)
+            text = _reset(rule, is_jump=bool(rule.targets & chains), skips=skips)
             # If the peers have the target chain too, then the jump is the difference, and not the chain.
-            if text == rule.text and not is_shared and targets & shared_chains:
+            if text == rule.text and not is_shared and rule.targets & shared_chains:
                 text = disable_rule(text)
             if text == rule.text:
                 continue
@@ -116,19 +111,13 @@ def _reset(rule: RuleLine, *, is_jump: bool, skips: bool) -> str:
         text = re.sub(r" : (?:drop|return)\b" if skips else r" : drop\b", " : continue", text)
         text = re.sub(r"\bgoto ", "jump ", text) if skips else text
         text = _NFT_MANGLING.sub("", text)
-        code = _NFT_OPERANDS.sub("", text)
-        is_harmful = _NFT_ACTION.search(code) is not None
-        returns = "return" in code.split()
-    else:
-        text = text.replace(" -g ", " -j ") if skips else text
-        target = next(iter(jump_targets(rule)), "ACCEPT")
-        # iptables prints the targets that it provides in upper case, and ebtables those that have options.
-        is_extension = not is_jump and (target.isupper() or rule.family == "bridge")
-        is_harmful = is_extension and target not in {"ACCEPT", "RETURN", "CONTINUE"}
-        returns = target == "RETURN"
-    if is_harmful or (returns and skips):
+    elif skips:
+        text = text.replace(" -g ", " -j ")
+    actions = (rule if text == rule.text else replace(rule, text=text)).actions
+    is_extension = rule.tool != "nft" and rule.targets and not is_jump
+    if is_extension or actions & _HARMFUL or (skips and Action.RETURN in actions):
         return disable_rule(text)
-    return _LIMIT.sub("", text) if returns or _PASSES.search(text) else text
+    return _LIMIT.sub("", text) if actions & {*_PASSING, Action.RETURN} else text
 
 
 def _describe(rule: RuleLine) -> str:

@@ -1,4 +1,4 @@
-"""The commands that let flows pass a host's firewall, in the syntax of the tool that manages its rules.
+"""Selects the openings that let flows pass a host's firewall, and the tool that must add them.
 
 A packet must pass every base chain, so each chain that drops it needs a rule. A front end rebuilds its chains
 whenever it reloads, so these chains are changed through the front end.
@@ -7,24 +7,43 @@ whenever it reloads, so these chains are changed through the front end.
 from __future__ import annotations
 
 import re
-import shlex
-from collections.abc import Iterable, Mapping
-from dataclasses import dataclass
+from collections.abc import Iterable, Iterator, Mapping, Sequence
+from dataclasses import dataclass, replace
 
 from multicast_harness._internal.diagnostics.diagnosis.fact_index import FactIndex
-from multicast_harness._internal.diagnostics.diagnosis.findings import join_names
+from multicast_harness._internal.diagnostics.diagnosis.facts import Family, Filtered, HostFilter
+from multicast_harness._internal.diagnostics.diagnosis.findings import RuleFinding, join_names
 from multicast_harness._internal.diagnostics.diagnosis.topics.firewall.flows import (
     EPHEMERAL_PORT,
     HostFlow,
     Purpose,
+    filtered_flows,
 )
 from multicast_harness._internal.diagnostics.diagnosis.topics.firewall.host_firewall import (
     Blocker,
     host_firewalls,
 )
+from multicast_harness._internal.net.protocols.firewall.conditions import Field, simple_conditions
+from multicast_harness._internal.net.protocols.firewall.names import PROTOCOLS
+from multicast_harness._internal.net.protocols.firewall.packet import ICMPV6
+from multicast_harness._internal.net.protocols.firewall.rules import Action, FirewallRule
+from multicast_harness._internal.secrets import redact
+from multicast_harness._internal.site.firewall import Table
+from multicast_harness._internal.site.openings import (
+    ADDRESS_RESOLUTION,
+    ALL_GROUPS,
+    MEMBERSHIP,
+    SAFE_NAME,
+    ChainAddress,
+    Manager,
+    Opening,
+    firewalld_commands,
+    proxmox_commands,
+    ufw_commands,
+)
 
-_Change = tuple[str, str] | None
-"""A command and the command that reverts it, or None if the right command is not known."""
+_Changes = list[tuple[str, str]]
+"""Commands, each with its undo command. The list is empty if the right commands are not known."""
 
 MANAGED_TABLES = {
     "proxmox-firewall": "proxmox-firewall rebuilds this table every 5 s and removes the rule; add an "
@@ -33,14 +52,13 @@ MANAGED_TABLES = {
 }
 """The nftables tables that must be changed through their front end, with a warning for direct changes."""
 
-_MULTICAST = {4: "224.0.0.0/4", 6: "ff00::/8"}
-_PROTOCOL_NAMES = {"112": "vrrp", "58": "ipv6-icmp"}
-_IPTABLES_CHAINS = frozenset({"PREROUTING", "INPUT", "OUTPUT", "POSTROUTING"})
-_SAFE_NAME = re.compile(r"[\w.-]+")
-_FIREWALLD_ZONE = re.compile(r"(?:\bzone |\b(?:filter_)?IN_)([\w-]+?)(?:_deny|_pre|_post|_allow)?(?![\w-])")
-_UFW_CONFIGURABLE = re.compile(r"\bufw6?-(?:user|skip-to-policy|reject)-")
+_ZONE_CHAIN = re.compile(r"(?:filter_)?IN_(?P<zone>[\w-]+?)(?:(?P<early>_deny|_pre)|_post|_allow)?")
+_AFTER_UFW_RULES = re.compile(r"ufw6?-(?:user|skip-to-policy|reject)-")
 """Matches the chains that ufw's own rules precede. The chains from before.rules come earlier."""
-_SCOPE = re.compile(r" -[isdo] |\b(?:[io]ifname|[sd]addr)\b")
+_AFTER_PROXMOX_RULES = re.compile(r"PVEFW-(?:HOST-|Drop|Reject|reject)|GROUP-\S+-(?:IN|OUT)$")
+"""Matches the chains of pve-firewall that the rules of host.fw precede. The blacklist comes earlier."""
+_SCOPE = frozenset({Field.SOURCE, Field.DESTINATION, Field.IN_INTERFACE, Field.OUT_INTERFACE})
+_HOP_BY_HOP = 0
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -60,9 +78,9 @@ def advise(case: FactIndex, host: str, flows: Iterable[HostFlow]) -> Advice:
     changes: dict[str, str] = {}
     for flow in flows:
         for blocker in firewall.blockers(flow) if firewall else ():
-            if (change := _change(blocker, flow)) is None:
+            if not (needed := _changes(blocker, flow)):
                 return Advice()
-            changes.setdefault(*change)
+            changes.update(needed)
     return Advice(commands=tuple(changes), undo=tuple(reversed(changes.values())))
 
 
@@ -80,126 +98,126 @@ def format_remedy(traffic: str, advice: Mapping[str, Advice]) -> str:
     return f"{text}: {'; '.join(parts)}" if parts else text
 
 
-def _change(blocker: Blocker, flow: HostFlow) -> _Change:
-    result, tool = blocker.result, blocker.firewall.tool
-    if not all(map(_SAFE_NAME.fullmatch, (result.table, result.chain.name))):
+def with_advice(
+    case: FactIndex, finding: RuleFinding | None, filters: Sequence[HostFilter]
+) -> RuleFinding | None:
+    """Add the commands for each host's own firewall. A finding without a site has them only in its remedy."""
+    if finding is None:
         return None
-    if result.table in MANAGED_TABLES:
-        return _firewalld(blocker, flow) if result.table == "firewalld" else _proxmox(flow)
-    in_filter = result.table == "filter" and result.chain.name in _IPTABLES_CHAINS
-    is_zoned = in_filter and "_direct" not in blocker.rule and _mentions(blocker, r"\bINPUT_ZONES\b")
-    if tool == "firewalld" or (is_zoned and not flow.is_outgoing):
-        return _firewalld(blocker, flow)
-    if _is_pve_host_rule(blocker.rule):
-        return _proxmox(flow)
-    is_ufw_policy = in_filter and result.is_policy and _mentions(blocker, r"\bufw6?-")
-    if (tool == "ufw" or is_ufw_policy or _UFW_CONFIGURABLE.search(blocker.rule)) and flow.protocol != "58":
-        return _ufw(blocker, flow)
-    # A rule that nft adds to a table of iptables-nft can make that table unreadable for iptables.
-    is_foreign = _mentions(
-        blocker, rf"table {result.family} {re.escape(result.table)} is managed by iptables"
+    advice = {one.where: advise(case, one.where, filtered_flows(case, one)) for one in filters}
+    first = advice[finding.site.host] if finding.site is not None else Advice()
+    remedy = format_remedy(filters[0].traffic, advice)
+    finding = replace(finding, remedy=remedy, commands=first.commands, undo=first.undo)
+    if filters[0].family is not Family.MLD or filters[0].drops not in {Filtered.IGMP, Filtered.REPORTS}:
+        return finding
+    notes = dict.fromkeys(note for dropped in filters for note in _next_header_notes(case, dropped))
+    return replace(
+        finding,
+        text="; ".join((finding.text, *notes)),
+        title="a host's firewall drops MLD",
+        command="ip6tables-save; nft list ruleset",
+        tells="look for a rule or policy that drops ICMPv6 type 130 (MLD queries), 131 or 143 (MLD reports)",
     )
-    return _nft(blocker, flow) if tool == "nft" and not is_foreign else _iptables(blocker, flow)
 
 
-def _mentions(blocker: Blocker, pattern: str) -> bool:
-    return bool(blocker.firewall.listing.matching(pattern))
+def _next_header_notes(case: FactIndex, dropped: HostFilter) -> Iterator[str]:
+    """Describe the rules of the dropping base chains that are meant to accept MLD, but cannot match it."""
+    firewall = case.derived(host_firewalls).get(dropped.where)
+    for flow in filtered_flows(case, dropped):
+        for blocker in firewall.blockers(flow) if firewall else ():
+            for rule in filter(_misses_extension_headers, blocker.result.chain.rules):
+                if rule.can_match(Field.MESSAGE_TYPE, [flow.message_type or 0]):
+                    listed = _table(blocker).rules[rule.line - 1]
+                    yield (
+                        f"the rule `{redact(listed.text.strip())}` in line {listed.line} cannot match MLD, "
+                        "because `ip6 nexthdr` tests the hop-by-hop header that precedes every MLD message"
+                    )
 
 
-def _is_pve_host_rule(rule: str) -> bool:
-    """Return whether a rule of pve-firewall comes after the host's rules, as the blacklist does not."""
-    return re.search(r"\bPVEFW-(?:HOST-|Drop|Reject|reject)|\bGROUP-\S+-(?:IN|OUT) ", rule) is not None
+def _misses_extension_headers(rule: FirewallRule) -> bool:
+    return (
+        rule.action in {Action.ACCEPT, Action.JUMP, Action.GOTO}
+        and rule.can_match(Field.NEXT_HEADER, [ICMPV6])
+        and not rule.can_match(Field.NEXT_HEADER, [_HOP_BY_HOP])
+    )
 
 
-def _is_by_group(flow: HostFlow) -> bool:
-    """Return whether a rule must match a flow by its group, because the port is unknown."""
-    return flow.is_sample or (flow.purpose is Purpose.APPLICATION and not flow.port)
+def _opening(flow: HostFlow) -> Opening:
+    """Return the opening for a flow. It matches the group if the port is unknown."""
+    if flow.message_type is not None:
+        return (MEMBERSHIP if flow.purpose is Purpose.GROUP else ADDRESS_RESOLUTION)[flow.version]
+    if flow.is_sample:
+        return Opening(version=flow.version, destinations=(ALL_GROUPS[flow.version],))
+    if flow.purpose is Purpose.APPLICATION and not flow.port:
+        return Opening(version=flow.version, destinations=(flow.destination,))
+    return Opening(
+        version=flow.version,
+        protocol=PROTOCOLS.get(flow.protocol) or int(flow.protocol),
+        ports=(flow.port,) if flow.port else (),
+        is_source_port=flow.purpose is Purpose.QDEVICE and flow.destination_port == EPHEMERAL_PORT,
+    )
 
 
-def _groups(flow: HostFlow) -> str:
-    return flow.destination if flow.purpose is Purpose.APPLICATION else _MULTICAST[flow.version]
+def _table(blocker: Blocker) -> Table:
+    base = blocker.result.chain
+    return next(table for table in blocker.firewall.listing.tables if table.chains.get(base.name) is base)
 
 
-def _side(flow: HostFlow) -> str:
-    return "sport" if flow.purpose is Purpose.QDEVICE and flow.destination_port == EPHEMERAL_PORT else "dport"
+def _changes(blocker: Blocker, flow: HostFlow) -> _Changes:
+    result, tool, table, opening = blocker.result, blocker.firewall.tool, _table(blocker), _opening(flow)
+    owners = (name for name, chain in table.chains.items() if result.drop in chain.rules)
+    dropping_chain = next(owners, result.chain.name)
+    is_zoned = result.table == "filter" and "INPUT_ZONES" in table.chains and "_direct" not in dropping_chain
+    if "firewalld" in {tool, result.table} or (is_zoned and not flow.is_outgoing):
+        return _firewalld(blocker, dropping_chain, opening)
+    if result.table == "proxmox-firewall" or _AFTER_PROXMOX_RULES.match(dropping_chain):
+        return [proxmox_commands(opening, "out" if flow.is_outgoing else "in")]
+    is_ufw_policy = result.is_policy and Manager.UFW.owns_any(table.chains)
+    if (
+        tool == "ufw" or is_ufw_policy or _AFTER_UFW_RULES.match(dropping_chain)
+    ) and not opening.message_types:
+        return _ufw(blocker, flow, opening)
+    # A rule that nft adds to a table of iptables-nft can make that table unreadable for iptables.
+    if tool != "nft" or blocker.firewall.listing.warns_of_iptables(table):
+        tool = ("ip6tables" if flow.version == 6 else "iptables") + blocker.back_end
+    chain = ChainAddress(tool, result.family, result.table, result.chain.name)
+    insertions = map(chain.insertion, chain.matches(opening)) if chain.has_safe_names else ()
+    return [(str(insert), str(undo)) for insert, undo in insertions]
 
 
-def _iptables(blocker: Blocker, flow: HostFlow) -> _Change:
-    table, chain = blocker.result.table, blocker.result.chain
-    tool = ("ip6tables" if flow.version == 6 else "iptables") + blocker.back_end
-    start = tool if table == "filter" else f"{tool} -t {table}"
-    if _is_by_group(flow):
-        match = f"-d {_groups(flow)}"
-    else:
-        match = f"-p {flow.protocol}" + (f" --{_side(flow)} {flow.port}" if flow.port else "")
-    return f"{start} -I {chain.name} {match} -j ACCEPT", f"{start} -D {chain.name} {match} -j ACCEPT"
+def _tested_fields(rule: FirewallRule) -> set[Field]:
+    return {condition.field for condition in simple_conditions(rule.conditions)}
 
 
-def _nft(blocker: Blocker, flow: HostFlow) -> _Change:
-    place = f"{blocker.result.family} {blocker.result.table} {blocker.result.chain.name}"
-    if _is_by_group(flow):
-        match = f"{'ip6' if flow.version == 6 else 'ip'} daddr {_groups(flow)}"
-    elif flow.port:
-        match = f"{flow.protocol} {_side(flow)} {flow.port}"
-    else:
-        match = "ip protocol igmp" if flow.protocol == "igmp" else f"meta l4proto {flow.protocol}"
-    return f"nft --echo --handle insert rule {place} {match} accept", f"nft delete rule {place} handle HANDLE"
+def _firewalld(blocker: Blocker, dropping_chain: str, opening: Opening) -> _Changes:
+    """Change the zone of the dropping rule, or else of the interface. The default zone has no name here.
+
+    A zone has no effect on outgoing packets or on policies.
+    """
+    if blocker.result.chain.hook != "input" or "_policy_" in dropping_chain:
+        return []
+    names = [dropping_chain]
+    for chain in _table(blocker).chains.values():
+        bound = (rule for rule in chain.rules if Field.IN_INTERFACE in _tested_fields(rule))
+        names += (rule.target for rule in bound if rule.can_match(Field.IN_INTERFACE, [blocker.interface]))
+    found = next(filter(None, map(_ZONE_CHAIN.fullmatch, names)), None)
+    zone, early = found.groups() if found else ("", "")
+    return [firewalld_commands(opening, zone, precedes_denials=bool(early))]
 
 
-def _firewalld(blocker: Blocker, flow: HostFlow) -> _Change:
-    """Change the zone that receives a flow. A zone has no effect on outgoing packets or on policies."""
-    if not blocker.result.chain.name.endswith("INPUT") or "_policy_" in blocker.rule:
-        return None
-    protocol = _PROTOCOL_NAMES.get(flow.protocol, flow.protocol)
-    if _is_by_group(flow):
-        option, rich = "", f"family=ipv{flow.version} destination address={_groups(flow)}"
-    elif flow.port:
-        element = "source-port" if _side(flow) == "sport" else "port"
-        option, rich = f"{element}={flow.port}/{protocol}", f"{element} port={flow.port} protocol={protocol}"
-    else:
-        option, rich = f"protocol={protocol}", f"protocol value={protocol}"
-    # Rich rules that deny are evaluated before ports and protocols, but after a rule with a lower priority.
-    if re.search(r"rich rule|_deny\b|_pre\b", blocker.rule):
-        option = "rich-rule=" + shlex.quote(f"rule priority=-32768 {rich} accept")
-    option = option or "rich-rule=" + shlex.quote(f"rule {rich} accept")
-    zone = _zone(blocker)
-    start = f"firewall-cmd --zone={zone}" if zone else "firewall-cmd"
-    return f"{start} --add-{option}", f"{start} --remove-{option}"
-
-
-def _zone(blocker: Blocker) -> str:
-    """Return the zone of the dropping rule, or else of the interface. The default zone has no name here."""
-    bound = re.compile(rf'(?:-i |iifname "){re.escape(blocker.interface)}"? ')
-    dispatch = [rule.text for rule in blocker.firewall.rules if bound.search(rule.text)]
-    matches = map(_FIREWALLD_ZONE.search, (blocker.rule, *dispatch))
-    return next((match[1] for match in matches if match), "")
-
-
-def _ufw(blocker: Blocker, flow: HostFlow) -> _Change:
-    if flow.routed_to:
-        return None  # The rules of `ufw route` have a different syntax.
-    rule = f"allow {'out' if flow.is_outgoing else 'in'}"
-    existing = blocker.result.drop.text if blocker.result.drop else ""
-    if flow.port and str(flow.port) in existing and not _SCOPE.search(existing):
-        # ufw skips a new rule if an existing rule differs from it only in its action.
-        if not _SAFE_NAME.fullmatch(flow.interface):
-            return None
-        rule += f" on {flow.interface}"
-    if _is_by_group(flow) or flow.protocol == "igmp":
-        rule += f"{'' if _is_by_group(flow) else ' proto igmp'} to {_groups(flow)}"
-    elif flow.purpose is Purpose.VRRP:  # ufw knows this protocol only since version 0.36.2.
-        rule += f" from {flow.source}" if flow.peer and not flow.is_outgoing else f" to {flow.destination}"
-    else:
-        rule += f" proto {flow.protocol} {'from' if _side(flow) == 'sport' else 'to'} any port {flow.port}"
-    return f"ufw prepend {rule}", f"ufw delete {rule}"
-
-
-def _proxmox(flow: HostFlow) -> _Change:
-    """Add a rule to the node's host.fw. The API inserts it at position 0, and disables it by default."""
-    if _is_by_group(flow):
-        match = f"--dest {_groups(flow)}"
-    else:
-        match = f"--proto {_PROTOCOL_NAMES.get(flow.protocol, flow.protocol)}"
-        match += f" --{_side(flow)} {flow.port}" if flow.port else ""
-    rules, way = "/nodes/$(hostname -s)/firewall/rules", "out" if flow.is_outgoing else "in"
-    return f"pvesh create {rules} --type {way} --action ACCEPT {match} --enable 1", f"pvesh delete {rules}/0"
+def _ufw(blocker: Blocker, flow: HostFlow, opening: Opening) -> _Changes:
+    tested = _tested_fields(blocker.result.drop) if blocker.result.drop else set()
+    # ufw skips a new rule if an existing rule differs from it only in its action.
+    needs_interface = (
+        opening.ports and tested & {Field.SOURCE_PORT, Field.DESTINATION_PORT} and not tested & _SCOPE
+    )
+    # The rules of `ufw route` have a different syntax.
+    if flow.routed_to or (needs_interface and not SAFE_NAME.fullmatch(flow.interface)):
+        return []
+    if flow.purpose is Purpose.VRRP:  # ufw knows this protocol only since version 0.36.2.
+        if flow.peer and not flow.is_outgoing:
+            opening = Opening(version=flow.version, sources=(flow.source,))
+        else:
+            opening = Opening(version=flow.version, destinations=(flow.destination,))
+    direction = "out" if flow.is_outgoing else "in"
+    return [ufw_commands(opening, direction, flow.interface if needs_interface else "")]

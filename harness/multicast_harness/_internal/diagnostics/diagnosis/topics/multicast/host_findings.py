@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 from collections.abc import Iterable, Sequence
-from dataclasses import replace
 from ipaddress import ip_address
 
 from multicast_harness._internal.diagnostics.diagnosis.cause_types import FaultSite
@@ -30,11 +29,7 @@ from multicast_harness._internal.diagnostics.diagnosis.facts import (
     TunnelGroup,
 )
 from multicast_harness._internal.diagnostics.diagnosis.findings import RuleFinding, join_names, make_finding
-from multicast_harness._internal.diagnostics.diagnosis.topics.firewall.firewall_advice import (
-    Advice,
-    advise,
-    format_remedy,
-)
+from multicast_harness._internal.diagnostics.diagnosis.topics.firewall.firewall_advice import with_advice
 from multicast_harness._internal.diagnostics.diagnosis.topics.firewall.firewalls import (
     drops_cluster_traffic,
     host_filters,
@@ -42,7 +37,6 @@ from multicast_harness._internal.diagnostics.diagnosis.topics.firewall.firewalls
 )
 from multicast_harness._internal.diagnostics.diagnosis.topics.firewall.flows import (
     cluster_interfaces,
-    filtered_flows,
 )
 from multicast_harness._internal.diagnostics.diagnosis.topics.hosts.host_paths import has_known_path
 from multicast_harness._internal.diagnostics.diagnosis.topics.multicast.probe_findings import find_total_loss
@@ -400,7 +394,7 @@ def filter_drops_probe(case: FactIndex) -> RuleFinding | None:
 def filter_may_drop_igmp(case: FactIndex) -> RuleFinding | None:
     """Find host firewalls that may drop IGMP, where the input lacks the information needed to be certain."""
     filters = _filters(case, Filtered.IGMP, None)
-    return _with_advice(case, make_finding(_describe_rules(filters, "may drop"), filters), filters)
+    return with_advice(case, make_finding(_describe_rules(filters, "may drop"), filters), filters)
 
 
 def find_possible_firewall_loss(case: FactIndex) -> RuleFinding | None:
@@ -453,19 +447,7 @@ def _drops(case: FactIndex, traffic: Filtered) -> RuleFinding | None:
         return None  # without snooping, memberships do not affect forwarding
     hosts = {firewall.where for firewall in filters}
     site = FaultSite(host=hosts.pop()) if len(hosts) == 1 else None
-    return _with_advice(case, make_finding(_describe_rules(filters, "drops"), filters, site=site), filters)
-
-
-def _with_advice(
-    case: FactIndex, finding: RuleFinding | None, filters: Sequence[HostFilter]
-) -> RuleFinding | None:
-    """Add the commands for each host's own firewall. A finding without a site has them only in its remedy."""
-    if finding is None:
-        return None
-    advice = {one.where: advise(case, one.where, filtered_flows(case, one)) for one in filters}
-    first = advice[finding.site.host] if finding.site is not None else Advice()
-    remedy = format_remedy(filters[0].traffic, advice)
-    return replace(finding, remedy=remedy, commands=first.commands, undo=first.undo)
+    return with_advice(case, make_finding(_describe_rules(filters, "drops"), filters, site=site), filters)
 
 
 def _describe_rules(filters: Sequence[HostFilter], does: str) -> str:

@@ -1,0 +1,275 @@
+"""Firewall repairs: the traffic that a new rule must accept, and that rule in the syntax of each tool.
+
+The diagnosis, the fix search and the replicas each select the traffic and the chains. This module renders
+their commands.
+"""
+
+from __future__ import annotations
+
+import re
+import shlex
+from collections.abc import Iterable, Sequence
+from dataclasses import dataclass
+from enum import Enum
+from itertools import product
+from typing import NamedTuple
+
+from multicast_harness._internal.net.protocols.firewall.packet import ICMP, ICMPV6, IGMP, TCP, UDP, VRRP
+from multicast_harness._internal.site.linux_commands import HANDLE, LinuxCommand, command
+
+ALL_GROUPS = {4: "224.0.0.0/4", 6: "ff00::/8"}
+SAFE_NAME = re.compile(r"\w[\w./-]*")
+"""Matches the names from the input that a command can contain without quotes."""
+_PROTOCOLS = {ICMP: "icmp", IGMP: "igmp", TCP: "tcp", UDP: "udp", ICMPV6: "ipv6-icmp"}
+_NFT_MESSAGES = {
+    (ICMP, 3): "destination-unreachable",
+    (ICMPV6, 2): "packet-too-big",
+    (ICMPV6, 130): "mld-listener-query",
+    (ICMPV6, 131): "mld-listener-report",
+    (ICMPV6, 135): "nd-neighbor-solicit",
+    (ICMPV6, 136): "nd-neighbor-advert",
+    (ICMPV6, 143): "mld2-listener-report",
+}
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class Opening:
+    """The packets that a rule must accept. An empty field matches every packet.
+
+    ``ports`` is one port, or the first and last port of a range. ``message_types`` and ``message_code`` apply
+    to ICMP and ICMPv6.
+    """
+
+    version: int
+    protocol: int = 0
+    sources: tuple[str, ...] = ()
+    destinations: tuple[str, ...] = ()
+    ports: tuple[int, ...] = ()
+    is_source_port: bool = False
+    message_types: tuple[int, ...] = ()
+    message_code: int = 0
+    is_fragment: bool = False
+    is_arp: bool = False
+
+    @property
+    def protocol_name(self) -> str:
+        """The name of the protocol if the tools know it without /etc/protocols, and otherwise its number."""
+        return _PROTOCOLS.get(self.protocol, str(self.protocol))
+
+    def port_range(self, separator: str) -> str:
+        """Format the port or the range of ports."""
+        return separator.join(map(str, self.ports))
+
+    def port_option(self, separator: str) -> str:
+        """Format the ports with their keyword, as in ``dport 5404:5405``."""
+        return f"{'sport' if self.is_source_port else 'dport'} {self.port_range(separator)}"
+
+
+MEMBERSHIP = {
+    4: Opening(version=4, protocol=IGMP),
+    6: Opening(version=6, protocol=ICMPV6, message_types=(130, 131, 143)),
+}
+ADDRESS_RESOLUTION = {
+    4: Opening(version=4, is_arp=True),
+    6: Opening(version=6, protocol=ICMPV6, message_types=(135, 136)),
+}
+PATH_MTU_DISCOVERY = {
+    4: Opening(version=4, protocol=ICMP, message_types=(3,), message_code=4),
+    6: Opening(version=6, protocol=ICMPV6, message_types=(2,)),
+}
+
+
+class ChainAddress(NamedTuple):
+    """A chain, its nftables family, and the program that changes it, such as ``ip6tables-legacy``."""
+
+    tool: str
+    family: str
+    table: str
+    chain: str
+
+    @property
+    def has_safe_names(self) -> bool:
+        """Whether a command can name this chain."""
+        return all(map(SAFE_NAME.fullmatch, self))
+
+    def xtables(self, option: str, *arguments: object) -> LinuxCommand:
+        """Return a command of iptables or ebtables that applies an option such as ``-I`` to the chain."""
+        table = () if self.table == "filter" else ("-t", self.table)
+        return command(self.tool, *table, option, self.chain, *arguments)
+
+    def matches(self, opening: Opening) -> list[str]:
+        """Return the match of each rule that an opening needs. The list is empty if no rule can match."""
+        if opening.is_arp and self.family in {"ip", "ip6", "inet"}:
+            return []
+        if self.tool == "nft":
+            return [_nft_match(opening)]
+        return _ebtables_matches(opening) if self.family == "bridge" else _iptables_matches(opening)
+
+    def insertion(self, match: str) -> tuple[LinuxCommand, LinuxCommand]:
+        """Return the command that accepts a match at the top of the chain, and its undo command."""
+        if self.tool != "nft":
+            rule = (*match.split(), "-j", "ACCEPT")
+            return self.xtables("-I", *rule), self.xtables("-D", *rule)
+        place = self.family, self.table, self.chain
+        return (
+            command("nft", "--echo", "--handle", "insert", "rule", *place, *nft_arguments(f"{match} accept")),
+            command("nft", "delete", "rule", *place, "handle", HANDLE),
+        )
+
+    def scenario_rule(self, match: str) -> str:
+        """Like ``insertion``, but return an item for the ``firewall`` of a scenario's node."""
+        if self.tool == "nft":
+            return f"insert rule {self.family} {self.table} {self.chain} {match} accept"
+        return str(self.insertion(match)[0]).removeprefix("iptables ").removeprefix("ip6tables ")
+
+
+def nft_arguments(rule: str) -> list[str]:
+    """Split a rule into arguments. A rule that needs quoting in a shell remains one argument."""
+    return rule.split() if shlex.join(rule.split()) == rule else [rule]
+
+
+def _nft_match(opening: Opening) -> str:
+    ip, icmp = ("ip", "icmp") if opening.version == 4 else ("ip6", "icmpv6")
+    parts = []
+    for selector, addresses in (("saddr", opening.sources), ("daddr", opening.destinations)):
+        if addresses:
+            parts.append(f"{ip} {selector} {_nft_set(addresses)}")
+    if opening.is_arp:
+        parts.append("arp ptype ip")
+    elif opening.is_fragment:
+        parts.append("ip frag-off & 0x1fff != 0" if opening.version == 4 else "exthdr frag exists")
+    elif opening.ports:
+        parts.append(f"{opening.protocol_name} {opening.port_option('-')}")
+    elif opening.message_types:
+        names = [_NFT_MESSAGES[opening.protocol, number] for number in opening.message_types]
+        parts.append(f"{icmp} type {_nft_set(names)}")
+        if opening.message_code:
+            parts.append(f"{icmp} code {opening.message_code}")
+    elif opening.protocol:
+        parts.append("ip protocol igmp" if opening.protocol == IGMP else f"meta l4proto {opening.protocol}")
+    return " ".join(parts)
+
+
+def _nft_set(elements: Sequence[str]) -> str:
+    return f"{{ {', '.join(elements)} }}" if len(elements) > 1 else elements[0]
+
+
+def _iptables_matches(opening: Opening) -> list[str]:
+    parts = []
+    if opening.sources:
+        parts.append(f"-s {','.join(opening.sources)}")
+    if opening.destinations == (ALL_GROUPS[4],):
+        parts.append("-m addrtype --dst-type MULTICAST")
+    elif opening.destinations:
+        parts.append(f"-d {','.join(opening.destinations)}")
+    if opening.is_fragment:
+        parts.append("-f" if opening.version == 4 else "-m frag")
+    if opening.protocol:
+        parts.append(f"-p {opening.protocol_name}")
+    if opening.ports:
+        parts.append(f"--{opening.port_option(':')}")
+    return _per_message(opening, parts, "--icmp-type" if opening.version == 4 else "--icmpv6-type")
+
+
+def _ebtables_matches(opening: Opening) -> list[str]:
+    if opening.is_arp:
+        return ["-p ARP"]
+    if opening.is_fragment:
+        return []
+    ip, matches = "--ip" if opening.version == 4 else "--ip6", []
+    for source, destination in product(opening.sources or [""], opening.destinations or [""]):
+        parts = [f"-p IPv{opening.version}"]
+        if source:
+            parts.append(f"{ip}-src {source}")
+        if destination:
+            parts.append(f"{ip}-dst {destination}")
+        if opening.protocol:
+            parts.append(f"{ip}-proto {opening.protocol_name}")
+        if opening.ports:
+            parts.append(f"{ip}-{opening.port_option(':')}")
+        matches += _per_message(opening, parts, f"{ip}-icmp-type")
+    return matches
+
+
+def _per_message(opening: Opening, parts: Sequence[str], option: str) -> list[str]:
+    """Repeat a match for each ICMP type, because a rule of iptables or ebtables cannot list types."""
+    match, code = " ".join(parts), f"/{opening.message_code}" if opening.message_code else ""
+    return [f"{match} {option} {number}{code}" for number in opening.message_types] or [match]
+
+
+class Manager(Enum):
+    """A program that rebuilds its rules, the names of its tables and chains, and where to configure it."""
+
+    FIREWALLD = "firewalld", r"firewalld|^(?:filter_)?IN_|_ZONES$|_direct$", "with firewall-cmd --permanent"
+    UFW = "ufw", r"^ufw6?-", "with ufw, or in /etc/ufw/before.rules or before6.rules"
+    PROXMOX = (
+        "the Proxmox VE firewall",
+        r"^PVEFW-|^proxmox-firewall",
+        "in /etc/pve/firewall/cluster.fw or in host.fw",
+    )
+    DOCKER = "Docker", r"^DOCKER", "in the published ports or the network of the container"
+    KUBERNETES = "Kubernetes", r"^(?:KUBE-|kube-proxy|cali-)", "in the service or the network policy"
+    FAIL2BAN = "fail2ban", r"^f2b-", "with ignoreip in jail.local"
+
+    def __init__(self, program: str, names: str, configuration: str) -> None:
+        self._names = re.compile(names)
+        self.note = f"{program} manages these rules, so make the change permanent {configuration}"
+
+    def owns_any(self, names: Iterable[str]) -> bool:
+        """Return whether one of the tables or chains has a name that this program uses."""
+        return any(map(self._names.search, names))
+
+
+def _front_end_protocol(opening: Opening) -> str:
+    return "vrrp" if opening.protocol == VRRP else opening.protocol_name
+
+
+def firewalld_commands(opening: Opening, zone: str, *, precedes_denials: bool) -> tuple[str, str]:
+    """Return the command that opens a zone for a group, a port or a whole protocol, and its undo command.
+
+    Rich rules that deny are evaluated before ports and protocols, but after a rule with a lower priority.
+    """
+    protocol, ports = _front_end_protocol(opening), opening.port_range("-")
+    if opening.destinations:
+        option, rich = "", f"family=ipv{opening.version} destination address={opening.destinations[0]}"
+    elif ports:
+        element = "source-port" if opening.is_source_port else "port"
+        option, rich = f"{element}={ports}/{protocol}", f"{element} port={ports} protocol={protocol}"
+    else:
+        option, rich = f"protocol={protocol}", f"protocol value={protocol}"
+    if precedes_denials or not option:
+        priority = "priority=-32768 " if precedes_denials else ""
+        option = "rich-rule=" + shlex.quote(f"rule {priority}{rich} accept")
+    start = f"firewall-cmd --zone={zone}" if zone else "firewall-cmd"
+    return f"{start} --add-{option}", f"{start} --remove-{option}"
+
+
+def ufw_commands(opening: Opening, direction: str, interface: str = "") -> tuple[str, str]:
+    """Return the command that adds a first rule to ufw for one address or port, and its undo command."""
+    rule = f"allow {direction} on {interface}" if interface else f"allow {direction}"
+    if opening.protocol:
+        rule += f" proto {opening.protocol_name}"
+    if opening.ports:
+        rule += f" {'from' if opening.is_source_port else 'to'} any port {opening.port_range(':')}"
+    elif opening.sources:
+        rule += f" from {opening.sources[0]}"
+    else:
+        rule += f" to {opening.destinations[0] if opening.destinations else ALL_GROUPS[opening.version]}"
+    return f"ufw prepend {rule}", f"ufw delete {rule}"
+
+
+def proxmox_commands(opening: Opening, direction: str) -> tuple[str, str]:
+    """Return the command that opens host.fw for a group, a port or a whole protocol, and its undo command.
+
+    The API inserts the rule at position 0, and disables it by default.
+    """
+    if opening.destinations:
+        match = f"--dest {','.join(opening.destinations)}"
+    else:
+        match = f"--proto {_front_end_protocol(opening)}"
+        match += f" --{opening.port_option(':')}" if opening.ports else ""
+    rules = "/nodes/$(hostname -s)/firewall/rules"
+    return (
+        f"pvesh create {rules} --type {direction} --action ACCEPT {match} --enable 1",
+        f"pvesh delete {rules}/0",
+    )
