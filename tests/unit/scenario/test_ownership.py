@@ -48,6 +48,7 @@ def test_scenario_file_is_recognised_despite_errors(tmp_path, text):
         "name: log in\nsteps: [{click: button}]\n",
         "scenario: hello\ndescription: a flow\nseed: 1\nendpoints: []\ntimeline: []\n",
         "- scenario: one\n- scenario: two\n",
+        "scenario: Checkout\nsource: basket.json\nsteps: [{pay: {network: visa}}]\nexpect: {status: 200}\n",
         "just words\n",
         "{{ title }}: [\n",
         "config:\n  scenario: x\n  source: y\n  network: z\n",
@@ -56,6 +57,21 @@ def test_scenario_file_is_recognised_despite_errors(tmp_path, text):
 )
 def test_file_of_other_tool_is_not_recognised(tmp_path, text):
     assert not is_ours_with(tmp_path, text)
+
+
+@pytest.mark.parametrize(
+    "network",
+    [
+        "topolgy: two-switches",
+        "Netwrok: {nodes: {n1: {}}}",
+        "net: {switches: {sw1: {}}}",
+        "  topology: two-switches",
+        "variants: {small: {network: {switches: {sw1: {}}}}}",
+        "traffic: {totem: {group: 239.192.3.20}}",
+    ],
+)
+def test_scenario_without_top_level_network_key_is_recognised(tmp_path, network):
+    assert is_ours_with(tmp_path, f"scenario: A title\nsource: a test\n{network}\nexpect: []\n")
 
 
 def test_unreadable_file_is_not_recognised(tmp_path):

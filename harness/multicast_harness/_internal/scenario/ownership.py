@@ -5,6 +5,9 @@ network has three of those keys and most have five, so a file that lacks one or 
 recognised and its errors are reported. Keys that other scenario languages also use (name, description, seed,
 timeline, steps) are not counted.
 
+The file must also describe a network, because keys such as scenario, source and expect suit any test tool.
+A misspelt or misplaced network key is sufficient, so that the loader reports the error.
+
 The check applies to files discovered by ``pytest`` or by a command that is given a folder. A file passed
 explicitly to a command is always treated as a scenario.
 """
@@ -19,6 +22,7 @@ from multicast_harness._internal.errors import ScenarioError
 from multicast_harness._internal.scenario.source import Mapping, parse
 from multicast_harness._internal.scenario.source.decoding import decode
 from multicast_harness._internal.scenario.source.reader import MAX_BYTES
+from multicast_harness._internal.scenario.source.suggestions import closest_match
 from multicast_harness._internal.text import abbreviate
 
 KEYS = frozenset({"scenario", "source", "network", "topology", "traffic", "expect", "variants"})
@@ -27,6 +31,10 @@ _MAX_SHOWN = 4
 """The maximum number of file names to list. The remaining files are only counted."""
 
 _KEY_AT_MARGIN = re.compile(r"""^["']?(\w+)["']?[ \t]*:(?=\s|$)""", re.MULTILINE)
+_NETWORK_KEYS = frozenset({"network", "topology", "traffic"})
+_NESTED_NETWORK_KEY = re.compile(r"""\b(?:switches|topology)["']?[ \t]*:""")
+"""Matches a network that is defined only in a variant, or whose heading is missing or wrongly indented."""
+_TYPO_SIMILARITY = 0.7
 
 
 def is_scenario_file(path: Path) -> bool:
@@ -37,7 +45,7 @@ def is_scenario_file(path: Path) -> bool:
     except OSError:
         return False
     # Scan for unindented keys first, because an error can make the file invalid YAML.
-    return _has_enough_keys(_KEY_AT_MARGIN.findall(text)) or _has_enough_keys(_keys(text, path))
+    return _is_scenario(_KEY_AT_MARGIN.findall(text), text) or _is_scenario(_keys(text, path), text)
 
 
 def describe_skipped_files(files: Iterable[Path]) -> str:
@@ -46,8 +54,12 @@ def describe_skipped_files(files: Iterable[Path]) -> str:
     return f"skipped files that are not multicast-harness scenarios: {abbreviate(names, _MAX_SHOWN)}"
 
 
-def _has_enough_keys(keys: list[str]) -> bool:
-    return len(KEYS.intersection(keys)) >= MIN_KEYS
+def _is_scenario(keys: list[str], text: str) -> bool:
+    if len(KEYS.intersection(keys)) < MIN_KEYS:
+        return False
+    if _NETWORK_KEYS.intersection(keys) or _NESTED_NETWORK_KEY.search(text):
+        return True
+    return any(closest_match(key, _NETWORK_KEYS, cutoff=_TYPO_SIMILARITY) for key in keys)
 
 
 def _keys(text: str, path: Path) -> list[str]:
