@@ -41,6 +41,16 @@ def warnings(folder: Path, text: str) -> list[str]:
     return [f"{one.line}:{one.column}: {one.message}" for one in sorted(found)]
 
 
+def test_long_run_with_programs_is_advised_to_use_virtual_time(tmp_path: Path) -> None:
+    text = FILE.replace("speed: 100\n", "programs: {app: {run: [cat]}}\n")
+
+    (warning,) = warnings(tmp_path, text)
+
+    assert "--backend virtual" in warning
+    assert "speed: 100" not in warning
+    assert warnings(tmp_path, f"{text}speed: 1\n") == []
+
+
 @pytest.mark.parametrize("text", [FILE, IPV6, BOTH])
 def test_unambiguous_file_has_no_warnings(tmp_path: Path, text: str) -> None:
     assert warnings(tmp_path, text) == []

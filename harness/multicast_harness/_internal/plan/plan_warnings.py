@@ -342,11 +342,18 @@ def _real_time(variant: LoadedVariant, plan: Plan) -> Iterator[PlanWarning]:
         return
     if any(tool.made is Made.SYSTEM for tool in plan.tools):
         return
+    minutes = plan.duration_s / 60
+    takes = f"{minutes:.0f} minute{'s' * (round(minutes) != 1)}"
+    if plan.programs:
+        message = (
+            f"programs cannot run at a higher speed, so a real-time lab takes {takes}; "
+            'use "mcast run --backend virtual" to skip idle time, and "speed: 1" to silence this warning'
+        )
+        yield _duration_location(variant), message
+        return
     bridges = (switch for switch in plan.switches if switch.data_plane is DataPlane.LINUX_BRIDGE)
     queries = any(bridge.behaviour[Dialect.IGMP].querier for bridge in bridges)
     speed = _FAST_WITH_BRIDGES if queries else _FAST
-    minutes = plan.duration_s / 60
-    takes = f"{minutes:.0f} minute{'s' * (round(minutes) != 1)}"
     message = (
         f'no speed is set, so a lab run takes {takes} of real time; with "speed: {speed}" it takes '
         f"{seconds(round(plan.duration_s / speed, 1))}"
