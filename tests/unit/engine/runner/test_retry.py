@@ -2,20 +2,26 @@
 
 from __future__ import annotations
 
+import shutil
 from collections.abc import Callable, Iterator
 from dataclasses import replace
 
 import pytest
 from fake_lab import HostlessBackend, InVirtualTime
 from multicast_harness._internal.analysis.verdicts.judge import Status
+from multicast_harness._internal.cli import execute
 from multicast_harness._internal.engine.runner import backends, retry
+from multicast_harness._internal.engine.runner.attempts import is_superseded
 from multicast_harness._internal.engine.runner.events import Event, Queued
 from multicast_harness._internal.engine.runner.outcome import Outcome
 from multicast_harness._internal.engine.runner.pool import Pool
+from multicast_harness._internal.engine.runner.predict import predict
 from multicast_harness._internal.engine.runner.retry import is_final, plan_retry
 from multicast_harness._internal.engine.runner.session import RunRequest, run_plan
 from multicast_harness._internal.errors import LabError
+from multicast_harness._internal.plan.build import build
 from multicast_harness._internal.plan.types.model import Plan
+from multicast_harness._internal.scenario.loader import load
 
 MakePlan = Callable[..., Plan]
 
@@ -179,3 +185,60 @@ def test_a_failed_run_is_retried_only_if_the_host_disturbed_it(make_plan: MakePl
     assert is_final(request, failed)
     assert plan_retry(request, disturbed) is not None
     assert not is_final(request, disturbed)
+
+
+def plan_without_querier(folder, profile):
+    file = folder / f"{profile}.scenario.yaml"
+    file.write_text(
+        "scenario: No querier\nsource: a test\nspeed: 100\n"
+        f"network: {{switches: {{sw: {{profile: {profile}}}}}, nodes: {{n: {{count: 2, on: sw}}}}}}\n"
+        "traffic: {probe: {group: 239.9.8.7, rate: 1/s}}\n"
+        "expect: [{deliver: probe, until: 600s, result: all}]\n"
+    )
+    return build(load(file).variants[0])
+
+
+@pytest.mark.parametrize(
+    ("profile", "lost", "retried"),
+    [("class-c", False, False), ("class-c", True, True), ("class-d", False, True)],
+    ids=["model fails too", "host dropped frames", "model passes"],
+)
+def test_delayed_failure_is_final_only_if_the_model_confirms_it(tmp_path, profile, lost, retried):
+    failed = predict(plan_without_querier(tmp_path, "class-c")).outcome
+    assert failed.status is Status.FAILED
+    plan = plan_without_querier(tmp_path, profile)
+    delayed = replace(failed, plan=plan, virtual=False, delay_s=1.9, lost=lost, impairments="a delay")
+
+    assert (plan_retry(request_of(plan), delayed) is not None) is retried
+
+
+@pytest.fixture
+def attempts(pool, make_plan):
+    """Return the folders of a disturbed run and of its retry."""
+    pool.submit("a", request_of(make_plan("late")))
+    last = pool.wait("a").folder
+    return last.with_name("small-late-fake-7"), last
+
+
+def test_report_omits_a_superseded_attempt_unless_it_is_named(attempts, tmp_path):
+    def report(*folders):
+        page = tmp_path / "report.html"
+        assert execute(["report", *map(str, folders), "-o", str(page)]) == 0
+        return page.read_text()
+
+    first, last = attempts
+    assert report(first.parent) == report(last) != report(first, last)
+
+
+def test_new_run_supersedes_the_retry_of_an_earlier_run(attempts, make_plan):
+    first, last = attempts
+    assert run_plan(request_of(make_plan("late"))).folder == first
+
+    assert (is_superseded(first), is_superseded(last)) == (False, True)
+
+
+@pytest.mark.parametrize("removed", [0, 1])
+def test_only_remaining_attempt_is_not_superseded(attempts, removed):
+    shutil.rmtree(attempts[removed])
+
+    assert not is_superseded(attempts[1 - removed])

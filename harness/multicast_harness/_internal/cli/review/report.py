@@ -12,6 +12,7 @@ import click
 
 from multicast_harness._internal.cli.shared.inputs import beside, run_inputs
 from multicast_harness._internal.cli.shared.progress import ProgressLine
+from multicast_harness._internal.engine.runner.attempts import is_superseded
 from multicast_harness._internal.engine.runner.folder import RECORDS
 from multicast_harness._internal.engine.runner.stored_runs import folders, load
 from multicast_harness._internal.errors import ExitCode, ScenarioError
@@ -34,7 +35,7 @@ offline.
 
 RUN is a run folder, or a folder that contains run folders, such as .harness. A single run is shown as a
 timeline. A fault and its fix are shown side by side. Larger sets of runs are shown as a grid of scenarios by
-backend, starting with the runs that did not pass.
+backend, starting with the runs that did not pass. A retried run is shown once, with its last attempt.
 
 \b
 Examples:
@@ -108,9 +109,19 @@ def _for_customer(found: tuple[Run, ...], mask: Mask | None) -> str:
     return page
 
 
+def _current_folders(runs: tuple[Path, ...]) -> Iterator[Path]:
+    """Yield the run folders to report. A superseded attempt is included only if the user named its folder."""
+    for run in runs:
+        for folder in folders(run):
+            if folder in runs or not is_superseded(folder):
+                yield folder
+            else:
+                click.echo(f"skipping {folder}: a later attempt supersedes it", err=True)
+
+
 def _loaded(runs: tuple[Path, ...], mask: Mask | None) -> Iterator[Run]:
     """Load the runs from their folders. An unreadable folder is reported on stderr and skipped."""
-    run_folders = tuple(dict.fromkeys(folder for run in runs for folder in folders(run)))
+    run_folders = tuple(dict.fromkeys(_current_folders(runs)))
     line = ProgressLine(sys.stderr, len(run_folders))
     for number, folder in enumerate(run_folders):
         line.set_progress(number, folder.name)

@@ -14,6 +14,7 @@ from functools import partial
 
 from multicast_harness._internal.engine.common.priority import can_raise_priority
 from multicast_harness._internal.engine.runner import load
+from multicast_harness._internal.engine.runner.attempts import link_attempts
 from multicast_harness._internal.engine.runner.backends import create
 from multicast_harness._internal.engine.runner.events import (
     Event,
@@ -417,11 +418,16 @@ class Pool:
     def _finish_or_retry(self, job: _Job, outcome: Outcome) -> None:
         """Finish a run with the given outcome, or queue a retry if the run was invalidated by host load."""
         again = self._repeats and not self._closing
-        request = plan_retry(job.request, outcome, job.spoilt) if again else None
+        try:
+            request = plan_retry(job.request, outcome, job.spoilt) if again else None
+            explanation = explain_no_retry(job.request, outcome)
+        except KeyboardInterrupt:  # both functions can run a prediction
+            self._finish(job, outcome)
+            raise
         if request is not None:
             self._enqueue(job.key, request, alone=True, spoilt=(*job.spoilt, outcome), remarks=job.remarks)
             return
-        if explanation := explain_no_retry(job.request, outcome):
+        if explanation:
             outcome = replace(outcome, remarks=(*outcome.remarks, explanation))
         self._finish(job, outcome)
 
@@ -429,6 +435,10 @@ class Pool:
         if job.spoilt:
             remarks = (*outcome.remarks, remark(job.spoilt, outcome))
             outcome = replace(outcome, remarks=remarks, retries=len(job.spoilt))
+            if outcome.status is not None:
+                attempts = (*job.spoilt, outcome)
+                link_attempts(attempts)
+                link_attempts(attempt.other for attempt in attempts)
         if job.remarks:
             outcome = replace(outcome, remarks=(*job.remarks, *outcome.remarks))
         self._has_used_real_switch |= bool(outcome.plan.real_ports and outcome.verdicts)

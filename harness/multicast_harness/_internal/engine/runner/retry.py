@@ -1,6 +1,7 @@
 """Retry policy for runs that host load may have affected.
 
 A run is retried if the test host disturbed it (see ``HostDisturbance``), and the result was not as expected.
+A failure is final despite scheduling delays if the model, which has no delays, predicts the same verdicts.
 A run without expectations is retried if frames were dropped or a delay exceeded the request's limit.
 A lab that ends with an error, such as a timeout, is retried only if the host was suspended.
 
@@ -22,7 +23,9 @@ from multicast_harness._internal.analysis.verdicts.judge import Status
 from multicast_harness._internal.engine.runner import load
 from multicast_harness._internal.engine.runner.backends import DEFAULT, VIRTUAL, create
 from multicast_harness._internal.engine.runner.outcome import Outcome
+from multicast_harness._internal.engine.runner.predict import predict
 from multicast_harness._internal.engine.runner.request import RunRequest
+from multicast_harness._internal.engine.runner.sensitivity import is_predictable, statuses_of
 from multicast_harness._internal.errors import ExitCode, HarnessError, LabError
 from multicast_harness._internal.plan.types.implementations import Made
 from multicast_harness._internal.plan.types.model import Plan
@@ -99,11 +102,10 @@ def explain_no_retry(request: RunRequest, outcome: Outcome) -> str:
     Return an empty string for any other run.
     """
     disturbance = describe_disturbance(outcome)
-    if not disturbance or outcome.interrupted or not _may_depend_on_load(request, outcome):
+    reason = _describe_fault(outcome) or ("" if request.retry else "retries are disabled")
+    if not disturbance or not reason or outcome.interrupted or not _may_depend_on_load(request, outcome):
         return ""
-    if fault := _describe_fault(outcome):
-        return f"not retried although {disturbance}, because {fault}"
-    return "" if request.retry else f"not retried although {disturbance}, because retries are disabled"
+    return f"not retried although {disturbance}, because {reason}"
 
 
 def describe_disturbance(outcome: Outcome) -> str:
@@ -152,7 +154,22 @@ def _may_depend_on_load(request: RunRequest, outcome: Outcome) -> bool:
         return outcome.lost or (request.max_delay_s is not None and outcome.delay_s > request.max_delay_s)
     if outcome.status is Status.INCONCLUSIVE:
         return True
-    return outcome.exit_code is ExitCode.FAILED and bool(describe_disturbance(outcome))
+    is_disturbed_failure = outcome.exit_code is ExitCode.FAILED and bool(describe_disturbance(outcome))
+    return is_disturbed_failure and not _fails_without_delays(outcome)
+
+
+def _fails_without_delays(outcome: Outcome) -> bool:
+    """Return whether a failed run was only delayed, and the model predicts the same verdicts.
+
+    The verdicts already tolerate shifted times. However, a delay can also have lasting effects, such as an
+    expired membership, which only a run without the delay can rule out.
+    """
+    if outcome.lost or not outcome.delay_s or not is_predictable(outcome):
+        return False
+    predicted = predict(outcome.plan).outcome
+    if predicted.interrupted:
+        raise KeyboardInterrupt
+    return statuses_of(predicted) == statuses_of(outcome)
 
 
 def _in_virtual_time(request: RunRequest) -> RunRequest | None:
