@@ -92,7 +92,7 @@ def main() -> None:
     with tempfile.TemporaryDirectory() as name:
         folder = Path(name)
         save_example("README.md", 0, folder / "mine.scenario.yaml")
-        save_example("docs/guides/tutorial.md", 2, folder / "complaint.scenario.yaml")
+        save_example("docs/guides/tutorial.md", 1, folder / "complaint.scenario.yaml")
         mcast(folder, "draw", "mine.scenario.yaml", "-o", str(IMAGES / "first-scenario.svg"))
         mcast(
             folder, "draw", "complaint.scenario.yaml::querier-on-router", "-o", str(IMAGES / "tutorial.svg")

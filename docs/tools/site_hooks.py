@@ -6,12 +6,15 @@ Keeping those paths makes every link work both in the site and in a repository b
 
 from __future__ import annotations
 
+import posixpath
+import re
 from pathlib import Path
 
 from mkdocs.config.defaults import MkDocsConfig
 from mkdocs.structure.files import File, Files
 
 ROOT = Path(__file__).resolve().parents[2]
+INDEX = "docs/README.md"
 PUBLISHED = (
     "*.md",
     "LICENSE",
@@ -23,6 +26,18 @@ PUBLISHED = (
     "topologies/*",
     "schema/*",
 )
+
+
+def linked_pages(text: str) -> list[str]:
+    """Return the pages that a part of the index links to, relative to the repository."""
+    return [posixpath.normpath(f"docs/{link}") for link in re.findall(r"\]\(([^)]+\.md)\)", text)]
+
+
+def on_config(config: MkDocsConfig) -> None:
+    """Build the navigation from the headings and links in the index of the manual."""
+    introduction, *sections = (ROOT / INDEX).read_text(encoding="utf-8").split("\n## ")
+    groups = [{section.partition("\n")[0]: linked_pages(section)} for section in sections]
+    config["nav"] = [*linked_pages(introduction), INDEX, *groups]
 
 
 def on_files(files: Files, config: MkDocsConfig) -> Files:

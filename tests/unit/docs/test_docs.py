@@ -1,7 +1,6 @@
 """Check the documentation: YAML examples load, transcripts match, and named files and commands exist."""
 
 import re
-import shutil
 import subprocess
 import sys
 import textwrap
@@ -22,11 +21,11 @@ from multicast_harness._internal.scenario.source import read
 ROOT = Path(__file__).parents[3]
 DOCUMENTS = [
     ROOT / "README.md",
+    ROOT / "docs/README.md",
     ROOT / "ARCHITECTURE.md",
     ROOT / "CONTRIBUTING.md",
     *sorted(ROOT.glob("docs/*/*.md")),
 ]
-TUTORIAL = "docs/guides/tutorial.md"
 BLOCK = re.compile(r"^```yaml\n(.*?)^```$", re.DOTALL | re.MULTILINE)
 
 BASE = {
@@ -118,77 +117,16 @@ def test_invalid_file_transcript_matches_output(tmp_path, monkeypatch, capsys):
     assert capsys.readouterr().err == textwrap.dedent(shown)
 
 
-def test_what_if_transcript(tmp_path, monkeypatch, capsys):
-    text = (ROOT / "docs/guides/exploring.md").read_text(encoding="utf-8")
-    tutorial = (ROOT / TUTORIAL).read_text(encoding="utf-8")
-    command, table = re.search(r"^ {4}\$ mcast (what-if .*)\n((?: {4}.*\n)+)", text, re.MULTILINE).groups()
-    arguments = command.split()
-    file = tmp_path / arguments[1].partition("::")[0]
-    file.write_text(BLOCK.findall(tutorial)[2], encoding="utf-8")
-    monkeypatch.chdir(tmp_path)
-    assert execute(arguments) is ExitCode.PASSED
-    assert capsys.readouterr().out == textwrap.dedent(table)
-
-
-def assert_transcript(page, command, exit_code, capsys):
-    """Run a command and compare its output with the page. ``...`` skips lines, and durations are ignored."""
-    text = (ROOT / page).read_text(encoding="utf-8")
-    shown = re.search(rf"^ {{4}}\$ mcast {re.escape(command)}\n((?: {{4}}.*\n)+)", text, re.MULTILINE)[1]
-    assert execute(command.split()) is exit_code
-    expected, got = (
-        re.sub(r" in [\d.]+ m?s$", "", output, flags=re.MULTILINE)
-        for output in (textwrap.dedent(shown), capsys.readouterr().out)
-    )
-    assert re.fullmatch(r"(?:.*\n)*".join(map(re.escape, expected.split("...\n"))), got), got
-
-
-def test_readme_failure_report_matches_output(tmp_path, monkeypatch, capsys):
-    (tmp_path / "mine.scenario.yaml").write_text(first_scenario(), encoding="utf-8")
-    monkeypatch.chdir(tmp_path)
-    assert_transcript("README.md", "predict mine.scenario.yaml::as-shipped", ExitCode.FAILED, capsys)
-
-
-@pytest.fixture
-def tutorial_folder(tmp_path, monkeypatch):
-    """Change to a folder that contains the sample support case, as the tutorial does."""
-    shutil.copytree(ROOT / "examples/support-case", tmp_path / "case")
-    monkeypatch.chdir(tmp_path)
-    return tmp_path
-
-
-def test_tutorial_import_transcript_matches_output(tutorial_folder, capsys):
-    assert_transcript(TUTORIAL, "import case/ -o site.scenario.yaml", ExitCode.PASSED, capsys)
-
-
-def test_tutorial_diagnosis_transcript_matches_output(tutorial_folder, capsys):
-    command = "diagnose case/ --html case.html --scenario case.scenario.yaml"
-    assert_transcript(TUTORIAL, command, ExitCode.FAILED, capsys)
-    assert "EDGE-IN" in (tutorial_folder / "case.html").read_text(encoding="utf-8")
-    variants = load(tutorial_folder / "case.scenario.yaml").variants
-    assert [variant.name for variant in variants] == ["fault", "fix"]
-
-
-def test_tutorial_change_check_transcripts_match_output(tutorial_folder, capsys):
-    for old, new, name, before, after, exit_code in (
-        ("case", "planned", "sw2", " 10 deny", " 1 permit udp any any range 5415 5415\n 10 deny", "PASSED"),
-        ("planned", "pruned", "sw1", "allowed vlan 365,533", "allowed vlan 365", "FAILED"),
-    ):
-        file = shutil.copytree(tutorial_folder / old, tutorial_folder / new) / f"{name}.cfg"
-        file.write_text(file.read_text(encoding="utf-8").replace(before, after), encoding="utf-8")
-        assert_transcript(TUTORIAL, f"check-change {old}/ {new}/", ExitCode[exit_code], capsys)
-
-
-def test_transcript_of_a_failure_quotes_the_line():
-    page = (ROOT / "docs/guides/explain.md").read_text(encoding="utf-8")
-    line, text = re.search(r"^ {4}mine\.scenario\.yaml:(\d+)  (.*)$", page, re.MULTILINE).groups()
-    assert text in first_scenario().splitlines()[int(line) - 1]
-
-
-def test_the_probe_tools_accept_the_commands_in_the_readme():
-    readme = (ROOT / "README.md").read_text(encoding="utf-8")
-    arguments = dict(re.findall(r"^ {4}mcast (listen|omping) (.*?) *[|#]", readme, re.MULTILINE))
+def test_probe_tools_accept_the_commands_in_the_guide():
+    guide = (ROOT / "docs/guides/probe-tools.md").read_text(encoding="utf-8").replace("NODE...", "n1 n2 n3")
+    arguments = dict(re.findall(r"`(listen|omping) (.*?)`", guide))
     assert listen.parser().parse_args(arguments["listen"].split()).interface == "eth0"
     assert omping_arguments.parse_arguments(arguments["omping"].split()).hosts == ("n1", "n2", "n3")
+
+
+def test_overview_lists_every_command():
+    overview = (ROOT / "docs/reference/commands.md").read_text(encoding="utf-8").partition("\n## ")[0]
+    assert set(re.findall(r"`([a-z][a-z-]+)`", overview)) == set(cli.list_commands(click.Context(cli)))
 
 
 def test_every_plugin_option_is_documented():

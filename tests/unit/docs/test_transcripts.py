@@ -1,0 +1,47 @@
+"""Run the commands of the manual that need no lab. tests/lab/test_tutorial.py also runs the others."""
+
+import pytest
+from multicast_harness import load
+
+from tests.transcripts import follow, matches, save_files
+
+pytestmark = pytest.mark.usefixtures("warm_python")
+
+TUTORIAL = "docs/guides/tutorial.md"
+EXIT_CODES = {
+    "README.md": [1, 0, 0, 1],
+    "docs/guides/audit.md": [1],
+    "docs/guides/check-change.md": [0, 0, 0, 1],
+    "docs/guides/explain.md": [1],
+    "docs/guides/exploring.md": [0, 0],
+    "docs/guides/fault-search.md": [1],
+    "docs/guides/importing.md": [0, 0],
+    "docs/guides/tickets.md": [1],
+}
+
+
+@pytest.mark.parametrize("page", EXIT_CODES)
+def test_transcripts_match_output(page, tmp_path):
+    save_files("README.md", tmp_path)
+    save_files(TUTORIAL, tmp_path)
+    assert follow(page, tmp_path, with_labs=False) == EXIT_CODES[page]
+
+
+def test_tutorial_produces_a_report_and_a_scenario(tmp_path):
+    assert follow(TUTORIAL, tmp_path, with_labs=False) == [0, 0, 1]
+    assert "EDGE-IN" in (tmp_path / "case.html").read_text(encoding="utf-8")
+    assert [variant.name for variant in load(tmp_path / "case.scenario.yaml").variants] == ["fault", "fix"]
+
+
+@pytest.mark.parametrize(
+    ("printed", "expected"),
+    [
+        ("PASSED in 20 ms\na\nb\nend\n", True),
+        ("PASSED in 1 s\nend\n", True),
+        ("FAILED in 1 s\nend\n", False),
+        ("PASSED in 1 s\n", False),
+        ("PASSED in 1 s\nend\nmore\n", False),
+    ],
+)
+def test_comparison_ignores_durations_and_omitted_lines(printed, expected):
+    assert matches("PASSED in 3.2 s\n...\nend\n", printed) is expected
