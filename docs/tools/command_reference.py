@@ -5,7 +5,10 @@ from __future__ import annotations
 import contextlib
 import io
 import os
-from collections.abc import Iterator
+import re
+from collections import Counter
+from collections.abc import Iterable, Iterator
+from itertools import chain
 from pathlib import Path
 from unittest import mock
 
@@ -21,6 +24,11 @@ INTRODUCTION = """\
 This page shows the `--help` output of every command. [Commands](commands.md) gives an overview, and
 describes the exit codes and the pytest options.
 """
+OPTION = re.compile(r"^  (-[\w-]+).*\n(?: {6,}\S.*\n)*", re.MULTILINE)
+"""Matches the entry of one option in a help text."""
+MIN_SHARING_COMMANDS = 3
+MIN_SHARED_WORDS = 10
+"""An entry with fewer words is easier to read in place than to look up."""
 
 
 def help_text(*words: str) -> str:
@@ -32,23 +40,70 @@ def help_text(*words: str) -> str:
     return output.getvalue().rstrip()
 
 
-def sections(parent: click.Group, *words: str) -> Iterator[str]:
-    """Yield the sections for a command and its subcommands."""
-    yield f"### mcast {' '.join(words)}\n\n```text\n{help_text(*words)}\n```\n"
-    command = parent.get_command(click.Context(parent), words[-1])
+def command_names(name: str) -> Iterator[str]:
+    """Yield the name of a command, followed by the full names of its subcommands."""
+    yield name
+    command = cli.get_command(click.Context(cli), name)
     if isinstance(command, click.Group):
-        for name, subcommand in command.commands.items():
-            if not subcommand.hidden:
-                yield from sections(command, *words, name)
+        yield from (
+            f"{name} {word}" for word, subcommand in command.commands.items() if not subcommand.hidden
+        )
+    elif name == "report":  # It is not a group, because its first argument can also be a folder.
+        yield "report merge"
+
+
+def shared_options(texts: Iterable[str]) -> set[str]:
+    """Return the entries that several help texts repeat, each as a single line."""
+    counts = Counter(unwrap(option[0]) for option in OPTION.finditer("".join(texts)))
+    shared: dict[str, str] = {}
+    for entry, count in counts.most_common():
+        if (
+            entry.startswith("--")
+            and count >= MIN_SHARING_COMMANDS
+            and len(entry.split()) >= MIN_SHARED_WORDS
+        ):
+            shared.setdefault(entry.split()[0], entry)
+    return set(shared.values())
+
+
+def unwrap(entry: str) -> str:
+    """Return the entry of an option on one line, with two spaces before the description."""
+    syntax, *description = re.split(r"\s{2,}", re.sub(r"(?<=\w-)\n +", "", entry).strip())
+    return f"{syntax}  {' '.join(description)}"
+
+
+def section(name: str, text: str, shared: set[str]) -> str:
+    """Return the section for a command, in which a link replaces the entries of the shared options."""
+    flags = []
+    for option in OPTION.finditer(text):
+        if unwrap(option[0]) in shared:
+            flags.append(f"`{option[1]}`")
+        elif option[1] != "-h":
+            continue
+        text = text.replace(option[0], "")
+    text = re.sub(r"\nOptions:\n(?=\n|$)", "", text)
+    link = f"\n[Shared options](#shared-options): {', '.join(flags)}\n" if flags else ""
+    return f"### mcast {name}\n\n```text\n{text}```\n{link}"
 
 
 def render() -> str:
     """Return the whole page."""
-    parts = [INTRODUCTION]
+    groups: dict[str, list[str]] = {}
+    texts = {}
     for heading, names in _GROUPS.items():
+        for name in chain.from_iterable(map(command_names, names.split())):
+            groups.setdefault(heading, []).append(name)
+            texts[name] = help_text(*name.split()) + "\n"
+    shared = shared_options(texts.values())
+    parts = [INTRODUCTION]
+    for heading, members in groups.items():
         parts.append(f"## {heading}\n")
-        parts.extend(section for name in names.split() for section in sections(cli, name))
-    return "\n".join(parts)
+        parts.extend(section(name, texts[name], shared) for name in members)
+    parts.append("## Shared options\n\n| Option | Description |\n|---|---|")
+    for entry in sorted(shared):
+        syntax, _, description = entry.partition("  ")
+        parts.append(f"| `{syntax}` | {description} |")
+    return "\n".join(parts) + "\n"
 
 
 if __name__ == "__main__":
