@@ -1,4 +1,4 @@
-"""Check the CI templates in docs/guides/ci.md, and run the action in the same way as GitHub does."""
+"""Check the CI templates in the manual, and run the action in the same way as GitHub does."""
 
 import os
 import re
@@ -12,7 +12,8 @@ import yaml
 from multicast_harness._internal.engine.netns.linux import error_hints
 
 ROOT = Path(__file__).parents[3]
-PAGE = (ROOT / "docs/guides/ci.md").read_text(encoding="utf-8")
+PAGES = ("docs/guides/ci.md", "docs/reference/ci-reference.md")
+PAGE = "".join((ROOT / page).read_text(encoding="utf-8") for page in PAGES)
 BLOCKS = re.findall(r"^```yml\n(.*?)^```$", PAGE, re.DOTALL | re.MULTILINE)
 GITHUB, GITHUB_CHANGE, GITLAB, SHARDED_GITHUB, SHARDED_GITLAB = (yaml.safe_load(block) for block in BLOCKS)
 ACTION = yaml.safe_load((ROOT / "action.yml").read_text(encoding="utf-8"))
