@@ -201,6 +201,8 @@ _QUORUM = {
     "leaving_timeout": Key(_NEUTRAL, _LOCAL, bits=32),
     "quorumdev_poll": Key(_NEUTRAL, _LOCAL),
 }
+_LOG_FACILITIES = "daemon|local[0-7]|auth|authpriv|cron|ftp|kern|lpr|mail|news|syslog|user|uucp"
+_LOG_PRIORITY = Key(_IRRELEVANT, _OMITTED, only="(?i)emerg|alert|crit|err|error|warning|notice|info|debug")
 _LOG_TARGET = Key(_IRRELEVANT, _OMITTED, choices=(*_YES_NO, *_ON_OFF))
 _CMAN_TOTEM = """
     version netmtu token token_retransmit token_retransmits_before_loss_const hold consensus join send_join
@@ -248,6 +250,9 @@ KEYS: dict[str, dict[str, Key]] = {
         "to_stderr": _LOG_TARGET,
         "to_syslog": _LOG_TARGET,
         "to_logfile": _LOG_TARGET,
+        "syslog_priority": _LOG_PRIORITY,
+        "logfile_priority": _LOG_PRIORITY,
+        "syslog_facility": Key(_IRRELEVANT, _OMITTED, only=_LOG_FACILITIES),
         ANY: Key(_IRRELEVANT, _OMITTED | _SECRET),
     },
     "system": {

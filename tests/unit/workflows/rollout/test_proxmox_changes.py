@@ -57,17 +57,19 @@ def test_firewall_change_is_evaluated_with_the_traffic_of_the_nodes(check_hosts,
 
 
 @pytest.mark.parametrize(
-    ("name", "rule", "expected"),
+    ("name", "rule", "expected", "is_cut_off"),
     [
-        ("cluster.fw", "OUT DROP -p udp", FAILED),
-        ("cluster.fw", "IN DROP -p udp", UNVERIFIED),
-        ("nodes/n1/host.fw", "OUT DROP -p udp -dport 5405", UNVERIFIED),
-        ("nodes/n1/host.fw", "IN DROP", FAILED),
+        ("cluster.fw", "OUT DROP -p udp", FAILED, True),
+        ("cluster.fw", "IN DROP -p udp", UNVERIFIED, False),
+        ("nodes/n1/host.fw", "OUT DROP -p udp", FAILED, False),  # the rule also drops DNS and NTP
+        ("nodes/n1/host.fw", "IN DROP", FAILED, True),
     ],
 )
-def test_kronosnet_survives_while_one_end_may_send(check_hosts, name, rule, expected):
+def test_kronosnet_survives_while_one_end_may_send(check_hosts, name, rule, expected, is_cut_off):
     old = {"corosync.conf": CLUSTER.replace("udpu", "knet"), "cluster.fw": FIREWALL}
-    assert check_hosts(old, old | {name: f"{old.get(name, '')}[RULES]\n{rule}\n"}).exit_code is expected
+    report = check_hosts(old, old | {name: f"{old.get(name, '')}[RULES]\n{rule}\n"})
+    assert report.exit_code is expected
+    assert any(loss.port != "firewall" for loss in report.result.losses) is is_cut_off
 
 
 def test_each_copy_of_the_firewall_file_is_compared(check_hosts):

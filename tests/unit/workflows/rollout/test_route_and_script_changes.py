@@ -266,7 +266,7 @@ def test_routeros_routes_rules_and_lists_are_evaluated_by_their_effect(check_swi
         ("nat", "action=dst-nat chain=dstnat to-addresses=10.1.0.5", "unverified"),
         ("nat", "action=dst-nat chain=dstnat dst-port=80 protocol=tcp to-addresses=10.1.0.5", "unverified"),
         ("nat", "action=dst-nat chain=dstnat in-interface=br0 to-addresses=10.1.0.5", "unverified"),
-        ("nat", "action=dst-nat chain=dstnat dst-address=192.0.2.9 to-addresses=10.1.0.5", "passed"),
+        ("nat", "action=dst-nat chain=dstnat dst-address=192.0.2.9 to-addresses=10.1.0.5", "unverified"),
         (
             "nat",
             "action=dst-nat chain=dstnat dst-port=80 in-interface=br0 protocol=tcp to-ports=81",

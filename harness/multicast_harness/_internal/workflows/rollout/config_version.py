@@ -16,7 +16,7 @@ from multicast_harness._internal.site.cluster import Program
 from multicast_harness._internal.workflows.rollout.line_diff import Unverified, changed_settings
 from multicast_harness._internal.workflows.rollout.pairing import pair_files
 
-_SETTING = re.compile(r"\s*config_version\s*:|[^#]*\bconfig_version\s*=")
+VERSION_SETTING = re.compile(r"\s*config_version\s*:|[^#]*\bconfig_version\s*=")
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -49,7 +49,7 @@ def stale_versions(old: Sequence[InputFile], new: Sequence[InputFile]) -> Iterat
             reason = "Proxmox VE does not install a file whose config_version is missing or 0"
         else:
             reason = "config_version is not increased, so a node that misses the change is not detected"
-        line = max((n for n, text in enumerate(after.lines, 1) if _SETTING.match(text)), default=0)
+        line = max((n for n, text in enumerate(after.lines, 1) if VERSION_SETTING.match(text)), default=0)
         finding = Unverified(
             file=str(after.path),
             line=line,

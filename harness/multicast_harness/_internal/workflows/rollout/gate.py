@@ -43,6 +43,7 @@ from multicast_harness._internal.workflows.rollout.config_version import StaleVe
 from multicast_harness._internal.workflows.rollout.hosts import cluster_lines
 from multicast_harness._internal.workflows.rollout.hosts.changes import host_findings
 from multicast_harness._internal.workflows.rollout.hosts.firewall_lines import firewall_findings
+from multicast_harness._internal.workflows.rollout.ignored_changes import ignored_change_notes
 from multicast_harness._internal.workflows.rollout.inventory import Inventory
 from multicast_harness._internal.workflows.rollout.line_diff import Change, Unverified
 from multicast_harness._internal.workflows.rollout.losses import ConnectivityLoss
@@ -211,7 +212,7 @@ class ChangeCheck:
             assumptions = [
                 item for item in assumptions if item.code is not AssumptionCode.CLUSTER_TRAFFIC_ONLY
             ]
-        notes: list[str] = []
+        notes = list(ignored_change_notes(self._pairing.devices, (*self._old, *self._new)))
         share = math.ceil(self._alternatives / max(len(comparisons), 1))
         for done, found in enumerate(comparisons):
             on_progress(done, "alternatives of the vendor defaults")

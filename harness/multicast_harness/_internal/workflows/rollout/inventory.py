@@ -46,8 +46,10 @@ class Usage(Enum):
     """The port has only default settings, and hosts are known to use the default VLAN."""
     PRESUMED_UNUSED = auto()
     """The port has only default settings, and nothing shows that the default VLAN is in use."""
+    SPARE = auto()
+    """The description of the port or the name of its VLAN suggests that the port is not in service."""
     UNUSED = auto()
-    """The port is shut down, or is marked as spare."""
+    """The port is shut down, or is a routed port without an address."""
 
     @property
     def may_have_host(self) -> bool:
@@ -276,7 +278,7 @@ class Inventory:
         description = group.description or port.description
         is_spare = SPARE.match(description) and not _NAMES_PURPOSE.match(description)
         if is_spare or (is_parked and group.vlan not in self.gateways):
-            return Usage.USED if names_any(port.description, self.device_names) else Usage.UNUSED
+            return Usage.USED if names_any(port.description, self.device_names) else Usage.SPARE
         is_trunk = Interface(device, self.index.parsed(switch, port.name)).is_trunk
         has_settings = any((port.description, port.lag, port.members, port.settings.keys() - {"name"}))
         if port.mode == "routed" and not has_settings:

@@ -12,7 +12,7 @@ from collections.abc import Collection, Hashable, Iterator, Sequence
 from dataclasses import dataclass, replace
 
 from multicast_harness._internal.assumptions import Assumption, AssumptionCode
-from multicast_harness._internal.ingest.configs.base.line_coverage import Clause, LineStatus
+from multicast_harness._internal.ingest.configs.base.line_coverage import Clause, LineCoverage, LineStatus
 from multicast_harness._internal.ingest.configs.base.line_rules import Impact
 from multicast_harness._internal.ingest.configs.read import Configuration
 from multicast_harness._internal.ingest.draft.progress import quote
@@ -134,6 +134,20 @@ def changed_settings(
     ]
 
 
+def ignored_lines(configuration: Configuration, other: Configuration) -> Iterator[Line]:
+    """Yield the lines that another version lacks, and that ``changed_settings`` ignores."""
+    available = Counter(line.text.strip() for line in other.ledger.lines)
+    for line in configuration.ledger.lines:
+        text = line.text.strip()
+        available[text] -= 1
+        if available[text] < 0 and any(map(str.isalnum, text)) and _is_ignored(configuration.ledger, line):
+            yield line
+
+
+def _is_ignored(ledger: LineCoverage, line: Line) -> bool:
+    return ledger.fate(line) is LineStatus.WITHOUT_INFLUENCE and ledger.impact(line) is Impact.NONE
+
+
 def _changes(kind: str, settings: Sequence[Setting], configuration: Configuration) -> Iterator[Change]:
     texts = redacted_lines(configuration.ledger) if settings else {}
     return (Change(kind, setting, quote(texts[setting.line.number])) for setting in settings)
@@ -145,7 +159,7 @@ def _settings(configuration: Configuration, outputs: Collection[int]) -> Iterato
     for line, fate, note in ledger:
         impact = ledger.impact(line) if is_switch else ledger.change_impact(line)
         clauses, subjects = ledger.clauses(line), ledger.subjects(line)
-        if line.number in outputs or (fate is LineStatus.WITHOUT_INFLUENCE and impact is Impact.NONE):
+        if line.number in outputs or _is_ignored(ledger, line):
             continue
         if is_switch and not clauses and (fate is LineStatus.USED or ledger.is_continuation(line)):
             continue  # the line only opens a block or continues another line, whose clauses are compared

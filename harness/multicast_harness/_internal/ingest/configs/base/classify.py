@@ -21,6 +21,7 @@ from multicast_harness._internal.ingest.configs.base.line_rules import (
     Rule,
 )
 from multicast_harness._internal.ingest.configs.base.setting_effects import RULES
+from multicast_harness._internal.ingest.configs.base.setting_effects.common import GATEWAY_GROUP
 from multicast_harness._internal.ingest.configs.base.setting_effects.exceptions import DESCRIPTIONS
 from multicast_harness._internal.ingest.configs.base.setting_effects.filters import PORT_AUTHENTICATION
 from multicast_harness._internal.ingest.configs.base.setting_effects.management import MANAGEMENT_BLOCK
@@ -36,6 +37,10 @@ _GLOBAL = re.compile(
 """Matches a command that exits the current configuration block, regardless of its indentation."""
 _REMARK = re.compile(r"(?:access-list \S+ |(?:seq(?:uence)? |rule )?\d+ )?(?:remark|comment|description) ")
 _ROUTING_POLICY = re.compile(r"policy-options|route-(?:map|policy)|ip(?:v6)? prefix-list")
+_NAT_LIST = re.compile(r"(?:ip nat .*\b(?:access-)?list|nat outbound(?: name)?) (\S+)")
+_VIRTUAL_ADDRESS = re.compile(
+    rf"(?:{GATEWAY_GROUP}|active-gateway|virtual-router) (?:ip|ipv4|address|virtual-address) ([\d.]+)"
+)
 _SEVERITY = list(Impact)
 
 
@@ -115,6 +120,18 @@ def defined_names(clause: Clause) -> tuple[str, ...]:
     if match is None or (clause.context and _GLOBAL.match(clause.text)):
         return ()
     return tuple(name.lower() for name in (match["name"], match["alias"]) if name)
+
+
+def nat_list(clause: Clause) -> str | None:
+    """Return the name of the access list that a NAT statement uses. Return None for other statements."""
+    match = _NAT_LIST.match(clause.text)
+    return match[1].lower() if match else None
+
+
+def virtual_address(clause: Clause) -> str | None:
+    """Return the IPv4 address that a statement gives a virtual gateway. Return None for other statements."""
+    match = _VIRTUAL_ADDRESS.search(str(clause))
+    return match[1] if match and not is_negated(clause) else None
 
 
 def _follow_references(ledger: LineCoverage, definitions: Mapping[str, Sequence[Line]]) -> None:

@@ -178,6 +178,10 @@ class _Reader:
     def _setting(self, link: Link, key: str, node: tree.Node) -> LineStatus:
         texts = [scalar.text for scalar, _ in _scalars(node)]
         text = _text(node)
+        if not _has_valid_type(key, node):
+            self._host.decision.add(
+                LineStatus.NOT_UNDERSTOOD, f"netplan requires another type of value for {key}"
+            )
         match key:
             case "interfaces":
                 kind = link.kind if link.kind is not Kind.PLAIN else Kind.BRIDGE
@@ -212,6 +216,18 @@ class _Reader:
         if link.kind is Kind.BOND:
             return bond_option(link, key, text)
         return bridge_option(self._host, link, key, text)
+
+
+def _has_valid_type(key: str, node: tree.Node) -> bool:
+    """Return whether a setting has the type that netplan requires. Netplan otherwise rejects the file."""
+    if key == "nameservers":
+        return isinstance(node, tree.Mapping) and all(
+            name.text in {"addresses", "search"} and isinstance(value, tree.Sequence)
+            for name, value in node.entries
+        )
+    if key in {"addresses", "optional-addresses", "link-local"}:
+        return isinstance(node, tree.Sequence)
+    return key not in _HARMLESS or key == "dhcp-identifier" or parse_boolean(_text(node)) is not None
 
 
 def _renderer(host: Host) -> LineStatus:

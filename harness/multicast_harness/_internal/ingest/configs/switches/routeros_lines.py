@@ -116,12 +116,15 @@ def account_for_lines(device: Device, found: Tables, lists: InterfaceLists, ledg
             else:
                 _record(menu, row, ledger, stored="comment")
                 for line in row.lines:
-                    ledger.assess(line, *_assess(menu))
+                    ledger.assess(line, *_assess(menu, ledger.unstored(line)))
                     ledger.set_topic(line, topic_of_keyword(menu))
 
 
-def _assess(menu: str) -> tuple[Impact, str]:
+def _assess(menu: str, properties: tuple[Clause, ...] = ()) -> tuple[Impact, str]:
     rule = None if menu in _STORED else rule_for(Clause((), f"/{menu}"))
+    if rule is not None and rule.impact is Impact.NONE:  # single properties of such a menu can still matter
+        exceptions = filter(None, map(rule_for, properties))
+        rule = next((other for other in exceptions if other.impact is not Impact.NONE), rule)
     if rule is not None:
         return rule.impact, rule.reason
     return Impact.UNMODELLED, f"/{menu} is not modelled"
@@ -156,7 +159,8 @@ def _record(menu: str, row: Row, ledger: LineCoverage, *, stored: str) -> None:
 
     ``stored`` is a pattern for the properties whose effect the device model contains.
     """
-    if menu in _STORED and "numbers" not in row.values:
+    is_management = _assess(menu)[0] is Impact.NONE and not row.is_added
+    if (menu in _STORED or is_management) and "numbers" not in row.values:
         identity = row.get("vlan-ids", "name", "default-name", "group", "interface")
     else:
         identity = " ".join(f"{key}={value}" for key, value in row.values.items() if key != "comment")
@@ -164,6 +168,7 @@ def _record(menu: str, row: Row, ledger: LineCoverage, *, stored: str) -> None:
         clause = Clause((f"/{menu}", identity), f"{key}={value}")
         ledger.record(row.line(key), clause.text, clause.context)
         is_stored = stored == _EVERYTHING or (_matches(stored, clause) and _is_valid(key, value))
+        is_stored |= is_management and _assess(menu, (clause,))[0] is Impact.NONE
         ledger.set_stored(row.line(key), clause, is_stored=is_stored)
 
 

@@ -75,6 +75,17 @@ class DroppedTraffic:
         """A key that sorts the least important traffic first."""
         return self.exemption is None, self.was_permitted, self.is_ordinary, bool(self.example)
 
+    @property
+    def reason(self) -> str:
+        """A description of the traffic for a report."""
+        if self.example:
+            return f"the firewall drops more traffic, such as {self.example}"
+        if self.is_modified:
+            return "other packets are marked, recorded or translated, and the effect is not evaluated"
+        return (
+            "the firewall may drop more traffic, depending on a match, a chain or a policy that is not known"
+        )
+
 
 @dataclass(slots=True, kw_only=True)
 class TableDifference:

@@ -27,7 +27,7 @@ from multicast_harness._internal.workflows.rollout.blame import Blame, Culprit
 from multicast_harness._internal.workflows.rollout.cluster_check import ClusterComparison
 from multicast_harness._internal.workflows.rollout.hosts.cluster_lines import unverified_cluster_lines
 from multicast_harness._internal.workflows.rollout.hosts.proxmox_firewall import proxmox_firewall_findings
-from multicast_harness._internal.workflows.rollout.hosts.proxmox_inputs import Finding
+from multicast_harness._internal.workflows.rollout.hosts.proxmox_inputs import Finding, proxmox_files
 from multicast_harness._internal.workflows.rollout.hosts.proxmox_sdn import sdn_findings
 from multicast_harness._internal.workflows.rollout.hosts.state import (
     Difference,
@@ -69,7 +69,9 @@ def host_findings(
     yield from proxmox_firewall_findings(*sites)
     yield from sdn_findings(*sites)
     sources = {id(found): file for site in sites for file in site.files for found in file.configurations}
-    rules = (line for file in sites[1].files for table in file.evidence.rules for line in table.lines)
+    rules = [line for file in sites[1].files for table in file.evidence.rules for line in table.lines]
+    for found in proxmox_files(sites[1]).values():
+        rules += found.member.lines()
     firewall_words = {word for line in rules for word in re.split(r"[^\w.-]", line)}
     for pair in pairs:
         if pair.old is pair.new or pair.old.platform.profile:

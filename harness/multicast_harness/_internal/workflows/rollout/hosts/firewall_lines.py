@@ -156,7 +156,7 @@ def firewall_findings(
                 culprit = Culprit(file=place.file, line=place.line, change=change, text=place.text)
                 losses.setdefault(traffic.example, []).append(culprit)
             else:
-                yield replace(place, reason=_reason(traffic))
+                yield replace(place, reason=traffic.reason)
     for example, culprits in losses.items():
         reason = f"the firewall of {host} no longer accepts {example}"
         yield ConnectivityLoss(device=host, port="firewall", reason=reason, responsible=tuple(culprits))
@@ -167,14 +167,6 @@ def _by_tool(listings: Iterable[HostRules]) -> dict[Hashable, list[HostRules]]:
     for rules in listings:
         found.setdefault((rules.host, rules.tool, rules.is_legacy), []).append(rules)
     return found
-
-
-def _reason(traffic: DroppedTraffic) -> str:
-    if traffic.example:
-        return f"the firewall drops more traffic, such as {traffic.example}"
-    if traffic.is_modified:
-        return "other packets are marked, recorded or translated, and the effect is not evaluated"
-    return "the firewall may drop more traffic, depending on a match, a chain or a policy that is not known"
 
 
 class _Comparison:

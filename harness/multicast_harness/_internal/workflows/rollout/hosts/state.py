@@ -131,7 +131,7 @@ class Surroundings:
     max_packet: int | None = None
     simulated_bridges: Collection[str] = ()
     firewall_words: Collection[str] = ()
-    """The words in the firewall rules after the change, which include the names of interfaces."""
+    """The words in the firewall rules and SDN files after the change, which include interface names."""
 
 
 class HostComparison:
@@ -238,6 +238,10 @@ class HostComparison:
             problems = list(self._compare_attachments(before, after))
             if before and owners and without_arp.issuperset(owners):
                 problems.append((Severity.LOSS, "is unreachable, because address resolution is turned off"))
+            if owners and all(_parse(other) != _parse(address) for _, other in self._new_addresses):
+                problems.append(
+                    (Severity.ASSUMED, "gets a larger subnet, which is assumed to contain no routed host")
+                )
             if not is_kept or (address in _DYNAMIC and before and not before & after):
                 problems = [self._explain_removal(name, address)]
             elif address.endswith(("/32", "/128")):

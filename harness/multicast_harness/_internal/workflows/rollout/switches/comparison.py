@@ -21,13 +21,17 @@ from multicast_harness._internal.workflows.rollout.switches.change import Switch
 from multicast_harness._internal.workflows.rollout.switches.fabric import End, addresses
 from multicast_harness._internal.workflows.rollout.switches.loss_findings import Finding, loss_findings
 from multicast_harness._internal.workflows.rollout.switches.multicast_settings import multicast_findings
-from multicast_harness._internal.workflows.rollout.switches.port_settings import port_findings
+from multicast_harness._internal.workflows.rollout.switches.port_settings import (
+    port_findings,
+    spare_port_assumptions,
+)
 from multicast_harness._internal.workflows.rollout.switches.reachability import Reachability
 from multicast_harness._internal.workflows.rollout.switches.routed_interfaces import (
     is_shared_address,
     routed_findings,
 )
-from multicast_harness._internal.workflows.rollout.switches.routes import underlay_networks
+from multicast_harness._internal.workflows.rollout.switches.routeros_filters import routeros_firewall_findings
+from multicast_harness._internal.workflows.rollout.switches.routes import StaticRoutes, underlay_networks
 from multicast_harness._internal.workflows.rollout.switches.spanning_tree import WHOLE_SWITCH, silent_scopes
 from multicast_harness._internal.workflows.rollout.switches.unstored_settings import UnstoredSettings
 
@@ -79,10 +83,13 @@ class SwitchComparison:
                 continue
             if switch.old != switch.new or any(change.setting.is_stored for change in switch.pair.changes):
                 yield from port_findings(switch, has_workload=has_workload)
-                yield from routed_findings(switch, self._addresses - Counter(switch.new_addresses.keys()))
+                taken = self._addresses - Counter(switch.new_addresses.keys())
+                yield from routed_findings(switch, {*taken, *StaticRoutes(switch.pair.new).gateways})
                 yield from multicast_findings(switch)
                 yield from _platform(switch)
                 yield from self._propagated_deletions(switch)
+            yield from spare_port_assumptions(switch)
+            yield from routeros_firewall_findings(switch)
             yield from UnstoredSettings(switch, lambda: self._underlay).findings()
 
     def _propagated_deletions(self, switch: SwitchChange) -> Iterator[Finding]:

@@ -7,6 +7,7 @@ such as a larger MTU or an additional permit entry.
 from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
+from dataclasses import replace
 
 from multicast_harness._internal.assumptions import AssumptionCode
 from multicast_harness._internal.ingest.configs.unmodelled import PER_PORT, UNMODELLED
@@ -57,6 +58,16 @@ def port_findings(switch: SwitchChange, *, has_workload: bool) -> Iterator[Findi
         yield from switch.unverified(changes, "the MLAG domain changes")
 
 
+def spare_port_assumptions(switch: SwitchChange) -> Iterator[Finding]:
+    """Yield an assumption for each changed port that is not evaluated only because of a label."""
+    for name, before in switch.old_ports.items():
+        if switch.usage(name) is not Usage.SPARE:
+            continue
+        changes, after = switch.lines_about(name), switch.new_ports.get(name)
+        if changes or after is None or before != replace(after, description=before.description):
+            yield switch.unverified(changes, _SPARE_PORT)[0].out_of_scope()
+
+
 def _lines(switch: SwitchChange, before: Port | None, after: Port, *keys: str) -> list[Change]:
     return switch.lines_setting(filter(None, [before]), [after], keys) or switch.lines_about(after.name)
 
@@ -66,10 +77,9 @@ def _unused_port(switch: SwitchChange, before: Port | None, after: Port) -> Iter
     loses_vlan = before is not None and not (
         is_enabled(switch.new_ports, name) and member_vlans(before) <= member_vlans(after)
     )
-    if loses_vlan and is_enabled(switch.old_ports, name) and member_vlans(switch.old_ports[name]):
-        is_blank = switch.usage(name) is Usage.PRESUMED_UNUSED
+    if loses_vlan and switch.usage(name) is Usage.PRESUMED_UNUSED:
         changes = _lines(switch, before, after, "state", "mode", "vlan")
-        yield switch.unverified(changes, _BLANK_PORT if is_blank else _SPARE_PORT)[0].out_of_scope()
+        yield switch.unverified(changes, _BLANK_PORT)[0].out_of_scope()
     if not is_enabled(switch.new_ports, name):
         return
     if lag is not None and lag.bundling != "lacp" and switch.usage(lag.name).may_have_host:

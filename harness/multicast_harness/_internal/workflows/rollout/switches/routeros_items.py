@@ -14,8 +14,7 @@ from multicast_harness._internal.workflows.rollout.switches.spanning_tree import
 _IDENTITY = re.compile(r"(?<!\S)(?:(?:default-)?name|default|public-key)=\S+|^address=\S+")
 """Matches the property that identifies an item, such as an interface, a VPN peer or a DHCP network."""
 _LIST_MENU = re.compile(r"/ip(?:v6)? firewall address-list|/interface list(?: member)?")
-_RULE_MENU = re.compile(r"/ip(?:v6)? firewall (?:filter|mangle|nat|raw)")
-_NAT_MATCHES = ("chain", "protocol", "dst-port", "dst-address", "in-interface")
+_RULE_MENU = re.compile(r"/ip(?:v6)? firewall (?:mangle|nat)")
 _LIST_KEYS = frozenset({"list", "name"})
 
 
@@ -33,24 +32,8 @@ def without_kept_properties(changes: Sequence[Change]) -> list[Change]:
 
 
 def is_firewall_rule(clause: Clause) -> bool:
-    """Return whether a property belongs to a firewall rule, whose position matters."""
+    """Return whether a property belongs to a NAT or mangle rule, whose position matters."""
     return _RULE_MENU.fullmatch(_menu(clause)) is not None
-
-
-def competes_with_nat_rule(configuration: Configuration, clause: Clause) -> bool:
-    """Return whether a NAT rule may match the same packets as another rule, so that their order matters."""
-    if not _menu(clause).endswith(" firewall nat"):
-        return False
-    items = {other.context[-1] for other, _ in statements(configuration) if _menu(other) == _menu(clause)}
-    own = _properties(clause.context[-1])
-    return own.get("chain") == "dstnat" and any(
-        all(len({own.get(key), other.get(key)} - {None}) <= 1 for key in _NAT_MATCHES)
-        for other in map(_properties, items - {clause.context[-1]})
-    )
-
-
-def _properties(item: str) -> dict[str, str]:
-    return dict(word.partition("=")[::2] for word in item.split())
 
 
 def list_name(ledger: LineCoverage, setting: Setting) -> str | None:
@@ -65,7 +48,7 @@ def list_name(ledger: LineCoverage, setting: Setting) -> str | None:
 
 
 def list_users(configuration: Configuration, name: str) -> Iterator[tuple[Clause, bool]]:
-    """Yield each property that refers to a list, and whether it selects everything except that list.
+    """Yield each property that refers to a list or an interface, and whether the reference is negated.
 
     The ports and VLANs of bridges are omitted, because the device model contains their resolved lists.
     """

@@ -55,6 +55,11 @@ class StaticRoutes:
                 routes.setdefault(found[0], set()).update(found[1])
         return routes
 
+    @cached_property
+    def gateways(self) -> set[str]:
+        """The addresses of all next hops, which belong to other devices."""
+        return {str(hop) for hops in self.next_hops.values() for hop in hops}
+
     def is_out_of_band(self, destination: Destination) -> bool:
         """Return whether a destination has no route, or only routes through a management port."""
         if destination not in self.next_hops:

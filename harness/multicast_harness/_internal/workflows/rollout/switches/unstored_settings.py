@@ -8,7 +8,13 @@ from functools import cached_property
 from ipaddress import IPv4Network
 
 from multicast_harness._internal.assumptions import AssumptionTopic
-from multicast_harness._internal.ingest.configs.base.classify import defined_names, is_negated, rule_for
+from multicast_harness._internal.ingest.configs.base.classify import (
+    defined_names,
+    is_negated,
+    nat_list,
+    rule_for,
+    virtual_address,
+)
 from multicast_harness._internal.ingest.configs.base.line_rules import (
     INDEPENDENT_OBJECTS,
     Effect,
@@ -24,8 +30,8 @@ from multicast_harness._internal.workflows.rollout.losses import ConnectivityLos
 from multicast_harness._internal.workflows.rollout.switches.change import SwitchChange
 from multicast_harness._internal.workflows.rollout.switches.fabric import is_enabled
 from multicast_harness._internal.workflows.rollout.switches.loss_findings import Finding
+from multicast_harness._internal.workflows.rollout.switches.routeros_filters import is_filter_rule
 from multicast_harness._internal.workflows.rollout.switches.routeros_items import (
-    competes_with_nat_rule,
     is_firewall_rule,
     list_name,
     list_users,
@@ -73,7 +79,7 @@ class UnstoredSettings:
         for change in self._changes:
             setting = change.setting
             rule = rule_for(setting.clause)
-            if self._is_irrelevant(change, rule):
+            if is_filter_rule(change) or self._is_irrelevant(change, rule):
                 continue
             if (
                 self._configures_new_object(change)
@@ -81,8 +87,12 @@ class UnstoredSettings:
                 or self._is_harmless_list_entry(change)
             ):
                 yield change.unverified(_NO_PATH_REMOVED).out_of_scope()
-            elif change.kind == "added" and competes_with_nat_rule(self._switch.pair.new, setting.clause):
-                yield change.unverified("this NAT rule may take the traffic of another rule")
+            elif change.kind == "added" and self._takes_address(change):
+                yield change.unverified("another device has this address")
+            elif change.kind == "removed" and not self._nat_lists.isdisjoint(defined_names(setting.clause)):
+                yield change.unverified(
+                    "this list selects traffic for NAT, so other packets may be translated"
+                )
             elif rule is not None and rule.effect is Effect.SERVES and (lost := self._lost_route(change)):
                 yield lost
             elif rule is not None and rule.effect is Effect.SERVES and self._is_unrelated_route(change):
@@ -120,6 +130,13 @@ class UnstoredSettings:
         matches = (pattern.match(statement) for pattern in INDEPENDENT_OBJECTS)
         return change.kind == "added" and any(
             f" {match[1]} " not in self._old_text for match in matches if match is not None
+        )
+
+    def _takes_address(self, change: Change) -> bool:
+        """Return whether a virtual gateway gets the address of a host or of a next hop."""
+        address = virtual_address(change.setting.clause)
+        return bool(address) and (
+            address in self._routes[1].gateways or address in self._switch.inventory.host_addresses
         )
 
     def _is_harmless_script(self, change: Change) -> bool:
@@ -316,6 +333,12 @@ class UnstoredSettings:
             if "match" in clause.text:
                 names -= set(clause.text.lower().split())
         return names
+
+    @cached_property
+    def _nat_lists(self) -> set[str]:
+        """The access lists that select the traffic which is translated."""
+        clauses = (clause for clause, _ in statements(self._switch.pair.new))
+        return set(filter(None, map(nat_list, clauses)))
 
     @cached_property
     def _denied_lists(self) -> set[str]:

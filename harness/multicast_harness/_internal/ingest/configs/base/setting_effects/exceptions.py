@@ -16,8 +16,6 @@ from multicast_harness._internal.ingest.configs.base.setting_effects.common impo
 _PROTOCOL = rf"(?:router (?:bgp|ospf\S*|isis)|{JUNOS_VRF}protocols (?:bgp|ospf3?|isis))"
 _MLAG_DOMAIN = r"(?:mlag configuration|vpc domain \d+|vsx|vlt[- ]domain \d+)"
 _ROUTEROS_FILTER = r"/ip(?:v6)? firewall (?:filter|raw)"
-_ROUTEROS_LOGIN = r"(?:2[123]|80|161|443|8291|872[89])\b"
-"""Matches the ports of FTP, SSH, Telnet, WebFig, SNMP, WinBox and the API."""
 _FIREWALL = "the rules of the router's firewall are not modelled"
 
 DESCRIPTIONS = irrelevant(
@@ -38,20 +36,16 @@ EXCEPTIONS = (
     ),
     setting(Effect.ENABLES, "hosts may use this name server", r"/ip dns allow-remote-requests=yes"),
     setting(
-        Effect.TUNES,  # rules for management access, and the default rules for invalid or unsolicited packets
+        Effect.TUNES,
         _FIREWALL,
-        r"/ip(?:v6)? firewall filter(?= .*(?:connection-state=invalid |=!dstnat))",
-        rf"/ip(?:v6)? firewall filter(?= .*chain=input)(?=.* dst-port=(?:{_ROUTEROS_LOGIN},?)+(?!\S))",
-        r"/ip firewall filter(?= .*chain=input)(?=.* protocol=icmp(?!\S))",
         r"/ip(?:v6)? firewall \S+(?= .*action=(?:log|passthrough|fasttrack-connection|change-mss))",
     ),
     setting(Effect.RESTRICTS, _FIREWALL, rf"{_ROUTEROS_FILTER}(?= .*action=(?:drop|reject|tarpit))"),
     setting(
-        Effect.INTERRUPTS,  # a port forwarding names its public address, or its port and its uplink
-        "this NAT rule also diverts traffic that is addressed to other hosts",
+        Effect.INTERRUPTS,  # a port forwarding names its port, and its public address or its uplink
+        "this NAT rule also diverts traffic that is addressed to other hosts or services",
         r"/ip(?:v6)? firewall nat(?= .*chain=dstnat)(?=.*action=(?:dst-nat|redirect|netmap))"
-        r"(?!.* dst-address(?:-list|-type)?=(?!!|0\.0\.0\.0/0))"
-        r"(?!(?=.* dst-port=).* in-interface(?:-list)?=(?!!))",
+        r"(?!(?=.* dst-port=(?!!)).* (?:dst-address|in-interface)(?:-list|-type)?=(?!!|0\.0\.0\.0/0))",
     ),
     setting(
         Effect.INTERRUPTS,

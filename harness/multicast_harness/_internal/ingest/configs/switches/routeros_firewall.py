@@ -1,0 +1,148 @@
+"""Parse the filter, raw and NAT rules of a RouterOS firewall into netfilter rules.
+
+Addresses, protocols, ports and connection states become conditions. Every other property, including
+interfaces and lists, becomes an unknown match.
+"""
+
+from __future__ import annotations
+
+from multicast_harness._internal.ingest.configs.switches import routeros_tables
+from multicast_harness._internal.net.protocols.firewall.conditions import (
+    Condition,
+    Field,
+    MatchKind,
+    NameCondition,
+    RangeCondition,
+    UnknownMatch,
+    exactly,
+)
+from multicast_harness._internal.net.protocols.firewall.names import (
+    PROTOCOLS,
+    addresses,
+    number,
+    number_range,
+)
+from multicast_harness._internal.net.protocols.firewall.packet import State
+from multicast_harness._internal.net.protocols.firewall.rules import (
+    Action,
+    Chain,
+    Effect,
+    FirewallRule,
+    Tables,
+    UnknownAction,
+    UnsupportedRuleError,
+    loops,
+)
+
+FILTER_MENUS = {
+    "ip firewall filter": ("ip", "filter"),
+    "ip firewall raw": ("ip", "raw"),
+    "ipv6 firewall filter": ("ip6", "filter"),
+    "ipv6 firewall raw": ("ip6", "raw"),
+}
+"""The netfilter family and table of each menu."""
+NAT_MENUS = {"ip firewall nat": 4, "ipv6 firewall nat": 6}
+"""The IP version of each menu."""
+_HOOKS = {"filter": ("input", "forward", "output"), "raw": ("prerouting", "output")}
+_ACTIONS = {
+    "accept": Action.ACCEPT,
+    "jump": Action.JUMP,
+    "return": Action.RETURN,
+    "notrack": Action.NO_TRACKING,
+    **dict.fromkeys(("drop", "reject", "tarpit"), Action.DROP),
+    **dict.fromkeys(("log", "passthrough", "fasttrack-connection"), Action.NOTHING),
+}
+_NOT_MATCHES = frozenset(
+    {
+        "chain",
+        "action",
+        "jump-target",
+        "disabled",
+        "comment",
+        "log",
+        "log-prefix",
+        "reject-with",
+        "hw-offload",
+    }
+)
+_ARGUMENTS = ("to-address", "to-addresses", "to-ports", "address-list", "address-list-timeout")
+"""The properties that belong to an action which is not modelled."""
+_STATEFUL_MATCHES = frozenset({"limit", "dst-limit", "connection-limit", "nth", "psd", "random"})
+_ADDRESSES = {"src-address": Field.SOURCE, "dst-address": Field.DESTINATION}
+_PORTS = {"src-port": Field.SOURCE_PORT, "dst-port": Field.DESTINATION_PORT}
+_PROTOCOLS = PROTOCOLS | {"ipsec-esp": 50, "ipsec-ah": 51}
+
+
+def parse_filter_menu(export: routeros_tables.Tables, menu: str) -> Tables:
+    """Return the chains of one of the ``FILTER_MENUS``.
+
+    Raises UnsupportedRuleError if the export does not determine the rules and their order.
+    """
+    family, table = FILTER_MENUS[menu]
+    has_unknown_rows = any(not row.is_added for row in export.rows.get(menu, ()))
+    if has_unknown_rows or any(name == menu for name, _ in export.unclear):
+        raise UnsupportedRuleError("a command modifies a rule that only the device can identify")
+    chains = {hook: Chain(name=hook, hook=hook, policy_text="accept") for hook in _HOOKS[table]}
+    for row in export.of(menu):
+        if row.get("place-before", "copy-from"):
+            raise UnsupportedRuleError("a rule refers to another rule that only the device can identify")
+        rule = _parse_rule(row, 4 if family == "ip" else 6)
+        chains.setdefault(row.get("chain"), Chain(name=row.get("chain"))).rules.append(rule)
+        if rule.target:
+            chains.setdefault(rule.target, Chain(name=rule.target))
+    tables = {(family, table): chains}
+    if any(loops(tables)):
+        raise UnsupportedRuleError("a jump creates a loop")
+    return tables
+
+
+def parse_nat_menu(export: routeros_tables.Tables, menu: str) -> dict[str, list[FirewallRule]]:
+    """Return the rules of each chain of one of the ``NAT_MENUS``. A rule of unknown position comes first."""
+    chains: dict[str, list[FirewallRule]] = {}
+    for row in sorted(export.of(menu), key=lambda row: not row.get("place-before")):
+        chains.setdefault(row.get("chain"), []).append(_parse_rule(row, NAT_MENUS[menu]))
+    return chains
+
+
+def _parse_rule(row: routeros_tables.Row, version: int) -> FirewallRule:
+    conditions, unknown = [], []
+    for key, written in row.values.items():
+        if key in _NOT_MATCHES or key in _ARGUMENTS:
+            continue
+        value, negated = written.removeprefix("!"), written.startswith("!")
+        try:
+            conditions.append(_parse_condition(key, value, version, negated=negated))
+        except ValueError:
+            kind = MatchKind.RANDOM if key in _STATEFUL_MATCHES else MatchKind.PACKET
+            unknown.append(UnknownMatch(name=key, tokens=(key, value), negated=negated, kind=kind))
+    name = row.get("action") or "accept"
+    action = _ACTIONS.get(name, Action.UNKNOWN)
+    lacks_protocol = row.get("port", *_PORTS) and not row.get("protocol")
+    if lacks_protocol or (action is Action.JUMP and not row.get("jump-target")):
+        action = Action.UNKNOWN  # RouterOS does not apply such a rule as it is written
+    effect = Effect.RECORDS if name.endswith("-to-address-list") else Effect.DECIDES
+    unknown_action = UnknownAction(name=name, tokens=(name, *map(row.get, _ARGUMENTS)), effect=effect)
+    return FirewallRule(
+        text=row.line().text,
+        conditions=tuple(conditions),
+        unknown_matches=tuple(unknown),
+        action=action,
+        target=row.get("jump-target") if action is Action.JUMP else "",
+        unknown_action=unknown_action if action is Action.UNKNOWN else None,
+        line=row.line().number,
+    )
+
+
+def _parse_condition(key: str, value: str, version: int, *, negated: bool) -> Condition:
+    """Return the condition for a property. Raises ValueError if the property or its value is not modelled."""
+    if key in _ADDRESSES:
+        return addresses(_ADDRESSES[key], [value], version, negated=negated)
+    if key in _PORTS:
+        ranges = tuple(number_range(word, "-", {}, 0xFFFF) for word in value.split(","))
+        return RangeCondition(field=_PORTS[key], ranges=ranges, negated=negated)
+    if key == "protocol":
+        return exactly(Field.PROTOCOL, number(value, _PROTOCOLS, 255), negated=negated)
+    if key == "connection-state":
+        names = tuple(State(word).value for word in value.split(","))
+        return NameCondition(field=Field.STATE, names=names, negated=negated)
+    raise ValueError(key)

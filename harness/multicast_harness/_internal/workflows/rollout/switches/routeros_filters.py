@@ -1,0 +1,147 @@
+"""Compare the firewall rules of a RouterOS device as sets of packets, like the firewall of a host."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Sequence
+
+from multicast_harness._internal.ingest.configs.base.line_coverage import LineCoverage
+from multicast_harness._internal.ingest.configs.read import Configuration
+from multicast_harness._internal.ingest.configs.switches.routeros_firewall import (
+    FILTER_MENUS,
+    NAT_MENUS,
+    parse_filter_menu,
+    parse_nat_menu,
+)
+from multicast_harness._internal.ingest.configs.switches.routeros_tables import Tables, tables
+from multicast_harness._internal.net.protocols.firewall.conditions import Field, NameCondition, exactly
+from multicast_harness._internal.net.protocols.firewall.difference import DroppedTraffic, compare_tables
+from multicast_harness._internal.net.protocols.firewall.packet import ICMP, TCP, UDP
+from multicast_harness._internal.net.protocols.firewall.packet_sets import (
+    Packets,
+    PacketSets,
+    TooComplexError,
+)
+from multicast_harness._internal.net.protocols.firewall.rules import (
+    Action,
+    FirewallRule,
+    UnsupportedRuleError,
+)
+from multicast_harness._internal.net.protocols.firewall.set_matching import Matcher
+from multicast_harness._internal.site.devices import Device
+from multicast_harness._internal.workflows.rollout.line_diff import Change
+from multicast_harness._internal.workflows.rollout.losses import ConnectivityLoss
+from multicast_harness._internal.workflows.rollout.switches.change import SwitchChange
+from multicast_harness._internal.workflows.rollout.switches.loss_findings import Finding
+from multicast_harness._internal.workflows.rollout.switches.routeros_items import list_users
+
+_TO_DEVICE = NameCondition(field=Field.OUT_INTERFACE, names=("",))
+_LOGIN_PORTS = exactly(Field.DESTINATION_PORT, 21, 22, 23, 80, 161, 443, 8291, 8728, 8729)
+"""Matches FTP, SSH, Telnet, WebFig, SNMP, WinBox and the API."""
+_MANAGEMENT = "the firewall drops more management traffic to the device itself, which is not checked"
+_EXEMPTIONS = (
+    FirewallRule(text=_MANAGEMENT, conditions=(_TO_DEVICE, exactly(Field.PROTOCOL, TCP, UDP), _LOGIN_PORTS)),
+    FirewallRule(text=_MANAGEMENT, conditions=(_TO_DEVICE, exactly(Field.PROTOCOL, ICMP))),
+    FirewallRule(
+        text="the firewall drops more invalid packets, and routes are assumed to be symmetric",
+        conditions=(NameCondition(field=Field.STATE, names=("invalid",)),),
+    ),
+)
+
+
+def is_filter_rule(change: Change) -> bool:
+    """Return whether a change belongs to a filter rule, which this module evaluates completely."""
+    return _menu(change) in FILTER_MENUS
+
+
+def routeros_firewall_findings(switch: SwitchChange) -> Iterator[Finding]:
+    """Yield the changes that may drop more packets, or take packets from an existing NAT rule."""
+    if switch.new.platform != "routeros":
+        return
+    yield from _invalidated_rules(switch)
+    menus: dict[str, dict[tuple[str, int], Change]] = {}
+    for change in switch.pair.changes:
+        if not change.setting.is_stored:
+            menus.setdefault(_menu(change), {})[change.kind, change.setting.line.number] = change
+    for menu, lines in menus.items():
+        changes = list(lines.values())
+        try:
+            if menu in FILTER_MENUS:
+                yield from _compare_filters(switch, menu, changes)
+            elif menu in NAT_MENUS:
+                yield from _competing_translations(switch, menu, changes)
+        except UnsupportedRuleError as error:
+            yield from switch.unverified(changes, str(error))
+        except TooComplexError as error:
+            yield from switch.unverified(changes, f"comparing the firewall needs {error}")
+
+
+def _menu(change: Change) -> str:
+    context = change.setting.clause.context
+    return context[0].removeprefix("/") if context else ""
+
+
+def _invalidated_rules(switch: SwitchChange) -> Iterator[Finding]:
+    """Report the interfaces that join a bridge or a bond, although IP rules or services refer to them."""
+    for name in sorted(_member_ports(switch.pair.new.device) - _member_ports(switch.pair.old.device)):
+        if any(clause.context[0].startswith("/ip") for clause, _ in list_users(switch.pair.new, name)):
+            reason = f"{name} joins a bridge or a bond, so the rules and services that name it stop working"
+            yield from switch.unverified(switch.lines_about(name), reason)
+
+
+def _member_ports(device: Device) -> set[str]:
+    bridged = {name for bridge in device.bridges.values() for name in bridge.ports}
+    return bridged | {name for name, port in device.ports.items() if port.lag}
+
+
+def _competing_translations(switch: SwitchChange, menu: str, changes: Sequence[Change]) -> Iterator[Finding]:
+    """Report the new NAT rules that may match the packets of a later rule with another translation."""
+    added = {change.setting.line.number: change for change in changes if change.kind == "added"}
+    matcher = Matcher(PacketSets(NAT_MENUS[menu]))
+    for rules in parse_nat_menu(_export(switch.pair.new), menu).values():
+        later: list[tuple[FirewallRule, Packets]] = []
+        for rule in reversed(rules):
+            packets = matcher.superset(rule, frozenset())
+            if rule.line not in added:
+                later.append((rule, packets))
+            elif rule.action is not Action.NOTHING and any(
+                other.unknown_action != rule.unknown_action and matcher.sets.intersection(packets, matched)
+                for other, matched in later
+            ):
+                yield added[rule.line].unverified("this NAT rule may take the traffic of another rule")
+
+
+def _compare_filters(switch: SwitchChange, menu: str, changes: Sequence[Change]) -> Iterator[Finding]:
+    difference = compare_tables(
+        parse_filter_menu(_export(switch.pair.old), menu),
+        parse_filter_menu(_export(switch.pair.new), menu),
+        removed={change.setting.line.number for change in changes if change.kind == "removed"},
+        added={change.setting.line.number for change in changes if change.kind == "added"},
+        # The raw table sees a packet before its state and its route are known.
+        exemptions=_EXEMPTIONS if FILTER_MENUS[menu][1] == "filter" else (),
+    )
+    explained = {"removed": difference.removed, "added": difference.added, "moved": {}}
+    for change in changes:
+        if traffic := explained[change.kind].get(change.setting.line.number):
+            yield from _report(switch, [change], traffic)
+    if traffic := difference.unexplained.get(0):
+        yield from _report(
+            switch, [change for change in changes if change.kind == "moved"] or changes, traffic
+        )
+
+
+def _export(configuration: Configuration) -> Tables:
+    # Parsing sets the status of lines, so it must not use the configuration's own line coverage.
+    ledger = LineCoverage(lines=configuration.ledger.lines, source=configuration.ledger.source)
+    return tables(ledger)
+
+
+def _report(switch: SwitchChange, changes: Sequence[Change], traffic: DroppedTraffic) -> Iterator[Finding]:
+    if traffic.exemption is not None:
+        yield from (change.unverified(traffic.exemption.text).out_of_scope() for change in changes)
+    elif traffic.was_permitted:
+        reason = f"the firewall of {switch.name} no longer accepts {traffic.example}"
+        yield ConnectivityLoss(
+            device=switch.name, port="firewall", reason=reason, responsible=switch.culprits(changes)
+        )
+    else:  # only an accept rule shows that the device routes such traffic
+        yield from switch.unverified(changes, traffic.reason)

@@ -1,0 +1,97 @@
+"""``check-change`` reports the changes that look harmless, but are ignored, guessed or used elsewhere."""
+
+import pytest
+
+SWITCH = """\
+version 15.2
+hostname sw1
+ip routing
+vlan 10
+interface GigabitEthernet1/0/1
+ description web
+ switchport access vlan 10
+interface GigabitEthernet1/0/2
+ description spare
+ switchport access vlan 10
+interface Vlan10
+ ip address 10.0.10.2 255.255.255.0
+ip route 0.0.0.0 0.0.0.0 10.0.10.1
+ip nat inside source list NAT interface Vlan10 overload
+ip access-list extended NAT
+ 10 deny ip any 172.16.0.0 0.0.255.255
+ 20 permit ip 10.0.20.0 0.0.0.255 any
+line vty 0 4
+ transport input ssh
+"""
+NETPLAN = """\
+network:
+  version: 2
+  ethernets:
+    eno1:
+      addresses: [10.0.10.11/24]
+      optional: true
+      nameservers:
+        addresses: [10.0.53.53]
+"""
+
+
+def test_ignored_change_is_listed_in_a_note(check_switches):
+    report = check_switches(SWITCH, SWITCH.replace("input ssh", "input none"))
+    assert report.status == "passed"
+    assert [note.count(":19") for note in report.result.notes] == [2]
+
+
+@pytest.mark.parametrize("statement", ["mtu 1400", "switchport port-security", "shutdown"])
+def test_change_of_a_port_that_is_described_as_spare_lists_the_guess(check_switches, statement):
+    report = check_switches(
+        SWITCH, SWITCH.replace(" description spare\n", f" description spare\n {statement}\n")
+    )
+    assert report.status == "passed"
+    assert statement in [assumption.text for assumption in report.result.assumptions]
+
+
+@pytest.mark.parametrize(
+    ("before", "after", "status"),
+    [
+        ("ip route 0", " standby 7 ip 10.0.10.1\nip route 0", "unverified"),
+        ("ip route 0", " standby 7 ip 10.0.10.254\nip route 0", "passed"),
+        ("ip route 0", " ip address 10.0.10.1 255.255.255.0 secondary\nip route 0", "unverified"),
+        (" 10 deny ip any 172.16.0.0 0.0.255.255\n", "", "unverified"),
+    ],
+)
+def test_switch_change_is_compared_with_routes_and_nat(check_switches, before, after, status):
+    assert check_switches(SWITCH, SWITCH.replace(before, after)).status == status
+
+
+@pytest.mark.parametrize(
+    ("before", "after", "status"),
+    [
+        ("[10.0.53.53]", "[10.0.53.54]", "passed"),
+        ("[10.0.53.53]", "10.0.53.53", "unverified"),
+        ("true", "maybe", "unverified"),
+    ],
+)
+def test_netplan_value_must_have_the_required_type(check_hosts, before, after, status):
+    assert check_hosts({"a.yaml": NETPLAN}, {"a.yaml": NETPLAN.replace(before, after)}).status == status
+
+
+def test_larger_subnet_is_listed_as_an_assumption(check_hosts):
+    report = check_hosts({"a.yaml": NETPLAN}, {"a.yaml": NETPLAN.replace("/24", "/16")})
+    assert (report.status, len(report.result.assumptions)) == ("passed", 1)
+
+
+@pytest.mark.parametrize(("bridge", "status"), [("vmbr1", "unverified"), ("vmbr7", "passed")])
+def test_bridge_of_an_sdn_zone_must_keep_its_name(check_hosts, bridge, status):
+    interfaces = "auto vmbr1\niface vmbr1 inet manual\n    bridge-ports eno3\n"
+    old = {"interfaces": interfaces, "zones.cfg": f"vlan: lan\n\tbridge {bridge}\n"}
+    assert check_hosts(old, old | {"interfaces": interfaces.replace("vmbr1", "vmbr2")}).status == status
+
+
+@pytest.mark.parametrize(("priority", "status"), [("warning", "passed"), ("warn", "unverified")])
+def test_log_priority_must_be_known_to_corosync(check_hosts, priority, status):
+    text = (
+        "totem {{\n version: 2\n cluster_name: c\n}}\nlogging {{\n syslog_priority: {}\n}}\n"
+        "nodelist {{\n node {{\n  nodeid: 1\n  ring0_addr: 10.0.0.1\n }}\n}}\n"
+    )
+    old, new = ({"corosync.conf": text.format(value)} for value in ("info", priority))
+    assert check_hosts(old, new).status == status
