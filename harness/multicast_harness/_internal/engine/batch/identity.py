@@ -6,6 +6,7 @@ The version number is not enough, because checkouts and installations of the sam
 from __future__ import annotations
 
 import hashlib
+import os
 import sys
 from functools import cache
 from pathlib import Path
@@ -20,11 +21,23 @@ def identity() -> str:
     The string contains the harness version, the Python version and a digest of the source files that affect
     predictions.
     """
-    root = Path(multicast_harness.__file__).parent
-    source = hashlib.blake2b(digest_size=8)
-    files = (*root.rglob("*.py"), *(root / "scenario" / "profiles").rglob("*.yaml"))
-    for name in sorted(file.relative_to(root).as_posix() for file in files):  # same order on all systems
-        text = (root / name).read_bytes()
-        source.update(f"{name} {len(text)}\n".encode() + text)
+    source = source_digest(Path(multicast_harness.__file__).parent)
     python = ".".join(map(str, sys.version_info[:2]))
-    return f"{multicast_harness.__version__} on Python {python}, source {source.hexdigest()}"
+    return f"{multicast_harness.__version__} on Python {python}, source {source}"
+
+
+def source_digest(root: Path) -> str:
+    """Return a digest of the modules and YAML data below ``root``.
+
+    The bundled scenarios are omitted, because an installed package contains them and a checkout does not.
+    """
+    digest = hashlib.blake2b(digest_size=8)
+    for here, folders, files in os.walk(root):
+        folders[:] = sorted(set(folders) - {"__pycache__", "shipped"})  # same order on all systems
+        folder = Path(here)
+        prefix = folder.relative_to(root).as_posix()
+        for name in sorted(files):
+            if name.endswith((".py", ".yaml")):
+                text = (folder / name).read_bytes()
+                digest.update(f"{prefix}/{name} {len(text)}\n".encode() + text)
+    return digest.hexdigest()
