@@ -14,6 +14,11 @@ from multicast_harness._internal.errors import HostError
 from multicast_harness._internal.terminal import escape_controls
 
 _HINT = "free up disk space, or redirect the output to another location"
+_PROGRESS_EVERY_S = {True: 1.0, False: 10.0}
+"""The interval, in seconds, between progress updates, keyed by whether the output is a terminal.
+
+On a terminal, each update overwrites the previous line.
+"""
 
 
 class _Stream(io.TextIOWrapper):
@@ -84,3 +89,27 @@ def _wrapped(stream: TextIO, kind: type[_Stream]) -> TextIO:
     if errors == "strict":
         errors = "backslashreplace"
     return kind(stream.detach(), encoding=encoding, errors=errors, line_buffering=line_buffering)
+
+
+class ProgressLine:
+    """A progress display on stderr: one updating line on a terminal, and periodic lines otherwise."""
+
+    def __init__(self, *, on: bool) -> None:
+        self._on = on
+        self._rewrites = sys.stderr.isatty() and os.environ.get("TERM") != "dumb"
+        self._drawn = False
+        self.every_s = _PROGRESS_EVERY_S[self._rewrites]
+
+    def show(self, text: str) -> None:
+        """Display a progress message on stderr, if progress output is enabled."""
+        if self._on:
+            sys.stderr.write(f"\r\033[K{text}" if self._rewrites else f"{text}\n")
+            sys.stderr.flush()
+            self._drawn = self._rewrites
+
+    def clear(self) -> None:
+        """Erase the progress line so that other output can be printed."""
+        if self._drawn:
+            sys.stderr.write("\r\033[K")
+            sys.stderr.flush()
+            self._drawn = False

@@ -15,6 +15,7 @@ from collections.abc import Iterable, Iterator
 from contextlib import contextmanager
 from contextvars import ContextVar
 
+MAX_PROSE_WIDTH = 108
 _CONTROLS = r"\x00-\x08\x0b-\x1f\x7f-\x9f\u202a-\u202e\u2066-\u2069\udc80-\udc9f"
 """The characters that are unsafe to print on a terminal, as regular expression ranges.
 
@@ -71,6 +72,18 @@ def wrap_lines(lines: Iterable[str], width: int | None) -> Iterator[str]:
             joined, width, subsequent_indent=hanging, break_long_words=False, break_on_hyphens=False
         )
         yield from (part.replace(_KEPT_SPACE, " ") for part in parts)
+
+
+def wrap(start: str, text: str) -> list[str]:
+    """Wrap text after a label, and indent the continuation lines to the label's width."""
+    return textwrap.wrap(
+        text,
+        width=min(MAX_PROSE_WIDTH, terminal_width() or MAX_PROSE_WIDTH),
+        initial_indent=start,
+        subsequent_indent=" " * len(start),
+        break_long_words=False,
+        break_on_hyphens=False,
+    )
 
 
 def strip_controls(text: str) -> str:

@@ -1,4 +1,4 @@
-"""An answer that needs no lab comes at once: what it does not need is not imported."""
+"""Commands import only the modules that they need, which keeps their start-up fast."""
 
 from __future__ import annotations
 
@@ -7,6 +7,30 @@ import sys
 from pathlib import Path
 
 import pytest
+from multicast_harness._internal.cli import _COMMANDS
+
+ROOT = Path(__file__).parents[3]
+INTERNAL = "multicast_harness._internal"
+PARTS = {
+    "import": ["ingest"],
+    "diagnosis": ["diagnostics", "workflows.case", "reporting.case"],
+    "change check": ["workflows.rollout", "workflows.tickets", "ingest.tickets"],
+    "replica": ["workflows.replica", "engine.netns.replica"],
+    "fix and audit": ["workflows.fix", "workflows.emit", "workflows.audit"],
+    "calibration": ["workflows.calibration"],
+    "fault search": ["workflows.search"],
+}
+COMMAND_PARTS = {
+    "collect listen omping ssmping asmping ssmpingd mcfirst tools": {"diagnosis"},
+    "import read": {"import", "diagnosis"},
+    "diagnose": {"import", "diagnosis", "fix and audit"},
+    "audit emit": {"fix and audit"},
+    "fix report": {"fix and audit", "change check"},  # both predict the loss while a fix is applied
+    "search": {"fault search", "fix and audit"},
+    "calibrate": {"calibration"},
+}
+"""The parts that commands import before they read their input. The other commands import none."""
+OTHER_COMMANDS = " ".join(sorted(set(_COMMANDS) - set(" ".join(COMMAND_PARTS).split())))
 
 SCENARIO = """\
 scenario: Two nodes on a switch that floods
@@ -61,3 +85,37 @@ def test_prediction_imports_only_required_modules(tmp_path: Path) -> None:
 @pytest.mark.parametrize("asked", ["--help", "--version"])
 def test_help_needs_neither_yaml_nor_pydantic(asked: str) -> None:
     assert not imported(asked) & {"pydantic", "yaml", "multicast_harness._internal.scenario"}
+
+
+def test_prediction_with_alternatives_imports_no_cluster_code_or_other_part() -> None:
+    modules = imported(
+        "predict", "--no-cache", str(ROOT / "scenarios/querier-missing/juniper-ex.scenario.yaml")
+    )
+
+    assert f"{INTERNAL}.analysis.explanation.trace" in modules
+    assert not modules & {f"{INTERNAL}.{name}" for name in ("site.cluster", "site.devices", "net.wire.totem")}
+    assert parts_of(modules) == set()
+
+
+def parts_of(modules: set[str]) -> set[str]:
+    """Return the parts other than the simulator that contain any of the modules."""
+    found = set()
+    for part, packages in PARTS.items():
+        if any(f"{INTERNAL}.{package}" in modules for package in packages):
+            found.add(part)
+    return found
+
+
+@pytest.mark.parametrize(
+    ("commands", "allowed"),
+    [*COMMAND_PARTS.items(), pytest.param(OTHER_COMMANDS, set(), id="all other commands")],
+)
+def test_loading_a_command_imports_only_its_parts(commands: str, allowed: set[str]) -> None:
+    code = (
+        f"import sys; from {INTERNAL}.cli import cli\n"
+        "for name in sys.argv[1:]: assert cli.get_command(None, name)\n"
+        "print(*sys.modules)"
+    )
+    output = subprocess.check_output([sys.executable, "-c", code, *commands.split()], text=True, timeout=60)
+
+    assert parts_of(set(output.split())) == allowed

@@ -19,7 +19,6 @@ import click
 import multicast_harness
 from multicast_harness._internal import streams
 from multicast_harness._internal.cli.shared.command_group import SuggestingGroup
-from multicast_harness._internal.diagnostics.tools.__main__ import TOOLS
 from multicast_harness._internal.errors import ExitCode, HarnessError, HostError
 from multicast_harness._internal.terminal import fit_terminal
 
@@ -74,7 +73,7 @@ _SUBPACKAGES = {
     "lab": ("up", "ps", "exec", "shell", "set", "traffic", "capture", "down"),
     "setup": ("doctor", "kernel", "mininet", "schema", "profiles", "platforms", "calibrate"),
 }
-"""The commands that each subpackage implements. The probe tools are listed in ``TOOLS``."""
+"""The commands that each subpackage implements. All other commands are probe tools."""
 _OTHER_NAMES = {"situations": "platforms"}
 """Aliases for former command names and common guesses. They are not listed in the help."""
 _GROUPS = {
@@ -126,12 +125,12 @@ class _LazyGroup(SuggestingGroup):
         name = _OTHER_NAMES.get(cmd_name, cmd_name)
         if name not in _COMMANDS:
             return None
-        if name in TOOLS:
+        package = next((package for package, commands in _SUBPACKAGES.items() if name in commands), None)
+        if package is None:
             from multicast_harness._internal.cli.live.probe_tool import probe_tool  # noqa: PLC0415
 
             return probe_tool(name)
         module = "importing" if name == "import" else name.replace("-", "_")  # import is a keyword
-        package = next(package for package, commands in _SUBPACKAGES.items() if name in commands)
         command = import_module(f"multicast_harness._internal.cli.{package}.{module}").command
         assert isinstance(command, click.Command)
         return command

@@ -18,9 +18,9 @@ from multicast_harness._internal.net.protocols.firewall.packet_sets import (
     PROTOCOL_NUMBERS,
     TooComplexError,
 )
+from multicast_harness._internal.net.wire.ipv4 import ANY_ADDRESS
 from multicast_harness._internal.site.devices import AclEntry
 
-ANY_ADDRESS = IPv4Network("0.0.0.0/0")
 MULTICAST = IPv4Network("224.0.0.0/4")
 _IMPLICIT_DENY = AclEntry(action="deny")
 _Range = tuple[int, int]

@@ -9,6 +9,7 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 from dataclasses import replace
+from typing import TYPE_CHECKING
 
 from multicast_harness._internal.analysis.explanation.bonds import describe_active_interface
 from multicast_harness._internal.analysis.explanation.configured_names import (
@@ -18,7 +19,6 @@ from multicast_harness._internal.analysis.explanation.configured_names import (
 from multicast_harness._internal.analysis.explanation.filters import explain_partition, filter_hop
 from multicast_harness._internal.analysis.explanation.firewalls import describe_programs, trace_linux_state
 from multicast_harness._internal.analysis.explanation.hosts import receiver_hop, sender_hop
-from multicast_harness._internal.analysis.explanation.knet import KnetTracer
 from multicast_harness._internal.analysis.explanation.model import Explanation, Hop, HopKind
 from multicast_harness._internal.analysis.explanation.network_state import (
     DirectedLink,
@@ -53,9 +53,11 @@ from multicast_harness._internal.net.wire.membership import Address
 from multicast_harness._internal.plan.resolve.device_names import chassis_of
 from multicast_harness._internal.plan.topology.bonds import HOST_PORT
 from multicast_harness._internal.plan.types.model import Cast, End, Plan, PlanStream
-from multicast_harness._internal.plan.workloads.corosync import PlanCorosync
 from multicast_harness._internal.plan.workloads.probe_replies import unicast_stream_number
-from multicast_harness._internal.site.cluster import Transport
+
+if TYPE_CHECKING:
+    from multicast_harness._internal.analysis.explanation.knet import KnetTracer
+    from multicast_harness._internal.plan.workloads.corosync import PlanCorosync
 
 _NO_CAUSE = "The cause is unknown: according to the run's records, every hop forwards the datagram."
 _TAG = 4
@@ -77,7 +79,7 @@ def explain(history: History, stream: PlanStream, sender: str, receiver: str, at
         scene=scene, stream=stream, sender=sender, receiver=receiver, at_s=due_s, tracer=hops_between
     )
     delivered = _delivered(case, number)
-    if number >= 0 and (cluster := _cluster_of(case)) and cluster.on(sender).transport is Transport.KNET:
+    if number >= 0 and (cluster := _cluster_of(case)) and _uses_knet(cluster, sender):
         return _explain_knet(case, cluster, delivered)
     hops = _hops(case, number, delivered)
     member = not explain_not_wanted(case)
@@ -125,7 +127,7 @@ def explain_down_link(
     )
     links = (*cluster.on(node).knet.links, *cluster.knet.links)
     link = next(link for link in links if link.number == number)
-    cause = KnetTracer(case, cluster).trace_link_failure(link, node, peer).cause
+    cause = _knet_tracer(case, cluster).trace_link_failure(link, node, peer).cause
     changes = history.tools.knet.link_changes(cluster.number, node, peer, number, at_s)
     if down := next((change for change in changes[-1:] if not change.up), None):
         effect = f"{node} marked kronosnet link {number} to {peer} as down at {format_time(down.at_s)}"
@@ -136,6 +138,10 @@ def explain_down_link(
 
 def _cluster_of(case: TracedDatagram) -> PlanCorosync | None:
     """Return the cluster whose message is traced, or None for other traffic."""
+    if not case.scene.plan.tools:
+        return None
+    from multicast_harness._internal.plan.workloads.corosync import PlanCorosync  # noqa: PLC0415  most plans have no cluster
+
     for tool in case.scene.plan.tools:
         if isinstance(tool, PlanCorosync) and case.stream.number in (
             tool.number,
@@ -146,10 +152,22 @@ def _cluster_of(case: TracedDatagram) -> PlanCorosync | None:
     return None
 
 
+def _uses_knet(cluster: PlanCorosync, node: str) -> bool:
+    from multicast_harness._internal.site.cluster import Transport  # noqa: PLC0415  most plans have no cluster
+
+    return cluster.on(node).transport is Transport.KNET
+
+
+def _knet_tracer(case: TracedDatagram, cluster: PlanCorosync) -> KnetTracer:
+    from multicast_harness._internal.analysis.explanation.knet import KnetTracer  # noqa: PLC0415  most plans have no cluster
+
+    return KnetTracer(case, cluster)
+
+
 def _explain_knet(case: TracedDatagram, cluster: PlanCorosync, delivered: bool | None) -> Explanation:
     scene = case.scene
     case = replace(case, stream=replace(case.stream, cast=Cast.UNICAST))
-    trace = KnetTracer(case, cluster).trace_message()
+    trace = _knet_tracer(case, cluster).trace_message()
     summary = trace.cause or _summary(case, trace.hops, delivered)
     if delivered and trace.cause:
         summary = f"{trace.cause} Totem delivered the message nevertheless, possibly by retransmitting it."

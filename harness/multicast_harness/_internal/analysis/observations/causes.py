@@ -7,7 +7,7 @@ The wording in this module is only shown to users and may change. ``run.jsonl`` 
 from __future__ import annotations
 
 import re
-from functools import lru_cache
+from functools import cache, lru_cache
 
 from multicast_harness._internal.analysis.observations.stored_causes import (
     STORED_SENTENCES,
@@ -105,7 +105,7 @@ def parse_cause(text: str) -> Cause:
 
     An unrecognised sentence is preserved in a cause of kind UNKNOWN.
     """
-    for kind, pattern in _PATTERNS:
+    for kind, pattern in _patterns():
         if (found := pattern.fullmatch(text)) is not None:
             facts = found.groupdict()
             queries = int(facts.get("queries", 0))
@@ -126,8 +126,11 @@ def _pattern(template: str) -> re.Pattern[str]:
     return re.compile(f"{pattern}(?:{VIA_VLAN}(?P<vlan>[0-9]{{1,4}}))?")
 
 
-_PATTERNS = tuple(
-    (kind, _pattern(template))
-    for kind, template in dict.fromkeys((*STORED_SENTENCES.items(), *_DISPLAY_SENTENCES.items()))
-    if kind is not CauseKind.UNKNOWN
-)
+@cache
+def _patterns() -> tuple[tuple[CauseKind, re.Pattern[str]], ...]:
+    """Compile the patterns on first use, because only stored runs need them."""
+    return tuple(
+        (kind, _pattern(template))
+        for kind, template in dict.fromkeys((*STORED_SENTENCES.items(), *_DISPLAY_SENTENCES.items()))
+        if kind is not CauseKind.UNKNOWN
+    )

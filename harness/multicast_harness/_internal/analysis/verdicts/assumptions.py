@@ -15,7 +15,6 @@ from multicast_harness._internal.analysis.verdicts.host_load import end_time_s
 from multicast_harness._internal.analysis.verdicts.vendor_defaults import Domain, Evaluated
 from multicast_harness._internal.assumptions import Assumption
 from multicast_harness._internal.net.protocols.dialect import Dialect
-from multicast_harness._internal.net.protocols.totem.effects import GatherReason
 from multicast_harness._internal.plan.types.conditional import AssumptionCondition, ConditionalAssumption
 from multicast_harness._internal.plan.types.implementations import Made
 from multicast_harness._internal.plan.types.model import (
@@ -131,6 +130,8 @@ class Selector:
         This is the case if a node left the ring because it failed to receive multicast, or if a switch
         withheld the cluster's group.
         """
+        from multicast_harness._internal.net.protocols.totem.effects import GatherReason  # noqa: PLC0415  most plans have no cluster
+
         until_s = end_time_s(expectation)
         was_whole = False
         for record in self._history.clusters.records:

@@ -17,7 +17,6 @@ from dataclasses import dataclass
 from functools import cached_property
 
 from multicast_harness._internal.analysis.observations.history import History
-from multicast_harness._internal.analysis.verdicts.membership_filters import is_filtered
 from multicast_harness._internal.analysis.verdicts.paths import egress_ports, reachable_switches
 from multicast_harness._internal.analysis.verdicts.switch_activity import Activity, replay
 from multicast_harness._internal.net.protocols.dialect import (
@@ -269,6 +268,10 @@ class Domain:
         """Whether a packet filter drops queries or reports, which is harmless only without snooping."""
         queriers = {querier.address for querier in self.queriers}
         hosts = [host for host in self._hosts if host.firewall or self._plan.switch(host.switch).filters]
+        if not hosts:
+            return False
+        from multicast_harness._internal.analysis.verdicts.membership_filters import is_filtered  # noqa: PLC0415  most plans have no filters
+
         return any(is_filtered(self._plan, host, group, queriers) for host in hosts for group in self.groups)
 
 

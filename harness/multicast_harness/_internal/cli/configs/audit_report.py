@@ -10,10 +10,9 @@ from typing import Any
 from multicast_harness._internal.analysis.verdicts import phrases
 from multicast_harness._internal.analysis.verdicts.model import Status
 from multicast_harness._internal.reporting.text.assumptions import block, counted
-from multicast_harness._internal.reporting.text.case import wrap
 from multicast_harness._internal.reporting.text.colour import Painter
 from multicast_harness._internal.scenario.source.duration import text as seconds
-from multicast_harness._internal.terminal import fit_terminal
+from multicast_harness._internal.terminal import fit_terminal, wrap
 from multicast_harness._internal.workflows.audit.impact import describe
 from multicast_harness._internal.workflows.audit.model import AuditResult, AuditStatus, Finding, Trial
 

@@ -24,10 +24,9 @@ from multicast_harness._internal.ingest.file_parser import CAPTURE
 from multicast_harness._internal.ingest.load import load_site
 from multicast_harness._internal.ingest.outputs.base.parsed_output import ParsedOutput, Section
 from multicast_harness._internal.ingest.outputs.base.text import Line
-from multicast_harness._internal.reporting.text.case import wrap
 from multicast_harness._internal.reporting.text.colour import Painter
 from multicast_harness._internal.site.flows import parse_flow
-from multicast_harness._internal.terminal import fit_terminal, terminal_width, wrap_lines
+from multicast_harness._internal.terminal import fit_terminal, terminal_width, wrap, wrap_lines
 from multicast_harness._internal.text import abbreviate
 from multicast_harness._internal.workflows.case.reading import Reading, apply_rules
 

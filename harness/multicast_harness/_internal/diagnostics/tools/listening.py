@@ -7,7 +7,6 @@ sockets. This module does not interpret frames, and defines messages and exit co
 from __future__ import annotations
 
 import errno
-import os
 import shlex
 import socket
 import sys
@@ -28,12 +27,8 @@ from multicast_harness._internal.net.sockets.sniffer import Sniffer
 from multicast_harness._internal.net.wire import pcap
 from multicast_harness._internal.net.wire.malformed import Malformed
 from multicast_harness._internal.net.wire.membership import Address
+from multicast_harness._internal.streams import ProgressLine
 
-_PROGRESS_EVERY_S = {True: 1.0, False: 10.0}
-"""The interval, in seconds, between progress updates, keyed by whether the output is a terminal.
-
-On a terminal, each update overwrites the previous line.
-"""
 _MEMBERSHIP_REFRESH_S = 5.0
 _PCAPNG = b"\x0a\x0d\x0d\x0a"
 
@@ -237,30 +232,6 @@ class _Session:
 
     def _show(self) -> None:
         self._line.show(formatting.progress(self._listener, self._now(), self._request.for_s - self._now()))
-
-
-class ProgressLine:
-    """A progress display on stderr: one updating line on a terminal, and periodic lines otherwise."""
-
-    def __init__(self, *, on: bool) -> None:
-        self._on = on
-        self._rewrites = sys.stderr.isatty() and os.environ.get("TERM") != "dumb"
-        self._drawn = False
-        self.every_s = _PROGRESS_EVERY_S[self._rewrites]
-
-    def show(self, text: str) -> None:
-        """Display a progress message on stderr, if progress output is enabled."""
-        if self._on:
-            sys.stderr.write(f"\r\033[K{text}" if self._rewrites else f"{text}\n")
-            sys.stderr.flush()
-            self._drawn = self._rewrites
-
-    def clear(self) -> None:
-        """Erase the progress line so that other output can be printed."""
-        if self._drawn:
-            sys.stderr.write("\r\033[K")
-            sys.stderr.flush()
-            self._drawn = False
 
 
 def _privileges_hint() -> str:

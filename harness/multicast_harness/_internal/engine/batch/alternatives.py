@@ -17,6 +17,7 @@ from math import prod
 
 from multicast_harness._internal.assumptions import Assumption
 from multicast_harness._internal.engine.batch.coordinator import Batch
+from multicast_harness._internal.engine.runner.backends import MODEL
 from multicast_harness._internal.engine.runner.cached_assumptions import cacheable_assumptions, restore_paths
 from multicast_harness._internal.engine.runner.outcome import Outcome
 from multicast_harness._internal.engine.runner.predict import Prediction
@@ -198,16 +199,26 @@ def _with_effect(assumption: Assumption, changes: _Changes, effect: str) -> Assu
 
 
 def plan_sensitivity(
-    variant: LoadedVariant, plan: Plan, limit: int, batch: Batch, *, when: str = ""
+    variant: LoadedVariant,
+    plan: Plan,
+    limit: int,
+    batch: Batch,
+    *,
+    when: str = "",
+    predicted: Outcome | None = None,
 ) -> Sensitivity:
     """Try the alternatives for ``plan``, which must be the plan of ``variant`` apart from seed and speed.
 
-    ``when`` distinguishes the verdicts of several plans in messages, as in " with the fix".
+    ``when`` distinguishes the verdicts of several plans in messages, as in " with the fix". ``predicted`` is
+    the model's outcome for ``plan``, if the caller already has it.
     """
 
     def predict(changed: Profiles) -> tuple[tuple[str, ...], Evaluation]:
         other = _plan_like(plan, variant, changed) if changed else plan
-        statuses, assumptions = batch.answer(_verdict_of, other)
+        if changed or predicted is None:
+            statuses, assumptions = batch.answer(_verdict_of, other)
+        else:
+            statuses, assumptions = _verdict_of(Prediction(outcome=predicted, records=()))
         clauses = (
             f"the expectation in line {expectation.where.line} {_EFFECTS[status]}{when}"
             for expectation, status in zip(other.expectations, statuses, strict=True)
@@ -231,9 +242,11 @@ def with_alternatives(outcome: Outcome, limit: int, batch: Batch | None = None) 
         return outcome
     try:
         variant = loader.load(plan.file).variant(plan.variant)
-        if digest(_plan_like(plan, variant, {})) != digest(plan):
+        rebuilt = _plan_like(plan, variant, {})
+        if rebuilt != plan and digest(rebuilt) != digest(plan):  # equality is much cheaper to test
             return outcome
-        found = plan_sensitivity(variant, plan, limit, batch or Batch())
+        predicted = outcome if outcome.backend == MODEL and outcome.other is None else None
+        found = plan_sensitivity(variant, plan, limit, batch or Batch(), predicted=predicted)
     except (HarnessError, KeyError):  # the model rejects the plan, or the file has changed
         return outcome
     for run in filter(None, (outcome, outcome.other)):

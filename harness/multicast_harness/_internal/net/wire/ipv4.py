@@ -10,11 +10,12 @@ from __future__ import annotations
 import struct
 from dataclasses import dataclass
 from functools import lru_cache
-from ipaddress import IPv4Address
+from ipaddress import IPv4Address, IPv4Network
 
 from multicast_harness._internal.net.wire.checksum import checksum
 from multicast_harness._internal.net.wire.malformed import Malformed
 
+ANY_ADDRESS = IPv4Network("0.0.0.0/0")
 HEADER = struct.Struct("!BBHHHBBH4s4s")
 PROTOCOL_IGMP = 2
 ROUTER_ALERT = b"\x94\x04\x00\x00"

@@ -10,9 +10,8 @@ from multicast_harness._internal.assumptions import MAX_SHOWN, summarize
 from multicast_harness._internal.errors import ExitCode
 from multicast_harness._internal.reporting.case import CaseCause, CaseEvidence, CaseReport, Check, FixStep
 from multicast_harness._internal.reporting.text.colour import Painter
-from multicast_harness._internal.terminal import terminal_width
+from multicast_harness._internal.terminal import MAX_PROSE_WIDTH, wrap
 
-_WIDTH = 108
 _MAX_DETAILED = 3
 _MAX_EVIDENCE = 3
 _MAX_QUOTES = 2
@@ -23,18 +22,6 @@ _MAX_STEPS = 4
 _MAX_UNEXPLAINED = 12
 _STATED_AS_TRAFFIC = "needs-no-multicast"
 _USE_ALL = "use --all to list them"
-
-
-def wrap(start: str, text: str) -> list[str]:
-    """Wrap text after a label, and indent the continuation lines to the label's width."""
-    return textwrap.wrap(
-        text,
-        width=min(_WIDTH, terminal_width() or _WIDTH),
-        initial_indent=start,
-        subsequent_indent=" " * len(start),
-        break_long_words=False,
-        break_on_hyphens=False,
-    )
 
 
 def case_lines(report: CaseReport, painter: Painter, *, wants_all: bool) -> Iterator[str]:
@@ -64,7 +51,7 @@ def _causes(report: CaseReport, wants_all: bool) -> Iterator[str]:
     best = [cause for cause in independent if cause.certainty == "probable"] or independent
     detailed = report.causes if wants_all else best[:_MAX_DETAILED]
     for number, cause in enumerate(detailed, start=1):
-        place = f"; {cause.location}" if cause.location and len(cause.location) < _WIDTH // 2 else ""
+        place = f"; {cause.location}" if cause.location and len(cause.location) < MAX_PROSE_WIDTH // 2 else ""
         yield from wrap(f"{number}. ", f"{cause.title} ({cause.certainty}{place})")
         for label, entries in (("for", cause.supports), ("against", cause.against)):
             count = _first(entries, _MAX_EVIDENCE, wants_all)
@@ -199,10 +186,12 @@ def _assumptions(report: CaseReport, wants_all: bool) -> Iterator[str]:
         is_cut = len(report.assumptions) > _MAX_UNEXPLAINED
         yield f"Assumptions ({len(report.assumptions)}; {_USE_ALL}):" if is_cut else "Assumptions:"
         for entry in report.assumptions[:_MAX_UNEXPLAINED]:
-            yield from wrap("  - ", textwrap.shorten(str(entry), 3 * _WIDTH, placeholder="..."))
+            yield from wrap("  - ", textwrap.shorten(str(entry), 3 * MAX_PROSE_WIDTH, placeholder="..."))
         return
     if report.assumptions:
         is_cut = not wants_all and len(report.assumptions) > MAX_SHOWN
         yield f"Assumptions ({len(report.assumptions)}; {_USE_ALL}):" if is_cut else "Assumptions:"
     for line in summarize(report.assumptions, limit=None if wants_all else MAX_SHOWN):
-        yield from wrap("  - ", line if wants_all else textwrap.shorten(line, 3 * _WIDTH, placeholder="..."))
+        yield from wrap(
+            "  - ", line if wants_all else textwrap.shorten(line, 3 * MAX_PROSE_WIDTH, placeholder="...")
+        )

@@ -204,6 +204,7 @@ QUERIER: Table = {
 }
 
 
+@cache
 def names() -> tuple[str, ...]:
     """Return the names of all built-in profiles in alphabetical order."""
     return tuple(sorted(path.stem for path in FOLDER.glob("*.yaml")))

@@ -11,10 +11,10 @@ from collections.abc import Iterator, Mapping
 from dataclasses import dataclass, field
 
 from multicast_harness._internal.net.protocols.firewall.packet_sets import PROTOCOL_NUMBERS
+from multicast_harness._internal.net.wire.ipv4 import ANY_ADDRESS
 from multicast_harness._internal.scenario.sections.port_filters import AclEntry
 from multicast_harness._internal.scenario.sections.switch_ports import SwitchPort
 from multicast_harness._internal.scenario.sections.switches import Switch
-from multicast_harness._internal.site.access_lists import ANY_ADDRESS
 from multicast_harness._internal.site.port_flags import enabled_flags
 from multicast_harness._internal.workflows.emit.model import Kind, Platform
 from multicast_harness._internal.workflows.emit.steps import Step, Steps, build_step

@@ -12,7 +12,8 @@ from typing import NamedTuple
 from multicast_harness._internal.ingest.configs.base.classify import is_negated
 from multicast_harness._internal.ingest.configs.base.line_coverage import Clause
 from multicast_harness._internal.ingest.configs.read import Configuration
-from multicast_harness._internal.site.access_lists import ANY_ADDRESS, MULTICAST
+from multicast_harness._internal.net.wire.ipv4 import ANY_ADDRESS
+from multicast_harness._internal.site.access_lists import MULTICAST
 from multicast_harness._internal.site.devices import RoutedInterface
 from multicast_harness._internal.site.names import is_management_port
 from multicast_harness._internal.workflows.rollout.switches.spanning_tree import statements
