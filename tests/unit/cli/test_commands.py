@@ -12,7 +12,7 @@ from typing import Any
 
 import multicast_harness
 import pytest
-from multicast_harness._internal.cli import _COMMANDS
+from multicast_harness._internal.cli import _COMMANDS, _SIMILAR_COMMANDS
 from multicast_harness._internal.errors import ExitCode
 
 Mcast = Callable[..., Any]
@@ -161,10 +161,28 @@ def test_former_command_name_is_a_hidden_alias(mcast: Mcast) -> None:
     assert "situations" not in mcast("--help").out
 
 
+def test_help_starts_with_the_main_commands(mcast: Mcast) -> None:
+    opening = "\n".join(mcast("--help").out.splitlines()[:12])
+
+    commands = re.findall(r"^ +mcast (\S+)", opening, re.MULTILINE)
+
+    assert commands == ["collect", "diagnose", "check-change", "import", "predict", "run"]
+
+
+def test_advice_on_similar_commands_covers_existing_commands() -> None:
+    for names, advice in _SIMILAR_COMMANDS.items():
+        assert set(names) <= set(_COMMANDS) & set(advice.split())
+
+
+@pytest.mark.parametrize("command", [(), ("run",), ("predict",)])
+def test_help_distinguishes_similar_commands(mcast: Mcast, command: tuple[str, ...]) -> None:
+    assert _SIMILAR_COMMANDS["predict", "run"] in " ".join(mcast(*command, "--help").out.split())
+
+
 def test_help_lists_every_command_once_under_a_task_heading(mcast: Mcast) -> None:
     sections = re.findall(r"^(\w.*):\n((?:  .*\n)+)", mcast("--help").out, re.MULTILINE)
     groups = {heading: re.findall(r"^  (\w\S*)", body, re.MULTILINE) for heading, body in sections}
-    del groups["Options"]
+    del groups["Options"], groups["Choosing between similar commands"]
 
     assert list(groups) == [
         "Diagnose a live network",

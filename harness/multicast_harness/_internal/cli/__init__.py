@@ -85,6 +85,33 @@ _GROUPS = {
     "Setup and reference": "doctor kernel mininet schema profiles platforms calibrate",
 }
 """The headings in ``mcast --help``, each with the names of the commands listed under it."""
+_SIMILAR_COMMANDS = {
+    (
+        "read",
+        "diagnose",
+    ): "Use read for a quick list of causes from pasted output. Use diagnose for collected "
+    "archives; it also reproduces the fault and tests a fix.",
+    ("predict", "run"): "Use predict for a fast simulation that needs no privileges. Use run to confirm the "
+    "result on real network stacks, or to run real programs.",
+    ("run", "up"): "Use run to evaluate a scenario's expectations. Use up to keep its network running "
+    "while you work in it.",
+    ("check", "check-change"): "Use check to find errors in scenario files. Use check-change to compare old "
+    "and new device configurations.",
+    ("audit", "search", "what-if"): "Use audit to try every single failure, search to try random sequences "
+    "of faults, and what-if to try other settings.",
+    ("fix", "emit"): "Use fix to find out which settings to change. Use emit to print the commands for "
+    "settings that you have already chosen.",
+    ("explain", "judge"): "Use explain to trace one datagram. Use judge to evaluate the expectations of a "
+    "stored run again.",
+    ("watch", "report"): "Use watch to follow a run in the terminal. Use report for an HTML file to share.",
+    ("listen", "capture"): "Use listen to summarise multicast on a real interface. Use capture to see the "
+    "packets in a persistent lab.",
+    ("omping", "ssmping", "asmping"): "Use omping to test all pairs of nodes. Use ssmping (source-specific) "
+    "or asmping (any-source) to test reception from one server.",
+    ("profiles", "platforms", "calibrate"): "Use profiles to look up vendor defaults, platforms to compare "
+    "their effects, and calibrate to measure your own switch.",
+}
+"""Advice on choosing between similar commands, shown in ``mcast --help`` and in the commands' own help."""
 
 _GC_THRESHOLD = 20_000
 """The number of new objects that starts a garbage collection.
@@ -93,17 +120,17 @@ Parsed configurations and run records stay alive, so Python's default of 700 sca
 """
 _HELP = """Reproduce, explain and fix multicast faults in cluster networks.
 
-A scenario file (*.scenario.yaml) describes a network. The scenario runs in a lab of real Linux network
-stacks, and the result shows which hosts received multicast from which senders, and when. You can also run
-scenarios with pytest: `pytest scenarios/`.
-
 \b
-Examples:
-  mcast run scenarios/                          run every variant of every scenario
-  mcast run lost.scenario.yaml::as-shipped      run one variant
-  mcast predict scenarios/                      predict the results without a lab
-  mcast explain lost.scenario.yaml::as-shipped --from n1 --to n3 --at 300s
-  mcast judge .harness/lost-as-shipped-netns-1  re-evaluate a recorded run
+Start here:
+  mcast collect --ssh n1 n2 n3        save the state and logs of a cluster
+  mcast diagnose ARCHIVE...           find the cause of its fault, and a fix
+  mcast check-change old/ new/        check a configuration change
+  mcast import CONFIG...              create a scenario from configurations
+  mcast predict FILE.scenario.yaml    simulate a scenario
+  mcast run FILE.scenario.yaml        run it on real Linux network stacks
+
+A scenario file describes a network, its traffic, its faults and the expected results. You can also run
+scenarios and test your own programs with pytest. For options and examples, run `mcast COMMAND --help`.
 
 \b
 Exit codes:
@@ -133,6 +160,7 @@ class _LazyGroup(SuggestingGroup):
         module = "importing" if name == "import" else name.replace("-", "_")  # import is a keyword
         command = import_module(f"multicast_harness._internal.cli.{package}.{module}").command
         assert isinstance(command, click.Command)
+        command.epilog = "\n\n".join(advice for names, advice in _SIMILAR_COMMANDS.items() if name in names)
         return command
 
     def format_commands(self, ctx: click.Context, formatter: click.HelpFormatter) -> None:
@@ -141,6 +169,9 @@ class _LazyGroup(SuggestingGroup):
         for heading, names in _GROUPS.items():
             with formatter.section(heading):
                 formatter.write_dl([(name.ljust(width), _COMMANDS[name]) for name in names.split()])
+        with formatter.section("Choosing between similar commands"):
+            rows = [(", ".join(names), advice) for names, advice in _SIMILAR_COMMANDS.items()]
+            formatter.write_dl(rows, col_max=2)
 
 
 @click.group(cls=_LazyGroup, help=_HELP, context_settings={"help_option_names": ["-h", "--help"]})
