@@ -52,9 +52,10 @@ faults: $(STAMP) ## Generate docs/guides/faults.md from the descriptions in the 
 vocabulary: $(STAMP) ## Generate the list of words that anonymised reports may contain
 	@$(BIN)/python tests/pages/generate_vocabulary.py
 
-docs: $(STAMP) ## Generate the command-line reference and the reference of causes
+docs: $(STAMP) ## Generate the command-line reference, the reference of causes and the benchmark index
 	@$(BIN)/python docs/tools/command_reference.py
 	@$(BIN)/python docs/tools/cause_reference.py
+	@$(BIN)/python -m benchmarks.runner.index
 
 images: $(STAMP) ## Generate the diagrams and screenshots in docs/images (requires Chromium)
 	@$(BIN)/python docs/tools/images.py
@@ -66,8 +67,8 @@ platforms: $(STAMP) ## Test every switch platform and regenerate the table in do
 	@$(BIN)/mcast platforms --markdown $(ARGS) >.platforms && sed -i '/^|/d' docs/reference/platforms.md && cat .platforms >>docs/reference/platforms.md; \
 		ended=$$?; rm -f .platforms; exit $$ended
 
-bench: $(STAMP) ## Run the benchmarks and compare with any similar tools that are installed
-	@for benchmark in benchmarks/*.py; do $(BIN)/python $$benchmark $(ARGS) || exit 1; done
+bench: $(STAMP) ## Run the benchmarks that need no outside data (see benchmarks/README.md)
+	@$(BIN)/python -m benchmarks.runner $(ARGS)
 
 clean: ## Remove the virtual environment, run folders and caches
 	rm -rf $(VENV) build .harness .pytest_cache .mypy_cache .ruff_cache .import_linter_cache .hypothesis .grimp_cache

@@ -197,16 +197,13 @@ def print_table(counts: Counter, rows: Sequence[str], columns: Sequence[str]) ->
 
 def main() -> int:
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawTextHelpFormatter)
-    parser.add_argument("folders", nargs="*", type=Path)
+    parser.add_argument("folders", nargs="+", type=Path)
     parser.add_argument("--part", choices=("development", "held-out"), help="read only this part")
     parser.add_argument(
         "--other-platforms", action="store_true", help="read the unsupported platforms instead"
     )
     parser.add_argument("--verbose", action="store_true", help="list each wrong claim and each difference")
     options = parser.parse_args()
-    if not options.folders:  # as in make bench
-        print("skipped: no samples; fix: specify a checkout of genieparser or ntc-templates")
-        return 0
     samples = [
         sample
         for folder in options.folders

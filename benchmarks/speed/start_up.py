@@ -6,6 +6,9 @@ Each command runs in a new process. An unmeasured first round creates the byteco
 folder. The baseline is `python -I -S -c pass`, and "dependencies" imports click, PyYAML and pydantic and
 defines one model, which no command that reads a scenario can avoid. The table shows the median and maximum
 elapsed time, the median CPU time, and the median elapsed time as a multiple of the baseline.
+
+The exit code is 1 if the small prediction takes more than four times as long as "dependencies". That
+prediction does not use the cache, whose contents would depend on earlier commands.
 """
 
 from __future__ import annotations
@@ -24,6 +27,7 @@ ROOT = Path(__file__).resolve().parents[2]
 SMALL = ROOT / "scenarios" / "querier-missing" / "juniper-ex.scenario.yaml"
 FINE = (0, 1)
 """The exit codes of a command that produced a result."""
+MAX_PREDICTION_RATIO = 4
 BASELINE = "python -I -S -c pass"
 DEPENDENCIES = "import gc; gc.disable(); import click, yaml, pydantic; pydantic.create_model('M', x=(int, 0))"
 
@@ -44,19 +48,20 @@ def seconds(command: list[str], environment: dict[str, str]) -> tuple[float, flo
     return took_s, processor_s() - used_s
 
 
-def main() -> None:
+def main() -> int:
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawTextHelpFormatter)
     parser.add_argument("--rounds", type=int, default=11)
     parser.add_argument("--small", type=Path, default=SMALL, help="one small scenario file")
     parser.add_argument("--all", type=Path, default=ROOT / "scenarios", help="a folder of scenario files")
     given = parser.parse_args()
     mcast = [sys.executable, "-m", "multicast_harness"]
+    small_prediction = f"mcast predict {given.small.name}"
     commands = {
         BASELINE: [sys.executable, "-I", "-S", "-c", "pass"],
         "dependencies": [sys.executable, "-c", f"{DEPENDENCIES}; gc.freeze()"],
         "mcast --help": [*mcast, "--help"],
         f"mcast check {given.small.name}": [*mcast, "check", "--quiet", str(given.small)],
-        f"mcast predict {given.small.name}": [*mcast, "predict", str(given.small)],
+        small_prediction: [*mcast, "predict", "--no-cache", str(given.small)],
         f"mcast check {given.all.name}/": [*mcast, "check", "--quiet", str(given.all)],
         f"mcast predict {given.all.name}/": [*mcast, "predict", "--quiet", str(given.all)],
     }
@@ -70,14 +75,17 @@ def main() -> None:
                 if number:
                     taken[name].append(once)
     width = max(len(name) for name in commands)
-    baseline_s = statistics.median(elapsed_s for elapsed_s, _ in taken[BASELINE])
+    medians_s = {}
     print(f"{'':{width}}  median   maximum  CPU      factor   ({given.rounds} rounds)")
     for name, values in taken.items():
         elapsed_s, cpu_s = zip(*values, strict=True)
-        median_s = statistics.median(elapsed_s)
+        median_s = medians_s[name] = statistics.median(elapsed_s)
         times = "  ".join(f"{value:.3f} s" for value in (median_s, max(elapsed_s), statistics.median(cpu_s)))
-        print(f"{name:{width}}  {times}  {median_s / baseline_s:4.0f}")
+        print(f"{name:{width}}  {times}  {median_s / medians_s[BASELINE]:4.0f}")
+    ratio = medians_s[small_prediction] / medians_s["dependencies"]
+    print(f"{small_prediction}: {ratio:.1f} times the dependencies (limit: {MAX_PREDICTION_RATIO})")
+    return int(ratio > MAX_PREDICTION_RATIO)
 
 
 if __name__ == "__main__":
-    main()
+    sys.exit(main())

@@ -1,0 +1,1 @@
+"""The benchmark index, and the runner behind ``make bench``."""

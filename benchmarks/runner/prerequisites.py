@@ -1,0 +1,45 @@
+"""Check whether this host can run a benchmark."""
+
+from __future__ import annotations
+
+import os
+import shutil
+from functools import cache
+from importlib.util import find_spec
+
+from multicast_harness._internal.engine.runner import backends
+from multicast_harness._internal.errors import HarnessError
+
+from benchmarks.runner.index import Benchmark
+from tests.reference.machine import IFUPDOWN2
+
+_BACKENDS = {"labs": backends.DEFAULT, "kernel": backends.VIRTUAL}
+
+
+def find_skip_reason(benchmark: Benchmark) -> str:
+    """Return the reason why a benchmark cannot run, or an empty string if it can."""
+    if benchmark.outside_data:
+        return f"needs outside data; fix: run the script with {benchmark.outside_data}"
+    return next(filter(None, map(_describe_missing, benchmark.needs)), "")
+
+
+@cache
+def _describe_missing(need: str) -> str:
+    if need in _BACKENDS:
+        return _describe_unusable_backend(_BACKENDS[need])
+    if need == "root":
+        return _describe_missing("labs") or ("needs root; fix: run as root" if os.geteuid() else "")
+    if need == "ifupdown2":
+        return "" if IFUPDOWN2.exists() else "ifupdown2 has not been unpacked; fix: run .ci/ifupdown2"
+    if need.startswith("python:"):
+        package = need.removeprefix("python:")
+        return "" if find_spec(package) else f"{package} is missing; fix: .venv/bin/pip install {package}"
+    return "" if shutil.which(need) else f"{need} is not in PATH; fix: install it"
+
+
+def _describe_unusable_backend(name: str) -> str:
+    try:
+        backends.create(name).check_host()
+    except HarnessError as error:
+        return str(error)
+    return ""
