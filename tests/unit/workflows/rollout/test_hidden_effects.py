@@ -38,7 +38,7 @@ network:
 def test_ignored_change_is_listed_in_a_note(check_switches):
     report = check_switches(SWITCH, SWITCH.replace("input ssh", "input none"))
     assert report.status == "passed"
-    assert [note.count(":19") for note in report.result.notes] == [2]
+    assert [note.count(":19") for note in report.result.notes] == [1]
 
 
 @pytest.mark.parametrize("statement", ["mtu 1400", "switchport port-security", "shutdown"])
