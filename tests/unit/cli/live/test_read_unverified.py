@@ -61,6 +61,7 @@ SHUTDOWN = (
     "[CFG   ] Node 2 was shut down by sysadmin",
     "[QUORUM] Sync left[1]: 2",
     "[TOTEM ] A new membership (1.b) was formed. Members left: 2",
+    "[MAIN  ] Completed service synchronization, ready to provide service.",
     "[KNET  ] link: host: 2 link: 0 is down",
     "[KNET  ] host: host: 2 has no active links",
 )

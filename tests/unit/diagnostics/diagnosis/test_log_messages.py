@@ -216,7 +216,8 @@ def test_pacemaker_reports_a_clean_departure_as_a_lost_node():
     lost = "pacemaker-controld[9]:  notice: Node n2 state is now lost"
     left = "corosync[7]: [TOTEM ] A new membership (1.9) was formed. Members left: 2"
     back = "corosync[7]: [TOTEM ] A new membership (1.d) was formed. Members joined: 2"
-    assert outcome(whole(journal([RUNNING, (99, lost), (100, left), (200, back)]))) == "silent"
+    done = "corosync[7]: [MAIN  ] Completed service synchronization, ready to provide service."
+    assert outcome(whole(journal([RUNNING, (99, lost), (100, left), (200, back), (200, done)]))) == "silent"
 
 
 @pytest.mark.parametrize(("later", "expected"), [([], "silent"), ([DOWN], "alarm")])

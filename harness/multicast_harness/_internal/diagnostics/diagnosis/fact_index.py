@@ -248,8 +248,14 @@ class FactIndex:
         return frozenset({host, *own})
 
     def may_be_same_host(self, one: str, other: str) -> bool:
-        """Return whether two names may refer to the same host. An empty name matches any host."""
-        return not one or not other or not self.host_aliases(one).isdisjoint(self.host_aliases(other))
+        """Return whether two names may refer to the same host. An empty name matches any host.
+
+        A common address is not enough, because hosts share virtual addresses and those of container bridges.
+        """
+        if not one or not other or one in self.host_aliases(other) or other in self.host_aliases(one):
+            return True
+        first, second = (self.host_aliases(name) - {name} for name in (one, other))
+        return bool(first and second) and (first <= second or second <= first)
 
     @property
     def cluster_addresses(self) -> tuple[str, ...]:

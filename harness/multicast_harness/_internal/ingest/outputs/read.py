@@ -199,8 +199,28 @@ def read(
     gaps += (*unknown_gaps(unknown, source, incidental), *silent_commands(lines, source, command))
     reading = ParsedOutput(source=source, sections=tuple(sections), unknown=tuple(unknown), gaps=tuple(gaps))
     reading = embedded_configs.with_configurations(reading, lines, unparsed, parse)
+    reading = reading if command else _with_log_fragments(reading, parts)
     reading = replace(reading, gaps=(*reading.gaps, *cut_outputs(lines, source, pager_lines(text))))
     return resolve_omping_hosts((reading,))[0]
+
+
+def _with_log_fragments(reading: ParsedOutput, parts: Iterable[_Part]) -> ParsedOutput:
+    """Add the log messages that the unrecognised lines contain."""
+    unknown = {line.number for line in reading.unknown}
+    by_host: dict[str, list[Line]] = {}
+    for part in parts:
+        by_host.setdefault(part.host, []).extend(line for line in part.lines if line.number in unknown)
+    for host, lines in by_host.items():
+        sheet = corosync.read_fragments(Block(lines=tuple(lines), source=reading.source, host=host))
+        if sheet.understood:
+            gaps = [gap for gap in reading.gaps if gap.at is None or gap.at.line not in sheet.understood]
+            reading = replace(
+                reading,
+                sections=(*reading.sections, _section(sheet.name, sheet)),
+                unknown=tuple(line for line in reading.unknown if line.number not in sheet.understood),
+                gaps=(*gaps, *sheet.gaps),
+            )
+    return reading
 
 
 def _gaps(name: str, sheet: ParseContext, lines: Sequence[Line]) -> Iterator[Gap]:

@@ -57,6 +57,10 @@ _MAY_BE_EMPTY = re.compile(
     r"(?:^|/)(?:etc|proc|sys|var)/|(?:^|/)(?:\.[^/]*|[^/]*(?:nft|tables|mdb|neigh|route|err)[^/]*)$"
 )
 """Matches files that are often empty on a healthy host, such as rule sets."""
+_GAP_CODES = {
+    GapKind.NOT_UNDERSTOOD: AssumptionCode.LINE_NOT_PARSED,
+    GapKind.GUESS: AssumptionCode.INPUT_CHOICE,
+}
 _MAX_BLANK_BYTES = 64
 
 
@@ -222,9 +226,7 @@ def _quoted(material: Material, gaps: Sequence[Gap]) -> list[Assumption]:
 
 def _quote(gap: Gap, quotes: Mapping[LineKey, str]) -> Assumption:
     assert gap.at is not None, "a fact parsed from text must have a line number"
-    is_parsed = gap.kind is not GapKind.NOT_UNDERSTOOD
-    code = AssumptionCode.UNEXPLAINED_STATE if is_parsed else AssumptionCode.LINE_NOT_PARSED
-    return code.assumption(
+    return _GAP_CODES.get(gap.kind, AssumptionCode.UNEXPLAINED_STATE).assumption(
         file=gap.at.source or STDIN,
         line=gap.at.line,
         reason=replace_unprintable(gap.reason),

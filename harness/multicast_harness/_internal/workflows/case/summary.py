@@ -29,10 +29,12 @@ _SERVICE_IMPACTS = {
     "pacemaker-resource": "Some of the cluster's resources are not running as configured.",
     "pacemaker-stopped": "Pacemaker is not running on every node, so resources may be unprotected.",
     "pacemaker-failed": "Pacemaker failed on a node, so resources may have been left unprotected.",
+    "procedure-stalled": "A cluster procedure stalled, which blocks the services that wait for it.",
     "vrrp-two-masters": "A virtual router has several masters, so its clients can reach different hosts.",
     "vrrp-no-master": "No router in the input serves a virtual address, so its clients may have no service.",
     "vrrp-no-accept": "The master drops the packets to a virtual address, so its clients have no service.",
     "vrrp-flapping": "A virtual address keeps moving between routers, which interrupts its connections.",
+    "vrrp-brief-master": "A backup briefly took a virtual address, so clients may have stale ARP entries.",
     "vrrp-router-down": "A VRRP router is out of service, so it cannot take over a virtual address.",
 }
 """The impact of the faults that leave corosync's membership intact, starting with the most serious."""

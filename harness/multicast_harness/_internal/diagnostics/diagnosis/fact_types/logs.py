@@ -7,6 +7,7 @@ from dataclasses import dataclass, field, replace
 from typing import ClassVar
 
 from multicast_harness._internal.diagnostics.diagnosis.fact_types.event_kinds import EventKind, LineOrder
+from multicast_harness._internal.diagnostics.diagnosis.fact_types.procedures import ProcedureStep
 from multicast_harness._internal.diagnostics.diagnosis.facts import DescribedFact, Totem, TotemLogged
 from multicast_harness._internal.diagnostics.diagnosis.incidents.text import name_node, name_nodes
 
@@ -77,6 +78,7 @@ class NodeLog(DescribedFact):
     subject: ClassVar[str] = "failures of links, members and quorum in the logs"
 
     events: tuple[LogEvent, ...] = field(default=(), hash=False, repr=False)
+    steps: tuple[ProcedureStep, ...] = field(default=(), hash=False, repr=False)
     first_s: float | None = None
     last_s: float | None = None
     collected_s: float | None = None
@@ -84,6 +86,8 @@ class NodeLog(DescribedFact):
     has_year: bool = True
     is_whole: bool = False
     omitted: int = 0
+    omitted_until_s: float = field(default=0.0, repr=False)
+    """The time of the newest omitted event, or 0 if it has no date."""
     order: LineOrder = LineOrder.OLDEST_FIRST
     unreadable_line: int | None = None
 
@@ -198,6 +202,7 @@ _TEMPLATES = {
     K.VRRP_RESIGNED: "keepalived resigned as the VRRP master{detail}",
     K.VRRP_MASTER: "keepalived became the VRRP master{detail}",
     K.VRRP_BACKUP: "keepalived became a VRRP backup{detail}",
+    K.VRRP_PREEMPTING: "keepalived prepared to replace a master with a lower priority{detail}",
     K.VRRP_FAULT: "keepalived entered the fault state{detail}",
     K.VRRP_INTERFACE_DOWN: "keepalived's interface {interface} went down",
     K.VRRP_ADDRESS_LOST: "keepalived's interface {interface} lost its own address{detail}",
@@ -239,6 +244,7 @@ _RECOVERIES = frozenset(
 )
 _NEUTRAL = frozenset(
     {K.STARTED, K.BOOT, K.VRRP_STARTED, K.VRRP_STOPPED, K.VRRP_RESIGNED, K.VRRP_MASTER, K.VRRP_BACKUP}
+    | {K.VRRP_PREEMPTING}
 )
 
 

@@ -12,6 +12,8 @@ from statistics import median_low
 from multicast_harness._internal.assumptions import Assumption, AssumptionCode
 from multicast_harness._internal.diagnostics.diagnosis.fact_types.event_kinds import VRRP_EVENTS, LineOrder
 from multicast_harness._internal.diagnostics.diagnosis.fact_types.logs import EventKind, LogEvent, NodeLog
+from multicast_harness._internal.diagnostics.diagnosis.fact_types.procedures import UnfinishedProcedure
+from multicast_harness._internal.diagnostics.diagnosis.incidents.procedures import find_unfinished
 from multicast_harness._internal.diagnostics.diagnosis.incidents.text import format_duration, name_node
 
 K = EventKind
@@ -48,6 +50,7 @@ class MergedLogs:
     dated: tuple[LogEvent, ...]
     undated: tuple[LogEvent, ...]
     nodes: tuple[str, ...]
+    unfinished: tuple[UnfinishedProcedure, ...]
     coverage: Mapping[str, Coverage]
     removed: frozenset[str]
     whole_sources: frozenset[str]
@@ -93,9 +96,11 @@ def merge_logs(logs: Sequence[NodeLog], node_list: Mapping[str, str]) -> MergedL
     peers = dict.fromkeys(node for e in naming for node in (e.peer, *(e.members or ()), *e.left) if node)
     has_ids = any(name.isdigit() for name in node_list)
     coverage = _coverage(logs, owners, shifts)
+    undated = tuple(event for event in events if event.time_s is None)
     return MergedLogs(
         dated=tuple(dated),
-        undated=tuple(event for event in events if event.time_s is None),
+        undated=undated,
+        unfinished=tuple(find_unfinished(list(zip(logs, owners, shifts, strict=True)), (*dated, *undated))),
         nodes=tuple(dict.fromkeys((*node_list.values(), *coverage, *(e.where for e in events), *peers))),
         coverage=coverage,
         removed=frozenset(node for node in peers if has_ids and node.isdigit()),

@@ -100,6 +100,7 @@ def build_timeline(
         outages=tuple(outage for part in parts for outage in part.outages),
         states=parts[1].states,
         unrelated=tuple(event for part in parts for event in part.unrelated),
+        unfinished=merged.unfinished,
         whole_sources=merged.whole_sources,
         start_s=merged.start_s,
         end_s=merged.end_s,

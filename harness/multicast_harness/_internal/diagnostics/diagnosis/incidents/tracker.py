@@ -9,6 +9,7 @@ from enum import Enum, auto
 from itertools import chain
 
 from multicast_harness._internal.diagnostics.diagnosis.fact_types.event_kinds import (
+    CPG_BLOCKED,
     HOST_EVENTS,
     MEMBER_LOST,
     NOISY_BOOT_S,
@@ -445,7 +446,7 @@ class Tracker:
         if event.kind is K.SERVICE_ERROR and not node.running:
             # The services start before corosync, and cannot connect to it at first.
             is_planned |= self._is_imminent(node.starts, _CONNECT_S)
-        if event.kind in _TRANSIENT or event.detail == "pmxcfs":
+        if event.kind in _TRANSIENT or event.detail in {"pmxcfs", CPG_BLOCKED}:
             is_planned |= until_s - self._transition_s <= _SETTLING_S or self._is_leaving(event.where)
         elif event.detail == MEMBER_LOST:
             # Pacemaker can log the departure just before corosync does, and the Proxmox HA manager later.

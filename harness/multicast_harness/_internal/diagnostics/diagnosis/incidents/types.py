@@ -11,6 +11,7 @@ from enum import Enum
 
 from multicast_harness._internal.assumptions import Assumption
 from multicast_harness._internal.diagnostics.diagnosis.fact_types.logs import LogEvent
+from multicast_harness._internal.diagnostics.diagnosis.fact_types.procedures import UnfinishedProcedure
 from multicast_harness._internal.diagnostics.diagnosis.observation import Place
 
 _EPOCH = datetime(1970, 1, 1, tzinfo=UTC)
@@ -117,6 +118,7 @@ class Timeline:
     states: tuple[NodeState, ...] = ()
     unrelated: tuple[LogEvent, ...] = ()
     alarming: tuple[LogEvent, ...] = ()
+    unfinished: tuple[UnfinishedProcedure, ...] = ()
     whole_sources: frozenset[str] = frozenset()
     start_s: float | None = None
     end_s: float | None = None

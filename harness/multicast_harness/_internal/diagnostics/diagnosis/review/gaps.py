@@ -28,6 +28,8 @@ class GapKind(Enum):
 
     The output names the topic.
     """
+    GUESS = auto()
+    """The diagnosis made an assumption about the input line, which the result lists."""
     SKIPPED = auto()
     """The input line is a sentence or a comment. Its position is listed as not checked."""
     IF_BRIDGED = auto()

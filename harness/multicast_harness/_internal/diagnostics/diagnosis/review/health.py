@@ -27,8 +27,13 @@ def shows_health(case: FactIndex) -> bool:
         or _reaches_all_nodes(case)
         or bool(case.loss_free_pairs)
         or _ends_with_members(case)
-        or (not case.traffic.has_cluster and has_one_master(case))
+        or shows_working_routers(case)
     )
+
+
+def shows_working_routers(case: FactIndex) -> bool:
+    """Return whether the input concerns VRRP instead of corosync, and each virtual router has one master."""
+    return not case.traffic.has_cluster and has_one_master(case)
 
 
 def shows_all_members(case: FactIndex) -> bool:

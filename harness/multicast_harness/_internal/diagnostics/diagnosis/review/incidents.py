@@ -6,6 +6,7 @@ from collections.abc import Collection, Iterator
 
 from multicast_harness._internal.diagnostics.diagnosis.fact_types.event_kinds import VRRP_EVENTS, EventKind
 from multicast_harness._internal.diagnostics.diagnosis.fact_types.logs import LogEvent, classify_event
+from multicast_harness._internal.diagnostics.diagnosis.fact_types.procedures import Procedure
 from multicast_harness._internal.diagnostics.diagnosis.facts import Fact, Place
 from multicast_harness._internal.diagnostics.diagnosis.incidents.alarms import subject_of
 from multicast_harness._internal.diagnostics.diagnosis.incidents.types import Timeline
@@ -27,6 +28,10 @@ def timeline_gaps(timeline: Timeline, cited: Collection[Fact]) -> Iterator[Gap]:
         if not any(event.at in places for event in incident.events):
             reason = f"no known cause explains this incident: {incident.trigger.describe()}"
             yield Gap(kind=GapKind.UNEXPLAINED, reason=reason, at=incident.trigger.at)
+    for unfinished in timeline.unfinished:
+        # An excerpt about a diagnosed fault often ends before the cluster has finished reacting.
+        if unfinished.start not in cited and (not cited or unfinished.start.procedure is Procedure.FENCING):
+            yield Gap(kind=GapKind.UNEXPLAINED, reason=unfinished.describe(), at=unfinished.start.at)
     yield from _vrrp_gaps(timeline, places | harmless_places(timeline))
     explained = {subject_of(fact) for fact in cited if isinstance(fact, LogEvent)}
     for subject, event in {subject_of(event): event for event in timeline.alarming}.items():

@@ -56,6 +56,7 @@ _MEMBERS = (
     "corosync-quorumtool -s; corosync-cfgtool -s; journalctl -u corosync -n 100",
     "the output shows which nodes and links are missing now, and corosync's log shows what failed first",
 )
+_COMPLETION = "the unfiltered log shows whether the procedure completed, or what it is waiting for"
 _SERVICE = ("journalctl -b -u {0} -n 50", "the last messages show why the service stopped or did not start")
 
 
@@ -79,6 +80,10 @@ def find_leads(case: FactIndex, gaps: Iterable[Gap]) -> tuple[Lead, ...]:
     places.update(event.at for incident in incidents for event in incident.events)
     facts = (*case.timeline.events, *case.timeline.unrelated, *case.facts)
     found = [lead for fact in facts if fact.at in places and (lead := _lead(fact)) is not None]
+    for unfinished in case.timeline.unfinished:
+        if unfinished.start.at in places:
+            check = (unfinished.start.procedure.command, _COMPLETION)
+            found.append(_make(unfinished.start, unfinished.describe(), check, rank=5))
     distinct: dict[str, Lead] = {}
     for lead in sorted(found, key=lambda lead: lead.rank):
         distinct.setdefault(lead.step.tells, lead)

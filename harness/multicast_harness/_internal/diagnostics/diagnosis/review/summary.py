@@ -30,7 +30,11 @@ from multicast_harness._internal.diagnostics.diagnosis.review.flows import (
     unchecked_flow_subjects,
 )
 from multicast_harness._internal.diagnostics.diagnosis.review.gaps import Gap, GapKind
-from multicast_harness._internal.diagnostics.diagnosis.review.health import outdated_status, shows_all_members
+from multicast_harness._internal.diagnostics.diagnosis.review.health import (
+    outdated_status,
+    shows_all_members,
+    shows_working_routers,
+)
 from multicast_harness._internal.diagnostics.diagnosis.review.hosts import host_gaps
 from multicast_harness._internal.diagnostics.diagnosis.review.incidents import timeline_gaps
 from multicast_harness._internal.diagnostics.diagnosis.topics.corosync.contradictions import (
@@ -71,9 +75,9 @@ _EVALUATED_SETTINGS = frozenset({"rp_filter", "igmp_max_memberships", *CAPACITY_
 class Review:
     """The topics that a diagnosis did and did not check, and the input that remains unexplained.
 
-    Any entry in ``unexplained`` prevents the verdict "no fault found". The lines in ``assumed`` were not
-    evaluated either, but the status output shows that they do no harm at present. ``guesses`` describes
-    the values that were assumed for the flows.
+    Any entry in ``unexplained`` prevents the verdict "no fault found". The lines in ``assumed`` needed a
+    guess, or were not evaluated but do no harm at present according to the status output. ``guesses``
+    describes the values that were assumed for the flows.
     """
 
     checked: tuple[str, ...]
@@ -91,8 +95,11 @@ def review(facts: Iterable[f.Fact], causes: Sequence[Cause], gaps: Iterable[Gap]
     case = FactIndex.of(facts)
     found = [*(_resolve(case, gap) for gap in gaps), *_fact_gaps(case, causes), *_open_subjects(case)]
     assumed = [gap for gap in found if gap.kind is GapKind.IF_STATE_UNKNOWN]
+    guessed = [gap for gap in found if gap.kind is GapKind.GUESS]
     skipped = join_names(str(gap.at) for gap in found if gap.kind is GapKind.SKIPPED)
-    found = [gap for gap in found if gap.kind not in {GapKind.IF_STATE_UNKNOWN, GapKind.SKIPPED}]
+    found = [
+        gap for gap in found if gap.kind not in {GapKind.IF_STATE_UNKNOWN, GapKind.SKIPPED, GapKind.GUESS}
+    ]
     if skipped:
         subject = replace_unprintable(f"the sentences and comments at {skipped}")
         found.append(Gap(kind=GapKind.NOT_CHECKED, reason=subject))
@@ -105,7 +112,7 @@ def review(facts: Iterable[f.Fact], causes: Sequence[Cause], gaps: Iterable[Gap]
         checked=tuple(dict.fromkeys(fact.subject for fact in case.facts if fact.subject)),
         not_checked=tuple(dict.fromkeys(gap.reason for gap in found if gap.kind is GapKind.NOT_CHECKED)),
         unexplained=tuple(dict.fromkeys(gap for gap in found if gap.kind is not GapKind.NOT_CHECKED)),
-        assumed=tuple(replace(gap, kind=GapKind.NOT_UNDERSTOOD) for gap in assumed),
+        assumed=(*(replace(gap, kind=GapKind.NOT_UNDERSTOOD) for gap in assumed), *guessed),
         guesses=tuple(map(replace_unprintable, dict.fromkeys(describe_flow_guesses(case)))),
     )
 
@@ -132,7 +139,9 @@ def _resolve(case: FactIndex, gap: Gap) -> Gap:
 
 def _resolve_relevance(case: FactIndex, gap: Gap) -> Gap:
     if gap.kind is GapKind.IF_BRIDGED:
-        applies = not case.is_healthy and _filters_bridged_frames(case)
+        applies = not (case.is_healthy or case.derived(shows_working_routers)) and _filters_bridged_frames(
+            case
+        )
     elif gap.kind is GapKind.IF_TRAFFIC_UNKNOWN:
         applies = not case.traffic.transport and not case.traffic.flows
     elif gap.kind is GapKind.IF_MEMBER:

@@ -6,8 +6,13 @@ The parser is in ``logs``. It also reads whole log files, through ``log_stream``
 from __future__ import annotations
 
 import re
+from dataclasses import replace
 
-from multicast_harness._internal.ingest.outputs.base.output_format import ParseContext, define_format
+from multicast_harness._internal.diagnostics.diagnosis.fact_types.event_kinds import VRRP_EVENTS
+from multicast_harness._internal.diagnostics.diagnosis.fact_types.logs import NodeLog
+from multicast_harness._internal.diagnostics.diagnosis.review.gaps import GapKind
+from multicast_harness._internal.ingest.outputs.base.output_format import Block, ParseContext, define_format
+from multicast_harness._internal.ingest.outputs.cluster.logs.fragments import restore_prefix
 from multicast_harness._internal.ingest.outputs.cluster.logs.headers import KEEPALIVED_WORDS
 from multicast_harness._internal.ingest.outputs.cluster.logs.scanner import LogScanner
 
@@ -45,11 +50,15 @@ _LOGGED = (
     rf"|(?:^\s*|\d +|\b(?:debug|info|notice|warning|error|crit) +)\[(?:{'|'.join(_SUBSYSTEMS)}) *\] "
     r"|\b(?:pmxcfs|pve-ha-[lc]rm|watchdog-mux|corosync(?:-q\w+)?|Keepalived\w*|pacemaker-\w+|sbd)\[\d+\]: "
     r"|\b(?:pacemakerd|crmd|pengine|stonith-ng|dlm_controld)\[\d+\]: "
-    r"|(?:^|\s)(?:Keepalived(?:_vrrp)?: |pmxcfs: \[)"
+    r"|(?:^|\s)(?:(?:Keepalived(?:_vrrp)?|watchdog-mux|pve-ha-[lc]rm): (?!\S+$)|pmxcfs: \[)"
+    r"|\b(?:pacemaker[\w-]+|crmd|pengine|stonith-ng)(?: *\[\d+\] \(\S+\)|:)"
+    r"\s+(?:info|notice|warning|error|crit):"
     rf"|{'|'.join(_MESSAGES)}"
     rf"|^[^#!]{{0,200}}?(?:{'|'.join(map(re.escape, KEEPALIVED_WORDS))})"  # not in a configuration's comment
 )
 """Matches a log line by its program or subsystem name, or by a cluster-related message."""
+_MAX_FRAGMENTS = 500
+"""The number of lines that are searched for messages without a prefix. Later lines remain unrecognised."""
 _IN_A_LOG = ("corosync", *_PROGRAMS, *(f"[{name}" for name in _SUBSYSTEMS), *_MESSAGES, *KEEPALIVED_WORDS)
 
 
@@ -62,6 +71,25 @@ def _log(sheet: ParseContext) -> None:
     sheet.understood.update(line.number for line in block.lines if line.text and line.number not in unrelated)
     sheet.facts += result.facts
     sheet.gaps += result.gaps
+    kinds = {event.kind for fact in result.facts if isinstance(fact, NodeLog) for event in fact.events}
+    if kinds and kinds <= VRRP_EVENTS:
+        sheet.name = "log of keepalived"
+
+
+def read_fragments(block: Block) -> ParseContext:
+    """Parse the known log messages in lines that no other parser has recognised."""
+    restored = {}
+    for line in block.lines[:_MAX_FRAGMENTS]:
+        if found := restore_prefix(line.text):
+            restored[replace(line, text=found[1])] = found[0]
+    sheet = ParseContext(block=replace(block, lines=tuple(restored)), name="log messages without a prefix")
+    if restored:
+        _log(sheet)
+    for program, line in {
+        name: line for line, name in restored.items() if line.number in sheet.understood
+    }.items():
+        sheet.report(line, f"the text is assumed to be a {program} log message", GapKind.GUESS)
+    return sheet
 
 
 FORMATS = (define_format("log of corosync", _LOGGED, _log, holds=_IN_A_LOG),)

@@ -542,12 +542,14 @@ def find_expired_watchdogs(case: FactIndex) -> Findings:
 
 def find_fencing(case: FactIndex) -> Findings:
     """Find nodes that restarted after losing quorum, or that the cluster manager fenced."""
+    pending = {unfinished.start.target for unfinished in case.timeline.unfinished} - {""}
     for incident in reversed(case.timeline.current):
         losses = {event.where: event for event in events_of(incident, K.QUORUM_LOST)}
         for event in events_of(incident, K.EXITED, K.FENCING):
             node = event.peer or event.where
             if event.kind is K.FENCING:
-                text, title = describe(case.timeline, event), f"{name_nodes([node])} was fenced"
+                outcome = "was to be fenced, with no logged success" if node in pending else "was fenced"
+                text, title = describe(case.timeline, event), f"{name_nodes([node])} {outcome}"
             elif event.detail == HOST_RESET and node in losses:
                 text = (
                     f"{name_nodes([node])} lost quorum{when(case.timeline, losses[node])}, and then restarted"

@@ -12,6 +12,7 @@ from multicast_harness._internal.diagnostics.diagnosis.topics.corosync import (
 )
 from multicast_harness._internal.diagnostics.diagnosis.topics.corosync import corosync_findings as corosync
 from multicast_harness._internal.diagnostics.diagnosis.topics.corosync import log_findings as logs
+from multicast_harness._internal.diagnostics.diagnosis.topics.corosync import stall_findings as stalls
 from multicast_harness._internal.diagnostics.diagnosis.topics.hosts import log_host_findings as host_logs
 from multicast_harness._internal.diagnostics.diagnosis.topics.multicast import host_findings as hosts
 from multicast_harness._internal.diagnostics.diagnosis.topics.multicast import probe_findings as probes
@@ -185,6 +186,41 @@ SELF_FENCED = define(
          "the HA services stop updating the watchdog when the node has no quorum or hangs"),
     rule(W.POINTS, logs.find_fencing,
          "a node without quorum is fenced so that its services can be recovered"),
+)  # fmt: skip
+
+PROCEDURE_STALLED = define(
+    KnownCause(
+        key="procedure-stalled",
+        title="a synchronisation, a join or a fencing action began and did not complete",
+        command="journalctl -u corosync -u pve-cluster -u pve-ha-crm -u pacemaker -n 200",
+        at="on all nodes",
+        tells=(
+            "a node whose log lacks the same step is holding up the others; retransmit lists indicate lost "
+            "multicast or lost large packets"
+        ),
+        remedy=(
+            "for a synchronisation or a join, check the MTU, firewall and load of the node that joined last; "
+            "for a fencing action, check the fence device"
+        ),
+        level=Level.CONSEQUENCE,
+    ),
+    rule(W.POINTS, stalls.find_stalled_procedures, "the daemon logs the completion of this procedure"),
+)  # fmt: skip
+
+MESSAGES_BLOCKED = define(
+    KnownCause(
+        key="messages-blocked",
+        title="pmxcfs cannot send cluster messages, because corosync is stopped or its traffic is blocked",
+        command="systemctl status corosync; corosync-quorumtool -s; iptables-save",
+        at="on all nodes",
+        tells=(
+            "if corosync is running, look for a firewall that drops its UDP ports and, with the udp "
+            "transport, test multicast with omping"
+        ),
+        remedy="start corosync or restore its traffic, and restart pve-cluster if the messages continue",
+        level=Level.CONSEQUENCE,
+    ),
+    rule(W.SUGGESTS, stalls.find_blocked_messages, "pmxcfs sends its messages through corosync"),
 )  # fmt: skip
 
 PLANNED_RESTART = define(

@@ -150,8 +150,11 @@ def host_flows(case: FactIndex, host: str) -> Iterator[HostFlow]:
     yield from _qdevice_flows(case, host)
     for endpoint in case.derived(flow_endpoints):
         yield from _application_flows(endpoint) if endpoint.host.name == host else ()
-    for vrrp in case.traffic.vrrp:
-        if case.may_be_same_host(vrrp.where, host):
+    instances = [vrrp for vrrp in case.traffic.vrrp if case.may_be_same_host(vrrp.where, host)]
+    is_configured = any(vrrp.addresses for vrrp in instances)
+    for vrrp in instances:
+        # A log shows that VRRP is in use, but only the configuration shows whether it uses multicast.
+        if vrrp.addresses or vrrp.interface or not is_configured:
             own = next(
                 (_bare(fact) for fact in _addresses(case, host) if fact.interface == vrrp.interface), ""
             )

@@ -11,6 +11,7 @@ from multicast_harness._internal.diagnostics.diagnosis.topics.hosts import log_h
 from multicast_harness._internal.diagnostics.diagnosis.topics.vrrp import accept as vrrp_accept
 from multicast_harness._internal.diagnostics.diagnosis.topics.vrrp import errors as vrrp_errors
 from multicast_harness._internal.diagnostics.diagnosis.topics.vrrp import router_findings as routers
+from multicast_harness._internal.diagnostics.diagnosis.topics.vrrp import takeovers
 
 W = Weight
 _LOG = "journalctl -u keepalived -n 50; ip -br address"
@@ -172,4 +173,36 @@ VRRP_FLAPPING = define(
     ),
     rule(W.POINTS, routers.find_flapping,
          "the changes occurred within a day, and not when a router started or stopped"),
+)  # fmt: skip
+
+VRRP_BRIEF_MASTER = define(
+    KnownCause(
+        key="vrrp-brief-master",
+        title="a VRRP backup took the virtual address and gave it back, which can leave stale ARP entries",
+        command="ip neighbour show",
+        at="on a client or the gateway",
+        tells="the virtual address must resolve to the master's MAC address, and not to the backup's",
+        remedy=(
+            "announce the address from the master with `arping -U`, set garp_master_refresh, and find the "
+            "packet loss or the pause that delayed the advertisements"
+        ),
+        level=Level.SYMPTOM,
+        explained_by=("vrrp-flapping", "vrrp-master-after-link-up"),
+    ),
+    *graded(takeovers.find_brief_masters, "a new master redirects the clients with gratuitous ARP"),
+)  # fmt: skip
+
+VRRP_MASTER_AFTER_LINK_UP = define(
+    KnownCause(
+        key="vrrp-master-after-link-up",
+        title="a router took over right after link-up: unless its peer was down or has a lower priority, "
+"no advertisement arrived because the switch port was not forwarding yet",
+        command="journalctl -u keepalived -n 50",
+        at="on the other router",
+        tells="if that router remained the master during this takeover, the routers could not communicate",
+        remedy="make the switch port a spanning tree edge port (portfast), or set updelay on the bond",
+        level=Level.SYMPTOM,
+    ),
+    rule(W.POINTS, takeovers.find_takeovers_after_link_up,
+         "the logs show no advertisement from the peer, and no peer that stepped down", is_ambiguous=True),
 )  # fmt: skip

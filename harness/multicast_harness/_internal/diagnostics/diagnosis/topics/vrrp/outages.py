@@ -114,12 +114,17 @@ def _elapsed_s(earlier: LogEvent, later: LogEvent) -> float:
     return abs((later.time_s or 0) - (earlier.time_s or 0))
 
 
+def router_of(event: LogEvent) -> str:
+    """Identify the router that logged an event. Each file without host names is a separate router."""
+    return event.where or (event.at.source if event.at else "")
+
+
 def find_outages(timeline: Timeline) -> Iterator[Outage]:
-    """Yield the outages of all routers. Each file without host names is treated as a separate router."""
+    """Yield the outages of all routers."""
     routers: dict[str, list[LogEvent]] = {}
     for event in timeline.events:
         if event.kind in VRRP_EVENTS or event.kind is K.BOOT:
-            routers.setdefault(event.where or (event.at.source if event.at else ""), []).append(event)
+            routers.setdefault(router_of(event), []).append(event)
     return (outage for events in routers.values() for outage in _Router(events).outages)
 
 

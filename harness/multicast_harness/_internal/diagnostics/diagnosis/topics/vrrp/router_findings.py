@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 from collections.abc import Iterator, Mapping, Sequence
-from itertools import combinations
 
 from multicast_harness._internal.diagnostics.diagnosis.cause_types import FaultSite
 from multicast_harness._internal.diagnostics.diagnosis.fact_index import FactIndex
@@ -18,7 +17,7 @@ from multicast_harness._internal.diagnostics.diagnosis.topics.vrrp.state import 
 
 K = EventKind
 _MAX_ROUTERS = 16
-"""The maximum number of routers per virtual router whose settings are compared pairwise."""
+"""The number of routers per virtual router whose settings are compared with those of every other router."""
 _MIN_CONFLICTS = 3
 """The minimum number of advertisements from a second master that a normal election cannot explain."""
 _MIN_CHANGES = 3
@@ -99,7 +98,9 @@ def _differences(case: FactIndex, one: VrrpInUse, other: VrrpInUse) -> Iterator[
 
 def _pairs(instances: Sequence[VrrpInUse]) -> Iterator[tuple[VrrpInUse, VrrpInUse]]:
     """Yield the pairs of instances on different routers. A later copy of a router's file takes precedence."""
-    return combinations([*{_router(instance): instance for instance in instances}.values()][:_MAX_ROUTERS], 2)
+    routers = list({_router(instance): instance for instance in instances}.values())
+    for index, one in enumerate(routers[:_MAX_ROUTERS]):
+        yield from ((one, other) for other in routers[index + 1 :])
 
 
 def _settings_finding(text: str, pair: tuple[VrrpInUse, VrrpInUse]) -> RuleFinding | None:

@@ -8,6 +8,7 @@ from multicast_harness._internal.diagnostics.diagnosis.fact_types.logs import Ev
 from multicast_harness._internal.ingest.outputs.cluster.logs import corosync_messages, kernel_messages
 from multicast_harness._internal.ingest.outputs.cluster.logs.headers import split_subsystem
 from multicast_harness._internal.ingest.outputs.cluster.logs.host_messages import PROGRAMS, WITH_LEVEL
+from multicast_harness._internal.ingest.outputs.cluster.logs.procedure_messages import find_steps
 from multicast_harness._internal.ingest.outputs.cluster.logs.recorder import UNMERGED
 from multicast_harness._internal.ingest.outputs.cluster.logs.rules import Handling, Message, MessageRule
 
@@ -64,6 +65,11 @@ class Classifier:
         return found or (ROUTINE if (own_level or level) in _QUIET_LEVELS or not text else UNEXPLAINED)
 
     def _match(self, program: str, rules: tuple[MessageRule, ...], text: str) -> Message | None:
+        message = self._apply_rules(program, rules, text)
+        steps = find_steps(program, text)
+        return (message or ROUTINE)._replace(steps=steps) if steps else message
+
+    def _apply_rules(self, program: str, rules: tuple[MessageRule, ...], text: str) -> Message | None:
         shape = (program, text.encode(errors="replace").translate(None, _DIGITS))
         # Digits affect the choice of rule only in messages with a loopback address or a status.
         known = None if "127." in text or "status" in text else self._by_shape.get(shape)

@@ -57,6 +57,7 @@ _CONSOLE = re.compile(
     r"[A-Z][a-z]{2} ([A-Z][a-z]{2} +\d\d? \d\d:\d\d):(\d\d(?:\.\d+)?)( \d{4}): (.*)"
 )
 """Matches keepalived's console output and log file, optionally after the prefix of a container runtime."""
+_TIME_OF_DAY = re.compile(r"\s*\[?\d\d:\d\d(?::\d\d(?:[.,]\d+)?)?\]?:? +")
 _EPOCH = re.compile(r"(\d{10})(\.\d+) +")
 _UPTIME = re.compile(r"\s*(?:<\d+>|kern +:\w+ *: )?\[(?:[ +]*\d+\.\d+|\w{3} ?\d\d? \d\d:\d\d)\] +")
 """Matches the prefixes of dmesg that have no complete date, including those of ``-x`` and ``-H``."""
@@ -94,10 +95,18 @@ def split_line(text: str) -> Header:
         text, is_dmesg = text[stamp.end() :], True
     elif stamp := _OTHER_STAMP.match(text):
         minute, second, text = _UNREADABLE, "0", text[stamp.end() :]
+    elif stamp := _TIME_OF_DAY.match(text):
+        text = text[stamp.end() :]
     host, program, level, message = _split_origin(text.lstrip())
     if is_dmesg and program != "kernel" and (host is None or "]: " not in text[:80]):
         return minute, second, zone, None, "kernel", None, text
     return minute, second, zone, host, program, level, message
+
+
+def split_timestamp(text: str) -> tuple[str, str]:
+    """Split a line into its timestamp, which may be empty, and the remainder."""
+    stamp = _STAMP.match(text) or _TIME_OF_DAY.match(text)
+    return (stamp[0], text[stamp.end() :]) if stamp else ("", text)
 
 
 def _split_origin(text: str) -> tuple[str | None, str | None, str | None, str]:

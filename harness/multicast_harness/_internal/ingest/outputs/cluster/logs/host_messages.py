@@ -7,7 +7,11 @@ remaining warnings and errors. If a program logs no severity, that rule matches 
 
 from __future__ import annotations
 
-from multicast_harness._internal.diagnostics.diagnosis.fact_types.event_kinds import MEMBER_LOST, UNIT_FAILED
+from multicast_harness._internal.diagnostics.diagnosis.fact_types.event_kinds import (
+    CPG_BLOCKED,
+    MEMBER_LOST,
+    UNIT_FAILED,
+)
 from multicast_harness._internal.diagnostics.diagnosis.fact_types.event_kinds import VrrpError as E
 from multicast_harness._internal.diagnostics.diagnosis.fact_types.logs import EventKind as K
 from multicast_harness._internal.ingest.outputs.cluster.logs import kernel_messages
@@ -59,6 +63,11 @@ _PMXCFS = (
     *rule(K.QUORUM_GAINED, r"\[\w+\] notice: node has quorum"),
     *rule(
         K.SERVICE_ERROR,
+        r"\[\w+\] \w+: cpg_(?:send_message|join) (?:failed|retry)\b:? ?\w*",
+        detail=CPG_BLOCKED,
+    ),
+    *rule(
+        K.SERVICE_ERROR,
         r"\[\w+\] \w+: (?:(?:cpg|quorum|cmap)_\w+ (?:\S+ )?(?:failed|retr)|can't initialize service"
         r"|leaving CPG group|received write while not quorate|ignore sync request from wrong member"
         r"|failed to send [A-Z_]+ message)",
@@ -86,8 +95,8 @@ _PVE_HA = (
         K.SERVICE_ERROR,
         r"lost lock |status change \w+ => lost_\w+_lock|unable to (?:write|update) lrm status file"
         r"|loop take too long|cluster file system update failed"
-        r"|updating service status from manager failed"
-        r"|.*(?:no quorum|Connection refused|lock request timeout)",
+        r"|updating service status from manager failed",
+        r".*(?:no quorum|Connection refused|lock request timeout)",
         detail="HA manager",
     ),
     *rule(Handling.UNEXPLAINED, r"watchdog \w+ failed|got unexpected error"),
@@ -322,8 +331,7 @@ _KEEPALIVED_ROUTINE = routine(
     r"(?:\(.*\) )?Truncating auth_pass|use_vmac or no_accept/strict specified",
     r"(?:VRRP_Instance)?\([\w.-]+\):? (?:Backup received priority 0|Success creating VMAC interface"
     r"|(?:setting|removing) (?:protocol )?(?:(?:firewall|iptables?) drop rule|E-VIPs|Virtual R)"
-    r"|(?:VRRP version 3|Strict mode) does not support authentication|advertisement interval updated"
-    r"|received lower priority \(\d+\) advert from \S+ - discarding)",
+    r"|(?:VRRP version 3|Strict mode) does not support authentication|advertisement interval updated)",
     r"(?:\S+ )?Sending(?:/queueing)? [Uu]nsolicited Neighbour Advert",
 )
 """The messages of a normal start, reload, election or stop."""
@@ -337,6 +345,11 @@ _KEEPALIVED = (
     ),
     *rule(K.VRRP_FAULT, rf"{_INSTANCE}(?i:(?:entering|now in) FAULT state)", detail="{name}"),
     *rule(K.VRRP_RESIGNED, rf"{_INSTANCE}(?:sent|sending) 0 priority", detail="{name}"),
+    *rule(
+        K.VRRP_PREEMPTING,
+        rf"{_INSTANCE}(?:received lower priority \(\d+\) advert from \S+ - discarding|forcing a new MASTER)",
+        detail="{name}",
+    ),
     *rule(K.VRRP_STARTED, r"Starting Keepalived"),
     *rule(K.VRRP_STOPPED, r"Stopped|Stopping Keepalived"),
     *_KEEPALIVED_ROUTINE,
@@ -379,12 +392,12 @@ _KEEPALIVED = (
     *warning("keepalived", rf".*(?:{ALARM}|\S DOWN$|VRID|mismatch|too )"),
 )
 
-_PACEMAKER_DAEMONS = (
+PACEMAKER_DAEMONS = (
     *("pacemakerd", "pacemaker-controld", "pacemaker-schedulerd", "pacemaker-fenced"),
     *("crmd", "pengine", "stonith-ng"),
 )
 _PACEMAKER_HELPERS = ("pacemaker-based", "pacemaker-attrd", "pacemaker-execd", "cib", "attrd", "lrmd")
-WITH_LEVEL = frozenset({*_PACEMAKER_DAEMONS, *_PACEMAKER_HELPERS, "sbd"})
+WITH_LEVEL = frozenset({*PACEMAKER_DAEMONS, *_PACEMAKER_HELPERS, "sbd"})
 """The programs whose messages include their severity."""
 
 PROGRAMS: dict[str, tuple[MessageRule, ...]] = {
@@ -396,7 +409,7 @@ PROGRAMS: dict[str, tuple[MessageRule, ...]] = {
     "watchdog-mux": _WATCHDOG_MUX,
     "corosync-qdevice": _QDEVICE,
     "corosync-qnetd": _QNETD,
-    **dict.fromkeys(_PACEMAKER_DAEMONS, _PACEMAKER),
+    **dict.fromkeys(PACEMAKER_DAEMONS, _PACEMAKER),
     **dict.fromkeys(_PACEMAKER_HELPERS, _PACEMAKER_OTHER),
     "fenced": (*rule(K.FENCING, rf'fencing node "?{_PEER}'), *warning("fenced", rf".*{ALARM}")),
     "dlm_controld": _DLM,

@@ -9,9 +9,16 @@ from dataclasses import dataclass
 
 from multicast_harness._internal.diagnostics.diagnosis.fact_types.event_kinds import LineOrder
 from multicast_harness._internal.diagnostics.diagnosis.fact_types.logs import EventKind, LogEvent
+from multicast_harness._internal.diagnostics.diagnosis.fact_types.procedures import Procedure, ProcedureStep
 from multicast_harness._internal.diagnostics.diagnosis.observation import Place
 from multicast_harness._internal.ingest.outputs.cluster.logs.ordering import sort_entries
-from multicast_harness._internal.ingest.outputs.cluster.logs.rules import BANNER, Entry, Handling, Message
+from multicast_harness._internal.ingest.outputs.cluster.logs.rules import (
+    BANNER,
+    Entry,
+    Handling,
+    Message,
+    Step,
+)
 
 K = EventKind
 MAX_STATE_EVENTS = 500
@@ -24,6 +31,8 @@ _MERGE_S = 60.0
 _START_S = 10.0
 """The maximum time between corosync's banner and its first membership."""
 _DURING_START = frozenset({K.NO_LINKS, K.LINK_CONFIGURED, K.SERVICE_ERROR, K.QUORUM_LOST, K.MEMBERSHIP})
+_MAX_STEPS = 20
+"""The number of steps that are kept for each procedure and target. The last step determines the state."""
 _MAX_OPEN = 1000
 _FIRST_MISSING = re.compile(r"Retransmit List: ([0-9a-f]{1,8})\b")
 _MAX_FOLLOWED = 200
@@ -85,6 +94,8 @@ class Recorder:
         self.last_s = time_s
         self.omitted = 0
         """The number of events that were dropped to limit memory use, excluding unevaluated warnings."""
+        self.omitted_until_s = 0.0
+        self._steps: dict[tuple[Procedure, str], list[Entry]] = {}
         self.traits: dict[str, tuple[int, str]] = {}
         """The first line that shows each property of the host, such as its transport."""
         self._queues: dict[str, deque[Record]] = defaultdict(lambda: deque(maxlen=_MAX_OTHER_EVENTS))
@@ -114,13 +125,34 @@ class Recorder:
         self._pending = []
         if self.order is LineOrder.OLDEST_FIRST:
             self.order = order
-        for message, number, text, time_s, count in entries:
+        for entry in entries:
+            message, number, text, time_s, count = entry
+            for step in message.steps:
+                self._steps.setdefault((step.procedure, step.target), []).append(entry)
             self._position += 1
             self._recorded_s = time_s or self._recorded_s
             if message.name:
                 self._add_event(message, number, text, time_s, count)
-            else:
+            elif message.members is not None:
                 self._list_members(message, number, text, time_s)
+        for steps in self._steps.values():
+            steps.sort(key=lambda item: item[3] or 0)
+            del steps[:-_MAX_STEPS]
+
+    def steps(self, host: str, source: str) -> Iterator[tuple[ProcedureStep, int, str]]:
+        """Yield the latest steps of each procedure, each with the number and text of its line."""
+        self._flush()
+        for (procedure, target), entries in self._steps.items():
+            for message, number, text, time_s, _ in entries:
+                step = ProcedureStep(
+                    where=host,
+                    at=Place(source=source, line=number),
+                    procedure=procedure,
+                    target=target,
+                    is_start=Step(procedure, target, is_start=True) in message.steps,
+                    time_s=time_s,
+                )
+                yield step, number, text
 
     def _add_event(self, message: Message, number: int, text: str, time_s: float | None, count: int) -> None:
         if message.detail == BANNER:
@@ -129,6 +161,8 @@ class Recorder:
             return
         if self._banner is not None and (message.left or message.meaning not in _DURING_START):
             self._banner = None
+        if message.steps:
+            message = message._replace(steps=())  # The steps must not prevent merging.
         if message.is_merged:
             record = self._open.get(message)
             if record is not None and abs((time_s or 0) - (record.last_s or 0)) <= _MERGE_S:
@@ -161,6 +195,7 @@ class Recorder:
         queue = self._queues[message.name]
         if len(queue) == queue.maxlen:
             self.omitted += 1
+            self.omitted_until_s = max(self.omitted_until_s, min(record.last_s or 0, queue[0].last_s or 0))
             if (record.time_s or 0) < (queue[0].time_s or 0):
                 return  # A later batch can hold older entries, which must not evict newer events.
         queue.append(record)

@@ -8,6 +8,7 @@ from enum import Enum, auto
 from typing import NamedTuple, TypeAlias
 
 from multicast_harness._internal.diagnostics.diagnosis.fact_types.logs import EventKind
+from multicast_harness._internal.diagnostics.diagnosis.fact_types.procedures import Procedure
 
 BANNER = "banner"
 """The detail of corosync's first message, which both a start and a configuration test log."""
@@ -38,6 +39,14 @@ class Handling(Enum):
     """The message does not concern the cluster's communication."""
 
 
+class Step(NamedTuple):
+    """The start or completion of a procedure."""
+
+    procedure: Procedure
+    target: str
+    is_start: bool
+
+
 class Message(NamedTuple):
     """The classification of a log message, and the fields extracted from the message.
 
@@ -54,6 +63,7 @@ class Message(NamedTuple):
     members: tuple[str, ...] | None = None
     joined: tuple[str, ...] = ()
     left: tuple[str, ...] = ()
+    steps: tuple[Step, ...] = ()
 
 
 Entry: TypeAlias = tuple[Message, int, str, float | None, int]

@@ -168,7 +168,7 @@ class LogScanner:
                 continue
             message = self._classify(program, level, text)[0]
             is_routine = message is classifier.ROUTINE and program != COROSYNC
-            if is_routine or message.name not in {"", _WARNING}:
+            if is_routine or message.steps or message.name not in {"", _WARNING}:
                 return program
         return None
 
@@ -228,7 +228,7 @@ class LogScanner:
             self._boot = None
         if trait and trait not in recorder.traits:
             recorder.traits[trait] = (number, text)
-        if message.name or message.members is not None:
+        if message.name or message.steps or message.members is not None:
             recorder.add((message, number, text, time_s, count))
         elif message.meaning in _UNEXPLAINED and (
             message.meaning is Handling.UNEXPLAINED or not recorder.has(EventKind.VRRP_REJECTED)
@@ -237,6 +237,8 @@ class LogScanner:
 
     def _filter(self, message: Message, number: int, text: str, *, is_dated: bool) -> Message:
         """Discard the boot messages of dmesg, and offer unevaluated warnings to the other parsers."""
+        if message.steps:
+            return message
         if not self._is_whole:
             # In an excerpt, an unrelated line is reported as unexplained.
             return classifier.UNRELATED if message.name == _WARNING else message
@@ -323,12 +325,15 @@ class LogScanner:
                 yield VrrpInUse(where=where, at=at, interface=trait.partition(" ")[2])
             else:
                 yield TotemSettings(where=where, at=at, transport=trait)
+        steps = list(recorder.steps(where, source))
+        lines.update((number, text) for _, number, text in steps)
         events = tuple(to_events(records, where, source))
         yield from summarise_totem(events)
         yield NodeLog(
             where=where,
             at=Place(source=source, line=recorder.first[0]),
             events=events,
+            steps=tuple(step for step, _, _ in steps),
             first_s=recorder.first_s,
             last_s=recorder.last_s,
             collected_s=self._clock.collected_s,
@@ -336,6 +341,7 @@ class LogScanner:
             has_year=self._clock.has_year,
             is_whole=self._is_whole,
             omitted=recorder.omitted,
+            omitted_until_s=recorder.omitted_until_s,
             order=recorder.order,
             unreadable_line=recorder.unreadable_line,
         )

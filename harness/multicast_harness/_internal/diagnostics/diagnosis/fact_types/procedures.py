@@ -1,0 +1,65 @@
+"""Procedures whose start and completion a daemon logs, such as a synchronisation or a fencing action."""
+
+from __future__ import annotations
+
+from dataclasses import dataclass
+from enum import Enum
+from math import inf
+
+from multicast_harness._internal.diagnostics.diagnosis.facts import DescribedFact
+from multicast_harness._internal.diagnostics.diagnosis.incidents.text import format_duration
+
+
+class Procedure(Enum):
+    """A procedure, with its name in messages, its systemd units and the time after which it has stalled.
+
+    The limit is infinite if a working daemon can wait for any length of time.
+    """
+
+    FORMATION = "the formation of a corosync membership", "-u corosync", inf
+    FIRST_QUORUM = "corosync's wait for all members", "-u corosync", inf
+    # corosync waits for a quorum device for up to sync_timeout, which is 30 s by default.
+    SERVICE_SYNC = "corosync's service synchronisation", "-u corosync", 40.0
+    DATA_SYNC = "the {} synchronisation of pmxcfs", "-u corosync -u pve-cluster", 60.0
+    # This is the default of join-integration-timeout, which exceeds that of election-timeout.
+    JOIN = "Pacemaker's election or join", "-u corosync -u pacemaker", 180.0
+    TRANSITION = "a Pacemaker transition", "-u pacemaker", inf
+    SHUTDOWN = "Pacemaker's shutdown", "-u pacemaker", inf
+    # The Proxmox VE HA manager waits for a lock that expires after 120 s.
+    FENCING = "the fencing of {}", "-u pacemaker -u pve-ha-crm", 180.0
+
+    def __init__(self, label: str, units: str, limit_s: float) -> None:
+        self.label = label
+        self.command = f"journalctl {units} -n 200"
+        self.limit_s = limit_s
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class ProcedureStep(DescribedFact):
+    """A log line that starts or completes a procedure. ``target`` distinguishes concurrent procedures."""
+
+    procedure: Procedure
+    target: str
+    is_start: bool
+    time_s: float | None
+
+    def describe(self) -> str:
+        """Describe the step as a clause."""
+        return f"{self.procedure.label.format(self.target)} {'began' if self.is_start else 'completed'}"
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class UnfinishedProcedure:
+    """A procedure whose completion the logs do not show within ``waited_s`` of its start.
+
+    Unless ``is_stalled`` is true, the logs may merely be too short, or may omit the completion.
+    """
+
+    start: ProcedureStep
+    waited_s: float
+    is_stalled: bool
+
+    def describe(self) -> str:
+        """Describe the missing completion as a clause."""
+        period = f" in the next {format_duration(self.waited_s)}" if self.waited_s >= 1 else ""
+        return f"{self.start.describe()}, and the logs show no completion{period}"

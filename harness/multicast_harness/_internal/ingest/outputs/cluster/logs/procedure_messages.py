@@ -1,0 +1,101 @@
+"""The log messages that start and complete each procedure.
+
+The rules apply in addition to the other tables, so a message can be both an event and a step. They use only
+messages that the daemons log at their default level.
+"""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Iterator
+
+from multicast_harness._internal.diagnostics.diagnosis.fact_types.procedures import Procedure
+from multicast_harness._internal.ingest.outputs.cluster.logs.host_messages import PACEMAKER_DAEMONS
+from multicast_harness._internal.ingest.outputs.cluster.logs.rules import Step
+from multicast_harness._internal.site import corosync_messages as shared
+
+_Rule = tuple[re.Pattern[str], Procedure, bool]
+_NODE = r"(?P<target>[\w.-]{1,64})"
+_ACTION = r"(?:reboot|off|poweroff)"
+_NEW_RING = r"A new membership \(|Sync members\[|A processor joined or left"
+_SYNCHRONISED = r"Completed service synchronization|Members\[\d"
+_GROUP = r"\[(?P<target>dcdb|status)\] \w+: "
+_ENTERS = r"State transition \w+ -> S_"
+_STOPPED = rf"{_ENTERS}(?:STOPPING|TERMINATE)|Shutdown complete|Starting Pacemaker"
+
+
+def _procedure(procedure: Procedure, starts: list[str], ends: list[str]) -> Iterator[_Rule]:
+    for pattern in (*starts, *ends):
+        yield re.compile(rf"(?:[a-z]+: )?(?:{pattern})"), procedure, pattern in starts
+
+
+_COROSYNC = (
+    *_procedure(
+        Procedure.FORMATION,
+        starts=[r"Initializing transport \(|A processor failed, forming new"],
+        ends=[_NEW_RING, _SYNCHRONISED],
+    ),
+    # votequorum is the last service to synchronise, and lists the members when it has finished.
+    *_procedure(Procedure.SERVICE_SYNC, starts=[_NEW_RING], ends=[_SYNCHRONISED]),
+    *_procedure(
+        Procedure.FIRST_QUORUM,
+        starts=[r"Waiting for all cluster members"],
+        ends=[shared.QUORUM_GAINED.pattern],
+    ),
+)
+_PMXCFS = tuple(
+    _procedure(
+        Procedure.DATA_SYNC,
+        starts=[rf"{_GROUP}(?:starting data synch?roni[sz]ation|waiting for updates from leader)"],
+        ends=[rf"{_GROUP}(?:all data is up to date|data verification successful)"],
+    )
+)
+_HA_MANAGER = tuple(
+    _procedure(
+        Procedure.FENCING,
+        starts=[rf"node '{_NODE}': state changed from '\w+' => 'fence'"],
+        ends=[
+            rf"node '{_NODE}': state changed from 'fence'",
+            rf"fencing: acknowledged - got agent lock for node '{_NODE}'",
+        ],
+    )
+)
+_PACEMAKER = (
+    *_procedure(
+        Procedure.JOIN,
+        starts=[rf"{_ENTERS}(?:PENDING|ELECTION|INTEGRATION|FINALIZE_JOIN)"],
+        ends=[rf"{_ENTERS}(?:NOT_DC|IDLE|\w+_ENGINE)|Calculated [Tt]ransition", _STOPPED],
+    ),
+    *_procedure(
+        Procedure.TRANSITION,
+        starts=[rf"{_ENTERS}\w+_ENGINE|Initiating \w+ operation"],
+        ends=[rf"{_ENTERS}(?:IDLE|NOT_DC|PENDING)|Transition \d+ \(Complete=.*: Complete", _STOPPED],
+    ),
+    *_procedure(Procedure.SHUTDOWN, starts=[r"Shutt?ing down Pacemaker"], ends=[_STOPPED]),
+    *_procedure(
+        Procedure.FENCING,
+        starts=[
+            rf"Requesting (?:peer )?fencing \({_ACTION}\) (?:of|targeting) (?:node )?{_NODE}",
+            rf"Peer {_NODE} was not terminated \({_ACTION}\)",
+        ],
+        ends=[
+            rf"Peer {_NODE} was terminated \({_ACTION}\)",
+            rf"Operation '?{_ACTION}'? (?:of|targeting) {_NODE} (?:by|on) .*: OK",
+        ],
+    ),
+)
+_RULES: dict[str, tuple[_Rule, ...]] = {
+    "corosync": _COROSYNC,
+    "pmxcfs": _PMXCFS,
+    "pve-ha-crm": _HA_MANAGER,
+    **dict.fromkeys(PACEMAKER_DAEMONS, _PACEMAKER),
+}
+
+
+def find_steps(program: str, text: str) -> tuple[Step, ...]:
+    """Return the procedures that a message starts or completes."""
+    steps = []
+    for pattern, procedure, is_start in _RULES.get(program, ()):
+        if match := pattern.match(text):
+            steps.append(Step(procedure, match.groupdict().get("target", ""), is_start))
+    return tuple(steps)
