@@ -30,9 +30,9 @@ def test_multiple_files_are_diagnosed_together(capsys):
     assert "1. snooping without a querier (probable, score 4)" in out
 
 
-def test_healthy_output_reports_no_fault(capsys):
+def test_short_loss_free_test_is_inconclusive(capsys):
     assert execute(["read", str(SAMPLES / "asmping-good.txt")]) is ExitCode.PASSED
-    assert "no fault found, but the test was too short to be conclusive" in capsys.readouterr().out
+    assert "inconclusive, because the test was too short" in capsys.readouterr().out
 
 
 def test_unrecognised_input_suggests_help(tmp_path, capsys):

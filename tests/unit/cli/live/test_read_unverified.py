@@ -137,7 +137,8 @@ UNVERIFIED = {
 def test_healthy_output_passes_and_names_what_was_checked(run, name):
     code, data = run(HEALTHY[name])
     assert (code, data["unexplained"]) == (ExitCode.PASSED, [])
-    assert data["verdict"].startswith("no fault found")
+    # These logs end before the node returns.
+    assert data["verdict"].startswith("inconclusive" if "shutdown" in name else "no fault found")
     assert data["checked"]
 
 
@@ -170,7 +171,7 @@ def test_one_unknown_message_in_a_healthy_log_is_listed(run, message):
 
 
 def test_unexplained_lines_are_listed_beside_a_cause(run):
-    code, data = run(journal("[TOTEM ] A message that a later version adds", SHUTDOWN[3], SHUTDOWN[4]))
+    code, data = run(journal("[TOTEM ] A message that a later version adds", SHUTDOWN[4], SHUTDOWN[4]))
     assert code is ExitCode.FAILED
     assert [entry["line"] for entry in data["unexplained"]] == [1]
 

@@ -104,7 +104,7 @@ def test_ten_second_test_is_inconclusive():
     facts = mesh(NODES, lambda node, peer: range(1, 11), of=10)
     assert keys(*facts) == ["short-test"]
     assert verdict(facts, diagnose(facts)) == (
-        "no fault found, but the test was too short to be conclusive: "
+        "inconclusive, because the test was too short: "
         "the test lasted only 10 s, and memberships take 260 s to expire"
     )
 

@@ -28,7 +28,7 @@ from multicast_harness._internal.reporting.text.colour import Painter
 from multicast_harness._internal.site.flows import parse_flow
 from multicast_harness._internal.terminal import fit_terminal, terminal_width, wrap, wrap_lines
 from multicast_harness._internal.text import abbreviate
-from multicast_harness._internal.workflows.case.reading import Reading, apply_rules
+from multicast_harness._internal.workflows.case.reading import Reading, apply_rules, qualify_excerpt
 
 _MAX_FACTS = 12
 _MAX_CAUSES = 5
@@ -76,7 +76,7 @@ def command(
     site = load_site(files)
     if site.inputs.snapshots:
         gc.enable()  # parsing large bundles needs the garbage collector
-    result = apply_rules(replace(site.outputs(), flows=specified))
+    result = qualify_excerpt(apply_rules(replace(site.outputs(), flows=specified)))
     if wants_json:
         click.echo(json.dumps(result.as_data(), indent=2))
     else:
@@ -125,7 +125,7 @@ def _lines(result: Reading, *, wants_all: bool) -> Iterator[str]:
     traffic = result.assessment.traffic
     yield from wrap("  traffic:     ", traffic.describe() if traffic.has_cluster or traffic.flows else "")
     if (step := result.assessment.next_step) is not None and (
-        len(result.assessment.alternatives) > 1 or result.assessment.needs_transport
+        len(result.assessment.alternatives) > 1 or result.assessment.needs_transport or not result.faults
     ):
         yield f"  next check:  {step.command}" + (f"  ({step.at})" if step.at else "")
         yield from wrap(" " * 15, step.tells)

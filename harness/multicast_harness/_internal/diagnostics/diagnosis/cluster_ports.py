@@ -134,6 +134,13 @@ class ClusterPorts:
         """Return all switch ports connected to a node, except the ports of its management controller."""
         return list(self._ends(self._candidates(node)))
 
+    def located_by_description(self, switch: str) -> Iterator[str]:
+        """Yield the nodes whose port on a switch is not confirmed by a neighbour table or a cabling file."""
+        for entry in self.attachments:
+            ports = (port for name, port in entry.ends if name == switch)
+            if not all(any(self._cabling.tables.at(switch, port)) for port in ports):
+                yield entry.node
+
     def is_up(self, switch: str, port: Port) -> bool:
         """Return whether a port or LAG is enabled and switches traffic."""
         return port.mode in {"access", "trunk"} and self.index.is_up(switch, port.name)

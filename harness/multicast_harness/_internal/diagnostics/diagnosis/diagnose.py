@@ -187,9 +187,9 @@ def verdict(
         return _unverified_verdict(case, unexplained)
     short = next((cause for cause in causes if cause.key == "short-test"), None)
     if short is not None:
-        return f"{_NO_FAULT}, but the test was too short to be conclusive: {first_finding(short)}"
+        return f"inconclusive, because the test was too short: {first_finding(short)}"
     if any(cause.key == "middle-of-a-run" for cause in causes):
-        return f"{_NO_FAULT}, but the input is only an excerpt from the middle of a test"
+        return "inconclusive, because the input is only an excerpt from the middle of a test"
     return _verdict_without_causes(case) if known or not recognised else _NO_PROBE_OUTPUT
 
 

@@ -25,8 +25,11 @@ from multicast_harness._internal.diagnostics.diagnosis.facts import (
     Filtered,
     GroupJoined,
     HostFilter,
+    NoQuerier,
     Pinged,
     ReversePathDrops,
+    RouterPorts,
+    Snooping,
     Totem,
 )
 from multicast_harness._internal.diagnostics.diagnosis.findings import RuleFinding, join_names
@@ -51,6 +54,7 @@ from multicast_harness._internal.diagnostics.diagnosis.topics.multicast.probe_fi
 )
 from multicast_harness._internal.diagnostics.diagnosis.topics.multicast.switch_findings import (
     find_active_queriers,
+    find_flooding_switches,
 )
 from multicast_harness._internal.diagnostics.diagnosis.topics.vrrp.state import VirtualAddresses
 
@@ -253,6 +257,14 @@ def _querier_is_active(case: FactIndex, _: RuleFinding) -> Objection | None:
     return _from_finding(find_active_queriers(case))
 
 
+def _switch_floods(case: FactIndex, finding: RuleFinding) -> Objection | None:
+    """Detect that a finding concerns only switches that report that they flood all multicast."""
+    flooding = find_flooding_switches(case)
+    if flooding is None or not all(isinstance(f, Snooping | NoQuerier | RouterPorts) for f in finding.facts):
+        return None
+    return Objection(text=flooding.text, facts=flooding.facts, is_conclusive=True)
+
+
 # --- traffic that the fault would have stopped -----------------------------------------------------------
 
 
@@ -325,6 +337,7 @@ _REFUTERS: tuple[tuple[Callable[[FactIndex, RuleFinding], Objection | None], tup
     (_conntrack_has_space, ("conntrack-full",)),
     (_limit_already_raised, ("too-many-groups",)),
     (_configurations_agree, ("crypto-mismatch", "config-mismatch")),
+    (_switch_floods, ("snooping-without-querier", "switches-keep-groups-apart")),
     (_querier_is_active, ("snooping-without-querier", "switches-keep-groups-apart")),
     (_memberships_last, _MEMBERSHIP_FAULTS),
     (_flow_still_arrives, ("host-firewall-igmp",)),

@@ -27,6 +27,7 @@ _MAX_DELEGATED = 200
 """The number of most recent lines that are kept for each of the other log parsers."""
 _NAME = "log of corosync"
 _UNRELATED = "log messages that do not concern the cluster or its network"
+_FLOW_FIELD = re.compile(r" (?:IN|OUT|SRC|DST|PROTO|DPT)=\S*")
 _CLUSTER_PACKET = re.compile(r"DPT=(?:54[01]\d|4789|8472)\b|DST=(?:2[23]\d\.|ff)|PROTO=(?!TCP|UDP|ICMP )")
 """Matches firewall log entries that may concern a cluster. They can be a small fraction of all entries."""
 
@@ -68,6 +69,12 @@ class _Delegator:
         ]
         self._present = self._words
         self.count = 0
+        self._flows: set[tuple[str, ...]] = set()
+
+    def has_lost_flows(self) -> bool:
+        """Return whether a flow appears only in firewall log entries that were not kept."""
+        kept = {tuple(_FLOW_FIELD.findall(line.text)) for lines in self.kept.values() for line in lines}
+        return not self._flows <= kept
 
     def prepare(self, text: str) -> None:
         """Restrict the search to the keywords that occur in the next chunk of the log."""
@@ -79,6 +86,8 @@ class _Delegator:
         for word, pattern, lines in self._present:
             is_candidate = word in text and (word != "IN=" or _CLUSTER_PACKET.search(text))
             if is_candidate and pattern.search(text, 0, _MAX_LINE_LENGTH):
+                if len(self._flows) <= _MAX_DELEGATED * len(self.kept):
+                    self._flows.add(tuple(_FLOW_FIELD.findall(text, 0, _MAX_LINE_LENGTH)))
                 lines.append(Line(number=number, text=text[:_MAX_LINE_LENGTH]))
                 return
 
@@ -112,6 +121,11 @@ def read_log(
                 Section(name=shape.name, host=host, first=first, last=last, verified=True, facts=facts)
             )
             gaps += sheet.gaps
+        if len(kept) == _MAX_DELEGATED and others.has_lost_flows():
+            reason = f"only the last {_MAX_DELEGATED} entries in the {shape.name} were evaluated"
+            gaps.append(
+                Gap(kind=GapKind.INCONCLUSIVE, reason=reason, at=Place(source=source, line=kept[0].number))
+            )
     if others.count:
         gaps.append(Gap(kind=GapKind.NOT_CHECKED, reason=_UNRELATED))
     if filled > 1 and not scanner.recognised:

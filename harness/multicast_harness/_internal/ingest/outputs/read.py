@@ -22,6 +22,7 @@ from multicast_harness._internal.diagnostics.diagnosis.facts import (
     Place,
     ProbeFigures,
 )
+from multicast_harness._internal.diagnostics.diagnosis.findings import join_names
 from multicast_harness._internal.diagnostics.diagnosis.review.gaps import Gap, GapKind
 from multicast_harness._internal.ingest.outputs import embedded_configs
 from multicast_harness._internal.ingest.outputs.base.commands import is_unknown_command, normalise_command
@@ -36,6 +37,7 @@ from multicast_harness._internal.ingest.outputs.base.parsed_output import Parsed
 from multicast_harness._internal.ingest.outputs.base.signatures import signature_lines
 from multicast_harness._internal.ingest.outputs.base.silence import silent_commands
 from multicast_harness._internal.ingest.outputs.base.symptoms import (
+    affects_forwarding,
     find_symptom,
     is_harmless_command,
     is_prose,
@@ -85,6 +87,7 @@ from multicast_harness._internal.ingest.outputs.switching import (
     vrp,
 )
 from multicast_harness._internal.secrets import redact
+from multicast_harness._internal.terminal import replace_unprintable
 
 FORMATS: tuple[OutputFormat, ...] = (
     *probe_reports.FORMATS,
@@ -233,6 +236,13 @@ def _gaps(name: str, sheet: ParseContext, lines: Sequence[Line]) -> Iterator[Gap
     if sheet.is_evaluated:
         return
     reported = {gap.at.line for gap in sheet.gaps if gap.at is not None and gap.kind is GapKind.UNEXPLAINED}
+    if name.startswith(_SWITCH_OUTPUT):
+        unused = sorted(sheet.understood - {fact.at.line for fact in sheet.facts if fact.at is not None})
+        features = (number for number in unused if affects_forwarding(lines[number - 1].text))
+        if places := join_names(str(Place(source=sheet.block.source, line=number)) for number in features):
+            yield Gap(
+                kind=GapKind.NOT_CHECKED, reason=replace_unprintable(f"the switch settings at {places}")
+            )
     for number in sorted(sheet.understood - reported):
         if reason := find_symptom(name, lines[number - 1].text):
             yield Gap(

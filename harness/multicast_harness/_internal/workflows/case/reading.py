@@ -12,13 +12,16 @@ from multicast_harness._internal.diagnostics.diagnosis import Cause, diagnose, v
 from multicast_harness._internal.diagnostics.diagnosis.assessment import Assessment, NextStep, assess
 from multicast_harness._internal.diagnostics.diagnosis.fact_index import FactIndex
 from multicast_harness._internal.diagnostics.diagnosis.fact_types.hosts import CorosyncUnreachable
+from multicast_harness._internal.diagnostics.diagnosis.fact_types.logs import NodeLog
 from multicast_harness._internal.diagnostics.diagnosis.facts import ClusterLink, ClusterSeen, Fact, Place
 from multicast_harness._internal.diagnostics.diagnosis.findings import join_names
 from multicast_harness._internal.diagnostics.diagnosis.formatting import cause_data, fact_data
 from multicast_harness._internal.diagnostics.diagnosis.incidents.current_state import latest_status
+from multicast_harness._internal.diagnostics.diagnosis.incidents.types import Timeline
 from multicast_harness._internal.diagnostics.diagnosis.review.gaps import Gap, GapKind
 from multicast_harness._internal.diagnostics.diagnosis.review.health import shows_health
 from multicast_harness._internal.diagnostics.diagnosis.review.leads import find_leads
+from multicast_harness._internal.diagnostics.diagnosis.review.limits import covers_recent_period
 from multicast_harness._internal.diagnostics.diagnosis.review.summary import review
 from multicast_harness._internal.diagnostics.diagnosis.topics.hosts.host_paths import ClusterStatus
 from multicast_harness._internal.errors import ExitCode
@@ -41,6 +44,7 @@ _ESSENTIAL_COMMANDS = (
 """The commands whose output is required before a node can be reported as healthy."""
 _CLUSTER_COMMANDS = ("corosync-", "pvecm", "ha-manager", "pcs", "crm", "cman_tool", "cat /etc/pve/")
 """The commands that hang if the cluster's services are blocked."""
+_SHORT_TESTS = ("short-test", "middle-of-a-run")
 _NO_STATUS = "the input does not show whether the cluster works"
 _NO_DELIVERY = "the input does not show whether the application receives its flow"
 _ASK_STATUS = NextStep(
@@ -134,20 +138,27 @@ def apply_rules(
     lines = _quoted(
         material, [gap for gap in scope.unexplained if recognised or gap.kind is GapKind.UNEXPLAINED]
     )
-    unread = [*material.problems, *(gap.assumption for gap in material.inputs.unread if _is_essential(gap))]
+    unread = [
+        *material.problems,
+        *(gap.assumption for gap in material.inputs.unread if _is_essential(gap, facts.all(NodeLog))),
+    ]
     unread += _empty_files(material)
     sentence = verdict(facts, causes, recognised=recognised, gaps=gaps)
     if recognised and not any(cause.kind.fault for cause in causes):
         if not lines and (degraded := _degraded_state(facts)) is not None:
             lines, sentence = [degraded], "no known cause matches, but the cluster is degraded"
-        sentence = _qualified(sentence, has_lines=bool(lines), unread=len(unread), has_doubts=bool(doubts))
+        sentence = _qualified(sentence, has_lines=bool(lines), unread=len(unread), doubts=doubts)
         if leads := find_leads(facts, scope.unexplained):
             assessment = replace(assessment, next_step=leads[0].step)
+        elif short := next((cause.kind for cause in causes if cause.key in _SHORT_TESTS), None):
+            step = NextStep(command=short.command, at="on all nodes", tells=short.tells)
+            assessment = replace(assessment, next_step=step)
     others = (*material.inputs.assumptions, *_missing_bundles(material.inputs, facts))
     others += tuple(_quoted(material, scope.assumed))
     others += tuple(
         AssumptionCode.INPUT_CHOICE.assumption(file="flow", reason=text) for text in scope.guesses
     )
+    others += tuple(_grouped(facts.timeline))
     essential = set(unread)
     not_checked = (*scope.not_checked, *_unseen_nodes(material.inputs, facts))
     if unparsed := join_names(member.path for member in material.inputs.unparsed):
@@ -167,12 +178,15 @@ def apply_rules(
 
 def require_health(reading: Reading) -> Reading:
     """Mark a fault-free result as unverified unless the input shows that the cluster works."""
-    if reading.exit_code is not ExitCode.PASSED or shows_health(reading.facts):
+    is_short = any(cause.key in _SHORT_TESTS for cause in reading.causes)
+    if reading.exit_code is not ExitCode.PASSED or shows_health(reading.facts, counts_probes=not is_short):
         return reading
     traffic = reading.assessment.traffic
     step = _ASK_VRRP_STATUS if traffic.vrrp and not traffic.has_cluster else _ASK_STATUS
     subject, reason = "cluster", _NO_STATUS
-    if traffic.flows:
+    if is_short:
+        step, reason = reading.assessment.next_step or step, "the test was too short to be conclusive"
+    elif traffic.flows:
         subject, reason = "flow", _NO_DELIVERY
         step = NextStep(
             command=f"ip maddr; ss -uanp; ip route; tcpdump -c 5 -vni any dst {traffic.flows[0].group}",
@@ -187,6 +201,19 @@ def require_health(reading: Reading) -> Reading:
     )
 
 
+def qualify_excerpt(reading: Reading) -> Reading:
+    """Call the result of ``mcast read`` inconclusive if its logs or status do not show a working cluster.
+
+    The exit code does not change, because ``mcast read`` reports only on the input that it was given.
+    """
+    has_state = any(isinstance(fact, NodeLog | ClusterSeen | ClusterLink) for fact in reading.facts)
+    strict = require_health(reading)
+    if strict is reading or reading.assessment.next_step or not has_state:
+        return reading
+    sentence = f"inconclusive: {strict.unexplained[0].reason}"
+    return replace(reading, verdict=sentence, assessment=strict.assessment)
+
+
 def _degraded_state(facts: FactIndex) -> Assumption | None:
     """Return the current state as an unexplained entry if it is degraded, so that the result cannot pass."""
     observed = observe(facts)
@@ -196,18 +223,20 @@ def _degraded_state(facts: FactIndex) -> Assumption | None:
     return AssumptionCode.UNEXPLAINED_STATE.assumption(file="cluster", reason=reason)
 
 
-def _qualified(sentence: str, *, has_lines: bool, unread: int, has_doubts: bool) -> str:
+def _qualified(sentence: str, *, has_lines: bool, unread: int, doubts: Sequence[Assumption]) -> str:
     """Mark a verdict without a fault as unverified if some input was not evaluated."""
     if has_lines:
         return f"unverified: {sentence}"
-    if has_doubts:
+    if any(doubt.code is AssumptionCode.NOT_SIMULATED for doubt in doubts):
+        return "unverified: no known cause matches, but the configuration could not be simulated"
+    if doubts:
         return "unverified: no known cause matches, but the model predicts a failure"
     if unread:
         return f"unverified: no known cause matches, but {unread} input{'s' * (unread > 1)} could not be read"
     return sentence
 
 
-def _is_essential(gap: Unread) -> bool:
+def _is_essential(gap: Unread, logs: Sequence[NodeLog] = ()) -> bool:
     """Return whether missing data in a bundle could hide a fault.
 
     Collectors routinely truncate long logs, and many optional commands fail on healthy nodes.
@@ -215,12 +244,27 @@ def _is_essential(gap: Unread) -> bool:
     if gap.has_timed_out and gap.command.startswith(_CLUSTER_COMMANDS):
         return True
     if gap.status == "truncated":
+        if own := [log for log in logs if log.at and log.at.source == gap.name]:
+            return not any(covers_recent_period(log, log.first_s) for log in own)
         return "/logs/" not in gap.name and gap.command.startswith(_ESSENTIAL_COMMANDS)
     return gap.status != "failed" or gap.command.startswith(_ESSENTIAL_COMMANDS)
 
 
+def _grouped(timeline: Timeline) -> Iterator[Assumption]:
+    """Yield the timeline's assumptions, merging assumptions that differ only in the node name."""
+    groups: dict[str, dict[str, Assumption]] = {}
+    for entry in timeline.assumptions:
+        node = entry.parameter("node") if entry.parameter("node") in timeline.nodes else ""
+        key = entry.reason.replace(f" of {node} ", " of\0 ", 1) if node else str(entry)
+        groups.setdefault(key, {}).setdefault(node, entry)
+    for key, entries in groups.items():
+        first = next(iter(entries.values()))
+        reason = key.replace("\0", f" each of {join_names(entries)}")
+        yield replace(first, file="logs", line=0, reason=reason) if len(entries) > 1 else first
+
+
 def _quoted(material: Material, gaps: Sequence[Gap]) -> list[Assumption]:
-    quotes = material.quote((gap.at.source, gap.at.line) for gap in gaps if gap.at is not None)
+    quotes = material.quote((gap.at.source, gap.at.line) for gap in gaps if gap.at and gap.at.line)
     return [_quote(gap, quotes) for gap in gaps]
 
 
@@ -230,7 +274,7 @@ def _quote(gap: Gap, quotes: Mapping[LineKey, str]) -> Assumption:
         file=gap.at.source or STDIN,
         line=gap.at.line,
         reason=replace_unprintable(gap.reason),
-        text=quotes[gap.at.source, gap.at.line].strip(),
+        text=quotes[gap.at.source, gap.at.line].strip() if gap.at.line else "",
     )
 
 

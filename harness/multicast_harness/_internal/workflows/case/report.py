@@ -13,7 +13,6 @@ from multicast_harness._internal.diagnostics.diagnosis.cause_types import Cause,
 from multicast_harness._internal.diagnostics.diagnosis.fact_types.experiments import ResetSetting
 from multicast_harness._internal.diagnostics.diagnosis.fact_types.logs import classify_event, describe_event
 from multicast_harness._internal.diagnostics.diagnosis.facts import ClusterLink, ClusterSeen, Fact, Place
-from multicast_harness._internal.diagnostics.diagnosis.findings import join_names
 from multicast_harness._internal.diagnostics.diagnosis.incidents.types import Timeline
 from multicast_harness._internal.ingest.material import LineKey, Material
 from multicast_harness._internal.reporting.case import (
@@ -75,7 +74,7 @@ def build_report(
         omitted_events=max(0, len(events) - _MAX_EVENTS),
         membership=tuple(_membership(timeline)),
         fix=fix,
-        assumptions=(*_open_questions(reading), *reading.assumptions, *_grouped(timeline)),
+        assumptions=(*_open_questions(reading), *reading.assumptions),
         checked=reading.checked,
         not_checked=reading.not_checked,
         sources=tuple(_sources(reading.material)),
@@ -111,19 +110,6 @@ def _open_questions(reading: Reading) -> Iterator[Assumption]:
         for entry in reading.unexplained
         if entry.location not in status or entry.kind is AssumptionKind.NOT_PARSED
     )
-
-
-def _grouped(timeline: Timeline) -> Iterator[Assumption]:
-    """Yield the timeline's assumptions, merging assumptions that differ only in the node name."""
-    groups: dict[str, dict[str, Assumption]] = {}
-    for entry in timeline.assumptions:
-        node = entry.parameter("node") if entry.parameter("node") in timeline.nodes else ""
-        key = entry.reason.replace(f" of {node} ", " of\0 ", 1) if node else str(entry)
-        groups.setdefault(key, {}).setdefault(node, entry)
-    for key, entries in groups.items():
-        first = next(iter(entries.values()))
-        reason = key.replace("\0", f" each of {join_names(entries)}")
-        yield replace(first, file="logs", line=0, reason=reason) if len(entries) > 1 else first
 
 
 def _events(timeline: Timeline) -> Iterable[CaseEvent]:

@@ -6,6 +6,7 @@ from dataclasses import asdict, dataclass, field, replace
 from typing import TYPE_CHECKING, Any
 
 from multicast_harness._internal.assumptions import AssumptionCode
+from multicast_harness._internal.diagnostics.diagnosis.review.limits import harmless_rate_limits
 from multicast_harness._internal.errors import ExitCode, HarnessError, ScenarioError
 from multicast_harness._internal.ingest.load import Site
 from multicast_harness._internal.reporting.case import CaseFix, CaseReport, ReplicaReport, ReplicaStatus
@@ -125,7 +126,10 @@ def diagnose_site(site: Site, *, within_s: float, on_progress: OnProgress, lab: 
 
         reading, replication = evaluate_rules(reading, on_progress)
     report = build_report(reading, index.timeline, observed, simulation.reproduction, fix)
-    assumptions = (*report.assumptions, *simulation.assumptions)
+    # The diagnosis summarises these lines in one assumption.
+    harmless = {(at.source, at.line) for at in index.derived(harmless_rate_limits)}
+    of_model = (entry for entry in simulation.assumptions if (entry.file, entry.line) not in harmless)
+    assumptions = (*report.assumptions, *of_model)
     if replication is not None:
         summary = replace(report.summary, action=replication.action or report.summary.action)
         report = replace(report, summary=summary, replica=replication.report)
@@ -162,7 +166,7 @@ def _simulate(
         problem = replace_unprintable(redact(problem.splitlines()[0].removesuffix(".")))
         reason = f"the model cannot use these configurations ({problem})"
         doubt = AssumptionCode.NOT_SIMULATED.assumption(file=MODEL, reason=problem)
-        doubts = (doubt,) if isinstance(error, RejectedConfigError) else ()
+        doubts = (doubt,) if isinstance(error, RejectedConfigError) or not reading.faults else ()
         return replace(not_attempted(reason, observed), doubts=doubts)
 
 

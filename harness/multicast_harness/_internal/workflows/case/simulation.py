@@ -155,7 +155,8 @@ def _simulate(variant: LoadedVariant, reading: Reading, observed: Symptom, batch
     except TimeLimitError:
         reason = f"the prediction needs more than {batch.within_s:g} s; allow more time with --within"
         limit = AssumptionCode.NOT_SIMULATED.assumption(file=MODEL, reason=reason)
-        return replace(not_attempted(reason, observed), plan=plan, assumptions=(limit,))
+        doubts = () if reading.faults else (limit,)
+        return replace(not_attempted(reason, observed), plan=plan, assumptions=(limit,), doubts=doubts)
     result = Simulation(
         reproduction=_compare(predicted, reading, observed),
         plan=plan,

@@ -94,6 +94,8 @@ class PortProblem(DescribedFact):
     detail: str
     to: str = ""
     groups: tuple[str, ...] = ()
+    is_ample_limit: bool | None = None
+    """Whether a storm control level is far above the rate of a cluster. It is None for other settings."""
 
     def describe(self) -> str:
         """Name the port and the setting."""

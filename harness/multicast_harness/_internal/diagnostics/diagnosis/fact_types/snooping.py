@@ -125,6 +125,8 @@ class Snooping(DescribedFact):
     version: int | None = None
     router_port_s: float | None = None
     address: str = ""
+    floods: bool | None = None
+    """Whether the switch reports that it currently floods all multicast in the VLAN."""
 
     def describe(self) -> str:
         """List the known settings."""
@@ -145,6 +147,8 @@ class Snooping(DescribedFact):
             parts.append(f"supports up to version {self.version}")
         if self.query_interval_s is not None:
             parts.append(f"query interval {self.query_interval_s:g} s")
+        if self.floods:
+            parts.append("floods all multicast")
         if self.drops_unregistered:
             parts.append("drops unregistered multicast")
         return ", ".join(parts)

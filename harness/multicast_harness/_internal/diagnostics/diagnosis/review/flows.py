@@ -15,7 +15,6 @@ from multicast_harness._internal.diagnostics.diagnosis.review.gaps import Gap, G
 from multicast_harness._internal.diagnostics.diagnosis.topics.firewall.flows import reply_flow
 from multicast_harness._internal.diagnostics.diagnosis.topics.firewall.host_firewall import host_firewalls
 from multicast_harness._internal.diagnostics.diagnosis.topics.hosts.endpoints import flow_endpoints
-from multicast_harness._internal.diagnostics.diagnosis.traffic import MAX_FLOWS
 from multicast_harness._internal.site.flows import FlowOrigin
 
 _RECEIVER_STATE: dict[type[Fact], str] = {
@@ -72,5 +71,3 @@ def unchecked_flow_subjects(case: FactIndex) -> Iterator[str]:
             yield f"the {missing} of {end.host.label}"
     if flows:
         yield "whether the applications need unicast too"
-    if len(flows) >= MAX_FLOWS:
-        yield f"any flows beyond the first {len(flows)}"

@@ -12,7 +12,7 @@ from multicast_harness._internal.diagnostics.diagnosis.topics.hosts.endpoints im
 from multicast_harness._internal.diagnostics.diagnosis.topics.vrrp.state import has_one_master
 
 
-def shows_health(case: FactIndex) -> bool:
+def shows_health(case: FactIndex, *, counts_probes: bool = True) -> bool:
     """Return whether a status output, a log or a probe shows that the nodes communicate.
 
     If the user has specified flows, only a capture on each receiver shows that.
@@ -25,7 +25,7 @@ def shows_health(case: FactIndex) -> bool:
     return (
         shows_all_members(case)
         or _reaches_all_nodes(case)
-        or bool(case.loss_free_pairs)
+        or (counts_probes and bool(case.loss_free_pairs))
         or _ends_with_members(case)
         or shows_working_routers(case)
     )

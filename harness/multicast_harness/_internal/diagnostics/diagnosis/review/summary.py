@@ -37,6 +37,11 @@ from multicast_harness._internal.diagnostics.diagnosis.review.health import (
 )
 from multicast_harness._internal.diagnostics.diagnosis.review.hosts import host_gaps
 from multicast_harness._internal.diagnostics.diagnosis.review.incidents import timeline_gaps
+from multicast_harness._internal.diagnostics.diagnosis.review.limits import (
+    guess_gaps,
+    harmless_rate_limits,
+    limit_gaps,
+)
 from multicast_harness._internal.diagnostics.diagnosis.topics.corosync.contradictions import (
     find_contradictions,
 )
@@ -53,6 +58,7 @@ from multicast_harness._internal.diagnostics.diagnosis.topics.hosts.host_paths i
     ring_paths,
 )
 from multicast_harness._internal.diagnostics.diagnosis.topics.multicast.switch_findings import (
+    find_flooding_switches,
     find_snooping_disabled,
 )
 from multicast_harness._internal.diagnostics.diagnosis.topics.ports.port_findings import (
@@ -94,6 +100,9 @@ def review(facts: Iterable[f.Fact], causes: Sequence[Cause], gaps: Iterable[Gap]
     """
     case = FactIndex.of(facts)
     found = [*(_resolve(case, gap) for gap in gaps), *_fact_gaps(case, causes), *_open_subjects(case)]
+    harmless = set(case.derived(harmless_rate_limits))
+    found = [gap for gap in found if gap.at not in harmless]
+    found += (*limit_gaps(case), *guess_gaps(case))
     assumed = [gap for gap in found if gap.kind is GapKind.IF_STATE_UNKNOWN]
     guessed = [gap for gap in found if gap.kind is GapKind.GUESS]
     skipped = join_names(str(gap.at) for gap in found if gap.kind is GapKind.SKIPPED)
@@ -237,7 +246,7 @@ class _Symptoms:
         self._case = case
         self._queried_vlans = {querier.vlan for querier in case.queriers}
         self._unclear = set(case.unclear_vlans)
-        self._floods = find_snooping_disabled(case) is not None
+        self._floods = bool(find_snooping_disabled(case) or find_flooding_switches(case))
         self._knows_membership = any(switch.membership_s is not None for switch in case.snooping_switches)
         self._knows_interval = any(querier.interval_s for querier in case.queriers) or any(
             switch.querier and switch.query_interval_s for switch in case.snooping_switches

@@ -94,6 +94,9 @@ _SYMPTOMS = {
     name: tuple((re.compile(pattern), reason) for pattern, reason in rules)
     for name, rules in _BY_SECTION.items()
 }
+_FORWARDING_FEATURE = re.compile(
+    r"(?i)\b(?:flood|drop|discard|filter|(?:fast|immediate|prompt).leave).{0,80}\b(?:on|enabled?|true|yes)$"
+)
 _INTERFACE_DOWN = re.compile(r"\bline protocol is down\b")
 _UNSCANNED = frozenset(
     {*_FIREWALL_SECTIONS, "sysctl", "corosync-cmapctl", "crm_mon -X", "crm_mon", "JSON of bridge or ip"}
@@ -120,6 +123,11 @@ def find_symptom(section: str, text: str) -> str:
     if section != "tcpdump" and is_log_line(text) and not is_routine(text):
         return UNKNOWN_MESSAGE
     return _ERROR if section not in _UNSCANNED and is_alarming(text) else ""
+
+
+def affects_forwarding(text: str) -> bool:
+    """Return whether a line of switch output shows that a flooding, dropping or filtering feature is on."""
+    return _FORWARDING_FEATURE.search(text[:_MAX_LENGTH]) is not None
 
 
 def is_alarming(text: str) -> bool:

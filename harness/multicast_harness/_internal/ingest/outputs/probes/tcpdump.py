@@ -118,6 +118,7 @@ class _Capture:
         self._now_s = 0.0
         self._messages: dict[Family, Line] = {}
         self._queriers: dict[tuple[Family, str], _Querier] = {}
+        self._is_full = False
         self._streams: dict[tuple[str, str, str, bool], _Stream] = {}
         self._reports: dict[tuple[str, str], tuple[Line, int | None]] = {}
         self._unanswered: dict[Family, list[tuple[float, Line]]] = {}
@@ -246,8 +247,16 @@ class _Capture:
             if not leaves:
                 found.append((group["group"], 3 if _MLD_REPORT.search(payload) is None else 2))
         for name, version in found:
-            if len(self._reports) < _MAX_GROUPS and not name.startswith(_WELL_KNOWN_GROUPS):
+            if not name.startswith(_WELL_KNOWN_GROUPS) and self._has_capacity(len(self._reports), line):
                 self._reports.setdefault((name, flow["source"]), (line, version))
+
+    def _has_capacity(self, entries: int, line: Line) -> bool:
+        """Return whether a table can take another entry, and report the first line that exceeds the limit."""
+        if entries >= _MAX_GROUPS and not self._is_full:
+            self._is_full = True
+            reason = f"the capture has more than {_MAX_GROUPS} streams or memberships; filter it by group"
+            self._sheet.report(line, reason, GapKind.INCONCLUSIVE)
+        return entries < _MAX_GROUPS
 
     def _data(self, line: Line, flow: re.Match[str], interface: str) -> None:
         target = flow["target"]
@@ -258,7 +267,7 @@ class _Capture:
         key = (target, flow["source"], interface, self._own)
         stream = self._streams.get(key)
         if stream is None:
-            if len(self._streams) >= _MAX_GROUPS or not is_group(_without_port(target)):
+            if not is_group(_without_port(target)) or not self._has_capacity(len(self._streams), line):
                 return
             ttl = _TTL.search(self._header)
             stream = self._streams[key] = _Stream(line=line, ttl=int(ttl[1]) if ttl else None)

@@ -12,6 +12,7 @@ treated as empty.
 from __future__ import annotations
 
 import re
+from dataclasses import replace
 
 from multicast_harness._internal.diagnostics.diagnosis.facts import (
     Family,
@@ -58,6 +59,12 @@ def _name(sheet: ParseContext, family: Family | None, kind: str) -> None:
 
 
 _IOS_HEAD = r"^\s*Global (?:IGMP|MLD) Snooping configuration"
+_OTHER_FIELDS = re.compile(
+    r"(?i)^(?:TCN |Last (?:member|listener) query|Robustness|CGMP |Explicit host|Topology change|Report "
+    r"|Listener message|Multicast router learning|Recent attempt|(?:Global )?PIM Snooping|(?:IGMPv3|MLDv2) )"
+    r"|immediate leave|max group limit|pruning active|Admin State"
+)
+"""Matches the known fields of the snooping status that no rule evaluates."""
 _IOS_SENTENCE = re.compile(
     r"^\s*IGMP snooping is (?P<globally>globally )?(?P<on>enabled|disabled)"
     r"(?: on this (?:Vlan|interface))?\.?$"
@@ -82,11 +89,25 @@ def _ios(sheet: ParseContext) -> None:
         elif re.match(r"^\s*IGMP snooping .* on this Vlan$", line.text):
             sheet.at(line)
         elif match := _PAIR.match(line.text):
-            sheet.at(line)
-            if re.fullmatch(r"(?:IGMP|MLD) snooping(?: Oper State)?", match["key"]):
-                _state(sheet, line, family, vlan, on=match["value"].lower().startswith("enabled"))
+            _field(sheet, line, family, vlan, match)
     if not sheet.facts:
         sheet.understood.clear()  # "vlan 10" also appears in configurations
+
+
+def _field(sheet: ParseContext, line: Line, family: Family, vlan: str, match: re.Match[str]) -> None:
+    """Record a field of the snooping status. An unknown field remains unrecognised."""
+    key, value = match["key"], match["value"].lower()
+    if re.fullmatch(r"(?:IGMP|MLD) snooping(?: Oper State)?", key):
+        _state(sheet, line, family, vlan, on=value.startswith("enabled"))
+    elif key == "Flooding traffic to VLAN" and value in {"true", "false"}:
+        _name(sheet, family, "(Arista EOS)")
+        last = sheet.facts[-1] if sheet.facts else None
+        if isinstance(last, Snooping) and last.vlan == vlan:
+            sheet.facts[-1] = replace(last, at=sheet.at(line), floods=value == "true")
+    elif key == "Recent attempt to exceed limit" and value != "no":
+        sheet.report(line, "the switch has rejected a membership because of its group limit")
+    elif _OTHER_FIELDS.search(key):
+        sheet.at(line)
 
 
 def _state(sheet: ParseContext, line: Line, family: Family, vlan: str, *, on: bool) -> None:

@@ -49,7 +49,7 @@ _Network = IPv4Network | IPv6Network
 
 _LARGE = 1400
 """The size of a full message, in bytes."""
-_MAX_CANDIDATES = 6
+_MAX_CANDIDATES = 16
 """The maximum number of interfaces or networks to try when a flow's interface or source is unknown."""
 _NEIGHBOURS = {4: ("10.0.0.2", "192.168.0.2", "172.16.0.2", "198.51.100.2"), 6: ("fd00::2", "2001:db8::2")}
 _OWN_ADDRESSES = {4: "10.0.0.3", 6: "fd00::3"}
@@ -202,6 +202,10 @@ class HostFirewalls:
                 _direction(flow),
                 replace(context, own=addresses, routed_to=flow.routed_to),
             )
+        tried = max(len({origin.interface for origin in found}), len({origin.network for origin in found}))
+        outcomes = {any(result.drop for result in results) for results in found.values()}
+        if tried > _MAX_CANDIDATES and len(outcomes) == 1:
+            raise TooManyRulesError  # An interface or network that was not tried may have another outcome.
         return found
 
     def _first_drop(

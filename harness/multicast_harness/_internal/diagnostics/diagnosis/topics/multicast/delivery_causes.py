@@ -13,6 +13,7 @@ from multicast_harness._internal.diagnostics.diagnosis.topics.multicast import f
 from multicast_harness._internal.diagnostics.diagnosis.topics.multicast import host_findings as hosts
 from multicast_harness._internal.diagnostics.diagnosis.topics.multicast import probe_findings as probes
 from multicast_harness._internal.diagnostics.diagnosis.topics.multicast import switch_findings as switches
+from multicast_harness._internal.diagnostics.diagnosis.topics.ports.port_findings import find_low_rate_limits
 from multicast_harness._internal.diagnostics.diagnosis.topics.simulation import predicted
 
 W = Weight
@@ -225,6 +226,7 @@ RATE_LIMIT = define(
          "a rate limit forwards traffic up to the limit and drops the rest"),
     rule(W.SUGGESTS, probes.find_steady_loss,
          "an expired membership would cause total loss, not partial loss"),
+    rule(W.POINTS, find_low_rate_limits, "a burst of cluster messages can exceed this level"),
     *predicted("rate-limit"),
 )  # fmt: skip
 

@@ -61,6 +61,7 @@ SNOOPING_WITHOUT_QUERIER = define(
          "a Linux bridge floods multicast when there is no querier"),
     rule(W.AGAINST, switches.find_snooping_disabled,
          "without snooping, the switch has no memberships that could expire"),
+    rule(W.AGAINST, switches.find_flooding_switches, "a switch that floods does not depend on memberships"),
     rule(W.AGAINST, probes.find_unicast_loss, "snooping does not affect unicast"),
     rule(W.AGAINST, probes.find_intermittent_outages, "without queries, multicast would not resume"),
     rule(W.AGAINST, switches.find_querier_in_other_vlan, "a querier exists, but in a different VLAN"),

@@ -126,6 +126,16 @@ def find_snooping_disabled(case: FactIndex) -> RuleFinding | None:
     )
 
 
+def find_flooding_switches(case: FactIndex) -> RuleFinding | None:
+    """Detect that every snooping switch reports that it floods each VLAN that the cluster may use."""
+    flooding = [switch for switch in case.snooping_switches if switch.floods]
+    names = {switch.where for switch in flooding}
+    vlans = {(switch.where, vlan) for switch in flooding for vlan in (switch.vlan, "")}
+    if any(s.floods is False or (s.where, s.vlan) not in vlans for s in case.snooping_switches):
+        return None
+    return make_finding(f"{join_names(sorted(names)) or 'the switch'} floods all multicast", flooding)
+
+
 def find_linux_only_snooping(case: FactIndex) -> RuleFinding | None:
     """Detect that the only known snooping switches are Linux bridges without their own querier."""
     if any(not switch.linux or switch.querier for switch in case.snooping_switches):

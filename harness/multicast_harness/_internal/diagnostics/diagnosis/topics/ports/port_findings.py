@@ -157,6 +157,12 @@ def find_filtered_multicast(case: FactIndex) -> Iterable[RuleFinding | None]:
     return _describe(_problems(case, PortRestriction.DROPS_MULTICAST))
 
 
+def find_low_rate_limits(case: FactIndex) -> Iterable[RuleFinding | None]:
+    """Find low storm control levels on the ports of a cluster that has symptoms."""
+    found = _problems(case, PortRestriction.MAY_DROP) if case.has_symptoms else ()
+    return _describe((problem, site) for problem, site in found if problem.is_ample_limit is False)
+
+
 def find_isolated_ports(case: FactIndex) -> Iterable[RuleFinding | None]:
     """Find switches on which port isolation prevents cluster nodes from reaching each other."""
     found = _problems(case, PortRestriction.ISOLATED)

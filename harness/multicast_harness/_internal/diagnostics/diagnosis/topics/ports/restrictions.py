@@ -39,6 +39,8 @@ _UDP_MULTICAST = {**_UDP, **_TO_GROUPS}
 _UDP_UNICAST = {**_UDP, Field.DESTINATION: (0, int(MULTICAST.network_address) - 1)}
 _Problem = tuple[PortRestriction, str, str, tuple[str, ...]]
 """The type of a restriction, the key of its setting, its description and the affected multicast groups."""
+_AMPLE_LEVELS = {"percent": 1, "pps": 1000, "bps": 10_000_000}
+"""Storm control levels that allow about 1,000 full-sized frames per second on a gigabit port."""
 
 
 def port_facts(table: PortTable) -> Iterator[Fact]:
@@ -62,6 +64,7 @@ def port_problems(table: PortTable, index: PortIndex, port: Port) -> Iterator[Po
     # A LAG that is shut down is reported once, and not again for each member.
     is_down = port.is_down or not (port.lag or index.is_up(table.where, port.name))
     for restriction, key, detail, groups in _problems(table.device, port, is_down=is_down):
+        limit = port.storm_control if key == "storm_control" else None
         yield PortProblem(
             where=table.where,
             at=table.place(port.lines.get(key) or min(port.lines.values())),
@@ -71,6 +74,7 @@ def port_problems(table: PortTable, index: PortIndex, port: Port) -> Iterator[Po
             vlans=vlan_list(index.group(table.where, port.name)),
             detail=detail,
             groups=groups,
+            is_ample_limit=limit.level >= _AMPLE_LEVELS[limit.unit] if limit else None,
         )
 
 
