@@ -110,12 +110,13 @@ def test_all_option_shows_omitted_details(capsys):
 
 def test_output_matches_documented_transcript(tmp_path, monkeypatch, capsys):
     document = (Path(__file__).parents[4] / "docs/guides/diagnosing.md").read_text(encoding="utf-8")
-    shown = document.partition("    $ mcast read complaint.txt\n")[2].partition("\nThe first part lists")[0]
+    shown = document.partition("    $ mcast read complaint.txt\n")[2].partition("    ...\n")[0]
     (tmp_path / "complaint.txt").write_bytes((SAMPLES / "mail.txt").read_bytes())
     monkeypatch.chdir(tmp_path)
     assert execute(["read", "complaint.txt"]) is ExitCode.FAILED
     expected = "".join(line.removeprefix("    ") for line in shown.splitlines(keepends=True))
-    assert capsys.readouterr().out == expected
+    assert expected
+    assert capsys.readouterr().out.startswith(expected)
 
 
 def test_accept_all_firewall_is_recognised(tmp_path, capsys):

@@ -285,3 +285,10 @@ def test_firewall_with_many_source_networks_does_not_hide_a_drop(others):
 def test_name_of_an_ip_set_does_not_decide(diagnose):
     rules = "-P INPUT DROP\n-A INPUT -m set --match-set cluster_netblock src -j ACCEPT\n"
     assert diagnose(rules, "totem.transport (str) = knet\n").exit_code is ExitCode.UNVERIFIED
+
+
+def test_vlan_from_an_interface_name_is_listed_as_a_guess(diagnose):
+    host = "root@n1:~# ip -br a\nvlan30 UP 10.0.0.1/24\n"
+    switch = "sw1#show ip igmp snooping querier\nVlan  IP Address  Version  Port\n40  10.4.0.1  v2  Et1\n"
+    reading = diagnose(host, switch, storm_site("20.00")[1])
+    assert [(entry.code.value, entry.line) for entry in reading.assumptions] == [("input-choice", 2)]

@@ -12,6 +12,7 @@ from collections.abc import Iterable, Iterator
 from ipaddress import IPv4Address, IPv4Network, IPv6Address, IPv6Network, ip_address, ip_interface
 
 from multicast_harness._internal.diagnostics.diagnosis.canonical import canonical_address
+from multicast_harness._internal.diagnostics.diagnosis.fact_types.hosts import Interface
 from multicast_harness._internal.diagnostics.diagnosis.facts import (
     ClusterSeen,
     Fact,
@@ -81,6 +82,17 @@ def cluster_vlans(facts: Iterable[Fact]) -> frozenset[str]:
             return frozenset()
         found |= vlans
     return frozenset(found)
+
+
+def addresses_with_guessed_vlan(facts: tuple[Fact, ...]) -> list[HostAddress]:
+    """Return the cluster's addresses whose VLAN ``cluster_vlans`` can take only from an interface name."""
+    if any(_vlans_from_switches(facts)):
+        return []
+    shown = {(fact.where, str(fact.vlan)) for fact in facts if isinstance(fact, Interface) and fact.options}
+    vlans = cluster_vlans(facts)
+    return [
+        fact for fact in cluster_host_addresses(facts) if not {(fact.where, vlan) for vlan in vlans} <= shown
+    ]
 
 
 def _vlans_from_switches(facts: tuple[Fact, ...]) -> Iterator[str]:

@@ -142,7 +142,7 @@ def apply_rules(
         *material.problems,
         *(gap.assumption for gap in material.inputs.unread if _is_essential(gap, facts.all(NodeLog))),
     ]
-    unread += _empty_files(material)
+    unread += _empty_files(material, is_expected=False)
     sentence = verdict(facts, causes, recognised=recognised, gaps=gaps)
     if recognised and not any(cause.kind.fault for cause in causes):
         if not lines and (degraded := _degraded_state(facts)) is not None:
@@ -158,7 +158,7 @@ def apply_rules(
     others += tuple(
         AssumptionCode.INPUT_CHOICE.assumption(file="flow", reason=text) for text in scope.guesses
     )
-    others += tuple(_grouped(facts.timeline))
+    others += (*_grouped(facts.timeline), *_empty_files(material, is_expected=True))
     essential = set(unread)
     not_checked = (*scope.not_checked, *_unseen_nodes(material.inputs, facts))
     if unparsed := join_names(member.path for member in material.inputs.unparsed):
@@ -309,13 +309,17 @@ def _file_data(reading: ParsedOutput, quotes: Mapping[LineKey, str]) -> dict[str
 # Find the evidence that is missing from a case: empty files and nodes without any output.
 
 
-def _empty_files(material: Material) -> Iterator[Assumption]:
-    """Yield each empty file that was presumably meant to hold a report or the output of a command."""
+def _empty_files(material: Material, *, is_expected: bool) -> Iterator[Assumption]:
+    """Yield the empty files whose names suggest that they are often empty, or else the other empty files."""
     for member in material.inputs.members:
-        is_expected = (
-            member.snapshot or member.kind is not MemberKind.OTHER or _MAY_BE_EMPTY.search(member.name)
-        )
-        if not is_expected and member.size <= _MAX_BLANK_BYTES and not any(map(str.isalnum, member.text())):
+        if member.snapshot or member.kind is not MemberKind.OTHER or member.size > _MAX_BLANK_BYTES:
+            continue
+        if any(map(str.isalnum, member.text())) or bool(_MAY_BE_EMPTY.search(member.name)) != is_expected:
+            continue
+        if is_expected:
+            reason = "the file is empty, which is assumed to be normal for a file of this name"
+            yield AssumptionCode.INPUT_CHOICE.assumption(file=member.name, reason=reason)
+        else:
             reason = "the file is empty; create it again, or leave it out"
             yield AssumptionCode.FILE_NOT_READ.assumption(file=member.name, reason=reason)
 

@@ -4,10 +4,18 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
+from multicast_harness._internal.diagnostics.diagnosis.cluster_location import addresses_with_guessed_vlan
 from multicast_harness._internal.diagnostics.diagnosis.cluster_ports import ClusterPorts
 from multicast_harness._internal.diagnostics.diagnosis.fact_index import FactIndex
 from multicast_harness._internal.diagnostics.diagnosis.fact_types.logs import NodeLog
-from multicast_harness._internal.diagnostics.diagnosis.facts import Place, PortProblem, PortRestriction
+from multicast_harness._internal.diagnostics.diagnosis.facts import (
+    NoQuerier,
+    Place,
+    PortProblem,
+    PortRestriction,
+    QuerierSeen,
+    Snooping,
+)
 from multicast_harness._internal.diagnostics.diagnosis.findings import join_names
 from multicast_harness._internal.diagnostics.diagnosis.review.gaps import Gap, GapKind
 from multicast_harness._internal.diagnostics.diagnosis.review.health import shows_all_members
@@ -44,10 +52,15 @@ def harmless_rate_limits(case: FactIndex) -> list[Place]:
 
 
 def guess_gaps(case: FactIndex) -> Iterator[Gap]:
-    """Yield the assumptions about storm control levels and port descriptions."""
+    """Yield the assumptions about storm control levels, interface names and port descriptions."""
     if case.traffic.uses_multicast and (places := case.derived(harmless_rate_limits)):
         reason = "the cluster works, so storm control levels as high as this are assumed to be harmless"
         yield Gap(kind=GapKind.GUESS, reason=reason, at=places[0])
+    per_vlan = (fact.vlan for fact in case.facts if isinstance(fact, Snooping | NoQuerier | QuerierSeen))
+    if case.traffic.uses_multicast is not False and not all(map(case.may_be_cluster_vlan, per_vlan)):
+        for address in addresses_with_guessed_vlan(case.facts)[:1]:
+            reason = "the cluster's VLAN was taken from an interface name; add `ip -d link` to confirm"
+            yield Gap(kind=GapKind.GUESS, reason=reason, at=address.at)
     cabling = case.derived(ClusterPorts)
     # In a cluster that works, the ports of the nodes decide only which filters count.
     restricted = {

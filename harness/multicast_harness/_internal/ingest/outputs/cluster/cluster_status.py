@@ -11,6 +11,7 @@ from __future__ import annotations
 import re
 from collections.abc import Iterable, Mapping, Sequence
 
+from multicast_harness._internal.diagnostics.diagnosis.corosync_settings import corosync_settings
 from multicast_harness._internal.diagnostics.diagnosis.fact_types.hosts import QuorumDevice, ServiceState
 from multicast_harness._internal.diagnostics.diagnosis.facts import ClusterLink, ClusterSeen, TotemSettings
 from multicast_harness._internal.diagnostics.diagnosis.findings import join_names
@@ -21,7 +22,6 @@ from multicast_harness._internal.ingest.outputs.base.output_format import (
     parse_int,
 )
 from multicast_harness._internal.ingest.outputs.base.text import Line
-from multicast_harness._internal.ingest.outputs.cluster.daemon_state import corosync_settings
 from multicast_harness._internal.ingest.outputs.cluster.pacemaker_state import (
     NOT_RUNNING,
     check_errors,

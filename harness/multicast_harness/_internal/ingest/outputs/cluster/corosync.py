@@ -57,7 +57,7 @@ _LOGGED = (
     rf"|^[^#!]{{0,200}}?(?:{'|'.join(map(re.escape, KEEPALIVED_WORDS))})"  # not in a configuration's comment
 )
 """Matches a log line by its program or subsystem name, or by a cluster-related message."""
-_MAX_FRAGMENTS = 500
+_MAX_FRAGMENTS = 200
 """The number of lines that are searched for messages without a prefix. Later lines remain unrecognised."""
 _IN_A_LOG = ("corosync", *_PROGRAMS, *(f"[{name}" for name in _SUBSYSTEMS), *_MESSAGES, *KEEPALIVED_WORDS)
 

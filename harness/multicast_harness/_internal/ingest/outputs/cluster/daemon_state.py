@@ -6,10 +6,9 @@ The formats follow corosync 2.4 to 3.1 and corosync-qdevice 3.0.
 from __future__ import annotations
 
 import re
-from collections.abc import Iterable, Mapping
+from collections.abc import Mapping
 
 from multicast_harness._internal.diagnostics.diagnosis.fact_types.hosts import (
-    CorosyncSettings,
     CorosyncUnreachable,
     KnetLink,
     QuorumDevice,
@@ -19,38 +18,7 @@ from multicast_harness._internal.diagnostics.diagnosis.facts import Place
 from multicast_harness._internal.ingest.outputs.base.output_format import ParseContext, define_format
 from multicast_harness._internal.ingest.outputs.base.records import number_of
 
-_NODE_KEY = re.compile(r"nodelist\.node\.(?P<index>\d+)\.(?P<name>\w+)")
-_NODE_SETTING = re.compile(r"name|nodeid|quorum_votes|ring\d_addr")
-_SHARED_SETTING = re.compile(
-    r"totem\."
-    r"(?:version|config_version|cluster_name|transport|secauth|crypto_cipher|crypto_hash|ip_version|token"
-    r"|token_coefficient|consensus|netmtu|knet_mtu|link_mode|rrp_mode"
-    r"|interface\.\d\.(?:mcastaddr|mcastport|broadcast|knet_transport))"
-    r"|quorum\.(?:provider|expected_votes|two_node|wait_for_all|last_man_standing|auto_tie_breaker"
-    r"|device\.(?:model|votes|net\.(?:host|port|algorithm|tls|tie_breaker)))"
-)
-"""Matches the settings that must be the same on all nodes. None of them is secret."""
-_PLAIN_VALUE = re.compile(r"[\w.:%-]{1,255}")
 _MICROSECOND_S = 1e-6
-
-
-def corosync_settings(
-    entries: Iterable[tuple[str, str]], *, where: str, at: Place, is_running: bool
-) -> CorosyncSettings:
-    """Select the settings that nodes must agree on from (cmap key, value) pairs."""
-    shared: dict[str, str] = {}
-    nodes: dict[str, dict[str, str]] = {}
-    for key, value in entries:
-        if not _PLAIN_VALUE.fullmatch(value):
-            continue
-        if _SHARED_SETTING.fullmatch(key):
-            shared[key] = value
-        elif (node := _NODE_KEY.fullmatch(key)) and _NODE_SETTING.fullmatch(node["name"]):
-            nodes.setdefault(node["index"], {})[node["name"]] = value
-    for index, values in nodes.items():
-        label = values.pop("nodeid", "") or values.get("ring0_addr", index)
-        shared |= {f"node.{label}.{name}": value for name, value in values.items()}
-    return CorosyncSettings(where=where, at=at, settings=tuple(sorted(shared.items())), is_running=is_running)
 
 
 _STATISTIC = re.compile(r"^stats\.(?P<key>[\w.-]+) \(\w+\) = (?P<value>.*)$")
