@@ -97,8 +97,12 @@ def test_advancing_retransmit_lists_indicate_sporadic_loss(tmp_path, step):
 )
 def test_few_retransmissions_are_a_fault_while_they_continue(tmp_path, interval_s, quiet_s, exit_code):
     entries = [(100 + interval_s * n, f"[TOTEM ] Retransmit List: {30 + 7 * n:x} ") for n in range(8)]
+    formed = [
+        (1, "[TOTEM ] A new membership (1.a) was formed. Members joined: 1 2 3"),
+        (1, "[QUORUM] Members[3]: 1 2 3"),
+    ]
     last = (entries[-1][0] + quiet_s, "[CFG   ] Config reload requested by node 1")
-    report = diagnose(tmp_path, lambda node: log(node, [STARTED, *entries, last]), transport="udpu")
+    report = diagnose(tmp_path, lambda node: log(node, [STARTED, *formed, *entries, last]), transport="udpu")
     assert report.exit_code is exit_code
 
 

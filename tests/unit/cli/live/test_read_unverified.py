@@ -171,13 +171,13 @@ def test_one_unknown_message_in_a_healthy_log_is_listed(run, message):
 
 
 def test_unexplained_lines_are_listed_beside_a_cause(run):
-    code, data = run(journal("[TOTEM ] A message that a later version adds", SHUTDOWN[4], SHUTDOWN[4]))
+    code, data = run(journal("[TOTEM ] A message that a later version adds", SHUTDOWN[4], SHUTDOWN[5]))
     assert code is ExitCode.FAILED
     assert [entry["line"] for entry in data["unexplained"]] == [1]
 
 
 def test_a_planned_shutdown_does_not_excuse_a_later_failure(run):
-    assert run(journal(*SHUTDOWN, START[6], SHUTDOWN[3]))[0] is ExitCode.FAILED
+    assert run(journal(*SHUTDOWN, START[6], SHUTDOWN[4]))[0] is ExitCode.FAILED
 
 
 def test_an_unrecognised_file_beside_a_healthy_one_is_unverified(run):

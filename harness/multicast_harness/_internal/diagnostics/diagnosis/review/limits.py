@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Iterator
+from dataclasses import replace
 
 from multicast_harness._internal.diagnostics.diagnosis.cluster_location import addresses_with_guessed_vlan
 from multicast_harness._internal.diagnostics.diagnosis.cluster_ports import ClusterPorts
@@ -66,10 +67,10 @@ def guess_gaps(case: FactIndex) -> Iterator[Gap]:
     restricted = {
         fact.where
         for fact in case.all(PortProblem)
-        if fact.restriction in _FILTERS and not fact.is_ample_limit
+        if not fact.is_ample_limit and fact.restriction in _FILTERS
     }
     for switch, table in cabling.switches.items():
         nodes = join_names(cabling.located_by_description(switch))
         if nodes and (switch in restricted or not case.is_healthy):
             reason = f"the ports of {nodes} were identified by their descriptions; add LLDP output to confirm"
-            yield Gap(kind=GapKind.GUESS, reason=reason, at=table.place(0))
+            yield Gap(kind=GapKind.GUESS, reason=reason, at=table.at and replace(table.at, line=0))
