@@ -16,6 +16,9 @@ interface GigabitEthernet1/0/2
 interface Vlan10
  ip address 10.0.10.2 255.255.255.0
 ip route 0.0.0.0 0.0.0.0 10.0.10.1
+ip route 172.20.0.0 255.255.0.0 10.0.10.5
+ip dhcp snooping
+ip arp inspection vlan 10
 ip nat inside source list NAT interface Vlan10 overload
 ip access-list extended NAT
  10 deny ip any 172.16.0.0 0.0.255.255
@@ -30,6 +33,9 @@ network:
     eno1:
       addresses: [10.0.10.11/24]
       optional: true
+      routes:
+        - to: 172.20.0.0/16
+          via: 10.0.10.5
       nameservers:
         addresses: [10.0.53.53]
 """
@@ -38,7 +44,7 @@ network:
 def test_ignored_change_is_listed_in_a_note(check_switches):
     report = check_switches(SWITCH, SWITCH.replace("input ssh", "input none"))
     assert report.status == "passed"
-    assert [note.count(":19") for note in report.result.notes] == [1]
+    assert [note.count(":22") for note in report.result.notes] == [1]
 
 
 @pytest.mark.parametrize("statement", ["mtu 1400", "switchport port-security", "shutdown"])
@@ -56,10 +62,14 @@ def test_change_of_a_port_that_is_described_as_spare_lists_the_guess(check_switc
         ("ip route 0", " standby 7 ip 10.0.10.1\nip route 0", "unverified"),
         ("ip route 0", " standby 7 ip 10.0.10.254\nip route 0", "passed"),
         ("ip route 0", " ip address 10.0.10.1 255.255.255.0 secondary\nip route 0", "unverified"),
+        ("ip route 0", "interface Vlan30\n ip address 172.20.5.1 255.255.255.0\nip route 0", "unverified"),
+        ("ip route 0", "interface Vlan30\n ip address 172.21.5.1 255.255.255.0\nip route 0", "passed"),
+        ("ip dhcp snooping\n", "", "unverified"),
+        ("ip dhcp snooping\nip arp inspection vlan 10\n", "", "passed"),
         (" 10 deny ip any 172.16.0.0 0.0.255.255\n", "", "unverified"),
     ],
 )
-def test_switch_change_is_compared_with_routes_and_nat(check_switches, before, after, status):
+def test_switch_change_is_compared_with_the_settings_that_remain(check_switches, before, after, status):
     assert check_switches(SWITCH, SWITCH.replace(before, after)).status == status
 
 
@@ -73,6 +83,19 @@ def test_switch_change_is_compared_with_routes_and_nat(check_switches, before, a
 )
 def test_netplan_value_must_have_the_required_type(check_hosts, before, after, status):
     assert check_hosts({"a.yaml": NETPLAN}, {"a.yaml": NETPLAN.replace(before, after)}).status == status
+
+
+@pytest.mark.parametrize(
+    ("parent", "address", "status"),
+    [
+        ("eno1", "172.21.5.1", "passed"),
+        ("eno1", "172.20.5.1", "unverified"),
+        ("eno2", "172.21.5.1", "unverified"),
+    ],
+)
+def test_new_vlan_needs_a_defined_parent_and_an_unrouted_subnet(check_hosts, parent, address, status):
+    vlan = f"  vlans:\n    vlan5:\n      id: 5\n      link: {parent}\n      addresses: [{address}/24]\n"
+    assert check_hosts({"a.yaml": NETPLAN}, {"a.yaml": NETPLAN + vlan}).status == status
 
 
 def test_larger_subnet_is_listed_as_an_assumption(check_hosts):

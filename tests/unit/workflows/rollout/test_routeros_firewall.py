@@ -15,6 +15,8 @@ ROUTER = f"""\
 add name=lan
 /interface bridge port
 add bridge=lan interface=ether2
+/interface wireguard
+add listen-port=550 name=wg0
 /ip address
 add address=10.1.0.1/24 interface=lan
 add address=203.0.113.2/30 interface=ether1
@@ -58,10 +60,17 @@ def test_filter_rules_are_compared_by_their_effect(check_switches, before, after
         (MASQUERADE.replace("ether1", "ether5"), "passed"),
         (FORWARDING.replace("443", "400-500").replace("0.5", "0.6"), "unverified"),
         (FORWARDING.replace("443", "500-600").replace("0.5", "0.6"), "passed"),
+        (FORWARDING.replace("443", "500-600").replace("tcp", "udp"), "unverified"),
     ],
 )
 def test_new_nat_rule_must_not_take_packets_from_a_later_rule(check_switches, rule, status):
     assert check_switches(ROUTER, ROUTER.replace(MASQUERADE, rule + MASQUERADE)).status == status
+
+
+@pytest.mark.parametrize(("parent", "status"), [("ether2", "unverified"), ("lan", "passed")])
+def test_new_vlan_interface_must_not_be_on_a_bridge_port(check_switches, parent, status):
+    command = f"/interface vlan add interface={parent} name=v5 vlan-id=5\n"
+    assert check_switches(ROUTER, ROUTER + command).status == status
 
 
 @pytest.mark.parametrize(("port", "status"), [("ether1", "unverified"), ("ether6", "passed")])

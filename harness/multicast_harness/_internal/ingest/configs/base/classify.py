@@ -23,7 +23,10 @@ from multicast_harness._internal.ingest.configs.base.line_rules import (
 from multicast_harness._internal.ingest.configs.base.setting_effects import RULES
 from multicast_harness._internal.ingest.configs.base.setting_effects.common import GATEWAY_GROUP
 from multicast_harness._internal.ingest.configs.base.setting_effects.exceptions import DESCRIPTIONS
-from multicast_harness._internal.ingest.configs.base.setting_effects.filters import PORT_AUTHENTICATION
+from multicast_harness._internal.ingest.configs.base.setting_effects.filters import (
+    PORT_AUTHENTICATION,
+    SOURCE_VALIDATION,
+)
 from multicast_harness._internal.ingest.configs.base.setting_effects.management import MANAGEMENT_BLOCK
 from multicast_harness._internal.ingest.outputs.base.text import Line
 
@@ -41,6 +44,7 @@ _NAT_LIST = re.compile(r"(?:ip nat .*\b(?:access-)?list|nat outbound(?: name)?) 
 _VIRTUAL_ADDRESS = re.compile(
     rf"(?:{GATEWAY_GROUP}|active-gateway|virtual-router) (?:ip|ipv4|address|virtual-address) ([\d.]+)"
 )
+_DHCP_SNOOPING = re.compile(r"(?:ip )?dhcp(?:v4)?[ -]snooping")
 _SEVERITY = list(Impact)
 
 
@@ -120,6 +124,11 @@ def defined_names(clause: Clause) -> tuple[str, ...]:
     if match is None or (clause.context and _GLOBAL.match(clause.text)):
         return ()
     return tuple(name.lower() for name in (match["name"], match["alias"]) if name)
+
+
+def dependent_rule(clause: Clause) -> Rule | None:
+    """Return the rule for the statements that drop traffic without this statement, if there are any."""
+    return SOURCE_VALIDATION if _DHCP_SNOOPING.match(_NEGATION.sub("", clause.text)) else None
 
 
 def nat_list(clause: Clause) -> str | None:

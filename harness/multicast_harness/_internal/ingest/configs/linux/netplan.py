@@ -59,8 +59,15 @@ _VXLAN = {"local": "local", "remote": "remote", "link": "over"}
 
 def read(host: Host, lines: Sequence[Line]) -> None:
     """Parse all netplan files in the input."""
+    references = []
     for file in _files(lines):
-        _Reader(host, file).read()
+        reader = _Reader(host, file)
+        reader.read()
+        references += reader.references
+    for line, name in references:
+        if not host.link(name).is_declared:
+            note = f"netplan rejects the configuration unless another file defines {name}"
+            host.decide(line, LineStatus.NOT_UNDERSTOOD, name, note=note)
 
 
 def _files(lines: Sequence[Line]) -> Iterator[list[Line]]:
@@ -85,6 +92,8 @@ class _Reader:
         self._host = host
         self._ledger = host.ledger
         self._lines = lines
+        self.references: list[tuple[Line, str]] = []
+        """The parents of the VLAN interfaces, each with the line that names it."""
 
     def read(self) -> None:
         text = "\n".join("" if line.text.startswith(("---", "...")) else line.text for line in self._lines)
@@ -203,6 +212,7 @@ class _Reader:
                 link.vlan = number
             case "link" if link.kind is Kind.VLAN:
                 link.over = text
+                self.references.append((self._lines[node.where.line - 1], text))
             case _:
                 return _other_setting(self._host, link, key, texts)
         return LineStatus.USED

@@ -6,6 +6,8 @@ interfaces and lists, becomes an unknown match.
 
 from __future__ import annotations
 
+from dataclasses import replace
+
 from multicast_harness._internal.ingest.configs.switches import routeros_tables
 from multicast_harness._internal.net.protocols.firewall.conditions import (
     Condition,
@@ -97,10 +99,17 @@ def parse_filter_menu(export: routeros_tables.Tables, menu: str) -> Tables:
 
 
 def parse_nat_menu(export: routeros_tables.Tables, menu: str) -> dict[str, list[FirewallRule]]:
-    """Return the rules of each chain of one of the ``NAT_MENUS``. A rule of unknown position comes first."""
+    """Return the rules of each chain of one of the ``NAT_MENUS``.
+
+    A rule of unknown position comes first. The device's own VPN endpoints receive the packets that no rule
+    translates, so they appear as accept rules at the end.
+    """
     chains: dict[str, list[FirewallRule]] = {}
     for row in sorted(export.of(menu), key=lambda row: not row.get("place-before")):
         chains.setdefault(row.get("chain"), []).append(_parse_rule(row, NAT_MENUS[menu]))
+    for row in export.of("interface wireguard"):
+        endpoint = replace(row, values={"protocol": "udp", "dst-port": row.get("listen-port")})
+        chains.setdefault("dstnat", []).append(_parse_rule(endpoint, NAT_MENUS[menu]))
     return chains
 
 

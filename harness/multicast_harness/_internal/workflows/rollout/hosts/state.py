@@ -29,9 +29,15 @@ from multicast_harness._internal.workflows.rollout.hosts.card_names import (
     orphaned_cards,
     renamed_cards,
 )
+from multicast_harness._internal.workflows.rollout.hosts.routes import (
+    DEFAULT,
+    allows_remote_gateway,
+    count_separated_routes,
+    route_terms,
+    routed_prefixes,
+)
 
 _DYNAMIC = {"dhcp": "the DHCP address", "dhcp6": "the automatic IPv6 address"}
-_DEFAULT = "default"
 _DIVERTED = "is assumed to have no guests, because a new VLAN interface on its uplink takes these frames"
 _MIN_WILDCARD_VLANS = 3000
 _ENABLES_IPV6 = re.compile(
@@ -45,13 +51,6 @@ _STAYS_DOWN = re.compile(
 )
 _NO_ARP = re.compile(r"ARP ?= ?(?:no|false|off|0)$|(?:post-|pre-)?up ip link set .* arp off$", re.IGNORECASE)
 _STARTS = re.compile(r"\s*(?:auto|allow-\S+)\s")
-_KEYFILE_GATEWAY = re.compile(r"address\w*=[^,]+,(?P<gateway>[\da-f.:]+)")
-_ON_LINK = re.compile(r"on-?link|pointopoint|peer|scope:? link", re.IGNORECASE)
-"""Matches the settings with which a gateway can be outside the subnets of a host."""
-_DEFAULT_ROUTE = re.compile(r"gateway\d?[ :=]|\bdefault\b|(?:0\.0\.0\.0|::)/0|DEFAULTGW", re.IGNORECASE)
-_SEPARATES_ROUTE = re.compile(r"(?:metric|table|vrf)[ :=]+(?!0\b)\w", re.IGNORECASE)
-_NO_DEFAULT_ROUTE = re.compile(r"DEFROUTE=\W?no|never-default=true")
-_ROUTE_ADDRESS = re.compile(r"(?!0\.0\.0\.0)\b\d+(?:\.\d+){3}(?:/\d+)?|\b[\da-f]{1,4}:[\da-f]*:[\da-f:/]*")
 _SWITCH_INDEPENDENT = frozenset({None, "active-backup", "balance-tlb", "balance-alb", "balance-slb"})
 """The bonding modes that work on ordinary switch ports. None stands for a port without a bond."""
 
@@ -334,9 +333,9 @@ class HostComparison:
                 yield Severity.ASSUMED, f"gets MTU {now[0]}, which its neighbours are assumed to support"
 
     def _compare_routes(self) -> Iterator[Difference]:
-        before, after = _route_terms(self._old), _route_terms(self._new)
+        before, after = route_terms(self._old), route_terms(self._new)
         uses_dhcp = any(address == "dhcp" for _, address in self._new_addresses)
-        if before[_DEFAULT] and not (after[_DEFAULT] or uses_dhcp):
+        if before[DEFAULT] and not (after[DEFAULT] or uses_dhcp):
             yield Difference(Severity.LOSS, "", "routes", f"{self._site.host} loses its default route")
         elif not uses_dhcp and (gateway := self._unreachable_gateway(before - after, after - before)):
             reason = f"the gateway {gateway} of {self._site.host} is not in any of its subnets"
@@ -344,22 +343,19 @@ class HostComparison:
         elif lost := sorted(before - after):
             reason = f"a route is removed or changed ({', '.join(lost)}), so other subnets may be unreachable"
             yield Difference(Severity.UNVERIFIED, "", "routes", reason)
-        elif 0 < before[_DEFAULT] < after[_DEFAULT] and self._may_compete(before, after - before):
+        elif 0 < before[DEFAULT] < after[DEFAULT] and self._may_compete(before, after - before):
             reason = f"{self._site.host} gets a second default route, which may replace the working one"
             yield Difference(Severity.UNVERIFIED, "", "routes", reason)
 
     def _may_compete(self, existing: Counter[str], added: Counter[str]) -> bool:
         """Return whether new routes are in the address family of old ones, without a metric or table."""
-        old, new = (
-            sum(_SEPARATES_ROUTE.search(line.text) is not None for line in side.ledger.lines)
-            for side in (self._old, self._new)
-        )
+        old, new = count_separated_routes(self._old), count_separated_routes(self._new)
         return new <= old and not _families(existing).isdisjoint(_families(added))
 
     def _unreachable_gateway(self, removed: Counter[str], added: Counter[str]) -> str:
         """Return a new gateway outside the host's subnets that replaces one inside them, or else ""."""
         subnets = [found.network for _, text in self._new_addresses if (found := _parse(text)) is not None]
-        if any(_ON_LINK.search(line.text) for line in self._new.ledger.lines):
+        if allows_remote_gateway(self._new):
             return ""
         is_reachable = {}
         for term in (*removed, *added):
@@ -395,9 +391,10 @@ class HostComparison:
                     yield Difference(Severity.UNVERIFIED, name, key, effect.risk)
 
     def _find_conflicts(self) -> Iterator[Difference]:
-        """Yield the new addresses that another device has, or whose subnet is also on another interface."""
+        """Yield the new addresses that another device has, or whose subnet is already reachable."""
         current = {address for _, address in self._old_addresses}
-        taken = {*self._site.taken, *_route_terms(self._new)} - set(map(_ip, current))
+        taken = {*self._site.taken, *route_terms(self._new)} - set(map(_ip, current))
+        routed = [found.network for found in map(_parse, routed_prefixes(self._old)) if found is not None]
         existing = {(self.renamed.get(name, name), address) for name, address in self._old_addresses}
         for name, address in self._new_addresses:
             own = _parse(address)
@@ -407,6 +404,10 @@ class HostComparison:
                 yield Difference(
                     Severity.UNVERIFIED, name, address, f"another device has the address {own.ip}"
                 )
+            for route in routed if address not in current else ():
+                if own.ip in route and route.prefixlen <= own.network.prefixlen:
+                    reason = f"the subnet of {address} takes traffic from the route to {route}"
+                    yield Difference(Severity.UNVERIFIED, name, address, reason)
             for owner, text in self._new_addresses:
                 other = _parse(text)
                 if owner == name or other is None or not other.network.overlaps(own.network):
@@ -530,26 +531,6 @@ def _guest_interfaces(tracer: FrameTracer) -> Iterator[str]:
         )
         if is_for_guests and name not in tracer.down:
             yield name
-
-
-def _route_terms(configuration: Configuration) -> Counter[str]:
-    """Count the destinations and next hops of a host's routes, whatever the syntax of the routes."""
-    terms: Counter[str] = Counter()
-    for line in configuration.ledger.lines:
-        text = line.text.partition(" #")[0]
-        clause = next(iter(configuration.ledger.clauses(line)), None)
-        if clause is not None and clause.text.startswith(("Route.Gateway=", "Network.Gateway=")):
-            # systemd-networkd has the destination on another line.
-            destination = _DEFAULT if _DEFAULT_ROUTE.search(clause.context[-1]) else clause.context[-1]
-            terms[f"{destination} via {clause.text.partition('=')[2]}"] += 1
-            terms[_DEFAULT] += destination == _DEFAULT
-        elif _NO_DEFAULT_ROUTE.match(text):
-            terms[_DEFAULT] -= 1
-        elif match := _KEYFILE_GATEWAY.match(text):
-            terms.update((_DEFAULT, match["gateway"]))
-        elif configuration.ledger.change_impact(line) is Impact.ROUTING:
-            terms.update(_ROUTE_ADDRESS.findall(text) + [_DEFAULT] * bool(_DEFAULT_ROUTE.search(text)))
-    return +terms
 
 
 def _families(terms: Counter[str]) -> set[int]:

@@ -31,7 +31,7 @@ from multicast_harness._internal.workflows.rollout.switches.routed_interfaces im
     routed_findings,
 )
 from multicast_harness._internal.workflows.rollout.switches.routeros_filters import routeros_firewall_findings
-from multicast_harness._internal.workflows.rollout.switches.routes import StaticRoutes, underlay_networks
+from multicast_harness._internal.workflows.rollout.switches.routes import underlay_networks
 from multicast_harness._internal.workflows.rollout.switches.spanning_tree import WHOLE_SWITCH, silent_scopes
 from multicast_harness._internal.workflows.rollout.switches.unstored_settings import UnstoredSettings
 
@@ -83,8 +83,7 @@ class SwitchComparison:
                 continue
             if switch.old != switch.new or any(change.setting.is_stored for change in switch.pair.changes):
                 yield from port_findings(switch, has_workload=has_workload)
-                taken = self._addresses - Counter(switch.new_addresses.keys())
-                yield from routed_findings(switch, {*taken, *StaticRoutes(switch.pair.new).gateways})
+                yield from routed_findings(switch, self._addresses - Counter(switch.new_addresses.keys()))
                 yield from multicast_findings(switch)
                 yield from _platform(switch)
                 yield from self._propagated_deletions(switch)

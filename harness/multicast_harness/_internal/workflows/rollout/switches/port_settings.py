@@ -53,6 +53,7 @@ def port_findings(switch: SwitchChange, *, has_workload: bool) -> Iterator[Findi
                 yield from _options(switch, before, after)
                 yield from _loop(switch, before, after)
     yield from _vlans(switch)
+    yield from _diverted_vlans(switch)
     if switch.old.mlag_domain not in {"", switch.new.mlag_domain}:
         changes = switch.lines_setting([switch.old], [switch.new], ("mlag_domain",))
         yield from switch.unverified(changes, "the MLAG domain changes")
@@ -233,6 +234,16 @@ def _options(switch: SwitchChange, before: Port, after: Port) -> Iterator[Findin
     if len(modes) > 1 and not modes <= {*KNOWN_MODES, "general", "hybrid"}:
         reason = f"the port mode of {name} is not modelled"
         yield from switch.unverified(_lines(switch, before, after, "mode"), reason)
+
+
+def _diverted_vlans(switch: SwitchChange) -> Iterator[Finding]:
+    """Report the new VLAN interfaces on bridge ports, which receive the tagged frames before the bridge."""
+    bridged = {name for bridge in switch.old.bridges.values() for name in bridge.ports}
+    existing = {(found.over, found.vlan) for found in switch.old.vlan_ifs.values()}
+    for found in switch.new.vlan_ifs.values():
+        if found.over in bridged and (found.over, found.vlan) not in existing:
+            reason = f"{found.name} may take the frames of VLAN {found.vlan} from the bridge of {found.over}"
+            yield from switch.unverified(switch.lines_about(found.name), reason)
 
 
 def _vlans(switch: SwitchChange) -> Iterator[Finding]:

@@ -9,7 +9,7 @@ from __future__ import annotations
 import re
 from collections.abc import Collection, Iterator
 from contextlib import suppress
-from ipaddress import IPv4Interface, IPv6Interface, ip_interface
+from ipaddress import IPv4Interface, IPv4Network, IPv6Interface, ip_interface
 
 from multicast_harness._internal.site.devices import STANDARD_MTU, Device, InterfaceKind, RoutedInterface
 from multicast_harness._internal.site.names import is_management_port
@@ -26,7 +26,11 @@ from multicast_harness._internal.workflows.rollout.switches.loss_findings import
 from multicast_harness._internal.workflows.rollout.switches.port_settings import (
     lost_enabling,
 )
-from multicast_harness._internal.workflows.rollout.switches.routes import names_tunnel_source, tunnel_sources
+from multicast_harness._internal.workflows.rollout.switches.routes import (
+    StaticRoutes,
+    names_tunnel_source,
+    tunnel_sources,
+)
 
 _UNATTACHED = re.compile(r"(?:irb|vlan)\.\d")
 """Matches the name of a Junos VLAN interface, which carries no traffic unless a VLAN refers to it."""
@@ -46,17 +50,30 @@ def routed_findings(switch: SwitchChange, other_addresses: Collection[str]) -> I
             yield from _settings(switch, before, after)
         elif switched_vlan(switch.old, before) is None and not (after and _UNATTACHED.match(before.name)):
             yield from _removal(switch, address, before)
+    routes = StaticRoutes(switch.pair.old)
     for address, after in new.items():
         is_new = address not in old or _prefixes(old[address]) != _prefixes(after)
-        is_taken = address not in old and address in other_addresses
+        is_taken = address not in old and (address in other_addresses or address in routes.gateways)
         overlaps = is_new and any(_overlaps(after, other) for other in new.values())
         changes = switch.lines_setting([], [after], ("address",)) or switch.lines_about(after.subject)
         if overlaps or (is_taken and not is_shared_address(after)):
             reason = f"the address of {after.name} conflicts with an address or subnet in use"
             yield from switch.unverified(changes, reason)
+        elif is_new and (route := _diverted_route(routes, after)):
+            reason = f"the subnet of {after.name} takes traffic from the route to {route}"
+            yield from switch.unverified(changes, reason)
         elif is_taken and after.address[:1].isdigit():
             reason = f"another device has the address of {after.name}, and is assumed to share it on purpose"
             yield switch.unverified(changes, reason)[0].out_of_scope()
+
+
+def _diverted_route(routes: StaticRoutes, interface: RoutedInterface) -> IPv4Network | None:
+    """Return a routed prefix that covers a subnet of an interface, except for the default route."""
+    for (_, prefix), hops in routes.next_hops.items():
+        for own in _prefixes(interface) if hops else ():
+            if own.ip in prefix and 0 < prefix.prefixlen <= own.network.prefixlen:
+                return prefix
+    return None
 
 
 def is_shared_address(interface: RoutedInterface) -> bool:

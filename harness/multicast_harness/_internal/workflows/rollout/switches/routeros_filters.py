@@ -107,7 +107,9 @@ def _competing_translations(switch: SwitchChange, menu: str, changes: Sequence[C
                 other.unknown_action != rule.unknown_action and matcher.sets.intersection(packets, matched)
                 for other, matched in later
             ):
-                yield added[rule.line].unverified("this NAT rule may take the traffic of another rule")
+                yield added[rule.line].unverified(
+                    "this NAT rule may take the traffic of another rule or a VPN"
+                )
 
 
 def _compare_filters(switch: SwitchChange, menu: str, changes: Sequence[Change]) -> Iterator[Finding]:

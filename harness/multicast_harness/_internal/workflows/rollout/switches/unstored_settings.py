@@ -10,6 +10,7 @@ from ipaddress import IPv4Network
 from multicast_harness._internal.assumptions import AssumptionTopic
 from multicast_harness._internal.ingest.configs.base.classify import (
     defined_names,
+    dependent_rule,
     is_negated,
     nat_list,
     rule_for,
@@ -217,7 +218,8 @@ class UnstoredSettings:
         if is_other_variant or (effect is Effect.ENABLES and self._is_extended(change)):
             return False
         if not _is_turned_on(change):
-            return effect in _HARMFUL_IF_REMOVED or (effect is Effect.LIMITS and self._remains(change, rule))
+            is_stricter = effect is Effect.LIMITS and self._remains(change, rule)
+            return effect in _HARMFUL_IF_REMOVED or is_stricter or self._is_needed(change)
         if effect in {Effect.MARKS_EDGE, Effect.BLOCKS_BPDUS, Effect.STOPS_NEGOTIATION}:
             return self._may_block_switch(change, effect)
         names = defined_names(change.setting.clause)
@@ -263,6 +265,11 @@ class UnstoredSettings:
             old, new = (routes.next_hops.get(destination) for routes in self._routes)
             return new is None or not (old or set()) <= new
         return not self._is_extended(change)
+
+    def _is_needed(self, change: Change) -> bool:
+        """Return whether another feature that remains in the configuration depends on a statement."""
+        dependent = dependent_rule(change.setting.clause)
+        return dependent is not None and any(rule is dependent for rule, _ in self._new_statements)
 
     def _remains(self, change: Change, rule: Rule) -> bool:
         """Return whether other statements of a feature remain on the same ports."""

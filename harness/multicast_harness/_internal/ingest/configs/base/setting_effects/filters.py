@@ -16,6 +16,13 @@ _ACL_ENTRY = r"(?:access-list \S+ |(?:seq(?:uence)? |rule )?\d+ |rule )?"
 _STORM_CONTROL = "storm control for broadcast and unicast is not modelled"
 _CONTROL = AssumptionTopic.MULTICAST_CONTROL
 
+SOURCE_VALIDATION = unmodelled(
+    Effect.RESTRICTS,
+    "source address validation",
+    r"ip (?:arp inspection vlan|verify source|source check)|arp[- ](?:protect|detection|inspection)",
+    rf"ip source-lockdown|{JUNOS_ANY}(?:arp-inspection|ip-source-guard)",
+)
+"""These features accept only the addresses that DHCP snooping has learned."""
 PORT_AUTHENTICATION = unmodelled(
     Effect.LIMITS,
     "port authentication",
@@ -92,12 +99,7 @@ FILTERS = (
         r"(?:(?:mls )?qos|\S*tx-queue|class-of-service) (?:\S+ )*(?:\S*policer?|shap\S+|rate-limit)",
         r"/queue \S+ (?:max-limit|\S+-rate)",
     ),
-    unmodelled(
-        Effect.RESTRICTS,
-        "source address validation",
-        r"ip (?:arp inspection vlan|verify source|source check)|arp[- ](?:protect|detection|inspection)",
-        rf"ip source-lockdown|{JUNOS_ANY}(?:arp-inspection|ip-source-guard)",
-    ),
+    SOURCE_VALIDATION,
     unmodelled(
         Effect.INTERRUPTS,
         "VLAN translation",

@@ -1,0 +1,55 @@
+"""Extract the routes of a host from its configuration, whatever the format."""
+
+from __future__ import annotations
+
+import re
+from collections import Counter
+
+from multicast_harness._internal.ingest.configs.base.line_rules import Impact
+from multicast_harness._internal.ingest.configs.read import Configuration
+
+DEFAULT = "default"
+"""The term that counts the default routes."""
+_KEYFILE_GATEWAY = re.compile(r"address\w*=[^,]+,(?P<gateway>[\da-f.:]+)")
+_ON_LINK = re.compile(r"on-?link|pointopoint|peer|scope:? link", re.IGNORECASE)
+"""Matches the settings with which a gateway can be outside the subnets of a host."""
+_DEFAULT_ROUTE = re.compile(r"gateway\d?[ :=]|\bdefault\b|(?:0\.0\.0\.0|::)/0|DEFAULTGW", re.IGNORECASE)
+_SEPARATES_ROUTE = re.compile(r"(?:metric|table|vrf)[ :=]+(?!0\b)\w", re.IGNORECASE)
+_NO_DEFAULT_ROUTE = re.compile(r"DEFROUTE=\W?no|never-default=true")
+_ROUTE_ADDRESS = re.compile(r"(?!0\.0\.0\.0)\b\d+(?:\.\d+){3}(?:/\d+)?|\b[\da-f]{1,4}:[\da-f]*:[\da-f:/]*")
+
+
+def route_terms(configuration: Configuration) -> Counter[str]:
+    """Count the destinations and next hops of a host's routes, whatever the syntax of the routes."""
+    terms: Counter[str] = Counter()
+    for line in configuration.ledger.lines:
+        text = line.text.partition(" #")[0]
+        clause = next(iter(configuration.ledger.clauses(line)), None)
+        if clause is not None and clause.text.startswith(("Route.Gateway=", "Network.Gateway=")):
+            # systemd-networkd has the destination on another line.
+            destination = DEFAULT if _DEFAULT_ROUTE.search(clause.context[-1]) else clause.context[-1]
+            terms[f"{destination} via {clause.text.partition('=')[2]}"] += 1
+            terms[DEFAULT] += destination == DEFAULT
+        elif _NO_DEFAULT_ROUTE.match(text):
+            terms[DEFAULT] -= 1
+        elif match := _KEYFILE_GATEWAY.match(text):
+            terms.update((DEFAULT, match["gateway"]))
+        elif configuration.ledger.change_impact(line) is Impact.ROUTING:
+            terms.update(_ROUTE_ADDRESS.findall(text) + [DEFAULT] * bool(_DEFAULT_ROUTE.search(text)))
+    return +terms
+
+
+def routed_prefixes(configuration: Configuration) -> list[str]:
+    """Return the destinations of a host's routes, except for the default routes."""
+    addresses = _ROUTE_ADDRESS.findall(" ".join(route_terms(configuration)))
+    return [address for address in addresses if "/" in address]
+
+
+def count_separated_routes(configuration: Configuration) -> int:
+    """Count the lines that give a route a metric, a table or a VRF."""
+    return sum(_SEPARATES_ROUTE.search(line.text) is not None for line in configuration.ledger.lines)
+
+
+def allows_remote_gateway(configuration: Configuration) -> bool:
+    """Return whether a host can use a gateway outside its subnets."""
+    return any(_ON_LINK.search(line.text) for line in configuration.ledger.lines)
