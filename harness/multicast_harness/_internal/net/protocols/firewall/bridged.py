@@ -208,7 +208,7 @@ class Flattener:
         sample = PacketState(Direction.IN, packet, ())
         sample.values[Field.IN_INTERFACE] = "" if base.hook == "postrouting" else self._path.bridge
         sample.values[Field.OUT_INTERFACE] = "" if base.hook == "prerouting" else self._path.bridge
-        sample.enter(precedes_conntrack=base.precedes_conntrack)
+        sample.enter(base)
         return sample
 
 

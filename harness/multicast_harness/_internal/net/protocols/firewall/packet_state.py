@@ -7,6 +7,7 @@ from copy import copy
 from dataclasses import dataclass, field
 from functools import cached_property
 from ipaddress import ip_network
+from typing import Protocol
 
 from multicast_harness._internal.net.protocols.firewall.conditions import (
     AnyOf,
@@ -36,6 +37,14 @@ _TRANSPORT_FIELDS = (
     Field.MESSAGE_TYPE,
     Field.MESSAGE_CODE,
 )
+
+
+class BaseChain(Protocol):
+    """The position of a chain that is attached to a hook."""
+
+    @property
+    def precedes_conntrack(self) -> bool:
+        """Whether the chain runs before connection tracking."""
 
 
 def _tcp_flags(packet: Packet) -> int:
@@ -101,9 +110,9 @@ class PacketState:
         self.tracked, self.uncertain = piece.tracked, piece.uncertain
         self.values[Field.MARK] = piece.values[Field.MARK]
 
-    def enter(self, *, precedes_conntrack: bool) -> None:
+    def enter(self, base: BaseChain) -> None:
         """Update the conntrack fields on entering a base chain."""
-        state = State.INVALID if precedes_conntrack else self._packet.tracked_state
+        state = State.INVALID if base.precedes_conntrack else self._packet.tracked_state
         self.values[Field.STATE] = state.value if self.tracked else State.UNTRACKED.value
         known = self.tracked and state is not State.INVALID and state is not State.UNTRACKED
         self.values[Field.TRANSLATED] = "" if known else None

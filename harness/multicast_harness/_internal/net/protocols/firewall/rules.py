@@ -362,7 +362,7 @@ class PacketWalk:
         """Evaluate a base chain, and update the packet's state. Raises TooManyRulesError."""
         self._state = state
         self._result = result = ChainResult(family=table[0], table=table[1], chain=chain)
-        state.enter(precedes_conntrack=chain.precedes_conntrack)
+        state.enter(chain)
         if self._walk(chain, chains, sure=True):
             if chain.accepts:
                 result.accept = result.accept or chain.policy
