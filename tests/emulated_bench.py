@@ -2,11 +2,13 @@
 
 from __future__ import annotations
 
+import heapq
 import math
 from collections.abc import Callable, Iterable, Iterator, Mapping
 from contextlib import ExitStack, contextmanager
 from dataclasses import dataclass, field, replace
 from ipaddress import IPv4Address, ip_address
+from itertools import count
 from random import Random
 from unittest import mock
 
@@ -105,6 +107,55 @@ def coarse_clock(tick_of: Callable[[float], float]) -> Iterator[None]:
         yield
 
 
+Ingress = Callable[[str, bytes, float], float | None]
+"""Returns the delay of a frame that enters a port at a time, or None if the switch drops the frame."""
+
+
+def is_message(frame: bytes) -> bool:
+    """Return whether a frame of a calibration is for the switch's processor, rather than a probe."""
+    return frame[_DATAGRAM_FIELDS[Dialect.of_frame(frame)][0]] != _UDP
+
+
+def slow(delay_s: float) -> Ingress:
+    """Delay each message."""
+    return lambda _port, frame, _now: delay_s if is_message(frame) else 0.0
+
+
+def batched(period_s: float) -> Ingress:
+    """Process the waiting messages periodically."""
+    return lambda _port, frame, now: -now % period_s if is_message(frame) else 0.0
+
+
+def queued(rate_per_s: float) -> Ingress:
+    """Process the messages of all ports one after another."""
+    busy_until_s = 0.0
+
+    def ingress(_port: str, frame: bytes, now: float) -> float:
+        nonlocal busy_until_s
+        if not is_message(frame):
+            return 0.0
+        busy_until_s = max(busy_until_s, now) + 1 / rate_per_s
+        return busy_until_s - now
+
+    return ingress
+
+
+def policed(rate_per_s: float, burst: int, *, shared: bool = False, probes: bool = False) -> Ingress:
+    """Drop the messages, and optionally the probes, above a rate per port or for the whole switch."""
+    buckets: dict[str, tuple[float, float]] = {}
+
+    def ingress(port: str, frame: bytes, now: float) -> float | None:
+        if not probes and not is_message(frame):
+            return 0.0
+        key = "" if shared else port
+        tokens, counted_s = buckets.get(key, (burst, now))
+        tokens = min(burst, tokens + (now - counted_s) * rate_per_s)
+        buckets[key] = tokens - (tokens >= 1), now
+        return 0.0 if tokens >= 1 else None
+
+    return ingress
+
+
 @dataclass(kw_only=True)
 class Conditions:
     """The cabling of a simulated calibration, and its faults."""
@@ -121,13 +172,16 @@ class Conditions:
         default_factory=list
     )
     """The methods to call on the switch, in the order of their times."""
+    ingress: Ingress = lambda _port, _frame, _now: 0.0
+    trailer: bytes = b""
+    """The bytes that the test host's adapters append to each received frame."""
     external_querier: bool = False
     uptime_s: float = 1000.0
     max_timer_s: float = MAX_TIMER_S
     interrupt_s: float = math.inf
 
 
-def calibrate(switch: EmulatedSwitch, conditions: Conditions) -> Procedure:  # noqa: C901, PLR0912  event loop
+def calibrate(switch: EmulatedSwitch, conditions: Conditions) -> Procedure:  # noqa: C901, PLR0912
     """Run a calibration, which starts at the time 1 s, and return it."""
     rng = Random(conditions.seed)
     macs = {port: bytes([2, 0, 0, 0, 1, number]) for number, port in enumerate(PORTS[: conditions.ports])}
@@ -138,6 +192,8 @@ def calibrate(switch: EmulatedSwitch, conditions: Conditions) -> Procedure:  # n
     router = Querier(QuerierConfig(address=IPv4Address("10.77.0.9"), mac=bytes([2] * 6)), ports=(UPLINK,))
     switch.call(lambda machine: machine.start(now))
     routed = router.start(now) if conditions.external_querier else []
+    delayed: list[tuple[float, int, Send]] = []
+    order = count()
 
     def passes(port: str) -> bool:
         return port in macs and rng.random() >= conditions.loss and not conditions.blocked(port, now)
@@ -152,11 +208,15 @@ def calibrate(switch: EmulatedSwitch, conditions: Conditions) -> Procedure:  # n
                 if send.port == UPLINK:
                     routed += router.receive(UPLINK, send.frame, now)
                 elif now >= 1 and passes(send.port):
-                    bench.receive(send.port, send.frame, now)
+                    bench.receive(send.port, send.frame + conditions.trailer, now)
         router_s, event_s = router.next_deadline() or math.inf, events[0][0] if events else math.inf
-        now = max(now, min(resume_s, switch.deadline_s, router_s, event_s))
+        delayed_s = delayed[0][0] if delayed else math.inf
+        now = max(now, min(resume_s, switch.deadline_s, router_s, event_s, delayed_s))
         if switch.deadline_s <= now:
             switch.call(lambda machine: machine.tick(now))  # noqa: B023  called at once
+        elif delayed_s <= now:
+            send = heapq.heappop(delayed)[-1]
+            switch.receive(send.port, send.frame, now)
         elif router_s <= now:
             routed = router.tick(now)
         elif event_s <= now:
@@ -170,7 +230,10 @@ def calibrate(switch: EmulatedSwitch, conditions: Conditions) -> Procedure:  # n
             if conditions.lag_s:
                 resume_s += rng.expovariate(1 / conditions.lag_s)
             for send in bench.outbox:
-                if passes(send.port):
+                delay_s = conditions.ingress(send.port, send.frame, now) if passes(send.port) else None
+                if delay_s:
+                    heapq.heappush(delayed, (round(now + delay_s, 6), next(order), send))
+                elif delay_s is not None:
                     switch.receive(send.port, send.frame, now)
             bench.outbox.clear()
     return procedure

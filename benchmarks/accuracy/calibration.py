@@ -3,11 +3,13 @@
 python benchmarks/accuracy/calibration.py emulated [--first 0]
 python benchmarks/accuracy/calibration.py faults [--count 300] [--first 0]
 python benchmarks/accuracy/calibration.py clocks [--count 300] [--first 0]
+python benchmarks/accuracy/calibration.py limits [--count 300] [--first 0]
 python benchmarks/accuracy/calibration.py real [--count 30] [--first 0] [--kind ovs] [--loss 2] [--scale 0.2]
 
 ``emulated`` calibrates every built-in profile on a simulated clock: by default, with snooping, and with its
 querier. ``faults`` adds 2% frame loss and a random fault to a random profile. ``clocks`` gives a switch
 random timers that expire on a timer wheel or in sweeps, and makes the test host slow in half of the runs.
+``limits`` delays, batches, queues or polices the IGMP and MLD messages of a random profile.
 ``real`` runs the command against Linux bridges and Open vSwitches with random settings, all at once and in
 real time, which takes 20 minutes and needs root. Without loss, it also runs a scenario through a copy of each
 switch, and compares the run with predictions.
@@ -50,6 +52,13 @@ CLOCKS = {
     **{f"timer wheel at {hz} Hz": emulated_bench.timer_wheel(hz) for hz in (100, 250, 300, 1000)},
     **{f"sweep every {tick_s} s": lambda _, tick_s=tick_s: tick_s for tick_s in (1, 5, 10, 30, 60)},
 }
+LIMITS = {
+    "delay": lambda rng: emulated_bench.slow(rng.uniform(0.1, 5)),
+    "batches": lambda rng: emulated_bench.batched(rng.uniform(0.3, 3)),
+    "queue": lambda rng: emulated_bench.queued(rng.uniform(10, 100)),
+    "port policer": lambda rng: emulated_bench.policed(rng.uniform(3, 30), rng.randint(3, 30)),
+    "shared policer": lambda rng: emulated_bench.policed(rng.uniform(5, 30), rng.randint(5, 30), shared=True),
+}
 LAGS_S = (0.0, 0.0, 0.05, 0.3)
 TIMERS = {"membership_interval", "router_port_interval", "querier_defaults.other_querier_interval"}
 GENERIC = profiles.load("rfc-4541")
@@ -60,8 +69,9 @@ def score(name: str, findings: dict[str, Finding], values: dict, wanted: set[str
     """Count and print the wrong and the missed values of one calibration."""
     wrong = wrong_values(findings, values)
     measured = {setting for setting, finding in findings.items() if finding.measured}
-    if wrong or wanted - measured:
-        print(f"{name}: wrong {wrong}, missed {sorted(wanted - measured)}", flush=True)
+    lost = sorted(setting for setting, finding in findings.items() if finding.is_lost)
+    if wrong or wanted - measured or (wanted and lost):
+        print(f"{name}: wrong {wrong}, missed {sorted(wanted - measured)}, lost {lost}", flush=True)
     recovered = len(wanted & measured - set(wrong))
     return Counter(
         runs=1, observable=len(wanted), recovered=recovered, measured=len(measured), wrong=len(wrong)
@@ -156,6 +166,21 @@ def clocks(arguments: argparse.Namespace) -> bool:
     return not any(total["wrong"] for total in totals.values())
 
 
+def limits(arguments: argparse.Namespace) -> bool:
+    """Calibrate switches that process messages slowly or limit their rate."""
+    totals = {limit: Counter[str]() for limit in LIMITS}
+    for seed in range(arguments.first, arguments.first + arguments.count):
+        rng, limit = Random(seed), list(LIMITS)[seed % len(LIMITS)]
+        profile = replace(profiles.load(rng.choice(profiles.names())), **CONFIGURATIONS["snooping"])
+        switch = EmulatedSwitch(profile)
+        procedure = emulated_bench.calibrate(switch, Conditions(seed=seed, ingress=LIMITS[limit](rng)))
+        findings, values = infer(procedure.observations, GENERIC), true_values(profile, switch)
+        totals[limit] += score(f"seed {seed}, {profile.name}, {limit}", findings, values, observable(values))
+    for limit, total in totals.items():
+        print(f"{limit}: {dict(total)}")
+    return not any(total["wrong"] for total in totals.values())
+
+
 def calibrate_real(switch: RandomSwitch, loss: int, folder: Path) -> dict:
     """Build a switch, and run the command against it."""
     command = [sys.executable, "-m", "multicast_harness", "calibrate", *switch.interfaces, "--json"]
@@ -176,7 +201,9 @@ def findings_of(result: dict) -> dict[str, Finding]:
     findings = {}
     for setting, found in result["settings"].items():
         value = tuple(found["value"]) if isinstance(found["value"], list) else found["value"]
-        findings[setting] = Finding(setting=setting, value=value, measured=found["measured"])
+        findings[setting] = Finding(
+            setting=setting, value=value, measured=found["measured"], is_lost=found["lost"]
+        )
     return findings
 
 
@@ -243,7 +270,7 @@ def real(arguments: argparse.Namespace) -> bool:
 
 def main() -> int:
     """Run one part of the benchmark."""
-    parts = {part.__name__: part for part in (emulated, faults, clocks, real)}
+    parts = {part.__name__: part for part in (emulated, faults, clocks, limits, real)}
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawTextHelpFormatter)
     parser.add_argument("part", choices=parts)
     parser.add_argument("--count", type=int, help="the number of seeds")

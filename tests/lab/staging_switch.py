@@ -9,6 +9,7 @@ from collections.abc import Iterator, Sequence
 from contextlib import closing, contextmanager
 from dataclasses import dataclass
 
+from multicast_harness._internal.engine.netns.external.ports import open_ports
 from multicast_harness._internal.engine.netns.linux.namespaces import (
     create_namespace,
     inside,
@@ -76,3 +77,8 @@ def bench(ports: int = 3, bridge: str | None = "mcast_snooping 0") -> Iterator[B
     finally:
         os.close(made.host)
         os.close(made.switch)
+
+
+def unchecked_ports(names: Sequence[str]):
+    """Open interfaces of a bench without the pre-flight check."""
+    return open_ports(names, lambda _: None)

@@ -4,14 +4,14 @@ from random import Random
 
 import pytest
 from multicast_harness._internal.engine.netns.external.cabling_check import check_cabling
-from multicast_harness._internal.engine.netns.external.ports import open_ports
+from multicast_harness._internal.engine.netns.external.survey import Survey
 from multicast_harness._internal.engine.netns.linux.userns import has_capabilities
 from multicast_harness._internal.errors import ArgumentError
 from multicast_harness._internal.net.protocols.dialect import is_general_query
 from multicast_harness._internal.workflows.calibration.bench import Bench
 from multicast_harness._internal.workflows.calibration.driver import run_procedure
 from multicast_harness._internal.workflows.calibration.procedure import Procedure, Stage
-from staging_switch import bench
+from staging_switch import bench, unchecked_ports
 
 pytestmark = [
     pytest.mark.lab,
@@ -19,11 +19,15 @@ pytestmark = [
 ]
 
 
-def test_host_that_appears_while_listening_prevents_all_queries():
+def survey_of(ports):
+    return Survey(lambda _: False, [port.mac for port in ports.values()])
+
+
+def test_host_that_appears_while_listening_stops_the_run_at_once():
     broadcast = b"\xff" * 6 + bytes.fromhex("020000000099 88b5") + bytes(46)
     with (
         bench(ports=4, bridge="mcast_snooping 1"),
-        open_ports(["e1", "e2", "e3", "e4"], listen_s=0.1) as ports,
+        unchecked_ports(["e1", "e2", "e3", "e4"]) as ports,
     ):
         check_cabling([list(ports.values())], limit_s=30)
         other_host = ports.pop("e4")
@@ -34,12 +38,11 @@ def test_host_that_appears_while_listening_prevents_all_queries():
             other_host.send(broadcast)
 
         with pytest.raises(ArgumentError, match="other hosts: 02:00:00:00:00:99"):
-            run_procedure(procedure, ports, confirm=lambda _: False, on_progress=send_broadcast)
+            run_procedure(procedure, ports, survey=survey_of(ports), on_progress=send_broadcast)
         relayed = []
         while frames := list(other_host.frames()):
             relayed += frames
-    quiet = procedure.observations.quiet
-    assert (quiet.prunes, quiet.unregistered) == (False, {"e1", "e2", "e3"})
+    assert procedure.observations.quiet is None
     assert relayed
     assert not any(is_general_query(frame.data) for frame in relayed)
 
@@ -53,8 +56,8 @@ def test_host_that_appears_while_listening_prevents_all_queries():
     ],
 )
 def test_local_fault_stops_the_run_before_it_affects_an_observation(fault, problem):
-    with bench(bridge="mcast_snooping 1") as made, open_ports(["e1", "e2", "e3"], listen_s=0) as ports:
+    with bench(bridge="mcast_snooping 1") as made, unchecked_ports(["e1", "e2", "e3"]) as ports:
         procedure = Procedure(Bench({name: port.mac for name, port in ports.items()}, Random(0)), 1.0)
-        run_procedure(procedure, ports, confirm=lambda _: False, on_progress=lambda: fault(made, ports))
+        run_procedure(procedure, ports, survey=survey_of(ports), on_progress=lambda: fault(made, ports))
     assert procedure.observations.problems == [f"stopped while {Stage.LISTENING.value}: {problem}"]
     assert (procedure.is_finished, procedure.observations.quiet) == (False, None)

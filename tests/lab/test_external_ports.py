@@ -12,16 +12,18 @@ from ipaddress import IPv4Address
 import pytest
 from another_user import NOBODY
 from multicast_harness import open_lab
+from multicast_harness._internal.engine.netns.external import cabling_check, preflight
 from multicast_harness._internal.engine.netns.external import ports as module
 from multicast_harness._internal.engine.netns.external.cabling_check import CablingError, check_cabling
 from multicast_harness._internal.engine.netns.external.ports import Loss, open_ports, receive_frames
+from multicast_harness._internal.engine.netns.external.survey import Survey
 from multicast_harness._internal.engine.netns.linux.namespaces import inside
 from multicast_harness._internal.engine.netns.linux.userns import has_capabilities
 from multicast_harness._internal.errors import ArgumentError, HostError
 from multicast_harness._internal.net.sockets.packet import Tap
 from multicast_harness._internal.net.wire import ethernet, igmp
 from multicast_harness._internal.net.wire.membership import Query, Report
-from staging_switch import bench
+from staging_switch import bench, unchecked_ports
 
 pytestmark = [
     pytest.mark.lab,
@@ -53,7 +55,12 @@ def arrives_while_listening(monkeypatch, made, *frames):
         from_switch(made, "s1", *frames)
         return receive_frames(ports, duration_s)
 
-    monkeypatch.setattr(module, "receive_frames", receive)
+    monkeypatch.setattr(preflight, "receive_frames", receive)
+
+
+def checked_ports(names=NAMES, survey=None):
+    check = preflight.Preflight(vlans=[names], survey=survey or Survey(lambda _: False), listen_s=0.05)
+    return open_ports(names, check.check)
 
 
 def first_frame(port, source):
@@ -86,7 +93,7 @@ def host_state():
 def test_interface_that_may_be_in_use_is_rejected(commands, names, problem):
     with bench() as made:
         made.on_host(*commands)
-        with pytest.raises(ArgumentError, match=problem), open_ports(names, listen_s=0):
+        with pytest.raises(ArgumentError, match=problem), unchecked_ports(names):
             pass
 
 
@@ -95,23 +102,51 @@ def test_interface_that_is_locked_down_or_without_carrier_is_a_host_error():
         made.on_host("link set e2 down")
         made.on_switch("link set s3 down")
         made.wait_for_carrier("e3", running=False)
-        with open_ports(["e1"], listen_s=0):
+        with unchecked_ports(["e1"]):
             for name, problem in zip(NAMES, ("in use by another run", "is down", "no carrier"), strict=True):
-                with pytest.raises(HostError, match=problem), open_ports([name], listen_s=0):
+                with pytest.raises(HostError, match=problem), unchecked_ports([name]):
                     pass
 
 
 def test_other_host_stops_the_run_unless_confirmed(monkeypatch):
     with bench() as made:
         arrives_while_listening(monkeypatch, made, ARP)
-        for confirm in (None, lambda _: False):
-            with (
-                pytest.raises(ArgumentError, match=r"52:54:00:12:34:56 on e1.*--allow-other-hosts"),
-                open_ports(NAMES, listen_s=0.05, confirm=confirm),
-            ):
-                pass
-        with open_ports(NAMES, listen_s=0.05, confirm=lambda survey: bool(survey.other_hosts)) as ports:
+        with (
+            pytest.raises(ArgumentError, match=r"52:54:00:12:34:56 on e1.*--allow-other-hosts"),
+            checked_ports(),
+        ):
+            pass
+        with checked_ports(survey=Survey(lambda _: True)) as ports:
             assert tuple(ports) == NAMES
+
+
+def test_listening_starts_after_the_ports_forward(monkeypatch):
+    rounds = []
+
+    def forward_late(ports, duration_s):
+        rounds.append(duration_s)
+        if len(rounds) == 5:
+            made.on_switch(*(f"link set s{number} master br0" for number in (1, 2, 3)))
+        return receive_frames(ports, duration_s)
+
+    def send_through_bridge(ports, duration_s):
+        from_switch(made, "br0", ARP)
+        return receive_frames(ports, duration_s)
+
+    monkeypatch.setattr(cabling_check, "receive_frames", forward_late)
+    monkeypatch.setattr(preflight, "receive_frames", send_through_bridge)
+    with bench(ports=4) as made:
+        made.on_switch(*(f"link set s{number} nomaster" for number in (1, 2, 3)))
+        with pytest.raises(ArgumentError, match="52:54:00:12:34:56"), checked_ports():
+            pass
+
+
+def test_unmapped_interface_of_this_host_is_named(monkeypatch):
+    with bench(ports=4) as made:
+        made.on_host(f"link set e4 address {OTHER_MAC.hex(':')}")
+        arrives_while_listening(monkeypatch, made, ARP)
+        with pytest.raises(ArgumentError, match="this host's e4"), checked_ports():
+            pass
 
 
 @pytest.mark.parametrize("queriers", [1, 2])
@@ -122,17 +157,17 @@ def test_link_protocols_and_one_querier_belong_to_the_switch(monkeypatch, querie
     frames.append(igmp.igmp_frame(discovery, source_mac=bytes.fromhex("020000000001"), source=IPv4Address(0)))
     macs = (OTHER_MAC, bytes.fromhex("020000000007"))[:queriers]
     frames += (igmp.igmp_frame(Query(), source_mac=mac, source=IPv4Address("10.0.0.1")) for mac in macs)
-    surveys = []
+    survey = Survey(lambda _: True)
     with bench() as made:
         arrives_while_listening(monkeypatch, made, ARP, *frames)
-        with open_ports(NAMES, listen_s=0.05, confirm=lambda _: True, on_survey=surveys.append):
-            assert surveys[0].queriers == ("52:54:00:12:34:56 on e1",)
-            assert surveys[0].other_hosts == ("02:00:00:00:00:07 on e1",)[: queriers - 1]
+        with checked_ports(survey=survey):
+            assert survey.queriers == ("52:54:00:12:34:56 on e1",)
+            assert survey.other_hosts == ("02:00:00:00:00:07 on e1",)[: queriers - 1]
 
 
 def test_frames_above_the_rate_limit_or_the_mtu_are_counted(monkeypatch):
     monkeypatch.setattr(module, "MAX_FRAMES_PER_S", 0.001)
-    with bench(), open_ports(NAMES, listen_s=0) as ports:
+    with bench(), unchecked_ports(NAMES) as ports:
         assert [ports["e1"].send(ARP) for _ in range(3)] == [True, False, False]
         assert not ports["e2"].send(ARP + bytes(1500))
         assert ports["e1"].losses() == {Loss.RATE_LIMIT: 2}
@@ -141,7 +176,7 @@ def test_frames_above_the_rate_limit_or_the_mtu_are_counted(monkeypatch):
 
 
 def test_vlan_tag_is_reported_and_the_host_stack_is_silent():
-    with bench() as made, open_ports(NAMES, listen_s=0) as ports:
+    with bench() as made, unchecked_ports(NAMES) as ports:
         from_switch(made, "s1", ethernet.tagged(ARP, 20))
         frame = first_frame(ports["e1"], OTHER_MAC)
         assert (frame.vlan, frame.data) == (20, ARP)
@@ -161,11 +196,11 @@ def test_host_is_silent_while_listening_but_its_containers_are_found(monkeypatch
             unmarked.sendto(ARP, ("e1", 0))
         return receive_frames(ports, duration_s)
 
-    monkeypatch.setattr(module, "receive_frames", receive)
+    monkeypatch.setattr(preflight, "receive_frames", receive)
     with (
-        bench(),
+        bench(ports=1),
         pytest.raises(ArgumentError, match="other hosts: 52:54:00:12:34:56 on e1"),
-        open_ports(["e1"], listen_s=0.05),
+        checked_ports(["e1"]),
     ):
         pass
 
@@ -213,7 +248,7 @@ def in_child(work):
 @pytest.mark.filterwarnings("ignore:.*fork:DeprecationWarning")
 def test_interfaces_are_restored_after_sigkill():
     def hold(report):
-        with open_ports(NAMES, listen_s=0):
+        with unchecked_ports(NAMES):
             report("open")
             signal.pause()
 
@@ -226,7 +261,7 @@ def test_interfaces_are_restored_after_sigkill():
         assert (line, during[0]) == ("open", 1)
         assert b"mcast-external" in during[2]
         assert host_state() == before
-        with open_ports(NAMES, listen_s=0) as ports:
+        with unchecked_ports(NAMES) as ports:
             assert ports["e1"].has_carrier()
 
 
@@ -234,7 +269,7 @@ def test_interfaces_are_restored_after_sigkill():
 def test_missing_privileges_are_named():
     def try_unprivileged(report):
         os.setuid(NOBODY)
-        with pytest.raises(HostError) as raised, open_ports(NAMES, listen_s=0):
+        with pytest.raises(HostError) as raised, unchecked_ports(NAMES):
             pass
         report(raised.value.cure)
 
@@ -254,7 +289,7 @@ def test_missing_privileges_are_named():
     ],
 )
 def test_wrong_cabling_is_detected(commands, vlans, problem):
-    with bench() as made, open_ports(NAMES, listen_s=0) as ports:
+    with bench() as made, unchecked_ports(NAMES) as ports:
         check_cabling([list(ports.values())])
         made.on_switch("link set br0 type bridge fdb_flush", *commands)
         with pytest.raises(CablingError, match=problem):

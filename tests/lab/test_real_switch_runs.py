@@ -1,13 +1,15 @@
 """Scenarios through a Linux bridge that is configured outside the lab, behind veth pairs."""
 
 import json
+import subprocess
 
 import pytest
 from multicast_harness import run_scenario, scenario_from_data
 from multicast_harness._internal import cli
 from multicast_harness._internal.analysis.verdicts.judge import Status
-from multicast_harness._internal.engine.netns.external import ports
+from multicast_harness._internal.engine.netns.external import cabling_check, ports
 from multicast_harness._internal.engine.netns.external.cabling_check import CablingError
+from multicast_harness._internal.engine.netns.linux.namespaces import inside
 from multicast_harness._internal.engine.netns.linux.userns import has_capabilities
 from multicast_harness._internal.engine.runner.events import PhaseEntered
 from multicast_harness._internal.engine.runner.stored_runs import load
@@ -85,3 +87,17 @@ def test_interface_with_a_smaller_mtu_than_its_node_is_rejected(tmp_path):
     variant = scenario(tmp_path, [{"deliver": "data", "result": "all"}], mtu=9000)
     with bench(), pytest.raises(HostError, match="ip link set e1 mtu 9000"):
         run(variant)
+
+
+def test_port_that_rejects_the_address_of_a_node_is_a_cabling_error(tmp_path, monkeypatch):
+    monkeypatch.setattr(cabling_check, "_RETRY_S", 0.5)
+    variant = scenario(tmp_path, [{"deliver": "data", "result": "none"}])
+    rules = (
+        "add table netdev t; add chain netdev t c { type filter hook ingress device s1 priority 0; }; "
+        "add rule netdev t c ether saddr 02:00:00:00:00:01 drop"
+    )
+    with bench() as made:
+        with inside(made.switch):
+            subprocess.run(["nft", rules], check=True)
+        with pytest.raises(CablingError, match="02:00:00:00:00:01 on e1"):
+            run(variant)

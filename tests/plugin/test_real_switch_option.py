@@ -1,9 +1,7 @@
 """Scenarios that require a real switch, with and without ``--harness-real-switch``."""
 
-from functools import partial
-
 import pytest
-from multicast_harness._internal.engine.netns.external import attachment
+from multicast_harness._internal.engine.netns.external import preflight
 from multicast_harness._internal.engine.netns.linux.userns import has_capabilities
 
 from tests.lab.staging_switch import bench
@@ -51,7 +49,7 @@ def test_variants_for_different_configurations_cannot_run_together(project):
 
 
 def test_unplugged_port_fails_instead_of_passing_or_skipping(project, monkeypatch):
-    monkeypatch.setattr(attachment, "check_cabling", partial(attachment.check_cabling, limit_s=0))
+    monkeypatch.setattr(preflight, "CONVERGENCE_S", 0)
     with bench(ports=2) as made:
         made.on_switch("link set s2 nomaster")
         result = project.runpytest(MAPPING, "--harness-listen-first=1", "-m", "fault")

@@ -54,6 +54,13 @@ def test_interrupted_run_keeps_the_values_so_far(run, capsys: pytest.CaptureFixt
     assert "router_port_interval" in profile.doubts()
 
 
+def test_lost_value_is_listed_and_makes_the_result_unverified(run, monkeypatch, capsys):
+    monkeypatch.setattr(_procedure(math.inf).observations, "membership", [])
+    assert run("--json") == ExitCode.UNVERIFIED
+    settings = json.loads(capsys.readouterr().out)["settings"]
+    assert [name for name, found in settings.items() if found["lost"]] == ["membership_interval"]
+
+
 def test_run_without_results_writes_no_file(run, tmp_path: Path):
     assert run(interrupt_s=5) == ExitCode.INTERRUPTED
     assert list(tmp_path.iterdir()) == []
@@ -83,6 +90,7 @@ def test_second_calibration_builds_on_the_first(run):
         ("-o", "a.yaml"),
         ("--model", " "),
         ("--max-timer", "1s"),
+        ("--switch-mac", "02:00"),
         ("--subnet", "10.0.0.0/30"),
     ],
 )

@@ -46,7 +46,6 @@ from multicast_harness._internal.errors import ExitCode
 from multicast_harness._internal.net.sockets.termination_signals import signals_blocked
 
 if TYPE_CHECKING:
-    from multicast_harness._internal.engine.netns.external.survey import Survey
     from multicast_harness._internal.workflows.sharding.partition import Shard
 
 _EXAMPLES = """Run each variant in a lab, and check which hosts received multicast from which senders, and
@@ -143,7 +142,8 @@ def _check_junit_option(_context: click.Context, _option: click.Parameter, file:
 @click.option("--no-retry", is_flag=True, help="Do not retry a run that delays on this host have disturbed.")
 @click.option(
     "--real-switch", metavar="SWITCH:PORT=INTERFACE,...",
-    help="Send the traffic through a real switch, in real time. PORT is a port or the host on that port.",
+    help="Send the traffic through a real switch, in real time. PORT is a port or the host on that port. "
+    "The entry switch-mac=ADDRESS names a MAC address of the switch itself.",
 )  # fmt: skip
 @click.option(
     "--listen-first", type=float, metavar="SECONDS",
@@ -268,17 +268,17 @@ def _with_real_switch(requests: dict[str, RunRequest], switch: RealSwitch) -> di
     A lab's process has no terminal, so this process looks for other hosts too if it can prompt the user.
     """
     check_one_configuration((request.plan for request in requests.values()), switch.name)
-    for request in requests.values():
-        attach_real_switch(replace(request, real_switch=switch))
-    if can_prompt() and not switch.allow_other_hosts:
+    plans = [attach_real_switch(replace(request, real_switch=switch)).plan for request in requests.values()]
+    if plans and can_prompt() and not switch.allow_other_hosts:
         backends.create(backends.DEFAULT).check_host()
+        from multicast_harness._internal.engine.netns.external.attachment import plan_preflight  # noqa: PLC0415
         from multicast_harness._internal.engine.netns.external.ports import open_ports  # noqa: PLC0415  needs Linux
 
         names = tuple(switch.interfaces.values())
         click.echo(f"listening for other hosts on {', '.join(names)}", err=True)
-        surveys: list[Survey] = []
-        with open_ports(names, confirm=confirmation(allowed=False), on_survey=surveys.append):
-            switch = replace(switch, allow_other_hosts=bool(surveys[0].other_hosts))
+        preflight = plan_preflight(plans[0], replace(switch, listen_s=None), confirmation(allowed=False))
+        with open_ports(names, preflight.check):
+            switch = replace(switch, allow_other_hosts=preflight.survey.is_confirmed)
     return {key: replace(request, real_switch=switch) for key, request in requests.items()}
 
 

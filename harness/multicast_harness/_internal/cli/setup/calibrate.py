@@ -14,13 +14,14 @@ from datetime import datetime
 from ipaddress import IPv4Network
 from pathlib import Path
 from random import Random
-from typing import TYPE_CHECKING
 
 import click
 
 from multicast_harness._internal.cli.setup.profiles import describe_value, load_profile
 from multicast_harness._internal.cli.shared.other_hosts import allow_other_hosts_option, confirmation
 from multicast_harness._internal.cli.shared.progress import ProgressLine
+from multicast_harness._internal.engine.common.real_switch import parse_switch_mac
+from multicast_harness._internal.engine.netns.external.survey import CONVERGENCE_S, Survey
 from multicast_harness._internal.errors import ArgumentError, ExitCode, HostError
 from multicast_harness._internal.net.sockets.platform import require_linux
 from multicast_harness._internal.output import OverwriteError, check_output, write_output
@@ -34,9 +35,6 @@ from multicast_harness._internal.workflows.calibration.profile_file import (
     differs,
     format_profile,
 )
-
-if TYPE_CHECKING:
-    from multicast_harness._internal.engine.netns.external.survey import Survey
 
 _HELP = """Measure how a switch handles multicast, and write a profile for it.
 
@@ -57,8 +55,6 @@ Exit codes:
   0 the profile was written   2 interrupted   4 invalid command line, or other hosts are present
   6 missing privileges, or wrong cabling   7 some experiments were inconclusive
 """
-_CONVERGENCE_S = 60.0
-"""The time to wait for the ports to forward. A spanning tree takes up to 50 s."""
 _MIN_TIMER_S = 10.0
 _MAX_PREFIX_LENGTH = 29
 
@@ -119,6 +115,14 @@ def _subnet(text: str) -> IPv4Network:
     show_default=True,
     help="Use the last four host addresses of this subnet as source addresses.",
 )
+@click.option(
+    "--switch-mac",
+    "switch_macs",
+    type=parse_switch_mac,
+    metavar="ADDRESS",
+    multiple=True,
+    help="A MAC address of the switch itself, which does not count as another host. Can be repeated.",
+)
 @allow_other_hosts_option
 @click.option("--json", "wants_json", is_flag=True, help="Print the results as a JSON object.")
 def command(  # noqa: PLR0913  one parameter per option
@@ -132,6 +136,7 @@ def command(  # noqa: PLR0913  one parameter per option
     own_querier: bool,
     max_timer: float,
     subnet: IPv4Network,
+    switch_macs: tuple[bytes, ...],
     allow_other_hosts: bool,
     wants_json: bool,
 ) -> ExitCode:
@@ -144,7 +149,9 @@ def command(  # noqa: PLR0913  one parameter per option
     path = output or Path(stem + profiles.SUFFIX)
     _check_output(path, base, overwrite=overwrite)
 
-    procedure, exit_code = _calibrate(interfaces, subnet, max_timer, allow_other_hosts=allow_other_hosts)
+    procedure, exit_code = _calibrate(
+        interfaces, subnet, max_timer, switch_macs, allow_other_hosts=allow_other_hosts
+    )
     findings = infer(procedure.observations, base_profile, own_querier=own_querier)
     measurement = Measurement(
         name=path.name.removesuffix(profiles.SUFFIX),
@@ -164,7 +171,7 @@ def command(  # noqa: PLR0913  one parameter per option
             click.echo(f"the profile could not be written; its contents are:\n{text}", err=True)
             raise
 
-    if exit_code is ExitCode.PASSED and (problems or "snooping" not in _measured(findings)):
+    if exit_code is ExitCode.PASSED and (problems or any(finding.is_lost for finding in findings.values())):
         exit_code = ExitCode.UNVERIFIED
     written = None if text is None else str(path)
     if wants_json:
@@ -202,41 +209,43 @@ def _interrupted_by_signals() -> Iterator[None]:
 
 
 def _calibrate(
-    interfaces: tuple[str, ...], subnet: IPv4Network, max_timer_s: float, *, allow_other_hosts: bool
+    interfaces: tuple[str, ...],
+    subnet: IPv4Network,
+    max_timer_s: float,
+    switch_macs: tuple[bytes, ...],
+    *,
+    allow_other_hosts: bool,
 ) -> tuple[Procedure, ExitCode]:
     """Run a calibration. Return it even if it was stopped early, together with the exit code for the stop."""
     # These modules can be imported only on Linux.
-    from multicast_harness._internal.engine.netns.external.cabling_check import check_cabling  # noqa: PLC0415
     from multicast_harness._internal.engine.netns.external.ports import open_ports  # noqa: PLC0415
+    from multicast_harness._internal.engine.netns.external.preflight import Preflight  # noqa: PLC0415
     from multicast_harness._internal.workflows.calibration.driver import run_procedure  # noqa: PLC0415
 
     line = ProgressLine(sys.stderr, 1, plain_every_s=30)
-    has_other_hosts = False
 
     def confirm(survey: Survey) -> bool:
-        nonlocal has_other_hosts
         line.clear()
-        has_other_hosts = has_other_hosts or confirmation(allow_other_hosts)(survey)
-        return has_other_hosts
-
-    def show_survey(survey: Survey) -> None:
-        click.echo(f"{survey.describe()}\nchecking the cabling for up to {_CONVERGENCE_S:g} s", err=True)
+        return confirmation(allow_other_hosts)(survey)
 
     def show_progress() -> None:
         line.set_activity(f"about {math.ceil(procedure.remaining_s / 60)} min left; {procedure.stage.value}")
 
-    with _interrupted_by_signals(), open_ports(interfaces, confirm=confirm, on_survey=show_survey) as ports:
-        check_cabling([list(ports.values())], _CONVERGENCE_S)
+    survey = Survey(confirm, switch_macs)
+    preflight = Preflight(vlans=[interfaces], survey=survey)
+    click.echo(f"waiting up to {CONVERGENCE_S:g} s for the ports to forward, then listening", err=True)
+    with _interrupted_by_signals(), open_ports(interfaces, preflight.check) as ports:
+        click.echo(survey.describe(), err=True)
         macs = {name: port.mac for name, port in ports.items()}
         procedure = Procedure(Bench(macs, Random(), subnet), max_timer_s)  # noqa: S311  only selects groups
         exit_code, message = ExitCode.PASSED, ""
         try:
-            run_procedure(procedure, ports, confirm=confirm, on_progress=show_progress)
+            run_procedure(procedure, ports, survey=survey, on_progress=show_progress)
         except (KeyboardInterrupt, click.Abort):
             exit_code, message = ExitCode.INTERRUPTED, "interrupted"
         except ArgumentError as error:
             exit_code, message = error.exit_code, str(error)
-    procedure.observations.has_other_hosts |= has_other_hosts or exit_code is ExitCode.BAD_INPUT
+    procedure.observations.has_other_hosts |= bool(survey.other_hosts)
     with suppress(OSError):  # the terminal may be gone, but the results must still be written
         line.clear()
         if message:
@@ -301,6 +310,7 @@ def _as_json(findings: Mapping[str, Finding], base: profiles.Profile) -> dict[st
         data[setting] = {
             "value": finding.value,
             "measured": finding.measured,
+            "lost": finding.is_lost,
             "note": finding.note or None,
             "base_value": expected.get(setting),
             "differs": differs(finding, base),

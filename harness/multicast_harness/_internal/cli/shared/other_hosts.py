@@ -22,7 +22,7 @@ def can_prompt() -> bool:
 
 
 def confirmation(allowed: bool) -> Callable[[Survey], bool]:
-    """Return the ``confirm`` callback for ``open_ports``. ``allowed`` is the value of the option."""
+    """Return the ``confirm`` callback of a survey. ``allowed`` is the value of the option."""
 
     def confirm(survey: Survey) -> bool:
         if allowed or not can_prompt():

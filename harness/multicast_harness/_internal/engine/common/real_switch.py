@@ -7,6 +7,16 @@ from dataclasses import dataclass
 from typing import Self
 
 from multicast_harness._internal.errors import ArgumentError
+from multicast_harness._internal.plan.resolve.addresses import mac_bytes
+from multicast_harness._internal.scenario.values import parse_mac
+
+
+def parse_switch_mac(text: str) -> bytes:
+    """Parse a MAC address that the user attributes to the switch. Raises ArgumentError."""
+    try:
+        return mac_bytes(parse_mac(text))
+    except ValueError as error:
+        raise ArgumentError("real_switch", str(error)) from None
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -18,12 +28,15 @@ class RealSwitch:
     allow_other_hosts: bool = False
     listen_s: float | None = None
     """The time to listen for other hosts before sending, or None to let the runner choose."""
+    macs: tuple[bytes, ...] = ()
+    """The switch's own MAC addresses, which do not count as other hosts."""
 
     @classmethod
     def parse(cls, text: str, *, allow_other_hosts: bool = False, listen_s: float | None = None) -> Self:
-        """Parse a mapping such as ``sw1:n1=eth1,n2=eth2``. Raises ArgumentError."""
+        """Parse a mapping such as ``sw1:n1=eth1,n2=eth2,switch-mac=ADDRESS``. Raises ArgumentError."""
         name, _, ports = text.partition(":")
         interfaces: dict[str, str] = {}
+        macs = []
         for entry in ports.split(","):
             port, _, interface = entry.strip().partition("=")
             if not (name and port and interface):
@@ -31,7 +44,16 @@ class RealSwitch:
                 raise ArgumentError("real_switch", message)
             if port in interfaces:
                 raise ArgumentError("real_switch", f"{port} is mapped twice in {text!r}")
-            interfaces[port] = interface
+            if port == "switch-mac":
+                macs.append(parse_switch_mac(interface))
+            else:
+                interfaces[port] = interface
         if listen_s is not None and not 1 <= listen_s <= 3600:
             raise ArgumentError("listen_s", "the time to listen first must be from 1 to 3600 seconds")
-        return cls(name=name, interfaces=interfaces, allow_other_hosts=allow_other_hosts, listen_s=listen_s)
+        return cls(
+            name=name,
+            interfaces=interfaces,
+            allow_other_hosts=allow_other_hosts,
+            listen_s=listen_s,
+            macs=tuple(macs),
+        )

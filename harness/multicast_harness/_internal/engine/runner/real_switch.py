@@ -6,7 +6,7 @@ from collections.abc import Iterable
 from dataclasses import replace
 from pathlib import Path
 
-from multicast_harness._internal.engine.netns.external.survey import LISTEN_S
+from multicast_harness._internal.engine.netns.external.survey import CONVERGENCE_S, LISTEN_S
 from multicast_harness._internal.engine.runner.backends import DEFAULT
 from multicast_harness._internal.engine.runner.request import RunRequest
 from multicast_harness._internal.errors import ArgumentError
@@ -52,6 +52,8 @@ def with_listening_time(request: RunRequest, *, follows_run: bool) -> RunRequest
     if request.real_switch is None or request.real_switch.listen_s is not None:
         return request
     listen_s = LISTEN_S
+    if any(len(request.plan.switch(name).ports) == 1 for name in request.plan.real_switches):
+        listen_s += CONVERGENCE_S  # no probe can show that the only port of a VLAN forwards
     for name in request.plan.real_switches if follows_run else ():
         for config in request.plan.switch(name).behaviour.values():
             listen_s = max(listen_s, config.membership_interval_s, config.router_port_interval_s)

@@ -17,6 +17,7 @@ _LINK = struct.Struct("=BxHiII")
 _INDEX = struct.Struct("=I")
 _RTM_GETLINK, _RTM_NEWLINK = 18, 16
 _IFNAME, _MTU, _LOWER, _MASTER, _LINKINFO, _LOWER_NAMESPACE, _KIND = 3, 4, 5, 10, 18, 37, 1
+_ADDRESS = 1
 _STACKED = ("vlan", "macvlan", "macvtap", "ipvlan")
 """The interface kinds for which IFLA_LINK identifies the parent interface.
 
@@ -46,6 +47,7 @@ class Interface:
     is_ethernet: bool = True
     promiscuous: bool = False
     """Whether promiscuous mode is configured. A running capture does not set this flag."""
+    mac: bytes = b""
 
 
 def interfaces() -> tuple[Interface, ...]:
@@ -94,6 +96,7 @@ def _interface(message: bytes) -> Interface:
         mtu=_number(has.get(_MTU, b"")),
         is_ethernet=hardware_type == _ARPHRD_ETHER,
         promiscuous=bool(flags & _PROMISCUOUS),
+        mac=has.get(_ADDRESS, b""),
     )
 
 

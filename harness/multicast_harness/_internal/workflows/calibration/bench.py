@@ -29,22 +29,23 @@ Experiment = Generator[float, None, _Result]
 DEFAULT_NETWORK = IPv4Network("198.18.0.0/24")
 """The subnet of the source addresses, which is reserved for testing network devices (RFC 2544)."""
 LEARNING_S = 0.5
-"""The time that a switch may take to act on a message."""
+"""The time that a switch may take to act on a message, unless it has been found to be slower."""
 
 _ALL_HOSTS = IPv4Address("224.0.0.1")
 _BROADCAST = b"\xff" * ethernet.MAC_LENGTH
 _COPIES = 3
 """The number of copies of a message, so that frame loss does not hide a stimulus."""
 _PROBES = 6
-_ATTEMPTS = 3
-_PROBE_GAP_S = 0.02
+_PROBE_GAPS_S = (0.02, 0.05, 0.25)
+"""The time between probes in each attempt. Later attempts are slower, in case of storm control."""
 _TRANSIT_S = 0.1
 _MIN_POLL_S = 0.2
 _PAUSE_S = 0.25
 _TOKEN_BYTES = 18
-"""The length of the unique bytes that end each probe. An IPv4 probe of this length needs no padding."""
+"""The length of the unique bytes in each probe. An IPv4 probe of this length needs no padding."""
 _UDP = struct.Struct("!HHHH")
-_DISCARD_PORT = 9
+_UDP_PORTS = (49152, 9)
+"""The source and destination ports differ, because the DoS filters of switches drop equal ports."""
 
 
 class InconclusiveError(Exception):
@@ -85,11 +86,13 @@ class Bench:
         self.outbox: list[Send] = []
         self.messages: list[Received] = []
         self.saw_pim_router = False
+        self.latency_s = 0.0
+        """The longest time that the switch has needed to act on a report, or 0 if it acts at once."""
         self._macs = macs
         self._rng = rng
         self._network = network
         # Each run uses other groups, because the switch may still have the members of the previous run.
-        self._run = rng.randrange(1, 255)
+        self._run = rng.randrange(1, 250)
         self._groups = count(1)
         self._sequence = count()
         self._arrivals: dict[bytes, set[str]] = {}
@@ -97,7 +100,9 @@ class Bench:
 
     def receive(self, port: str, frame: bytes, at_s: float) -> None:
         """Process an untagged frame that arrived on a port."""
-        if (arrivals := self._arrivals.get(frame[-_TOKEN_BYTES:])) is not None:
+        # The token need not end the frame, because some network adapters append a trailer.
+        token = frame[frame.rfind(probe.MAGIC) :][:_TOKEN_BYTES]
+        if (arrivals := self._arrivals.get(token)) is not None:
             arrivals.add(port)
             return
         parsed = frames.read(frame)
@@ -114,6 +119,10 @@ class Bench:
     def sleep(self, duration_s: float) -> Experiment[None]:
         """Wait for a duration."""
         yield self.now + duration_s
+
+    def wait_for_switch(self) -> Experiment[None]:
+        """Wait until the switch should have acted on the messages that were just sent."""
+        return self.sleep(LEARNING_S + 1.5 * self.latency_s)
 
     def sleep_randomly(self, shortest_s: float, longest_s: float) -> Experiment[None]:
         """Wait for a random duration."""
@@ -153,7 +162,7 @@ class Bench:
     def new_group(self, prefix: str = "239.77.0.0") -> Address:
         """Return a group in a /16 or /112 prefix whose MAC address no other experiment uses."""
         first = IPv6Address(prefix) if ":" in prefix else IPv4Address(prefix)
-        return first + (self._run << 8 | next(self._groups))
+        return first + (self._run << 8) + next(self._groups)
 
     def address(self, port: str, dialect: Dialect = Dialect.IGMP) -> Address:
         """Return a port's source address. The IPv6 addresses are low enough to win a querier election."""
@@ -185,7 +194,7 @@ class Bench:
         """Build a UDP datagram that no router forwards."""
         source = source or self.address(port, Dialect.of(group))
         length = _UDP.size + len(token)
-        udp = _UDP.pack(_DISCARD_PORT, _DISCARD_PORT, length, 0) + token
+        udp = _UDP.pack(*_UDP_PORTS, length, 0) + token
         if isinstance(source, IPv4Address) and isinstance(group, IPv4Address):
             ethertype = ethernet.ETHERTYPE_IPV4
             packet = ipv4.encode(
@@ -197,7 +206,7 @@ class Bench:
             assert isinstance(source, IPv6Address)
             assert isinstance(group, IPv6Address)
             total = checksum(pseudo_header(source, group, length, frames.PROTOCOL_UDP) + udp) or 0xFFFF
-            udp = _UDP.pack(_DISCARD_PORT, _DISCARD_PORT, length, total) + token
+            udp = _UDP.pack(*_UDP_PORTS, length, total) + token
             ethertype = ethernet.ETHERTYPE_IPV6
             packet = ipv6.encode(
                 ipv6.Ipv6Packet(
@@ -213,23 +222,23 @@ class Bench:
         return self.reach_of(lambda port, token: self.datagram(port, group, token, source), ports)
 
     def reach_of(
-        self, build: Callable[[str, bytes], bytes], ports: Collection[str]
+        self, build: Callable[[str, bytes], bytes], ports: Collection[str], delay_s: float = 0.0
     ) -> Experiment[frozenset[str]]:
         """Return the ports that receive the frames that ``build`` creates from a sending port and a token.
 
         A port receives the frames if most of them arrive, and does not if none arrives. Each probe is
         followed by a control datagram, which must arrive. Raises InconclusiveError if repeated attempts give
-        no clear answer, or if the answer depends on the sender.
+        no clear answer, or if the answer depends on the sender. ``delay_s`` allows for slow forwarding.
         """
         paths = [(sender, receiver) for sender in ports for receiver in ports if sender != receiver]
-        for _ in range(_ATTEMPTS):
+        for gap_s in _PROBE_GAPS_S:
             probes, controls = [], []
             for _ in range(_PROBES):
                 for port in ports:
                     probes.append((port, self._probe(port, build)))
                     controls.append((port, self._probe(port, self._control)))
-                yield from self.sleep(_PROBE_GAP_S)
-            yield from self.sleep(_TRANSIT_S)
+                yield from self.sleep(gap_s)
+            yield from self.sleep(_TRANSIT_S + delay_s)
             probed, controlled = self._count(probes), self._count(controls)
             reached = frozenset(receiver for sender, receiver in paths if probed[sender, receiver])
             broken = [path for path in paths if controlled[path] < _PROBES / 2]
@@ -238,9 +247,13 @@ class Bench:
                 return reached
             self._broadcasts_controls |= not controlled
         sender, receiver = (broken or unclear)[0]
-        problem = "control frames do not pass" if broken else "multicast passes inconsistently"
-        hint = "; check that the ports are up, and that all or none block unknown multicast" if broken else ""
-        message = f"{problem} from {sender} to {receiver}{hint}"
+        message = f"multicast passes inconsistently from {sender} to {receiver}"
+        if broken:
+            message = (
+                f"control frames do not pass from {sender} to {receiver}; check the ports' state, storm "
+                f"control and filters for UDP from {self._network} (see --subnet), and that all or none "
+                "block unknown multicast"
+            )
         raise InconclusiveError(message)
 
     def watch(

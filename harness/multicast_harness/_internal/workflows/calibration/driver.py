@@ -6,58 +6,47 @@ import time
 from collections.abc import Callable, Mapping
 
 from multicast_harness._internal.engine.netns.external.ports import ExternalPort, receive_frames
-from multicast_harness._internal.engine.netns.external.survey import (
-    ALLOW_OTHER_HOSTS,
-    Survey,
-    evaluate_frames,
-)
-from multicast_harness._internal.errors import ArgumentError, HarnessError
-from multicast_harness._internal.net.sockets.packet import Frame
-from multicast_harness._internal.net.wire.ethernet import MAC_LENGTH
-from multicast_harness._internal.workflows.calibration.procedure import Procedure, Stage
+from multicast_harness._internal.engine.netns.external.survey import Survey
+from multicast_harness._internal.errors import HarnessError
+from multicast_harness._internal.workflows.calibration.procedure import Procedure
 
 _PROGRESS_INTERVAL_S = 1.0
-_MAX_SURVEYED_FRAMES = 10_000
 
 
 def run_procedure(
     procedure: Procedure,
     ports: Mapping[str, ExternalPort],
     *,
-    confirm: Callable[[Survey], bool],
+    survey: Survey,
     on_progress: Callable[[], None],
 ) -> None:
     """Run a calibration to its end.
 
-    The first stage listens for much longer than ``open_ports`` does. If it reveals other hosts, ``confirm``
-    decides whether queries may be sent, and ArgumentError is raised if they may not.
+    The survey of the pre-flight check continues until the first query, and raises ArgumentError as soon as it
+    rejects another host.
 
     The run stops early if a port loses its carrier or this host loses a frame, because either could look like
     a reaction of the switch. The observations then contain only the results from before that fault.
     """
     bench, seen = procedure.bench, procedure.observations
-    own_macs = {port.mac for port in ports.values()}
-    foreign: list[Frame] = []
-    is_listening = True
     carrier_changes = {name: port.carrier_changes() for name, port in ports.items()}
-    bench.now = started_s = time.monotonic()
+    bench.now = time.monotonic()
+    listening_from_s = bench.now - survey.listened_s
     for resume_s in procedure.run():
-        if is_listening and procedure.stage is not Stage.LISTENING:
-            is_listening = False
-            _confirm_hosts(evaluate_frames(foreign, own_macs, round(bench.now - started_s)), confirm)
-            for port in ports.values():
-                port.losses()  # no experiment needs the frames that were lost during the prompt
+        is_listening = seen.querying_from_s is None
         for send in bench.outbox:
             ports[send.port].send(send.frame)
         bench.outbox.clear()
         while True:
             wait_s = min(resume_s - time.monotonic(), _PROGRESS_INTERVAL_S)
             for frame in receive_frames(ports.values(), wait_s):
-                is_foreign = frame.data[MAC_LENGTH : 2 * MAC_LENGTH] not in own_macs
-                if is_listening and is_foreign and len(foreign) < _MAX_SURVEYED_FRAMES:
-                    foreign.append(frame)
+                if is_listening:
+                    survey.observe(frame)
                 if not frame.vlan:
                     bench.receive(frame.port, frame.data, frame.at_s)
+            if is_listening:
+                survey.listened_s = time.monotonic() - listening_from_s
+                survey.check()
             bench.now = time.monotonic()
             on_progress()
             for name, port in ports.items():
@@ -76,9 +65,3 @@ def _fault(port: ExternalPort, carrier_changes: int) -> str:
     except (HarnessError, OSError):
         return f"{port.name} no longer exists"
     return ", ".join(f"{count} frames on {port.name} {loss}" for loss, count in port.losses().items())
-
-
-def _confirm_hosts(survey: Survey, confirm: Callable[[Survey], bool]) -> None:
-    if survey.other_hosts and not confirm(survey):
-        remedy = f"use a VLAN without other hosts, or accept the risk with {ALLOW_OTHER_HOSTS}"
-        raise ArgumentError("interfaces", f"{survey.describe()}; queries could disturb them; {remedy}")

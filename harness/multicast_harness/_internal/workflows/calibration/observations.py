@@ -11,6 +11,10 @@ from multicast_harness._internal.net.protocols.snooping_config import HeaderChec
 from multicast_harness._internal.net.wire.membership import Query
 from multicast_harness._internal.workflows.calibration.bench import Change, Received
 
+IGNORED_QUERIES = (
+    "the switch ignored the queries; if it accepts IGMP only from the VLAN's subnet, pass that with --subnet"
+)
+
 
 class Role(Flag):
     """The roles of three ports in a trial. A combination of roles is a set of receivers."""
@@ -24,7 +28,7 @@ class Role(Flag):
 
 
 class Trial(Enum):
-    """The trials whose result is a set of receivers."""
+    """The trials, apart from those of header checks."""
 
     UNREGISTERED = auto()
     LINK_LOCAL = auto()
@@ -33,7 +37,6 @@ class Trial(Enum):
     JOINED_V3 = auto()
     ALIAS = auto()
     ANY_SOURCE_IN_SSM = auto()
-    INCLUDED_SOURCE = auto()
     OTHER_SOURCE = auto()
     JOINED_MLD_V1 = auto()
     JOINED_MLD_V2 = auto()
@@ -42,6 +45,10 @@ class Trial(Enum):
     RECORDS = auto()
     BAD_CHECKSUM = auto()
     BAD_MLD_CHECKSUM = auto()
+    SUPPRESSION = auto()
+    LEAVE = auto()
+    GROUP_QUERY = auto()
+    AGEING = auto()
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -87,11 +94,14 @@ class Round:
     """The max response time of the group-specific query."""
     receivers: dict[Trial | HeaderCheck, Role] = field(default_factory=dict)
     """The key of a trial is a header check if the trial joins with a report that violates the check."""
-    relayed_share: float | None = None
-    """The share of redundant reports that reached the router port."""
+    suppresses_reports: bool | None = None
     after_leave: Change | None = None
     queried_after_leave: bool = False
     after_group_query: Change | None = None
+    unanswered: Change | None = None
+    """The removal of a member that does not answer frequent general queries."""
+    failures: dict[Trial | HeaderCheck, str] = field(default_factory=dict)
+    """The reason why each inconclusive trial failed."""
 
 
 @dataclass(slots=True, kw_only=True)
@@ -127,7 +137,11 @@ class Observations:
     messages: list[Received]
     problems: list[str] = field(default_factory=list)
     """The reasons why experiments were inconclusive."""
+    is_complete: bool = False
+    """Whether all stages have run."""
     has_other_hosts: bool = False
+    latency_s: float = 0.0
+    """See ``Bench.latency_s``."""
     listened_s: float = 0.0
     listened_until_s: float = math.inf
     quiet: Snapshot | None = None
@@ -137,8 +151,8 @@ class Observations:
     leaving_port: str = ""
     querying_from_s: float | None = None
     rounds: list[Round] = field(default_factory=list)
-    membership: list[Expiry] = field(default_factory=list)
-    """The samples of the membership timer, which are recorded only if their canary survived."""
+    membership: list[Sample] = field(default_factory=list)
+    """The samples of the membership timer, which are recorded only if the canaries stayed registered."""
     silences: list[Silence] = field(default_factory=lambda: [Silence()])
     """The first silence, and its repetitions. The first sample and the canary are on the port ``router``."""
     router: str = ""
@@ -149,6 +163,17 @@ class Observations:
     """The end of the queries from 0.0.0.0, which follow the first silence."""
     becomes_router: dict[str, bool] = field(default_factory=dict)
     """Whether a stimulus made its port a router port, keyed by the profile setting for the stimulus."""
+
+    def counts_queries(self) -> bool:
+        """Return whether the membership samples reflect the rate of queries instead of a timer."""
+        if not self.membership or not self.rounds:
+            return False
+        first_s = self.membership[0].since_s
+        if first_s < self.listened_until_s and not self.general_queries(-math.inf, self.listened_until_s):
+            return False
+        longest_s = max(sample.change.earliest_s for sample in self.membership)
+        changes = [results.unanswered for results in self.rounds if results.unanswered]
+        return bool(changes) and all(1.3 * change.latest_s < longest_s for change in changes)
 
     def general_queries(self, from_s: float, until_s: float) -> list[Received]:
         """Return the general queries of other devices that arrived between two times."""

@@ -8,6 +8,7 @@ from __future__ import annotations
 
 import math
 from collections.abc import Callable, Mapping
+from contextlib import suppress
 from enum import Enum
 from functools import partial
 from ipaddress import IPv4Address
@@ -17,12 +18,12 @@ from typing import Any, TypeVar
 from multicast_harness._internal.net.protocols.dialect import Dialect
 from multicast_harness._internal.net.wire.membership import Address, Query
 from multicast_harness._internal.workflows.calibration.bench import (
-    LEARNING_S,
     Bench,
     Experiment,
     InconclusiveError,
 )
 from multicast_harness._internal.workflows.calibration.observations import (
+    IGNORED_QUERIES,
     Expiry,
     Observations,
     Role,
@@ -33,7 +34,7 @@ from multicast_harness._internal.workflows.calibration.observations import (
     TimerSamples,
 )
 from multicast_harness._internal.workflows.calibration.timers import Timers
-from multicast_harness._internal.workflows.calibration.trials import Trials
+from multicast_harness._internal.workflows.calibration.trials import FAST_QUERY_INTERVAL_S, Trials
 
 _Result = TypeVar("_Result")
 
@@ -42,14 +43,15 @@ MAX_TIMER_S = 310.0
 
 _RESPONSE_S = 10.0
 _QUERY_INTERVAL_S = 125.0
-_FAST_QUERY_INTERVAL_S = 2.0
+_RENEWAL_S = 3.0
+_RECOVERY_S = 1.3
 _SETTLE_S = _RESPONSE_S + 2
 """The time for which a switch may keep flooding after the first query, with a margin."""
 _STAGGER = 0.115
 """The span of the start times of a timer's samples, as a fraction of the longest timer."""
 _MEMBERSHIP_SAMPLES = 16
 _COARSE, _FINE = 0.025, 0.003
-_TIME_LIMIT = 3.7
+_TIME_LIMIT = 3.8
 """The time by which repeated experiments must end, as a multiple of the longest timer."""
 _MAX_SILENCES = 5
 _SNAPSHOT_S = 4.0
@@ -81,7 +83,7 @@ class Procedure:
         timer_s = max_timer_s + self._stagger_s
         self._durations_s = {
             Stage.LISTENING: timer_s + 10,
-            Stage.TRIALS: 60.0,
+            Stage.TRIALS: 80.0,
             Stage.ROUTER_TIMERS: timer_s + 30,
             Stage.MEMBERSHIP: timer_s + _SETTLE_S,
             Stage.REPETITIONS: 0.0,
@@ -109,7 +111,6 @@ class Procedure:
         self._enter(Stage.LISTENING)
         yield from self._listen()
         self._enter(Stage.TRIALS)
-        yield self.bench.now  # the driver may wait for the user here, which must not shorten an experiment
         if not (yield from self._run_trials()):
             return
         self._enter(Stage.ROUTER_TIMERS)
@@ -124,6 +125,7 @@ class Procedure:
         yield from self._repeat_silence(end_s)
         self._enter(Stage.ROUTER_LEARNING)
         yield from self._as_querier(self._learn_router_ports())
+        seen.is_complete = True
 
     def _enter(self, stage: Stage) -> None:
         self.stage, self._stage_started_s = stage, self.bench.now
@@ -143,26 +145,32 @@ class Procedure:
     def _snapshot(self) -> Experiment[Snapshot]:
         """Let each port join a separate group, and find the ports that receive the other ports' groups."""
         bench, ports = self.bench, self.bench.ports
-        # The state may change in the middle of a snapshot, so an inconsistent snapshot is repeated.
-        for _ in range(3):
+        # The state may change in the middle of a snapshot, and a rate limit may drop reports. A snapshot is
+        # therefore repeated more slowly if it is inconsistent, or if one of the first reports had no effect.
+        for gap_s in (0.0, 0.3, 0.7, 1.5):
             reached = {}
             for port, group in self._groups.items():
+                if gap_s:
+                    yield from bench.sleep(gap_s)
                 bench.join(port, group)
-            yield from bench.sleep(LEARNING_S)
+            yield from bench.wait_for_switch()
             for port, group in self._groups.items():
                 reached[port] = yield from bench.reach(group, ports)
             unregistered = yield from bench.reach(self._unregistered, ports)
+            routers = frozenset(ports).intersection(*(found | {port} for port, found in reached.items()))
+            # The groups of router ports are ignored, because Open vSwitch learns no members on these ports.
+            hosts = [port for port in ports if port not in routers]
+            if not gap_s and any(reached[port] == unregistered for port in hosts or ports):
+                continue
             if not unregistered and not any(reached.values()):
                 return Snapshot(
                     prunes=False, routers=frozenset(ports), unregistered=unregistered, is_blocked=True
                 )
-            routers = frozenset(ports).intersection(*(found | {port} for port, found in reached.items()))
-            # The groups of router ports are ignored, because Open vSwitch learns no members on these ports.
-            hosts = [port for port in ports if port not in routers]
             if all(reached[port] == routers | {port} for port in hosts):
                 return Snapshot(prunes=bool(hosts), routers=routers, unregistered=unregistered)
         raise InconclusiveError(
-            "the switch does not deliver groups to exactly their members and router ports"
+            "the switch does not deliver groups to exactly their members and router ports; it may "
+            "limit the IGMP rate or the number of groups, or accept only reports from its --subnet"
         )
 
     def _assign_roles(self, state: Snapshot) -> bool:
@@ -182,6 +190,10 @@ class Procedure:
             router=self._router,
             version=self._version,
         )
+
+    def _measure_latency(self) -> Experiment[None]:
+        yield from self._trials().measure_latency()
+        self.observations.latency_s = self.bench.latency_s
 
     def _other_queriers(self) -> set[Address]:
         """Return the sources of the queries that arrived before the calibration sent any."""
@@ -211,25 +223,41 @@ class Procedure:
         )
         bench.send(port, bench.frame(port, query, source=source))
 
+    def _keep_querier(self) -> None:
+        self._query(response_s=1.0)
+        for version in (2, 1):
+            message = Query(version=version, max_response_s=1.0)
+            self.bench.send(self._router, self.bench.frame(self._router, message, Dialect.MLD), copies=1)
+
     def _as_querier(self, experiment: Experiment[_Result]) -> Experiment[_Result]:
         """Run an experiment while the router port sends frequent IGMP and MLD queries."""
-
-        def query() -> None:
-            self._query(response_s=1.0)
-            for version in (2, 1):
-                message = Query(version=version, max_response_s=1.0)
-                self.bench.send(self._router, self.bench.frame(self._router, message, Dialect.MLD), copies=1)
-
-        return self.bench.repeating(query, _FAST_QUERY_INTERVAL_S, experiment)
+        return self.bench.repeating(self._keep_querier, FAST_QUERY_INTERVAL_S, experiment)
 
     def _watch(
         self, group: Address, sender: str, expected: Mapping[str, bool], **polling: Any
     ) -> Experiment[Sample]:
         """Time the effect of the stimulus that was just sent. ``polling`` is passed to ``Bench.watch``."""
         bench, since_s = self.bench, self.bench.now
-        yield from bench.sleep(LEARNING_S)
+        yield from bench.wait_for_switch()
         change = yield from bench.watch(group, sender, expected, since_s=since_s, **polling)
         return Sample(since_s=since_s, change=change)
+
+    def _watch_member(
+        self, group: Address, ports: tuple[str, str, str], **polling: Any
+    ) -> Experiment[Sample]:
+        """Join a group, and time the membership. A join that has no effect is repeated.
+
+        ``ports`` are the member, the sender and a port that must not receive the group.
+        """
+        member, sender, other = ports
+        for attempt in range(4):
+            if attempt:
+                yield from self.bench.sleep_randomly(0.0, attempt)
+            self.bench.join(member, group)
+            sample = yield from self._watch(group, sender, {member: True, other: False}, **polling)
+            if sample.change.earliest_s:
+                break
+        return sample
 
     def _expiry(self, sample: Sample) -> Experiment[Expiry]:
         return Expiry(since_s=sample.since_s, change=sample.change, state=(yield from self._snapshot()))
@@ -237,22 +265,20 @@ class Procedure:
     def _canary(
         self, timer: TimerSamples, ports: tuple[str, str, str], resolution: float, proceed: Callable[[], bool]
     ) -> Experiment[None]:
-        """Watch a membership that is renewed after each poll, for as long as ``proceed`` returns True.
-
-        ``ports`` are the member, the sender and a port that must not receive the group.
-        """
-        member, sender, other = ports
-        group = self.bench.new_group()
+        """Watch a membership that is renewed regularly, for as long as ``proceed`` returns True."""
+        bench = self.bench
+        group, renewed_s = bench.new_group(), bench.now
 
         def renew() -> bool:
-            self.bench.join(member, group)
+            nonlocal renewed_s
+            if bench.now >= renewed_s + _RENEWAL_S:
+                bench.join(ports[0], group)
+                renewed_s = bench.now
             return proceed()
 
-        renew()
         limit_s = (self._max_timer_s + self._stagger_s) + 2
-        expected = {member: True, other: False}
-        sample = yield from self._watch(
-            group, sender, expected, limit_s=limit_s, resolution=resolution, proceed=renew
+        sample = yield from self._watch_member(
+            group, ports, limit_s=limit_s, resolution=resolution, proceed=renew
         )
         timer.canary = yield from self._expiry(sample)
 
@@ -261,6 +287,7 @@ class Procedure:
     def _listen(self) -> Experiment[None]:
         """Wait for queries and for the state of earlier queriers to expire, and time members if possible."""
         bench, seen, started_s = self.bench, self.observations, self.bench.now
+        yield from self._measure_latency()  # ends the calibration at once if probes do not pass
         state = yield from self._attempt(self._snapshot())
         if state is not None and state.prunes and self._assign_roles(state):
             yield from self._time_membership()
@@ -287,18 +314,15 @@ class Procedure:
         def sample(number: int) -> Experiment[None]:
             # The gaps between the samples shrink, so that they suit both slow and fast clocks.
             yield from bench.sleep(self._stagger_s * (1 - (1 - number / (_MEMBERSHIP_SAMPLES - 1)) ** 2))
-            group, member = bench.new_group(), ports[number % 2]
-            bench.join(member, group)
-            result = yield from self._watch(
+            group, member, other = bench.new_group(), ports[number % 2], ports[1 - number % 2]
+            result = yield from self._watch_member(
                 group,
-                self._router,
-                {port: port == member for port in ports},
+                (member, self._router, other),
                 limit_s=self._max_timer_s,
                 resolution=_FINE,
                 is_paused=lambda: number > 0 and not ended,  # no sample expires before the first
             )
             ended.append(result)
-            timers[member].samples[str(group)] = yield from self._expiry(result)
 
         def is_running() -> bool:
             if len(ended) < _MEMBERSHIP_SAMPLES:
@@ -312,11 +336,9 @@ class Procedure:
         ]
         experiments += map(sample, range(_MEMBERSHIP_SAMPLES))
         yield from bench.together(*map(self._attempt, experiments))
-        valid = []
-        for timer in timers.values():
-            if timer.canary and not timer.canary.change.happened:
-                valid += [result for result in timer.samples.values() if result.change.earliest_s]
-        if len(valid) == _MEMBERSHIP_SAMPLES:
+        survived = all(timer.canary and not timer.canary.change.happened for timer in timers.values())
+        valid = [result for result in ended if result.change.earliest_s]
+        if survived and len(valid) == _MEMBERSHIP_SAMPLES:
             self.observations.membership = valid
             self._durations_s[Stage.MEMBERSHIP] = 0.0
 
@@ -325,7 +347,7 @@ class Procedure:
         timer = self.observations.silences[0]
         expiries = [*timer.samples.values(), *([timer.canary] if timer.canary else [])]
         lifetime_s = min((expiry.change.earliest_s for expiry in expiries), default=0.0)
-        interval_s = min(_QUERY_INTERVAL_S, max(_FAST_QUERY_INTERVAL_S, 0.4 * lifetime_s))
+        interval_s = min(_QUERY_INTERVAL_S, max(FAST_QUERY_INTERVAL_S, 0.4 * lifetime_s))
 
         def experiment() -> Experiment[None]:
             yield from self.bench.sleep(_SETTLE_S)
@@ -347,11 +369,12 @@ class Procedure:
             self._version = 2
         for _ in range(3):
             if len(seen.rounds) < 2:
-                yield from self._attempt(self._as_querier(self._round()))
+                yield from self._attempt(self._round())
         return any(results.state.prunes for results in seen.rounds)
 
     def _accepts_version(self) -> Experiment[bool]:
-        yield from self.bench.sleep(_SETTLE_S)
+        yield from self.bench.sleep(_SETTLE_S + 1)  # ends between two queries
+        yield from self._measure_latency()
         state = yield from self._snapshot()
         if not state.prunes or self._router not in state.routers:
             return False
@@ -361,20 +384,27 @@ class Procedure:
             message = f"{others} is a router port; remove its static router port setting, or add an interface"
             raise InconclusiveError(message)
         self._router = router
-        return (yield from self._trials().joined(self._version)) == Role.REGISTERED
+        for _ in range(3):
+            with suppress(InconclusiveError):
+                return (yield from self._trials().joined(self._version)) == Role.REGISTERED
+        return False
 
     def _round(self) -> Experiment[None]:
-        """Run the trials. Each round swaps two roles and uses another max response time."""
+        """Run the trials. The second round swaps two roles, and varies the max response time if needed."""
         rounds = self.observations.rounds
-        results = Round(state=(yield from self._snapshot()), response_s=len(rounds) + 1.0)
+        response_s = float(math.ceil(1 + self.bench.latency_s))
+        if rounds and rounds[0].after_group_query and rounds[0].after_group_query.happened:
+            response_s *= 2
+        results = Round(state=(yield from self._as_querier(self._snapshot())), response_s=response_s)
         if results.state.is_blocked:
-            raise InconclusiveError("the ports block unknown multicast, and no group passes; enable snooping")
+            message = "no group passes: snooping is off while the ports block unknown multicast"
+            raise InconclusiveError(f"{message}, or {IGNORED_QUERIES}")
         routers = results.state.routers & {self._member, self._bystander, self._router}
         if results.state.prunes and routers != {self._router}:
             message = f"the switch does not treat {self._router}, and only that port, as a router port"
-            raise InconclusiveError(message)
-        yield from self._trials().run(results, self._query)
-        if (yield from self._snapshot()) != results.state:
+            raise InconclusiveError(message if self._router in routers else IGNORED_QUERIES)
+        yield from self._trials().run(results, self._query, self._keep_querier)
+        if (yield from self._as_querier(self._snapshot())) != results.state:
             raise InconclusiveError("the state of the switch changed during the trials")
         rounds.append(results)
         self._member, self._bystander = self._bystander, self._member
@@ -385,11 +415,12 @@ class Procedure:
         The first port thus expires while the switch still knows a querier and prunes multicast.
         """
         bench, quiet, group = self.bench, self.observations.quiet, self._groups[self._member]
-        end_s = bench.now + stagger_s + limit_s
+        end_s = bench.now + stagger_s + _RECOVERY_S + limit_s
 
         def sample(port: str, querying_s: float) -> Experiment[None]:
             query = partial(self._query, port=port)
-            yield from bench.repeating(query, _FAST_QUERY_INTERVAL_S, bench.sleep(querying_s))
+            yield from bench.repeating(query, FAST_QUERY_INTERVAL_S, bench.sleep(querying_s))
+            yield from bench.sleep(_RECOVERY_S)  # a rate limit must not drop the query that starts the timer
             query()
             silence.from_s = bench.now
             result = yield from self._watch(
@@ -415,18 +446,19 @@ class Procedure:
             wait(),
         )
         renew = partial(bench.join, self._member, group)
-        yield from bench.repeating(renew, 3.0, bench.together(*map(self._attempt, experiments)))
+        yield from bench.repeating(renew, _RENEWAL_S, bench.together(*map(self._attempt, experiments)))
 
     def _repeat_silence(self, end_s: float) -> Experiment[None]:
         """Sample the router port and querier timers again while they are imprecise and there is time."""
         bench, silences = self.bench, self.observations.silences
+        snapshot_s = _SNAPSHOT_S + 1.5 * bench.latency_s
         while len(silences) < _MAX_SILENCES:
             timers = Timers(self.observations)
             if (length_s := timers.imprecise_s()) is None:
                 return
             # The two ports must expire on different ticks, and each repetition needs another phase.
             tick_s = timers.expected_tick_s(length_s)
-            stagger_s, limit_s = tick_s + _SNAPSHOT_S, length_s + tick_s + _SNAPSHOT_S
+            stagger_s, limit_s = tick_s + snapshot_s, length_s + tick_s + snapshot_s
             duration_s = _SETTLE_S + tick_s + stagger_s + limit_s
             if bench.now + duration_s > end_s:
                 return
@@ -449,7 +481,7 @@ class Procedure:
             seen.zero_queries_until_s = bench.now
 
         query = partial(self._query, response_s=1.0, source=Dialect.IGMP.unspecified)
-        return bench.repeating(query, _FAST_QUERY_INTERVAL_S, experiment())
+        return bench.repeating(query, FAST_QUERY_INTERVAL_S, experiment())
 
     def _learn_router_ports(self) -> Experiment[None]:
         bench, seen = self.bench, self.observations

@@ -38,6 +38,8 @@ class Bounds:
 
     shortest_s: float
     longest_s: float
+    latency_s: float = 0.0
+    """The part of the range that allows for a slow switch, within which a round number is most likely."""
 
     @property
     def is_consistent(self) -> bool:
@@ -57,7 +59,7 @@ class Bounds:
         upper_s = min(self.longest_s, 1.01 * middle_s)
         for unit in (10, 5, 1, 0.5):
             value_s = float((upper_s + 0.02) // unit * unit)
-            if upper_s - value_s <= max(0.01 * upper_s, 0.2) and self._covers(value_s):
+            if upper_s - value_s <= max(0.01 * upper_s, 0.2, self.latency_s) and self._covers(value_s):
                 return value_s
         return round(min(self.longest_s, middle_s), 1)
 
@@ -68,11 +70,11 @@ class Bounds:
 _UNKNOWN = Bounds(shortest_s=0.0, longest_s=math.inf)
 
 
-def _bounds(samples: Sequence[Sample], tick_s: float = 0.0) -> Bounds:
-    """Return the bounds of a timer whose samples are late by up to ``tick_s``."""
-    shortest_s = max(sample.change.earliest_s for sample in samples) - tick_s
+def _bounds(samples: Sequence[Sample], tick_s: float = 0.0, latency_s: float = 0.0) -> Bounds:
+    """Return the bounds of a timer whose samples are late by up to ``tick_s`` plus ``latency_s``."""
+    shortest_s = max(sample.change.earliest_s for sample in samples) - tick_s - latency_s
     longest_s = min(sample.change.latest_s for sample in samples)
-    return Bounds(shortest_s=max(0.0, shortest_s), longest_s=longest_s)
+    return Bounds(shortest_s=max(0.0, shortest_s), longest_s=longest_s, latency_s=latency_s)
 
 
 def _agreed(values: Sequence[float]) -> float | None:
@@ -138,7 +140,7 @@ class Timers:
         self._seen = seen
         # Later queries are not periodic, because a Linux bridge sends a general query after each leave.
         self._queries = seen.general_queries(-math.inf, seen.listened_until_s)
-        self._members = seen.membership if all(sample.state.prunes for sample in seen.membership) else []
+        self._members = [] if seen.counts_queries() else seen.membership
         self._tick = _tick(self._members) if self._members else _UNKNOWN
         self._wheel = _wheel_tick(self._members, self._tick)
 
@@ -146,7 +148,8 @@ class Timers:
         """Return the bounds of the membership timer."""
         if not self._members:
             return None
-        return _bounds(self._members, 0.0 if self._tick is _UNKNOWN else self._tick.longest_s)
+        tick_s = 0.0 if self._tick is _UNKNOWN else self._tick.longest_s
+        return _bounds(self._members, tick_s, self._seen.latency_s)
 
     def router_port(self) -> Bounds | None:
         """Return the bounds of the lifetime of a router port."""
@@ -228,7 +231,7 @@ class Timers:
             level_start_s = level_s * self._wheel.shortest_s / tick_s / _WHEEL_SHARE
             wheel_s = max(level_s / _WHEEL_STEP, min(level_s, length_s - level_start_s))
             tick_s = max(wheel_s, tick_s) if self._may_be_sweep() else wheel_s
-        return _bounds(samples, min(tick_s, _longest_tick_s(samples)))
+        return _bounds(samples, min(tick_s, _longest_tick_s(samples)), self._seen.latency_s)
 
     def _may_be_sweep(self) -> bool:
         """Return whether the expiries in each silence are multiples of the membership timer's tick apart."""

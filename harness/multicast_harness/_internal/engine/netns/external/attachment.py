@@ -2,17 +2,19 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator
+from collections.abc import Callable, Iterator
 from contextlib import contextmanager
 
 from multicast_harness._internal.analysis.observations.model import Phase, Remark
 from multicast_harness._internal.engine.common.base import Emit
 from multicast_harness._internal.engine.common.real_switch import RealSwitch
-from multicast_harness._internal.engine.netns.external.cabling_check import CablingError, check_cabling
+from multicast_harness._internal.engine.netns.external.cabling_check import CablingError
 from multicast_harness._internal.engine.netns.external.ports import ExternalPort, open_ports
-from multicast_harness._internal.engine.netns.external.survey import LISTEN_S
+from multicast_harness._internal.engine.netns.external.preflight import Preflight
+from multicast_harness._internal.engine.netns.external.survey import LISTEN_S, Survey
 from multicast_harness._internal.errors import ArgumentError, HostError
-from multicast_harness._internal.plan.types.model import Plan
+from multicast_harness._internal.plan.resolve.addresses import mac_bytes
+from multicast_harness._internal.plan.types.model import PeerKind, Plan, Port
 
 
 @contextmanager
@@ -27,21 +29,16 @@ def attached(plan: Plan, switch: RealSwitch | None, emit: Emit) -> Iterator[dict
     if switch is None or any(name not in switch.interfaces.values() for _, name in plan.real_ports):
         raise ArgumentError("real_switch", "this plan uses a real switch, so its interfaces must be named")
     emit(Phase(name="listen", real_s=0.0))
-    with open_ports(
-        tuple(switch.interfaces.values()),  # includes unused interfaces, on which the host must be silent too
-        confirm=lambda _: switch.allow_other_hosts,
-        listen_s=switch.listen_s or LISTEN_S,
-        on_survey=lambda survey: emit(Remark(at_s=0.0, text=survey.describe())),
-    ) as opened:
+    preflight = plan_preflight(plan, switch, confirm=lambda _: switch.allow_other_hosts)
+    # The mapping includes unused interfaces, on which the host must be silent too.
+    with open_ports(tuple(switch.interfaces.values()), preflight.check) as opened:
+        emit(Remark(at_s=0.0, text=preflight.survey.describe()))
         ports = {end.port: opened[interface] for end, interface in plan.real_ports}
-        vlans = []
         for domain in map(plan.switch, plan.real_switches):
-            vlans.append([ports[port.name] for port in domain.ports])
             for port in domain.ports:
                 if (external := ports[port.name]).mtu < port.mtu:
                     problem = f"{external.name} has an MTU of {external.mtu}, but {port.peer} uses {port.mtu}"
                     raise HostError(problem, f"ip link set {external.name} mtu {port.mtu}")
-        check_cabling(vlans)
         emit(Remark(at_s=0.0, text=f"the run used a real switch in real time: {plan.real_mapping}"))
         changes = {port: port.carrier_changes() for port in ports.values()}
         yield ports
@@ -49,4 +46,29 @@ def attached(plan: Plan, switch: RealSwitch | None, emit: Emit) -> Iterator[dict
         for external, before in changes.items():
             if external.carrier_changes() != before:
                 raise CablingError(f"{external.name} lost its carrier during the run", "check the cable")
-        check_cabling(vlans)
+        preflight.verify_cabling(opened)
+
+
+def plan_preflight(plan: Plan, switch: RealSwitch, confirm: Callable[[Survey], bool]) -> Preflight:
+    """Return the pre-flight check for a plan that has a real switch."""
+    interface_of = {end.port: interface for end, interface in plan.real_ports}
+    vlans, node_macs, visited = [], {}, set(plan.real_switches)
+    for domain in map(plan.switch, plan.real_switches):
+        vlans.append([interface_of[port.name] for port in domain.ports])
+        for port in domain.ports:
+            for mac in _macs_behind(plan, port, visited):
+                node_macs[mac_bytes(mac)] = interface_of[port.name]
+    survey = Survey(confirm, switch.macs)
+    return Preflight(vlans=vlans, survey=survey, listen_s=switch.listen_s or LISTEN_S, node_macs=node_macs)
+
+
+def _macs_behind(plan: Plan, port: Port, visited: set[str]) -> Iterator[str]:
+    """Yield the addresses of the devices that a port leads to, and add the switches to ``visited``."""
+    if port.peer_kind is not PeerKind.SWITCH:
+        yield plan.host(port.peer).mac
+    elif port.peer not in visited:
+        visited.add(port.peer)
+        switch = plan.switch(port.peer)
+        yield switch.mac
+        for next_port in switch.ports:
+            yield from _macs_behind(plan, next_port, visited)

@@ -14,24 +14,18 @@ import struct
 import sys
 import time
 from collections import Counter
-from collections.abc import Callable, Iterable, Iterator, Sequence
+from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from contextlib import ExitStack, closing, contextmanager
 from dataclasses import replace
 from enum import StrEnum
 from itertools import islice
 
 from multicast_harness._internal.engine.netns.external.eligibility import eligible_interfaces
-from multicast_harness._internal.engine.netns.external.survey import (
-    ALLOW_OTHER_HOSTS,
-    LISTEN_S,
-    Survey,
-    evaluate_frames,
-)
 from multicast_harness._internal.engine.netns.linux import nft
 from multicast_harness._internal.engine.netns.linux.error_hints import EGRESS_HOOK
 from multicast_harness._internal.engine.netns.linux.link_states import get_link
 from multicast_harness._internal.engine.netns.linux.netlink import NETLINK_NETFILTER, NetlinkSocket
-from multicast_harness._internal.errors import ArgumentError, HostError
+from multicast_harness._internal.errors import HostError
 from multicast_harness._internal.net.protocols.storm_control import PortLimit, TokenBucket
 from multicast_harness._internal.net.sockets.interfaces import Interface, interfaces
 from multicast_harness._internal.net.sockets.packet import (
@@ -117,19 +111,15 @@ class ExternalPort:
 
 @contextmanager
 def open_ports(
-    names: Sequence[str],
-    *,
-    confirm: Callable[[Survey], bool] | None = None,
-    listen_s: float = LISTEN_S,
-    on_survey: Callable[[Survey], None] | None = None,
+    names: Sequence[str], check: Callable[[Mapping[str, ExternalPort]], None]
 ) -> Iterator[dict[str, ExternalPort]]:
-    """Check and lock interfaces of the current namespace, listen on them, and provide them by name.
+    """Lock unused interfaces of the current namespace, and provide them by name once ``check`` has returned.
 
-    The names must come from the user's options, never from a scenario file. If other hosts are present,
-    ``confirm`` decides whether to continue. ``on_survey`` receives the result of an accepted survey.
+    The names must come from the user's options, never from a scenario file. During ``check``, containers on
+    the interfaces are still connected, and the ports receive their frames.
 
-    Raises ArgumentError if an interface is rejected or other hosts are not confirmed. Raises HostError if an
-    interface is not ready, or if privileges or kernel features are missing.
+    Raises ArgumentError if an interface is rejected. Raises HostError if an interface is not ready, or if
+    privileges or kernel features are missing.
     """
     chosen = eligible_interfaces(names)
     with ExitStack() as stack:
@@ -142,18 +132,7 @@ def open_ports(
         netlink = stack.enter_context(NetlinkSocket(NETLINK_NETFILTER))
         for interface in chosen:
             _silence_host(interface, ports[interface.name].mac, netlink)
-        own_macs = {port.mac for port in ports.values()}
-        survey = evaluate_frames(receive_frames(ports.values(), listen_s), own_macs, listen_s)
-        if survey.other_hosts and not (confirm is not None and confirm(survey)):
-            remedy = (
-                f"use a VLAN without other hosts, or accept the risk with {ALLOW_OTHER_HOSTS} "
-                "(in pytest: --harness-allow-other-hosts)"
-            )
-            raise ArgumentError(
-                "interfaces", f"{survey.describe()}; test traffic could disturb them; {remedy}"
-            )
-        if on_survey is not None:
-            on_survey(survey)
+        check(ports)
         for interface in chosen:
             _disconnect_host_stack(interface, netlink)
             taps[interface.name].socket.setsockopt(SOL_PACKET, PACKET_IGNORE_OUTGOING, 1)
