@@ -14,6 +14,7 @@ from multicast_harness._internal.workflows.replica.application import Applicatio
 from multicast_harness._internal.workflows.replica.experiments import Experiments, Findings
 from multicast_harness._internal.workflows.replica.kernel_state.hosts import Snapshots
 from multicast_harness._internal.workflows.replica.kernel_state.model import HostState
+from multicast_harness._internal.workflows.replica.omissions import relevant_omissions
 from multicast_harness._internal.workflows.replica.replica import Replica
 from multicast_harness._internal.workflows.replica.trial_lab import StalledError, TrialLab
 from multicast_harness._internal.workflows.replica.wiring import querier_addresses, wire
@@ -42,6 +43,14 @@ class Investigation:
             for reason in _stand_ins(self.replica)
         )
         return (*stand_ins, *(entry for host in self.replica.hosts.values() for entry in host.assumptions))
+
+    @property
+    def omissions(self) -> list[Assumption]:
+        """The state that the replica lacks, and that may affect the traffic after the fix."""
+        found = []
+        for host in self.replica.hosts.values():
+            found += relevant_omissions(host, self.replica.application, self.findings.culprits)
+        return found
 
 
 def investigate(

@@ -3,8 +3,10 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Collection, Iterable, Mapping, Sequence
+from contextlib import suppress
 from dataclasses import replace
-from itertools import count
+from ipaddress import ip_network
+from itertools import count, pairwise
 
 from multicast_harness._internal.assumptions import AssumptionCode
 from multicast_harness._internal.engine.netns.hosts.commands import find_tool
@@ -182,6 +184,20 @@ def _without(host: HostState, step: Step, error: str) -> HostState:
         line=step.line,
         text=str(step.command),
         reason=f"the replica lacks this state, because the lab rejected it: {error.splitlines()[0]}",
-    )
+    ).with_parameters(**_scope(step.command.argv))
     steps = tuple(other for other in host.steps if other is not step)
     return replace(host, steps=steps, assumptions=(*host.assumptions, assumption))
+
+
+def _scope(argv: Sequence[str]) -> dict[str, str]:
+    """Return the parameters that limit the effect of a rejected command to a destination or an interface."""
+    options = dict(pairwise(argv))
+    if {"route", "address"}.isdisjoint(argv[:3]):
+        interface = options.get("name") or options.get("dev")
+        return {"interface": interface} if interface and argv.count("dev") <= 1 else {}
+    for word in argv:
+        with suppress(ValueError):
+            default = "::/0" if "-6" in argv else "0.0.0.0/0"
+            network = ip_network(default if word == "default" else options.get("peer", word), strict=False)
+            return {"destination": str(network), "table": options.get("table", "main")}
+    return {}

@@ -117,6 +117,12 @@ class Replication:
             remaining.append("a further fault, because the replica is not healthy after this fix")
         name = self.investigation.replica.application.name
         notes = list(findings.doubts)
+        if omissions := self.investigation.omissions:
+            more = f", and {len(omissions) - 1} more among the assumptions" if omissions[1:] else ""
+            notes.append(
+                f"the fix is not verified, because state that the replica lacks may also affect {name}: "
+                f"{omissions[0].location} ({omissions[0].reason}){more}"
+            )
         notes += (
             f"on {suspect.host}, {suspect.text} did not cause this fault, but it drops traffic that {name} "
             "can need to recover"
@@ -128,7 +134,7 @@ class Replication:
             notes.append(_NOT_PERSISTENT)
         return CaseFix(
             text="; also ".join(dict.fromkeys(_remedy(suspect) for suspect, _ in findings.corrections)),
-            is_verified=self.is_conclusive and findings.is_verified,
+            is_verified=self.is_conclusive and findings.is_verified and not omissions,
             tested_in="replica",
             steps=tuple(steps),
             notes=tuple(map(replace_unprintable, notes)),
@@ -170,6 +176,8 @@ def _with_next_step(reading: Reading, investigation: Investigation, report: Repl
         absent = _absent_nodes(investigation)
         action = _CHECK_ABSENT.format(absent) if absent else _CHECK_SWITCHES
         report = replace(report, text=f"{report.text} {action if absent else _LOOK_ELSEWHERE}")
+        if omissions := investigation.omissions:
+            action = f"Check {omissions[0].location} first, because the healthy replica lacks this state."
         # Any more specific finding has a better next check than this general advice.
         is_vague = not reading.faults or reading.faults[0].key == "link-down"
         return Replication(report=report, investigation=investigation, action=action if is_vague else "")

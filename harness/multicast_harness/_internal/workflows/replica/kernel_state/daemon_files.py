@@ -49,6 +49,8 @@ _KEEPALIVED_NAME = re.compile(
     r"(?:(?:eth|en[opsxP]|bond|br|vlan|vmbr|team|ib|wl)|[A-Z])[\w.-]*(?: weight -?\d+)?"
 )
 """Matches an interface or instance in a list, but no keyword that runs a program or opens a file."""
+_NOT_ADVERTISING = re.compile(r"vrrp_script|(?:vrrp_)?track_|virtual_server|lvs_")
+"""Matches the health checks and the load balancing, which do not affect the delivery of advertisements."""
 _IRRELEVANT_KEYWORD = re.compile(r"notif|smtp_|script_user|enable_script_security|debug|max_auto_priority")
 
 
@@ -65,6 +67,8 @@ class _Files:
         self, member: Member, reason: str, line: int = 0, *, is_stand_in: bool = False, **parameters: str
     ) -> None:
         code = AssumptionCode.REPLICA_STAND_IN if is_stand_in else AssumptionCode.STATE_NOT_RESTORED
+        if not is_stand_in:
+            parameters["daemon"] = "keepalived" if member.path == KEEPALIVED else "corosync"
         self.assumptions.append(code.assumption(file=member.name, line=line, reason=reason, **parameters))
 
     def output(self, pattern: str) -> str:
@@ -258,7 +262,8 @@ def _read_keepalived(files: _Files, member: Member) -> None:
             if is_allowed:
                 kept[index].append(f"{text} {{" if opens else text)
             elif not is_skipped and not _IRRELEVANT_KEYWORD.match(text):
-                files.note(member, "the line is not a plain VRRP setting of keepalived", index + 1)
+                reason = "the line is not a plain VRRP setting of keepalived"
+                files.note(member, reason, index + 1, effect="none" if _NOT_ADVERTISING.match(text) else "")
     indents = (line[: len(line) - len(line.lstrip(" \t"))] for line in lines)
     text = "\n".join((indent + " ".join(words)).rstrip() for indent, words in zip(indents, kept, strict=True))
     if "vrrp_instance" in text:

@@ -69,10 +69,10 @@ def read_entries(recording: Recording, links: Links) -> list[Entry]:
     """Return the entries, grouped by the tool that adds them."""
     for member in recording.find(r"ip(?: -6)? mroute show"):
         for row in [row for row in recording.read(member) or () if "Iif:" in row.words][:1]:
-            recording.note(row.quoting(member.command), _NO_MULTICAST_ENTRIES)
+            recording.note(row.quoting(member.command), _NO_MULTICAST_ENTRIES, effect="multicast")
     groups = recording.records(GROUPS, r"bridge(?: -\w)* mdb show") or ()
     for row in [row for group, row in groups if "permanent" in group.options][:1]:
-        recording.note(row, _NO_MULTICAST_ENTRIES)
+        recording.note(row, _NO_MULTICAST_ENTRIES, effect="multicast")
     return [
         *_neighbours(recording, links),
         *_policies(recording),
@@ -146,6 +146,8 @@ def _policies(recording: Recording) -> Iterator[Entry]:
     for row in reversed(recording.rows(r"ip xfrm policy", "IPsec policies") or ()):
         text = re.sub(r"mark (\w+)/(\w+)", r"mark \1 mask \2", str(row).replace(" ptype main", ""))
         if (found := _POLICY.fullmatch(text)) is None:
+            if "dir" in row.words:
+                recording.note(row, "the replica does not have this unreadable policy")
             continue
         if " tmpl " in text and has_associations:
             recording.note(
@@ -153,7 +155,7 @@ def _policies(recording: Recording) -> Iterator[Entry]:
             )
             continue
         if " tmpl " in text:
-            recording.note(row, "the replica has no security association for this policy")
+            recording.note(row, "the replica has no security association for this policy", effect="none")
         key = " ".join([found[1], *_POLICY_MARK.findall(found[2])]).split()
         add, delete = _commands("ip xfrm policy", "add", key, _POLICY_MARK.sub("", found[2]).split())
         yield Entry(StateClass.IPSEC, "IPsec policy", row, add, delete)

@@ -37,6 +37,9 @@ from multicast_harness._internal.workflows.replica.kernel_state.sysctls import (
 )
 
 _Addresses = Mapping[str, Sequence[IPv4Address | IPv6Address]]
+_ESSENTIAL = frozenset({"routes", "bridge VLANs"})
+"""The classes of state in which a host is unlikely to have the defaults."""
+_FIREWALL_COMMAND = re.compile(r"(?:nft|ipset|(?:ip6?|eb)tables)\b")
 _NEEDS_RUNNING_LINK = re.compile(r"^bridge | state dormant$|\.mtu=")
 """Matches the commands for settings that the kernel resets when a link comes up, and for bridge ports."""
 
@@ -63,6 +66,9 @@ class Snapshots:
             listings = [each for each in (*inputs.members, *inputs.kernel_state) if each.snapshot == snapshot]
             recording = Recording(snapshot.name, listings, snapshot.absent)
             host = _read_host(snapshot.host, recording)
+            for gap in inputs.unread:
+                if gap.host == snapshot.host and _FIREWALL_COMMAND.match(gap.command):
+                    recording.note(Row((), gap.name, 0), f"the replica lacks firewall rules: {gap.reason}")
             files = [member for member in inputs.members if member.host == snapshot.host]
             self._hosts.append(host)
             self._files.append(files)
@@ -120,7 +126,8 @@ def _read_host(name: str, recording: Recording) -> Host:
         reason = (
             f"the replica has defaults for the state that was not recorded: {', '.join(recording.missing)}"
         )
-        recording.note(Row((), recording.name, 0), reason)
+        scope = {} if _ESSENTIAL.intersection(recording.missing) else {"effect": "default"}
+        recording.note(Row((), recording.name, 0), reason, **scope)
     return Host(
         name=name,
         links=links,
@@ -160,6 +167,7 @@ def _state(host: Host, recording: Recording, documents: HostState) -> HostState:
         gateways=tuple(dict.fromkeys(gateway for route in host.routing.routes for gateway in route.gateways)),
         steps=tuple(steps),
         documents=documents.documents,
+        listings=documents.listings,
         assumptions=tuple(dict.fromkeys((*recording.assumptions, *documents.assumptions))),
     )
 

@@ -90,8 +90,9 @@ class Recording:
     def note(self, row: Row, reason: str, **parameters: str) -> None:
         """Record that a row is not restored, or only in part.
 
-        The parameter ``interface`` limits the effect to one interface. ``effect="none"`` marks a stand-in
-        that forwards traffic like the real state.
+        The parameters limit the effect: to an ``interface``, to the ``destination`` and ``table`` of a route,
+        or to multicast with ``effect="multicast"``. ``effect="none"`` marks a stand-in that forwards no more
+        than the real state, and ``effect="default"`` marks state that is assumed to have its default.
         """
         self.assumptions.append(
             AssumptionCode.STATE_NOT_RESTORED.assumption(

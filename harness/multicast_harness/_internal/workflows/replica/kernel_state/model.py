@@ -9,6 +9,7 @@ from ipaddress import IPv4Address, IPv4Interface, IPv6Address, IPv6Interface
 
 from multicast_harness._internal.assumptions import Assumption
 from multicast_harness._internal.engine.netns.replica.paths import Path
+from multicast_harness._internal.site.firewall import RuleLine
 from multicast_harness._internal.site.linux_commands import LinuxCommand
 
 
@@ -80,6 +81,8 @@ class HostState:
     steps: tuple[Step, ...] = ()
     documents: Mapping[str, str] = field(default_factory=dict)
     assumptions: tuple[Assumption, ...] = ()
+    listings: Mapping[str, Sequence[RuleLine]] = field(default_factory=dict, repr=False)
+    """The firewall rules of each input file, including the rules that are not restored."""
 
     @property
     def commands(self) -> tuple[LinuxCommand, ...]:

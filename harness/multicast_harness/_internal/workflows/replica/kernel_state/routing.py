@@ -152,7 +152,9 @@ def _number_table(
     if name not in routing.tables:
         number = str(_FIRST_SPARE_TABLE + len(routing.spare_tables))
         routing.tables[name] = routing.spare_tables[name] = number
-        recording.note(row, f"the number of table {name} is unknown, so the replica uses {number}")
+        recording.note(
+            row, f"the number of table {name} is unknown, so the replica uses {number}", effect="none"
+        )
     options[key] = routing.tables[name]
 
 
@@ -179,11 +181,12 @@ def _route(
     nexthops = []
     for hop in record.nexthops:
         nexthops += ["nexthop", *(word for word in ROUTE_SYNTAX.words(hop) if word not in ROUTE_STATES)]
+    scope = {"destination": str(destination), "table": options.get("table", "main")}
     if not all(hop["dev"] in links for hop in (options, *record.nexthops) if "dev" in hop):
         if destination != _IPV6_MULTICAST:
-            recording.note(row, "the replica has neither this route nor its interface")
+            recording.note(row, "the replica has neither this route nor its interface", **scope)
         return None
-    recording.note_unknown(row.quoting(record.destination), options, _KNOWN_ROUTE_KEYS)
+    recording.note_unknown(row.quoting(record.destination), options, _KNOWN_ROUTE_KEYS, **scope)
     if not _PROTOCOLS.fullmatch(options.get("proto", "boot")):
         del options["proto"]
     kept = {key: options[key] for key in _SELECTORS + _ATTRIBUTES if key in options}

@@ -122,6 +122,7 @@ def read_rule_sets(host: str, members: Sequence[Member]) -> HostState:
     set_names = [line.split()[1] for sets in ipsets for line in sets.lines if line.startswith("create ")]
     listed = "|".join(map(re.escape, set_names))
     unlisted = re.compile(rf"{_UNLISTED}|-m set (?:! )?--match-set (?!(?:{listed}) )\S+ \S+ ?")
+    listings = {each.step.file: parse_rule_lines(rule_tool(each.step), each.lines) for each in (*saved, *nft)}
     steps, documents, assumptions = [], {}, []
     for rule_set in (*ipsets, *saved, *nft):
         _remove_unusable(rule_set, unlisted)
@@ -129,7 +130,9 @@ def read_rule_sets(host: str, members: Sequence[Member]) -> HostState:
         if _has_effect(rule_set):
             steps.append(rule_set.step)
             documents[rule_set.step.document] = "\n".join(rule_set.lines).rstrip("\n") + "\n"
-    return HostState(name=host, steps=tuple(steps), documents=documents, assumptions=tuple(assumptions))
+    return HostState(
+        name=host, steps=tuple(steps), documents=documents, assumptions=tuple(assumptions), listings=listings
+    )
 
 
 def _read_first(members: Sequence[Member], pattern: str, loader: LinuxCommand) -> list[_RuleSet]:

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import re
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterator, Mapping, Sequence
 
 from multicast_harness._internal.site.linux_commands import command
 from multicast_harness._internal.workflows.replica.kernel_state.links import Links
@@ -74,7 +74,7 @@ def read_sysctls(recording: Recording, links: Links) -> list[Option]:
         rows |= {row.words[0]: row for row in recording.read(member) or () if row.words[1:2] == ("=",)}
     if "net.ipv4.ip_default_ttl" not in rows:
         recording.missing.append("some sysctls" if rows else "sysctls")
-    found = (_option(recording, links, key, row) for key, row in rows.items())
+    found = (_option(recording, links, key, rows) for key in rows)
     return sorted(filter(None, found), key=_write_order)
 
 
@@ -86,8 +86,8 @@ def _write_order(option: Option) -> tuple[bool, int]:
     return False, -1 if is_lower else 1
 
 
-def _option(recording: Recording, links: Links, key: str, row: Row) -> Option | None:
-    parts = _KEY.fullmatch(key)
+def _option(recording: Recording, links: Links, key: str, rows: Mapping[str, Row]) -> Option | None:
+    row, parts = rows[key], _KEY.fullmatch(key)
     # An empty value cannot be written. It is an empty list of ports, for which port 0 is equivalent.
     value = " ".join(row.words[2:]) or "0"
     if parts is None:
@@ -102,7 +102,14 @@ def _option(recording: Recording, links: Links, key: str, row: Row) -> Option | 
     default = _DEFAULTS.get(group, {}).get(name)
     if default is None:
         if scope:
-            recording.note_unknown(row.quoting(f"net.{group}.{parts[2]}:"), {name: value}, _IRRELEVANT)
+            # The default of a newer kernel's setting is unknown, but new interfaces probably have it.
+            template = rows.get(f"net.{group}.default.{name}")
+            limits = {"interface": scope} if scope in links else {}
+            if template is not None and template.words[2:] == row.words[2:]:
+                limits["effect"] = "default"
+            recording.note_unknown(
+                row.quoting(f"net.{group}.{parts[2]}:"), {name: value}, _IRRELEVANT, **limits
+            )
         return None
     if name == "mtu":
         default = str(links[scope].mtu) if scope in links else value
