@@ -26,6 +26,7 @@ from multicast_harness._internal.ingest.configs.pasted import with_host
 from multicast_harness._internal.ingest.configs.read import Configuration, detect_platform, read_all
 from multicast_harness._internal.ingest.configs.unsupported import unsupported_format
 from multicast_harness._internal.ingest.draft.evidence import Evidence
+from multicast_harness._internal.ingest.draft.neighbours.netbox import with_commas
 from multicast_harness._internal.ingest.draft.outputs import Outputs, outputs
 from multicast_harness._internal.ingest.host_inputs import RunningState
 from multicast_harness._internal.ingest.outputs.base.log_lines import is_log_line
@@ -192,7 +193,7 @@ class FileParser:
             with member.open() as stream:
                 return read_log(stream, source, host=member.host, collected_at=member.collected_at)
         text = member.text(MAX_OUTPUT_BYTES)
-        return read(text, source, host=member.host, command=member.command, parse=self._read_all)
+        return read(with_commas(text), source, host=member.host, command=member.command, parse=self._read_all)
 
     def _read_all(self, text: str, source: str, platform: str) -> tuple[Configuration, ...]:
         # The diagnosis passes the lines that it found, and the platform that it detected for a host's file.
@@ -205,7 +206,7 @@ class FileParser:
         return self._configurations[key]
 
     def _parse_file(self, file: InputFile, text: str, platform: str) -> InputFile:
-        member, lines = file.member, numbered_lines(text)
+        member, lines = file.member, numbered_lines(with_commas(text))
         if not text.strip():
             return replace(file, status=FileStatus.EMPTY, problem="this file is empty")
         if not platform and (unsupported := unsupported_format(text)):

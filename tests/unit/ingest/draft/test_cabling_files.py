@@ -65,6 +65,13 @@ FORMATS = {
         "7,,{1} (x),{3},{0} (A-17),{2},Connected",
     ),
     "csv with semicolons": table("Device A;Termination A;Device B;Termination B", "{};{};{};{}"),
+    "containerlab with a merge key": TOPOLOGY.replace("east: {", "east: &leaf {").replace(
+        "group: leaves", "<<: *leaf"
+    ),
+    "tabs and an empty cell": table(
+        "Device A\tLabel\tTermination A\tDevice B\tTermination B", "{}\t\t{}\t{}\t{}"
+    ),
+    "title and lower case": table("Rack 4\n\ndevice a,termination a,device b,termination b", "{},{},{},{}"),
     "csv before 3.3": table("ID,Side A,Termination A,Side B,Termination B", "7,{},{},{},{}"),
     "bulk import": table(IMPORT_COLUMNS, "{},dcim.interface,{},{},dcim.interface,{},connected"),
     "api": json.dumps({"next": None, "results": [api_cable(*cable) for cable in CABLES]}, indent=2),

@@ -111,8 +111,11 @@ def read(path: Path) -> Node:
         raise ScenarioError((problem,)) from error
 
 
-def parse(text: str, file: Path) -> Node:
-    """Parse text into a tree. ``file`` is only used in positions. Raises ScenarioError like :func:`read`."""
+def parse(text: str, file: Path, *, merges: bool = False) -> Node:
+    """Parse text into a tree. ``file`` is only used in positions. Raises ScenarioError like :func:`read`.
+
+    ``merges`` enables the merge key of YAML 1.1, which the files of other tools can contain.
+    """
     start = FilePosition(file=file, line=1, column=1)
     if len(text) > MAX_BYTES or len(text.encode("utf-8", errors="replace")) > MAX_BYTES:
         raise ScenarioError((_too_large(start),))
@@ -122,7 +125,7 @@ def parse(text: str, file: Path) -> Node:
         place = _at_end_of(text[: unprintable.start()], file)
         message = f"the control character U+{ord(unprintable[0]):04X} is not allowed in YAML"
         raise ScenarioError((place.problem(message),))
-    builder = _Builder(file=file)
+    builder = _Builder(file=file, merges=merges)
     try:
         for event in _events(text):
             builder.take(event)
@@ -213,6 +216,7 @@ class _Builder:
     """Builds the tree from parser events, and records errors without stopping."""
 
     file: Path
+    merges: bool = False
     problems: list[Problem] = field(default_factory=list)
     root: Node | None = None
     _open: list[_OpenCollection] = field(default_factory=list)
@@ -304,11 +308,22 @@ class _Builder:
 
     def _end(self) -> None:
         done = self._open.pop()
+        if self.merges and "<<" in done.entries:
+            self._merge(done, done.entries.pop("<<")[1])
         if done.mapping:
             node: Node = Mapping(entries=tuple(done.entries.values()), where=done.where)
         else:
             node = Sequence(items=tuple(done.items), where=done.where)
         self._place(node, done.size, done.anchor)
+
+    def _merge(self, target: _OpenCollection, value: Node) -> None:
+        """Add the entries of one or more mappings. The target's keys and earlier mappings take precedence."""
+        for merged in value.items if isinstance(value, Sequence) else (value,):
+            if isinstance(merged, Mapping):
+                for key, item in merged.entries:
+                    target.entries.setdefault(key.text, (key, item))
+            else:
+                self._add_error(merged.where, 'the value of "<<" must be a mapping or a list of mappings')
 
     def _place(self, node: Node, size: int, anchor: str | None) -> None:
         """Add a completed node to the enclosing collection."""
@@ -337,7 +352,7 @@ class _Builder:
     def _check_key(self, key: Node, parent: _OpenCollection) -> None:
         if not isinstance(key, Scalar):
             self._add_error(key.where, "a key must be a string, not a list or a mapping")
-        elif key.text == "<<":
+        elif key.text == "<<" and not self.merges:
             self._add_error(key.where, 'the merge key "<<" is not part of YAML 1.2; list the keys explicitly')
         elif not _is_valid_key(key):
             hint = f'put "{key.text[:40]}" in quotes' if key.text else "add a key before the colon"

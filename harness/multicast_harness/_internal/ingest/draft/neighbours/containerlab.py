@@ -43,7 +43,7 @@ def read(text: str, source: str) -> Evidence:
     """Return the links between the nodes of a topology."""
     found = Evidence()
     try:
-        tree = yaml.parse(text, Path(source))
+        tree = yaml.parse(text, Path(source), merges=True)
     except ScenarioError as error:
         reason = "the topology is ignored because it is not plain YAML; render any template first"
         found.ignore(source, error.problems[0].line, reason)

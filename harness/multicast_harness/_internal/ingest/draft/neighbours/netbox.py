@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import csv
+import io
 import json
 import re
 from collections.abc import Iterator
@@ -11,10 +12,13 @@ from dataclasses import dataclass
 from multicast_harness._internal.ingest.draft.evidence import Evidence
 from multicast_harness._internal.ingest.outputs.base.records import Record, child, records, text_of
 
-MARK = re.compile(
-    r"\A\s*(?:(?:.*[,;|\t])?\"?(?:Termination A|termination_a_type|side_a_name)\"?[,;|\t]"
-    r"|(?P<json>[\[{])(?s:.*?)\"(?:a_terminations|termination_a|connected_endpoints)\"\s*:)"
+_HEADING = re.compile(
+    r"\A\s*+(?:.*+\n){0,20}?(?P<row>(?=.*[,;|\t])(?:.*[,;|\t])?[\"' ]*"
+    r"(?i:termination[ _-]?a(?:_type)?|side[ _]a[ _]name)[\"' ]*(?![^,;|\t\r\n]).*)"
 )
+"""Matches the heading of a table. A spreadsheet can have a title and notes above it."""
+_JSON = re.compile(r"\A\s*[\[{](?s:.*?)\"(?:a_terminations|termination_a|connected_endpoints)\"\s*:")
+MARK = re.compile(f"{_HEADING.pattern}|{_JSON.pattern}")
 
 _DEVICE_COLUMNS = ("device_{}", "side_{}", "side_{}_device")
 _PORT_COLUMNS = ("termination_{}", "side_{}_name")
@@ -49,7 +53,7 @@ def read(text: str, source: str) -> Evidence:
     """Return the installed cables that join two interfaces."""
     found = Evidence()
     try:
-        cables = list(_json_cables(text, source, found) if text.lstrip()[0] in "[{" else _csv_cables(text))
+        cables = list(_json_cables(text, source, found) if _JSON.match(text) else _csv_cables(text))
     except (ValueError, RecursionError, csv.Error):
         found.ignore(source, 0, "the cable export is ignored because it is damaged")
         return found
@@ -76,23 +80,52 @@ def _problem(status: str, ends: list[_Termination]) -> str:
     return ""
 
 
+def with_commas(text: str) -> str:
+    """Convert a tab-separated export to CSV, and return any other text unchanged.
+
+    The clean-up of pasted text merges tabs, which would lose the empty cells.
+    """
+    heading = _HEADING.match(text)
+    if heading is None or "\t" not in heading["row"]:
+        return text
+    converted = io.StringIO()
+    try:
+        csv.writer(converted, lineterminator="\n").writerows(
+            csv.reader(io.StringIO(text, None), delimiter="\t")
+        )
+    except csv.Error:
+        return text
+    return converted.getvalue()
+
+
 def _csv_cables(text: str) -> Iterator[_Cable]:
-    lines = text.split("\n")
-    delimiter = max(",;|\t", key=text.lstrip().partition("\n")[0].count)
-    reader = csv.reader(lines, delimiter=delimiter)
-    headings = [heading.strip().lower().replace(" ", "_") for heading in next(filter(None, reader), [])]
+    if (heading := _HEADING.match(text)) is None:
+        return
+    skipped = text.count("\n", 0, heading.start("row"))
+    delimiter = max(",;|\t", key=heading["row"].count)
+    quote = "'" if heading["row"].startswith("'") else '"'
+    reader = csv.reader(
+        text.split("\n")[skipped:], delimiter=delimiter, quotechar=quote, skipinitialspace=True
+    )
+    headings = list(map(_column_key, next(reader)))
     for cells in filter(any, reader):
+        if list(map(_column_key, cells)) == headings:
+            continue
         row = dict(zip(headings, map(str.strip, cells), strict=False))
         ends = []
         for side in "ab":
             device, port = (_cell(row, side, columns) for columns in (_DEVICE_COLUMNS, _PORT_COLUMNS))
-            ends.append(_Termination(device, port, row.get(f"side_{side}_type", "")))
+            ends.append(_Termination(device, port, _cell(row, side, ("side_{}_type",))))
         if row.get("type", "").lower() != "power":
-            yield reader.line_num, row.get("status", ""), ends
+            yield skipped + reader.line_num, row.get("status", ""), ends
+
+
+def _column_key(heading: str) -> str:
+    return re.sub(r"[\W_]", "", heading.lower())
 
 
 def _cell(row: dict[str, str], side: str, columns: tuple[str, ...]) -> str:
-    values = (row.get(column.format(side), "") for column in columns)
+    values = (row.get(_column_key(column.format(side)), "") for column in columns)
     return _LABEL.sub("", next(filter(None, values), ""))
 
 
