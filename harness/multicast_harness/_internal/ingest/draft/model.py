@@ -60,6 +60,8 @@ class DraftNode:
     has_made_up_address: bool = False
     mtu: int | None = None
     port_mtu: int | None = None
+    multicast_mtu: int | None = None
+    """The size above which the node's link drops multicast packets, as InfiniBand does."""
     why: str = ""
     has_guessed_ports: bool = False
     """Whether only some of the switch ports of the bond are known."""

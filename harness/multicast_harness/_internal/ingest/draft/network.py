@@ -64,7 +64,7 @@ from multicast_harness._internal.ingest.draft.nodes import (
     node_name,
 )
 from multicast_harness._internal.ingest.draft.other_networks import OtherNetworks
-from multicast_harness._internal.ingest.draft.packet_sizes import with_largest_packets
+from multicast_harness._internal.ingest.draft.packet_sizes import with_infiniband_limit, with_largest_packets
 from multicast_harness._internal.ingest.draft.progress import DraftProgress, named_switches
 from multicast_harness._internal.ingest.draft.quorum_server import place_server
 from multicast_harness._internal.ingest.draft.reimport.earlier_cabling import carried_over, node_cables
@@ -127,7 +127,9 @@ def draft(  # noqa: PLR0913  the first six parameters are released
     interfaces, added = others.behind_bridges(site, site.bridges)
     names = {bridge.switch.name for bridge in added}
     siblings = [bridge for bridge in site.siblings if bridge.switch.name not in names]
-    siblings = [*added, *(bridge for bridge in siblings if complete or _is_needed(bridge, site, hosts))]
+    needed = [bridge for bridge in siblings if complete or _is_needed(bridge, site, hosts)]
+    omitted, siblings = len(siblings) - len(needed), [*added, *needed]
+    omissions = [f"{omitted} host bridges without a node or a querier are left out"] if omitted else []
     bridges = [*site.bridges.values(), *siblings]
     vlans = {
         site.vlan,
@@ -154,13 +156,14 @@ def draft(  # noqa: PLR0913  the first six parameters are released
         nodes=(*(site.bridges[n.name].node if n.name in site.bridges else n for n in site.nodes), *hosts),
         links=(*site.links, *(bridge.link for bridge in bridges if bridge.link is not None)),
         cluster=cluster_text,
-        remarks=(*placement.remarks(), *group_remarks(groups)),
+        remarks=(*placement.remarks(), *group_remarks(groups), *omissions),
         assumptions=tuple(dict.fromkeys(placement.assumptions(site, {*groups, *chain(*groups.values())}))),
         cabling=placement.cabling(site),
         cluster_links=placement.cluster_links,
     )
     if not network_only:
         drafted = with_largest_packets(drafted, cluster, found)
+        drafted = with_infiniband_limit(drafted, cluster, site.uplinks)
         fencing, guess = guess_fencing(cluster if cluster_text else None, found)
         drafted = replace(drafted, fencing=fencing, assumptions=(*drafted.assumptions, *guess))
     shut = {n.address for n in (*site.nodes, *attached) if not any(site.index.is_up(*end) for end in n.ends)}

@@ -9,12 +9,19 @@ from typing import Any
 from multicast_harness._internal.assumptions import AssumptionCode
 from multicast_harness._internal.ingest.configs.linux.running_state import RUNNING_STATE
 from multicast_harness._internal.ingest.configs.read import Configuration
+from multicast_harness._internal.ingest.draft.hosts.uplinks import Uplink
 from multicast_harness._internal.ingest.draft.model import Draft
 from multicast_harness._internal.ingest.draft.reimport.differences import items, mapping
 from multicast_harness._internal.net.protocols.totem.packing import payload_capacity
 from multicast_harness._internal.net.wire.totem import MULTICAST_HEADER
 from multicast_harness._internal.site.cluster import ClusterConfig, Transport
 from multicast_harness._internal.site.devices import STANDARD_MTU
+from multicast_harness._internal.site.infiniband import (
+    MAX_MULTICAST_MTU,
+    MULTICAST_LIMIT,
+    USUAL_MULTICAST_MTU,
+    looks_like_infiniband,
+)
 from multicast_harness._internal.site.names import join_names
 
 _MIN_SIZE = 4
@@ -68,6 +75,32 @@ def with_largest_packets(
         )
     added = (code.assumption(file=file, reason=reason) for reason in reasons)
     return replace(draft, assumptions=(*draft.assumptions, *added))
+
+
+def with_infiniband_limit(
+    draft: Draft, cluster: ClusterConfig | None, uplinks: Mapping[str, Uplink | None]
+) -> Draft:
+    """Add an assumption for each InfiniBand node whose multicast packets may be too large for the fabric.
+
+    The node's link drops the packets if they are too large for every fabric.
+    """
+    if cluster is None or cluster.transport is not Transport.UDP or cluster.net_mtu is None:
+        return draft
+    nodes, assumptions = list(draft.nodes), list(draft.assumptions)
+    for index, node in enumerate(nodes):
+        uplink = uplinks.get(node.name)
+        size = min(cluster.net_mtu, node.mtu or MAX_MULTICAST_MTU)
+        if uplink and size > USUAL_MULTICAST_MTU and looks_like_infiniband(uplink.interface, node.mtu):
+            reason = (
+                f"netmtu is {cluster.net_mtu}, but {uplink.interface} appears to use InfiniBand; "
+                f"{MULTICAST_LIMIT}"
+            )
+            assumptions.append(
+                AssumptionCode.HOST_MTU.assumption(file=uplink.host.ledger.source, reason=reason)
+            )
+            if size > MAX_MULTICAST_MTU and not node.bond:
+                nodes[index] = replace(node, multicast_mtu=USUAL_MULTICAST_MTU)
+    return replace(draft, nodes=tuple(nodes), assumptions=tuple(assumptions))
 
 
 def _path_mtus(draft: Draft) -> Iterator[int]:

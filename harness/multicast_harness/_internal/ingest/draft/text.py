@@ -214,6 +214,8 @@ def _interface_data(node: DraftNode) -> dict[str, ScenarioValue]:
         settings["address"] = f"{node.address}/{node.prefix_length}" if node.prefix_length else node.address
     if node.is_down:
         settings["port"] = "down"
+    if node.multicast_mtu is not None:
+        settings["impair"] = {"loss": "100%", "only": "multicast", "larger_than": node.multicast_mtu}
     sizes = {"mtu": node.mtu, "port_mtu": None if is_on_named_port else node.port_mtu}
     return settings | {key: size for key, size in sizes.items() if size is not None}
 

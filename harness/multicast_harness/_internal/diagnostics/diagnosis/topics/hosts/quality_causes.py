@@ -12,6 +12,7 @@ from multicast_harness._internal.diagnostics.diagnosis.topics.corosync import (
     consistency_findings as consistency,
 )
 from multicast_harness._internal.diagnostics.diagnosis.topics.corosync import log_findings as logs
+from multicast_harness._internal.diagnostics.diagnosis.topics.hosts import infiniband_findings as infiniband
 from multicast_harness._internal.diagnostics.diagnosis.topics.hosts import log_host_findings as host_logs
 from multicast_harness._internal.diagnostics.diagnosis.topics.hosts import quality_findings as quality
 from multicast_harness._internal.diagnostics.diagnosis.topics.multicast import delivery_findings as delivery
@@ -43,6 +44,8 @@ SIZE_LIMIT = define(
         catalogue="size/jumbo-mismatch",
     ),
     rule(W.PROVES, hosts.find_oversized_netmtu, "packets larger than the MTU are fragmented or dropped"),
+    rule(W.PROVES, infiniband.find_oversized_multicast, "multicast always uses datagram mode"),
+    rule(W.SUGGESTS, infiniband.find_possibly_oversized_multicast, "multicast always uses datagram mode"),
     rule(W.FITS, hosts.find_jumbo_netmtu, "most switches have a default MTU of 1500"),
     rule(W.PROVES, hosts.find_large_ping_loss, "the hosts are configured to send packets of that size"),
     rule(W.FITS, hosts.find_corosync_multicast_loss,
