@@ -94,3 +94,23 @@ def test_input_is_checked(text: str, rules: str, reason: str) -> None:
 def test_comments_in_input_can_contain_rejected_words() -> None:
     rules = '*filter\n-A INPUT -m comment --comment "no -M, no -j LED" -j DROP\nCOMMIT\n'
     assert parse_command("iptables-restore", rules) == LinuxCommand(("iptables-restore",), rules)
+
+
+@pytest.mark.parametrize("separator", ["; ", ";", "\n", " && "])
+@pytest.mark.parametrize("text", ["ip link set lo up", "iptables -F", "nft add table t"])
+def test_two_commands_in_one_item_are_rejected(text, separator):
+    with pytest.raises(ValueError, match=r"one command per item|no shell"):
+        parse_command(f"{text}{separator}{text}")
+
+
+@pytest.mark.parametrize(
+    "text",
+    [
+        "ip link add br0 type\n bridge\n",
+        "nft add rule t c\n ip saddr 10.0.0.1 drop",
+        "nft add table t; add chain t c",
+        "iptables -A INPUT -m comment --comment 'a; ip link show'",
+    ],
+)
+def test_one_command_can_contain_separators(text):
+    assert parse_command(text).argv[0] == text.split()[0]

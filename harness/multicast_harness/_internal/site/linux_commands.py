@@ -17,6 +17,7 @@ HANDLE = "HANDLE"
 """In an undo command, the placeholder for the handle that nft printed when it added a rule."""
 
 _XTABLES = re.compile(r"(?P<family>ip|ip6|eb|arp)tables(?:-nft|-legacy)?(?P<mode>-restore|-save)?")
+_QUOTED = re.compile(r"""\\.|'[^']*'|"(?:\\.|[^"\\])*+["]""")
 _SHELL_OPERATOR = re.compile(r"\|\|?|&&?|;|[12]?>.*|<.*")
 _HOST_NAME = r"[a-zA-Z][\w-]*(?:\.[\w-]+)*\.[a-zA-Z]{2,}"
 
@@ -95,7 +96,21 @@ def parse_command(text: str, input: str = "") -> LinuxCommand:  # noqa: A002  th
         raise ValueError(f'"{text}" has an unclosed quote') from error
     command = LinuxCommand(tuple(argv), input)
     check_command(command)
+    unquoted = _QUOTED.sub("_", text.replace("\\\n", " ")).strip()
+    # One command can span lines, and nft has its own use for the operators of a shell.
+    has_operator = argv[0] != "nft" and re.search(r";|&&|\|\|", unquoted)
+    if has_operator or any(map(_is_command, re.split(r"[\n;&|]", unquoted)[1:])):
+        raise ValueError("this item contains several commands; write one command per item")
     return command
+
+
+def _is_command(text: str) -> bool:
+    words = text.split()
+    try:
+        check_command(command(*words))
+    except ValueError:
+        return False
+    return len(words) > 1
 
 
 def check_command(command: LinuxCommand) -> None:
