@@ -12,6 +12,7 @@ import click
 
 from multicast_harness._internal.assumptions import Assumption
 from multicast_harness._internal.errors import ScenarioError
+from multicast_harness._internal.output import write_output
 from multicast_harness._internal.scenario import source
 from multicast_harness._internal.scenario.loader import SUFFIX
 
@@ -37,7 +38,7 @@ def scenario_argument(
 
     with tempfile.TemporaryDirectory(prefix=_FOLDER_PREFIX) as folder:
         path = Path(folder, f"imported{SUFFIX}")
-        path.write_text(_imported_text(files, vlan, profile), encoding="utf-8")
+        write_output(path, _imported_text(files, vlan, profile))
         try:
             yield str(path)
         except ScenarioError as error:

@@ -73,6 +73,8 @@ def _capture_to(path: Path, capture: Callable[[], int]) -> int:
                 code = capture()
             if code != 0 and not is_new and os.fstat(file.fileno()).st_size <= _PCAP_HEADER_SIZE:
                 raise SystemExit(code)
+        if code != 0 and is_new and path.stat().st_size < _PCAP_HEADER_SIZE:
+            path.unlink()
     except OSError as error:
         raise click.BadParameter(str(write_error(path, error, option="")), param_hint="--write") from error
     return code

@@ -114,5 +114,5 @@ def _plan_of_topology(path: Path) -> Plan:
             "duration": "1s",
             "topology": str(path.resolve()),
         }
-        scenario.write_text(json.dumps(keys), encoding="utf-8")  # JSON is YAML
+        write_output(scenario, json.dumps(keys))  # JSON is YAML
         return plans(variants((str(scenario),), ()), Overrides())[0]

@@ -10,6 +10,7 @@ from pathlib import Path
 
 from multicast_harness._internal.assumptions import Assumption
 from multicast_harness._internal.errors import write_error
+from multicast_harness._internal.files import write_atomically
 from multicast_harness._internal.workflows.trial import duration
 
 
@@ -71,8 +72,7 @@ def save_schedule(schedule: Schedule, text: str, directory: Path, prefix: str, s
         directory.mkdir(parents=True, exist_ok=True)
         path = next(path for path in paths if not path.exists() or path.read_bytes() == content)
         if not path.exists():
-            with path.open("xb") as file:
-                file.write(content)
+            write_atomically(path, content)
     except OSError as error:
         raise write_error(directory / f"{stem}{suffix}", error, option="") from error
     return path

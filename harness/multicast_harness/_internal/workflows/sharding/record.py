@@ -161,7 +161,11 @@ class Recorder:
         try:
             self._file.parent.mkdir(parents=True, exist_ok=True)
             with suppress(FileExistsError), self._file.open("xb", buffering=0) as file:
-                file.write(_line(head))
+                try:
+                    file.write(_line(head))
+                except OSError:
+                    self._file.unlink()  # A record without its header is invalid.
+                    raise
             self._pending.unlink(missing_ok=True)
         except OSError as error:
             raise write_error(self._file, error) from error
