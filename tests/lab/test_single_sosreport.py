@@ -32,3 +32,11 @@ def test_healthy_replica_asks_for_the_missing_archives(tmp_path):
     report = diagnose_case(write_sosreport(tmp_path), within_s=0).report
     assert report.replica.status == "healthy"
     assert "Run `mcast collect` on n1 and n2" in report.replica.text
+
+
+def test_fix_is_not_verified_beside_a_rule_that_was_not_restored(tmp_path):
+    rules = RULES.replace("# handle 2\n", '# handle 2\n\t\txt match "set" drop # handle 3\n')
+    report = diagnose_case(write_sosreport(tmp_path, rules=rules), within_s=0).report
+    assert report.replica.status == "reproduced"
+    assert report.fix.steps[0].commands
+    assert not report.fix.is_verified

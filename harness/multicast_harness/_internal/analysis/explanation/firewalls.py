@@ -23,7 +23,7 @@ from multicast_harness._internal.net.protocols.firewall.packet import (
     Packet,
     State,
 )
-from multicast_harness._internal.net.protocols.firewall.rules import UnsupportedRuleError
+from multicast_harness._internal.net.protocols.firewall.rules import TooManyRulesError, UnsupportedRuleError
 from multicast_harness._internal.plan.types.model import ActionKind, Cast, PlanHost
 from multicast_harness._internal.text import abbreviate
 
@@ -103,13 +103,13 @@ def _dropping_rule(case: TracedDatagram, name: str, direction: Direction, packet
     host = case.scene.hosts[name]
     try:
         firewall = HostFirewall.of(host.firewall, _addresses(case, host))
-    except UnsupportedRuleError:
+        if firewall is None:
+            return ""
+        ruling = firewall.evaluate(direction, replace(packet, interface=host.interface))
+    except (TooManyRulesError, UnsupportedRuleError):
         return None
-    if firewall is None:
-        return ""
-    ruling = firewall.evaluate(direction, replace(packet, interface=host.interface))
     if ruling.passes:
-        return ""
+        return "" if ruling.is_certain else None
     programs = describe_programs(case, name)
     return f"{ruling.by}, unless {programs} changed the rules" if programs else ruling.by
 

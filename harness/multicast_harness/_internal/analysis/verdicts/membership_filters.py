@@ -7,7 +7,7 @@ from dataclasses import replace
 
 from multicast_harness._internal.net.protocols.firewall.host import HostFirewall
 from multicast_harness._internal.net.protocols.firewall.packet import Direction
-from multicast_harness._internal.net.protocols.firewall.rules import UnsupportedRuleError
+from multicast_harness._internal.net.protocols.firewall.rules import TooManyRulesError, UnsupportedRuleError
 from multicast_harness._internal.net.wire.membership import Address
 from multicast_harness._internal.plan.types.filtering import (
     dropping_rule,
@@ -31,9 +31,12 @@ def is_filtered(plan: Plan, host: PlanHost, group: Address, queriers: Iterable[A
             return True
     try:
         firewall = HostFirewall.of(host.firewall, (plan.address_of(host),))
-    except UnsupportedRuleError:
+        if firewall is None:
+            return False
+        verdicts = [
+            firewall.evaluate(direction, replace(packet, interface=host.interface))
+            for direction, packet in messages
+        ]
+    except (TooManyRulesError, UnsupportedRuleError):
         return True
-    return firewall is not None and not all(
-        firewall.evaluate(direction, replace(packet, interface=host.interface)).passes
-        for direction, packet in messages
-    )
+    return not all(verdict.passes and verdict.is_certain for verdict in verdicts)

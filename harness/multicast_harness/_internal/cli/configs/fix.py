@@ -238,13 +238,10 @@ def _conclusion(plan: Plan, found: SearchResult, took_s: float) -> str:
     tried = f"evaluated {count(found.judged, 'candidate')} in {took_s:.1f} s"
     if not found.size:
         return f"{plan.name}: did not search for a fix"
+    if not found.is_complete:
+        tried += "; the search reached its time limit, which you can raise with --within"
     if not found.fixes:
-        more = (
-            ""
-            if found.is_complete
-            else "; the search reached its time limit, which you can raise with --within"
-        )
-        return f"{plan.name}: found no fix with up to {found.size} changes ({tried}{more})"
+        return f"{plan.name}: found no fix with up to {found.size} changes ({tried})"
     needed = len(found.fixes[0].moves)
     best = "smallest" if all(len(fix.moves) >= needed for fix in found.fixes) else "safest"
     size = "found a fix that needs one change" if needed == 1 else f"the {best} fix needs {needed} changes"

@@ -43,7 +43,7 @@ from multicast_harness._internal.plan.resolve.addresses import mac_bytes
 from multicast_harness._internal.plan.types.model import Cast, Forgery, PeerKind, Plan, PlanHost, PlanStream
 
 if TYPE_CHECKING:
-    from multicast_harness._internal.net.protocols.firewall.host import HostFirewall
+    from multicast_harness._internal.engine.model.firewall_limits import InterfaceFirewall
 
 INTERFACE = "eth0"
 _NO_MAC = bytes(6)
@@ -432,7 +432,7 @@ class Host:
             return False
         if self._firewall is None:
             return True
-        return self._firewall.evaluate(direction, replace(packet, interface=self.plan.interface)).passes
+        return self._firewall.passes(direction, packet)
 
     def passes_reverse_path(self, source: Address) -> bool:
         """Return whether the host's reverse path filter accepts packets from ``source``."""
@@ -483,12 +483,12 @@ def _linux(host: PlanHost, prefix_length: int, speed: float) -> Iterable[HostCon
         )
 
 
-def _firewall(plan: PlanHost, network: Plan) -> HostFirewall | None:
+def _firewall(plan: PlanHost, network: Plan) -> InterfaceFirewall | None:
     if not plan.firewall:
         return None
-    from multicast_harness._internal.net.protocols.firewall.host import HostFirewall  # noqa: PLC0415  most hosts have no firewall
+    from multicast_harness._internal.engine.model.firewall_limits import InterfaceFirewall  # noqa: PLC0415  most hosts have no firewall
 
-    return HostFirewall.of(plan.firewall, _addresses(plan, network))
+    return InterfaceFirewall(plan, network, _addresses(plan, network))
 
 
 def _addresses(host: PlanHost, plan: Plan) -> tuple[OwnAddress, ...]:

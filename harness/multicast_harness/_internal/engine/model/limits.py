@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterator
 
 from multicast_harness._internal.name_matching import format_names
-from multicast_harness._internal.plan.types.model import FirewallCommand, Plan
+from multicast_harness._internal.plan.types.model import FirewallCommand, Plan, PlanHost
 
 
 def refusals(plan: Plan) -> tuple[str, ...]:
@@ -34,18 +34,20 @@ def _firewalls(plan: Plan) -> Iterator[str]:
 
     If several hosts share a rule set, only the first host is named.
     """
-    carriers: dict[tuple[FirewallCommand, ...], str] = {}
+    carriers: dict[tuple[FirewallCommand, ...], list[PlanHost]] = {}
     for host in plan.hosts:
         if host.firewall:
-            carriers.setdefault(host.firewall, host.name)
+            carriers.setdefault(host.firewall, []).append(host)
     if not carriers:
         return
-    from multicast_harness._internal.net.protocols.firewall.host import problems  # noqa: PLC0415  most hosts have no rules
+    from multicast_harness._internal.engine.model.firewall_limits import unsupported_rules  # noqa: PLC0415  most hosts have no rules
 
     protocols = tuple({stream.protocol for stream in plan.streams if not stream.is_udp})
-    for commands, name in carriers.items():
-        for problem in problems(commands, protocols):
-            yield f"{name}: the model {problem}; run the scenario in a lab with --backend netns"
+    for commands, hosts in carriers.items():
+        for problem in unsupported_rules(
+            commands, protocols, tuple(sorted({host.interface for host in hosts}))
+        ):
+            yield f"{hosts[0].name}: the model {problem}; run the scenario in a lab with --backend netns"
 
 
 def _random_vxlan_underlays(plan: Plan) -> Iterator[str]:

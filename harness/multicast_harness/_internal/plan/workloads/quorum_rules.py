@@ -8,7 +8,7 @@ from ipaddress import IPv6Interface
 from multicast_harness._internal.net.protocols.firewall.host import HostFirewall
 from multicast_harness._internal.net.protocols.firewall.names import PROTOCOLS
 from multicast_harness._internal.net.protocols.firewall.packet import Direction, OwnAddress, Packet, State
-from multicast_harness._internal.net.protocols.firewall.rules import UnsupportedRuleError
+from multicast_harness._internal.net.protocols.firewall.rules import TooManyRulesError, UnsupportedRuleError
 from multicast_harness._internal.net.protocols.quorum.config import DeviceConfig, QuorumConfig
 from multicast_harness._internal.plan.topology.next_hops import Routes
 from multicast_harness._internal.plan.types.model import Plan, PlanHost
@@ -142,11 +142,11 @@ def _dropping_rule(plan: Plan, host: PlanHost, direction: Direction, packet: Pac
         addresses.append(IPv6Interface((host.address6, plan.prefix_length6)))
     try:
         firewall = HostFirewall.of(host.firewall, addresses)
-    except UnsupportedRuleError:
+        if firewall is None:
+            return ""
+        verdict = firewall.evaluate(direction, packet)
+    except (TooManyRulesError, UnsupportedRuleError):
         return None
-    if firewall is None:
-        return ""
-    verdict = firewall.evaluate(direction, packet)
     if not verdict.is_certain:
         return None
     return "" if verdict.passes else verdict.by

@@ -139,9 +139,7 @@ class _Audit:
         if isinstance(answer, HarnessError):
             reason = answer.problems[0].message if isinstance(answer, ScenarioError) else str(answer)
             return Trial(failure=failure, impact=None, doubt=f"the failure cannot be simulated: {reason}")
-        common = set(map(without_folder, self._common))
-        own = [assumption for assumption in answer.assumptions if assumption not in common]
-        self._occasional.update(own)
+        own = self._record_assumptions(answer)
         doubts = (item.reason for item in own if coverage.can_hide_failure(item, self._site))
         return Trial(
             failure=failure,
@@ -149,6 +147,13 @@ class _Audit:
             severity=answer.impact.severity(self._max_pause_s),
             doubt=failure.doubt or next(doubts, ""),
         )
+
+    def _record_assumptions(self, answer: Observation) -> list[Assumption]:
+        """Store and return the assumptions of a prediction that do not apply to every trial."""
+        common = set(map(without_folder, self._common))
+        own = [assumption for assumption in answer.assumptions if assumption not in common]
+        self._occasional.update(own)
+        return own
 
     def _group(self) -> list[_Group]:
         """Rank the harmful failures, and group those that have the same kind, severity and remedies."""
@@ -192,6 +197,7 @@ class _Audit:
             if verify(before.status, after.status) is Verification.VERIFIED:
                 group.remedy = candidate
                 group.fixed.append(before)
+                self._record_assumptions(answer)
 
     def _finding(self, group: _Group) -> Finding:
         worst, remedy = group.trials[0], group.remedy

@@ -18,6 +18,7 @@ from multicast_harness._internal.plan.build import build
 from multicast_harness._internal.plan.types.model import Plan
 from multicast_harness._internal.scenario.loader import LoadedVariant
 from multicast_harness._internal.scenario.sections.network import Network
+from multicast_harness._internal.site.vlan_ranges import format_ranges
 from multicast_harness._internal.workflows.fix.model import CandidateChange, Change, Risk
 
 _DURATION = "600s"
@@ -55,7 +56,7 @@ class OtherVlans:
         Raises HarnessError if the simulation fails.
         """
         changed = {str(place[2]) for change in changes for place, _ in change.changes if len(place) > 2}
-        probes = _probes(self.variant.scenario.network, self.plan, changed)
+        probes = _probes(self.variant.scenario.network, self.plan, changed, _MAX_DEVICES)
         if not probes:
             return ()
         workload = _workload(probes, _free_addresses(self.variant.scenario.network, self.plan))
@@ -65,6 +66,17 @@ class OtherVlans:
         )
         vlans = tuple(probes)
         return tuple(sorted({vlans[index] for index, _, _ in after - before}))
+
+    @property
+    def sampling_note(self) -> str:
+        """A description of the VLANs that are probed only in part, or an empty string."""
+        network = self.variant.scenario.network
+        probed, carriers = (_probes(network, self.plan, set(), limit) for limit in (_MAX_DEVICES, None))
+        vlans = format_ranges([vlan for vlan in probed if probed[vlan] != carriers[vlan]])
+        return (
+            vlans
+            and f"at most {_MAX_DEVICES} switches and {_MAX_DEVICES} bridges were probed in VLAN {vlans}"
+        )
 
 
 def lost_pairs(prediction: Prediction) -> frozenset[_Loss]:
@@ -81,7 +93,7 @@ def lost_pairs(prediction: Prediction) -> frozenset[_Loss]:
     )
 
 
-def _probes(network: Network, plan: Plan, changed: set[str]) -> dict[int, list[str]]:
+def _probes(network: Network, plan: Plan, changed: set[str], limit: int | None) -> dict[int, list[str]]:
     """Return the switches and bridges to attach a probe host to, keyed by VLAN.
 
     The devices named in ``changed`` are preferred.
@@ -96,7 +108,7 @@ def _probes(network: Network, plan: Plan, changed: set[str]) -> dict[int, list[s
                 if vlan not in in_use and settings.private is None:
                     carriers.setdefault(vlan, []).extend(names)
         for vlan, names in carriers.items():
-            devices.setdefault(vlan, []).extend(names[:_MAX_DEVICES])
+            devices.setdefault(vlan, []).extend(names[:limit])
     return {vlan: names if len(names) > 1 else names * 2 for vlan, names in sorted(devices.items())}
 
 

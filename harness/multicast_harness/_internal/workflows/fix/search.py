@@ -173,7 +173,7 @@ def _needs_more_changes(result: SearchResult) -> bool:
 def _checked(fix: Fix, others: OtherVlans) -> Fix:
     """Return a copy of a fix that records the fix's side effects on VLANs without scenario hosts."""
     try:
-        return replace(fix, harmed_vlans=others.harmed_by(fix.moves))
+        return replace(fix, harmed_vlans=others.harmed_by(fix.moves), unchecked=others.sampling_note)
     except ScenarioError as error:
         return replace(fix, unchecked=error.problems[0].message)
 

@@ -57,7 +57,7 @@ class _HostTraffic:
         if destination := entry.parameter("destination"):
             return self._may_use_route(destination, entry.parameter("table"))
         if interface := entry.parameter("interface"):
-            return interface == "lo" or interface in self._interfaces
+            return interface in self._interfaces
         listing = self._host.listings.get(entry.file, ())
         rule = next((rule for rule in listing if rule.line == entry.line and rule.is_rule), None)
         return rule is None or self._may_reach(rule, entry.file)

@@ -191,6 +191,8 @@ def _without(host: HostState, step: Step, error: str) -> HostState:
 
 def _scope(argv: Sequence[str]) -> dict[str, str]:
     """Return the parameters that limit the effect of a rejected command to a destination or an interface."""
+    if argv[0] == "ipset":
+        return {"effect": "none"}  # Each rule that needs a set is rejected too, and has its own assumption.
     options = dict(pairwise(argv))
     if {"route", "address"}.isdisjoint(argv[:3]):
         interface = options.get("name") or options.get("dev")

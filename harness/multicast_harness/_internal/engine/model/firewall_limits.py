@@ -1,0 +1,49 @@
+"""Rejects the host firewalls that the model cannot evaluate, before and during a run."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from dataclasses import replace
+from functools import lru_cache
+
+from multicast_harness._internal.errors import Problem, ScenarioError
+from multicast_harness._internal.net.protocols.firewall.host import HostFirewall, problems
+from multicast_harness._internal.net.protocols.firewall.loading import load_ruleset
+from multicast_harness._internal.net.protocols.firewall.packet import INTERFACE, Direction, OwnAddress, Packet
+from multicast_harness._internal.net.protocols.firewall.rules import MAX_RULES, TooManyRulesError
+from multicast_harness._internal.plan.types.model import FirewallCommand, Plan, PlanHost
+
+
+@lru_cache(maxsize=64)
+def unsupported_rules(
+    commands: tuple[FirewallCommand, ...], protocols: tuple[int, ...], interfaces: tuple[str, ...]
+) -> tuple[str, ...]:
+    """Like ``problems``, which considers only eth0, but for the given interfaces too."""
+    found = list(problems(commands, protocols))
+    if interfaces != (INTERFACE,):
+        ruleset, _ = load_ruleset(commands)
+        for interface in interfaces:
+            for rule in ruleset.reachable(protocols, interface=interface):
+                found += (f'cannot evaluate "{word}" in "{rule.text}"' for word in rule.unsupported)
+    return tuple(dict.fromkeys(found))
+
+
+class InterfaceFirewall:
+    """Applies a host's firewall to the packets of one interface."""
+
+    def __init__(self, host: PlanHost, plan: Plan, addresses: Sequence[OwnAddress]) -> None:
+        self._host = host
+        self._file = plan.file
+        self._rules = HostFirewall.of(host.firewall, addresses)
+
+    def passes(self, direction: Direction, packet: Packet) -> bool:
+        """Return whether a packet passes. Raises ScenarioError if the evaluation exceeds its limit."""
+        packet = replace(packet, interface=self._host.interface)
+        try:
+            return self._rules is None or self._rules.evaluate(direction, packet).passes
+        except TooManyRulesError:
+            message = (
+                f"{self._host.name}: the model cannot evaluate more than {MAX_RULES} firewall rules for one "
+                "packet; run the scenario in a lab with --backend netns"
+            )
+            raise ScenarioError((Problem(file=self._file, line=1, column=1, message=message),)) from None
