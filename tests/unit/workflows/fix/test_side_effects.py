@@ -33,3 +33,13 @@ def test_a_new_querier_may_affect_the_other_vlans_of_a_snooping_bridge(tmp_path,
     result = json.loads(CliRunner().invoke(command, arguments, standalone_mode=False).stdout)
     assert result["fixes"][0][0]["text"] == "enable a querier on sw1 in VLAN 20"
     assert [entry["line"] for entry in result["assumptions"] if "other VLANs" in entry["reason"]] == lines
+
+
+@pytest.mark.parametrize(("count", "is_sampled"), [(3, False), (5, True)])
+def test_partly_probed_vlan_is_an_assumption(tmp_path, count, is_sampled):
+    file = tmp_path / "site.scenario.yaml"
+    edge = f"    edge: {{count: {count}, profile: class-d, vlans: [30]}}\n  nodes:"
+    file.write_text(SCENARIO.format(snooping="off").replace("  nodes:", edge), encoding="utf-8")
+    arguments = [str(file), "--no-lab", "--json", "--jobs", "1"]
+    result = json.loads(CliRunner().invoke(command, arguments, standalone_mode=False).stdout)
+    assert any("VLAN 30" in entry["reason"] for entry in result["assumptions"]) is is_sampled
