@@ -118,3 +118,20 @@ def test_log_priority_must_be_known_to_corosync(check_hosts, priority, status):
     )
     old, new = ({"corosync.conf": text.format(value)} for value in ("info", priority))
     assert check_hosts(old, new).status == status
+
+
+def test_routing_must_not_be_turned_on_while_the_switch_uses_a_default_gateway(check_switches):
+    new = SWITCH.replace("ip route 0.0.0.0 0.0.0.0", "ip default-gateway")
+    assert check_switches(new.replace("ip routing\n", ""), new).status == "unverified"
+
+
+@pytest.mark.parametrize(("vlan", "status"), [(30, "failed"), (31, "passed")])
+def test_new_vlan_interface_must_not_take_the_vlan_of_a_vnet(check_hosts, vlan, status):
+    bridge = "auto vmbr0\niface vmbr0 inet manual\n bridge-ports eno1\n bridge-vlan-aware yes\n bridge-vids 2-4094\n"
+    old = {
+        "interfaces": bridge,
+        "zones.cfg": "vlan: lan\n\tbridge vmbr0\n",
+        "vnets.cfg": "vnet: web\n\tzone lan\n\ttag 30\n",
+    }
+    added = f"auto eno1.{vlan}\niface eno1.{vlan} inet static\n address 10.3.0.1/24\n"
+    assert check_hosts(old, old | {"interfaces": bridge + added}).status == status

@@ -57,6 +57,7 @@ def test_filter_rules_are_compared_by_their_effect(check_switches, before, after
     ("rule", "status"),
     [
         ("add action=src-nat chain=srcnat src-address=10.1.0.0/24 to-addresses=10.9.0.2\n", "unverified"),
+        (FORWARDING.replace("443", "80").replace("ether1", "lan"), "unverified"),
         (MASQUERADE.replace("ether1", "ether5"), "passed"),
         (FORWARDING.replace("443", "400-500").replace("0.5", "0.6"), "unverified"),
         (FORWARDING.replace("443", "500-600").replace("0.5", "0.6"), "passed"),

@@ -34,6 +34,8 @@ def ignored_change_notes(pairs: Iterable[DevicePair], files: Iterable[InputFile]
                     continue  # other stages evaluate these lines
                 file, number = side.ledger.source, line.number
                 if isinstance(member, NetworkFiles):
+                    if any(start == number for _, start in member.starts):
+                        continue  # a heading that separates the joined files
                     file, number = member.locate(number)
                 places.append(f"{file}:{number}")
     if places:

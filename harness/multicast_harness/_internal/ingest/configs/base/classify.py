@@ -44,7 +44,11 @@ _NAT_LIST = re.compile(r"(?:ip nat .*\b(?:access-)?list|nat outbound(?: name)?) 
 _VIRTUAL_ADDRESS = re.compile(
     rf"(?:{GATEWAY_GROUP}|active-gateway|virtual-router) (?:ip|ipv4|address|virtual-address) ([\d.]+)"
 )
-_DHCP_SNOOPING = re.compile(r"(?:ip )?dhcp(?:v4)?[ -]snooping")
+_DEPENDENCIES = (
+    (re.compile(r"(?:ip )?dhcp(?:v4)?[ -]snooping"), False, SOURCE_VALIDATION.pattern),
+    (re.compile(r"ip routing$"), True, re.compile(r"ip default-gateway")),
+)
+"""A statement, whether it is turned on or off, and the statements that stop working as a result."""
 _SEVERITY = list(Impact)
 
 
@@ -126,9 +130,12 @@ def defined_names(clause: Clause) -> tuple[str, ...]:
     return tuple(name.lower() for name in (match["name"], match["alias"]) if name)
 
 
-def dependent_rule(clause: Clause) -> Rule | None:
-    """Return the rule for the statements that drop traffic without this statement, if there are any."""
-    return SOURCE_VALIDATION if _DHCP_SNOOPING.match(_NEGATION.sub("", clause.text)) else None
+def breaks_any(clause: Clause, others: Iterable[Clause], *, is_turned_on: bool) -> bool:
+    """Return whether turning a statement on or off keeps one of the other statements from working."""
+    for pattern, state, dependent in _DEPENDENCIES:
+        if state == is_turned_on and pattern.match(_NEGATION.sub("", clause.text)):
+            return any(dependent.match(other.text) for other in others)
+    return False
 
 
 def nat_list(clause: Clause) -> str | None:

@@ -6,9 +6,11 @@ interfaces and lists, becomes an unknown match.
 
 from __future__ import annotations
 
+from collections.abc import Iterator
 from dataclasses import replace
 
 from multicast_harness._internal.ingest.configs.switches import routeros_tables
+from multicast_harness._internal.ingest.configs.switches.routeros_lists import InterfaceLists
 from multicast_harness._internal.net.protocols.firewall.conditions import (
     Condition,
     Field,
@@ -111,6 +113,24 @@ def parse_nat_menu(export: routeros_tables.Tables, menu: str) -> dict[str, list[
         endpoint = replace(row, values={"protocol": "udp", "dst-port": row.get("listen-port")})
         chains.setdefault("dstnat", []).append(_parse_rule(endpoint, NAT_MENUS[menu]))
     return chains
+
+
+def internal_forwardings(export: routeros_tables.Tables, menu: str) -> Iterator[int]:
+    """Yield the lines of the NAT rules that match any destination on an interface that is not an uplink.
+
+    The uplinks are the interfaces on which source addresses are translated, if the rules name any.
+    """
+    lists = InterfaceLists(export)
+
+    def interfaces(row: routeros_tables.Row, key: str) -> set[str]:
+        return {name for name, _ in lists.expand(row.names(key, f"{key}-list"))}
+
+    rows = export.of(menu)
+    uplinks = {name for row in rows for name in interfaces(row, "out-interface")}
+    for row in rows:
+        has_destination = row.get("dst-address", "dst-address-list", "dst-address-type")
+        if uplinks and not has_destination and interfaces(row, "in-interface") - uplinks:
+            yield row.line().number
 
 
 def _parse_rule(row: routeros_tables.Row, version: int) -> FirewallRule:

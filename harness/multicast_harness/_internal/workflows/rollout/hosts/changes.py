@@ -28,7 +28,7 @@ from multicast_harness._internal.workflows.rollout.cluster_check import ClusterC
 from multicast_harness._internal.workflows.rollout.hosts.cluster_lines import unverified_cluster_lines
 from multicast_harness._internal.workflows.rollout.hosts.proxmox_firewall import proxmox_firewall_findings
 from multicast_harness._internal.workflows.rollout.hosts.proxmox_inputs import Finding, proxmox_files
-from multicast_harness._internal.workflows.rollout.hosts.proxmox_sdn import sdn_findings
+from multicast_harness._internal.workflows.rollout.hosts.proxmox_sdn import sdn_findings, vnet_vlans
 from multicast_harness._internal.workflows.rollout.hosts.state import (
     Difference,
     HostComparison,
@@ -73,6 +73,7 @@ def host_findings(
     for found in proxmox_files(sites[1]).values():
         rules += found.member.lines()
     firewall_words = {word for line in rules for word in re.split(r"[^\w.-]", line)}
+    vnets = vnet_vlans(sites[1])
     for pair in pairs:
         if pair.old is pair.new or pair.old.platform.profile:
             continue
@@ -90,7 +91,9 @@ def host_findings(
         )
         name = next(iter(possible_host_names(pair.old)), UNNAMED_HOST)
         host = _HostChange(pair, sources[id(pair.old)], sources[id(pair.new)])
-        site = replace(_surroundings(name, pair, pairs, inventory), firewall_words=firewall_words)
+        site = replace(
+            _surroundings(name, pair, pairs, inventory), firewall_words=firewall_words, vnets=vnets
+        )
         yield from host.findings(changes, site, is_routed=inventory.is_routed)
 
 

@@ -54,6 +54,20 @@ def sdn_findings(old: Site, new: Site) -> Iterator[Finding]:
                 yield unverified_at(culprit_at(section.title, "removed"), f"the input lacks {_VNETS}")
 
 
+def vnet_vlans(site: Site) -> set[tuple[str, int]]:
+    """Return the bridge and the outer VLAN of each VNet."""
+    sections = [
+        section for file in _parse(proxmox_files(site)).values() for section in file.sections.values()
+    ]
+    zones = {section.name: section for section in sections if section.kind != "vnet"}
+    found: set[tuple[str, int]] = set()
+    for vnet in sections:
+        if zone := zones.get(vnet.value("zone")):
+            tags = vlans(zone.value("tag") or vnet.value("tag")) or ()
+            found.update((zone.value("bridge"), tag) for tag in tags)
+    return found
+
+
 def _parse(files: Mapping[str, ProxmoxFile]) -> dict[str, SdnFile]:
     parsed = {}
     for key, file in files.items():

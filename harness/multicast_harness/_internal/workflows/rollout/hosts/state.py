@@ -131,6 +131,8 @@ class Surroundings:
     simulated_bridges: Collection[str] = ()
     firewall_words: Collection[str] = ()
     """The words in the firewall rules and SDN files after the change, which include interface names."""
+    vnets: Collection[tuple[str, int]] = ()
+    """The bridge and the VLAN of each VNet after the change."""
 
 
 class HostComparison:
@@ -281,7 +283,8 @@ class HostComparison:
                 problems = self._compare_attachments(before, after, names_tags=not tags)
                 is_diverted = not before <= after and before <= self._undiverted.from_guest(new_name, tags)
                 # A list of all VLANs does not show which of them the guests use.
-                if is_diverted and tags and self._carries_all_vlans(self._was, name):
+                has_vnet = any(bridge == name and vlan in vlans for bridge, vlan in self._site.vnets)
+                if is_diverted and tags and not has_vnet and self._carries_all_vlans(self._was, name):
                     problems = iter([(Severity.ASSUMED, _DIVERTED)])
                 for problem in problems:
                     affected.setdefault(problem, []).extend(vlans or _outer_vlans(before))

@@ -9,6 +9,7 @@ from multicast_harness._internal.ingest.configs.read import Configuration
 from multicast_harness._internal.ingest.configs.switches.routeros_firewall import (
     FILTER_MENUS,
     NAT_MENUS,
+    internal_forwardings,
     parse_filter_menu,
     parse_nat_menu,
 )
@@ -97,7 +98,10 @@ def _competing_translations(switch: SwitchChange, menu: str, changes: Sequence[C
     """Report the new NAT rules that may match the packets of a later rule with another translation."""
     added = {change.setting.line.number: change for change in changes if change.kind == "added"}
     matcher = Matcher(PacketSets(NAT_MENUS[menu]))
-    for rules in parse_nat_menu(_export(switch.pair.new), menu).values():
+    export = _export(switch.pair.new)
+    for line in filter(added.__contains__, internal_forwardings(export, menu)):
+        yield added[line].unverified("this NAT rule also diverts the outgoing traffic of internal hosts")
+    for rules in parse_nat_menu(export, menu).values():
         later: list[tuple[FirewallRule, Packets]] = []
         for rule in reversed(rules):
             packets = matcher.superset(rule, frozenset())

@@ -9,8 +9,8 @@ from ipaddress import IPv4Network
 
 from multicast_harness._internal.assumptions import AssumptionTopic
 from multicast_harness._internal.ingest.configs.base.classify import (
+    breaks_any,
     defined_names,
-    dependent_rule,
     is_negated,
     nat_list,
     rule_for,
@@ -88,6 +88,8 @@ class UnstoredSettings:
                 or self._is_harmless_list_entry(change)
             ):
                 yield change.unverified(_NO_PATH_REMOVED).out_of_scope()
+            elif self._breaks_other_feature(change):
+                yield change.unverified("another setting of the switch stops working after this change")
             elif change.kind == "added" and self._takes_address(change):
                 yield change.unverified("another device has this address")
             elif change.kind == "removed" and not self._nat_lists.isdisjoint(defined_names(setting.clause)):
@@ -219,7 +221,7 @@ class UnstoredSettings:
             return False
         if not _is_turned_on(change):
             is_stricter = effect is Effect.LIMITS and self._remains(change, rule)
-            return effect in _HARMFUL_IF_REMOVED or is_stricter or self._is_needed(change)
+            return effect in _HARMFUL_IF_REMOVED or is_stricter
         if effect in {Effect.MARKS_EDGE, Effect.BLOCKS_BPDUS, Effect.STOPS_NEGOTIATION}:
             return self._may_block_switch(change, effect)
         names = defined_names(change.setting.clause)
@@ -266,10 +268,9 @@ class UnstoredSettings:
             return new is None or not (old or set()) <= new
         return not self._is_extended(change)
 
-    def _is_needed(self, change: Change) -> bool:
-        """Return whether another feature that remains in the configuration depends on a statement."""
-        dependent = dependent_rule(change.setting.clause)
-        return dependent is not None and any(rule is dependent for rule, _ in self._new_statements)
+    def _breaks_other_feature(self, change: Change) -> bool:
+        remaining = (clause for clause, _ in statements(self._switch.pair.new))
+        return breaks_any(change.setting.clause, remaining, is_turned_on=_is_turned_on(change))
 
     def _remains(self, change: Change, rule: Rule) -> bool:
         """Return whether other statements of a feature remain on the same ports."""
