@@ -21,6 +21,7 @@ PUBLISHED = (
     "docs/**/*.md",
     "docs/images/*",
     "docs/tools/*.css",
+    "benchmarks/README.md",
     "examples/README.md",
     "scenarios/**/*",
     "topologies/*",
