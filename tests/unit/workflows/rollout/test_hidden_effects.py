@@ -127,7 +127,8 @@ def test_routing_must_not_be_turned_on_while_the_switch_uses_a_default_gateway(c
 
 @pytest.mark.parametrize(("vlan", "status"), [(30, "failed"), (31, "passed")])
 def test_new_vlan_interface_must_not_take_the_vlan_of_a_vnet(check_hosts, vlan, status):
-    bridge = "auto vmbr0\niface vmbr0 inet manual\n bridge-ports eno1\n bridge-vlan-aware yes\n bridge-vids 2-4094\n"
+    bridge = "auto vmbr0\niface vmbr0 inet manual\n bridge-ports eno1\n"
+    bridge += " bridge-vlan-aware yes\n bridge-vids 2-4094\n"
     old = {
         "interfaces": bridge,
         "zones.cfg": "vlan: lan\n\tbridge vmbr0\n",
@@ -135,3 +136,29 @@ def test_new_vlan_interface_must_not_take_the_vlan_of_a_vnet(check_hosts, vlan, 
     }
     added = f"auto eno1.{vlan}\niface eno1.{vlan} inet static\n address 10.3.0.1/24\n"
     assert check_hosts(old, old | {"interfaces": bridge + added}).status == status
+
+
+@pytest.mark.parametrize(
+    ("match", "status"), [("-i eno1", "unverified"), ("-i en+", "unverified"), ("", "passed")]
+)
+def test_address_must_stay_on_the_interface_that_the_firewall_names(check_hosts, match, status):
+    card = "auto eno1\niface eno1 inet static\n address 10.3.0.1/24\n"
+    old = {
+        "interfaces": card,
+        "rules.v4": f"*filter\n:INPUT DROP [0:0]\n-A INPUT {match} -p tcp -j ACCEPT\nCOMMIT\n",
+    }
+    bridge = card.replace("eno1", "br0") + " bridge-ports eno1\n"
+    assert check_hosts(old, old | {"interfaces": bridge}).status == status
+
+
+@pytest.mark.parametrize(("protocol", "status"), [("router ospf 1\n", "unverified"), ("", "passed")])
+def test_mtu_of_a_routed_interface_must_not_change_under_ospf(check_switches, protocol, status):
+    old = SWITCH + protocol
+    assert check_switches(old, old.replace(" ip address", " mtu 9000\n ip address")).status == status
+
+
+@pytest.mark.parametrize(("vlan", "status"), [(10, "unverified"), (11, "passed")])
+def test_new_junos_vlan_needs_an_unused_id(check_switches, vlan, status):
+    old = "set vlans web vlan-id 10\n"
+    old += "set interfaces ge-0/0/1 unit 0 family ethernet-switching vlan members web\n"
+    assert check_switches(old, f"{old}set vlans backup vlan-id {vlan}\n").status == status

@@ -65,9 +65,9 @@ def read(host: Host, lines: Sequence[Line]) -> None:
         reader.read()
         references += reader.references
     for line, name in references:
-        if not host.link(name).is_declared:
+        if name not in host.links or not host.links[name].is_declared:
             note = f"netplan rejects the configuration unless another file defines {name}"
-            host.decide(line, LineStatus.NOT_UNDERSTOOD, name, note=note)
+            host.decide(line, LineStatus.NOT_UNDERSTOOD, note=note)
 
 
 def _files(lines: Sequence[Line]) -> Iterator[list[Line]]:
@@ -93,7 +93,7 @@ class _Reader:
         self._ledger = host.ledger
         self._lines = lines
         self.references: list[tuple[Line, str]] = []
-        """The parents of the VLAN interfaces, each with the line that names it."""
+        """The interfaces that other interfaces refer to, each with the line that names it."""
 
     def read(self) -> None:
         text = "\n".join("" if line.text.startswith(("---", "...")) else line.text for line in self._lines)
@@ -193,6 +193,7 @@ class _Reader:
             )
         match key:
             case "interfaces":
+                self._refer(node)
                 kind = link.kind if link.kind is not Kind.PLAIN else Kind.BRIDGE
                 for member in filter(None, texts):
                     self._host.join(link.name, member, kind)
@@ -212,10 +213,13 @@ class _Reader:
                 link.vlan = number
             case "link" if link.kind is Kind.VLAN:
                 link.over = text
-                self.references.append((self._lines[node.where.line - 1], text))
+                self._refer(node)
             case _:
                 return _other_setting(self._host, link, key, texts)
         return LineStatus.USED
+
+    def _refer(self, node: tree.Node) -> None:
+        self.references += ((self._lines[scalar.where.line - 1], scalar.text) for scalar, _ in _scalars(node))
 
     def _parameter(self, link: Link, of: str, key: str, node: tree.Node) -> LineStatus:
         text = _text(node)
@@ -223,6 +227,8 @@ class _Reader:
             return mac_address(self._host)
         if of == "openvswitch":
             return _ovs_parameter(link, key, text)
+        if key == "primary":
+            self._refer(node)
         if link.kind is Kind.BOND:
             return bond_option(link, key, text)
         return bridge_option(self._host, link, key, text)

@@ -129,6 +129,8 @@ def _switched(device: Device, port: Port, found: Node, names: VlanIndex) -> None
     else:
         device.named.update(numbers)
         _of_vlans(port, numbers)
+        if mode == "access" and members is not None and len(set(numbers)) > 1:
+            names.doubt(members, "Junos rejects an access port with several VLANs")
 
 
 def _of_vlans(port: Port, numbers: list[int]) -> None:

@@ -43,8 +43,12 @@ def read_vlans(device: Device, place: Node, names: VlanIndex) -> None:
     """Parse the VLANs and bridge domains of a switch, router or routing instance."""
     for kind in ("vlans", "bridge-domains"):
         found = place.at(kind)
+        owners: dict[int, str] = {}
         for node in found.below if found is not None else ():
             _vlan(device, node, names)
+            others = {owners.setdefault(number, node.word) for number in names.numbers.get(node.word, ())}
+            if others - {node.word}:
+                names.doubt(node, "Junos rejects two VLANs with the same ID")
 
 
 def _vlan(device: Device, node: Node, names: VlanIndex) -> None:

@@ -72,7 +72,7 @@ def host_findings(
     rules = [line for file in sites[1].files for table in file.evidence.rules for line in table.lines]
     for found in proxmox_files(sites[1]).values():
         rules += found.member.lines()
-    firewall_words = {word for line in rules for word in re.split(r"[^\w.-]", line)}
+    firewall_words = {word for line in rules for word in re.split(r"[^\w.+*-]", line)}
     vnets = vnet_vlans(sites[1])
     for pair in pairs:
         if pair.old is pair.new or pair.old.platform.profile:

@@ -134,6 +134,12 @@ class Surroundings:
     vnets: Collection[tuple[str, int]] = ()
     """The bridge and the VLAN of each VNet after the change."""
 
+    def refers_to(self, interface: str) -> bool:
+        """Return whether a firewall rule or an SDN file may name an interface, also by a wildcard."""
+        prefixes = (interface[:length] for length in range(1, len(interface) + 1))
+        names = (interface, *(prefix + wildcard for prefix in prefixes for wildcard in "+*"))
+        return any(name in self.firewall_words for name in names)
+
 
 class HostComparison:
     """Compares two versions of one host."""
@@ -169,7 +175,7 @@ class HostComparison:
             yield Difference(Severity.UNVERIFIED, name, "name", reason, lines=lines_naming(self._new, name))
         for old, new in self.renamed.items():
             reason = f"{old} is now {new}; guests, firewall rules and services must use the new name"
-            is_in_use = old in self._site.firewall_words or any(
+            is_in_use = self._site.refers_to(old) or any(
                 self._new.ledger.impact(line) is Impact.UNMODELLED for line in lines_naming(self._new, old)
             )
             yield Difference(Severity.UNVERIFIED if is_in_use else Severity.ASSUMED, old, "name", reason)
@@ -242,6 +248,11 @@ class HostComparison:
             if owners and all(_parse(other) != _parse(address) for _, other in self._new_addresses):
                 problems.append(
                     (Severity.ASSUMED, "gets a larger subnet, which is assumed to contain no routed host")
+                )
+            is_moved = bool(owners) and self.renamed.get(name, name) not in owners
+            if is_moved and any(map(self._site.refers_to, (name, *owners))):
+                problems.append(
+                    (Severity.UNVERIFIED, f"moves to {owners[0]}, so other firewall rules may apply")
                 )
             if not is_kept or (address in _DYNAMIC and before and not before & after):
                 problems = [self._explain_removal(name, address)]

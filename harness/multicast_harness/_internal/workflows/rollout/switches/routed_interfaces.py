@@ -28,6 +28,7 @@ from multicast_harness._internal.workflows.rollout.switches.port_settings import
 )
 from multicast_harness._internal.workflows.rollout.switches.routes import (
     StaticRoutes,
+    compares_mtus,
     names_tunnel_source,
     tunnel_sources,
 )
@@ -140,10 +141,12 @@ def _settings(switch: SwitchChange, before: RoutedInterface, after: RoutedInterf
         yield from stricter.findings(switch)
     yield from lost_enabling(switch, before, after)
     old_size, new_size = _mtu(switch.old, before), _mtu(switch.new, after)
-    if new_size < min(old_size, JUMBO):
+    is_lowered = new_size < min(old_size, JUMBO)
+    if is_lowered or (new_size != old_size and compares_mtus(switch.pair.new)):
         changes = switch.lines_setting([before], [after], ("mtu",))
         changes = changes or switch.lines_about(before.subject, before.parent)
-        yield from switch.unverified(changes, f"the MTU of {after.name} decreases")
+        effect = "decreases" if is_lowered else "changes, and its OSPF or IS-IS neighbours need the same MTU"
+        yield from switch.unverified(changes, f"the MTU of {after.name} {effect}")
     new_prefixes = _prefixes(after)
     for old_prefix in _prefixes(before):
         same = (prefix for prefix in new_prefixes if prefix.ip == old_prefix.ip)

@@ -130,6 +130,12 @@ def destination_of(clause: Clause) -> Destination | None:
     return None if found is None else found[0]
 
 
+def compares_mtus(configuration: Configuration) -> bool:
+    """Return whether a switch runs a routing protocol that forms no adjacency if two MTUs differ."""
+    protocols = {name for clause, _ in statements(configuration) for name in _PROTOCOL.findall(str(clause))}
+    return not protocols.isdisjoint(("ospf", "isis"))
+
+
 def tunnel_sources(configuration: Configuration) -> list[RoutedInterface]:
     """Return the interfaces whose addresses are the local ends of a switch's VXLAN tunnels."""
     matches = (_TUNNEL_SOURCE.search(str(clause)) for clause, _ in statements(configuration))
