@@ -408,7 +408,8 @@ class HostComparison:
         """Yield the new addresses that another device has, or whose subnet is already reachable."""
         current = {address for _, address in self._old_addresses}
         taken = {*self._site.taken, *route_terms(self._new)} - set(map(_ip, current))
-        routed = [found.network for found in map(_parse, routed_prefixes(self._old)) if found is not None]
+        prefixes = sorted(set(routed_prefixes(self._old)) - current)  # a YAML line can contain both
+        routed = [found.network for found in map(_parse, prefixes) if found is not None]
         existing = {(self.renamed.get(name, name), address) for name, address in self._old_addresses}
         for name, address in self._new_addresses:
             own = _parse(address)
