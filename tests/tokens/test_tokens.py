@@ -18,20 +18,9 @@ from tests.tokens.mutations import Sample, mutations
 SEED = 1
 EDITS_PER_FORMAT = 120
 GENERATED_SITES = 4
-KNOWN_GAPS = {
-    "containerlab": "an unknown node kind keeps the container's port names without a mark",
-    "netbox": "an unknown status or object type counts as a connected interface",
-}
-"""The parsers that still lose tokens which matter. These tokens do not belong in the table."""
 
 
-@pytest.mark.parametrize(
-    "name",
-    [
-        pytest.param(name, marks=pytest.mark.xfail(reason=KNOWN_GAPS[name])) if name in KNOWN_GAPS else name
-        for name in PARSERS
-    ],
-)
+@pytest.mark.parametrize("name", PARSERS)
 def test_every_token_is_stored_or_marked(name: str) -> None:
     edits = list(mutations(samples(name, GENERATED_SITES), SEED))
     assert edits, f"add a sample to tests/tokens/samples/{name}"

@@ -76,7 +76,14 @@ FORMATS = {
     "bulk import": table(IMPORT_COLUMNS, "{},dcim.interface,{},{},dcim.interface,{},connected"),
     "api": json.dumps({"next": None, "results": [api_cable(*cable) for cable in CABLES]}, indent=2),
     "api before 3.3": json.dumps(
-        [{"termination_a": interface(*c[:2]), "termination_b": interface(*c[2:])} for c in CABLES]
+        [
+            {
+                "termination_a": interface(*c[:2]),
+                "termination_b": interface(*c[2:]),
+                "status": {"value": True, "label": "Connected"},
+            }
+            for c in CABLES
+        ]
     ),
     "api interfaces": json.dumps(
         [{**interface(*c[:2]), "connected_endpoints": [interface(*c[2:])]} for c in CABLES]

@@ -163,7 +163,8 @@ class _Reader:
     def _interface(self, name: tree.Scalar, node: tree.Node, kind: Kind | None) -> None:
         link = self._host.link(name.text, kind)
         link.is_declared = link.tells_members = link.tells_addresses = True
-        self._at(name, LineStatus.USED, link.name)
+        lacks_mode = kind is Kind.VXLAN and isinstance(node, tree.Mapping) and node.get("mode") is None
+        self._at(name, used_if(link.tunnel is not None or not lacks_mode), link.name)
         for key, value in node.entries if isinstance(node, tree.Mapping) else ():
             if key.text in {"parameters", "openvswitch", "match"} and isinstance(value, tree.Mapping):
                 self._at(key, LineStatus.USED, link.name)

@@ -32,6 +32,7 @@ _PORT_NAMES = {
     "vrp": ("Ethernet1/0/", 0),
 }
 """The prefix of the port names and the port number of ``eth1``, keyed by the last word of a node's kind."""
+_LINUX_KINDS = frozenset({"linux", "bridge", "ovs-bridge", "ext-container"})
 _IOL_PORTS_PER_SLOT = 4
 _LINUX_NAME = re.compile(r"eth?(?P<number>[1-9]\d{0,3})(?P<breakout>(?:_\d+)*)")
 _SLOT_NAME = re.compile(r"e\d+(?:-\d+)+")
@@ -57,35 +58,50 @@ def read(text: str, source: str) -> Evidence:
         line = yaml.find(tree, ("topology", "links", position)).line
         fields = link if isinstance(link, dict) else {}
         endpoints = fields.get("endpoints")
-        ends = [_end(topology, endpoint) for endpoint in endpoints] if isinstance(endpoints, list) else []
-        if len(ends) == 2 and all(node and node not in _OUTSIDE for node, _ in ends):
-            found.add_cable(ends[0], ends[1], source, line)
+        ends = list(map(_end, endpoints)) if isinstance(endpoints, list) else []
+        if len(ends) == 2 and all(node and name and node not in _OUTSIDE for node, name in ends):
+            ports = []
+            for node, name in ends:
+                port = _port_name(_kind(topology, node), name)
+                if port is None:
+                    found.ignore(source, line, "a node's kind is unknown, so its port name is not converted")
+                ports.append((node, port or name))
+            found.add_cable(ports[0], ports[1], source, line)
         elif fields.get("type") != "dummy":
             found.ignore(source, line, "the link is ignored because it does not join two nodes")
     return found
 
 
-def _end(topology: Record, endpoint: object) -> tuple[str, str]:
-    """Return the node and the port of an endpoint in the brief or the extended format."""
+def _end(endpoint: object) -> tuple[str, str]:
+    """Return the node and the interface of an endpoint in the brief or the extended format."""
     if isinstance(endpoint, dict):
         node, interface = text_of(endpoint, "node"), text_of(endpoint, "interface")
     else:
         node, _, interface = str(endpoint).partition(":")
+    return node, interface
+
+
+def _kind(topology: Record, node: str) -> str:
     own, defaults = child(topology, "nodes", node), child(topology, "defaults")
     group, default_group = (child(topology, "groups", text_of(entry, "group")) for entry in (own, defaults))
     kinds = (text_of(entry, "kind") for entry in (own, group, default_group, defaults))
-    return node, _port_name(next(filter(None, kinds), ""), interface)
+    return next(filter(None, kinds), "")
 
 
-def _port_name(kind: str, interface: str) -> str:
-    """Convert the name of a container's interface to the port name in the device's configuration."""
+def _port_name(kind: str, interface: str) -> str | None:
+    """Convert the name of a container's interface to the port name in the device's configuration.
+
+    Return None if the port name depends on a kind that is unknown.
+    """
     if _SLOT_NAME.fullmatch(interface):
         return f"ethernet-{interface[1:].replace('-', '/')}"
     match, model = _LINUX_NAME.fullmatch(interface), re.split(r"[_-]", kind)[-1]
     if match is not None and model == "iol":
         slot, port = divmod(int(match["number"]), _IOL_PORTS_PER_SLOT)
         return f"Ethernet{slot}/{port}"
-    if match is None or model not in _PORT_NAMES:
+    if match is None or kind in _LINUX_KINDS:
         return interface  # the device's own name for the port, or the interface of a host
+    if model not in _PORT_NAMES:
+        return None
     prefix, first = _PORT_NAMES[model]
     return f"{prefix}{int(match['number']) - 1 + first}{match['breakout'].replace('_', '/')}"

@@ -25,6 +25,7 @@ _PORT_COLUMNS = ("termination_{}", "side_{}_name")
 """The column headings of NetBox 3.3 and later, of earlier releases, and of the bulk import format."""
 _LABEL = re.compile(r" \(.*\)$")
 """Matches the asset tag after a device name, or the label after a port name."""
+_INSTALLED = frozenset({"connected", "decommissioning"})
 _NOT_NETWORK = re.compile(r"power|console", re.IGNORECASE)
 _PASS_THROUGH = re.compile(r"front|rear", re.IGNORECASE)
 _PANEL_NAME = re.compile(r"panel|patch|(?<![a-z])(?:pp|odf)(?![a-z])", re.IGNORECASE)
@@ -63,6 +64,8 @@ def read(text: str, source: str) -> Evidence:
         if reason := _problem(status, ends):
             found.ignore(source, line, reason)
         else:
+            if status.lower() not in _INSTALLED:
+                found.ignore(source, line, "the cable's status is unknown, so it is assumed to be connected")
             found.add_cable((ends[0].device, ends[0].port), (ends[1].device, ends[1].port), source, line)
     return found
 
@@ -77,6 +80,8 @@ def _problem(status: str, ends: list[_Termination]) -> str:
         return "the cable is ignored because it does not have exactly two terminations"
     if not all(end.device and end.port for end in ends):
         return "the cable is ignored because a device or port name is missing; export all columns"
+    if any(end.kind not in {"", "interface", "dcim.interface"} for end in ends):
+        return "the cable is ignored because a termination is not known to be an interface"
     return ""
 
 
@@ -117,7 +122,7 @@ def _csv_cables(text: str) -> Iterator[_Cable]:
             device, port = (_cell(row, side, columns) for columns in (_DEVICE_COLUMNS, _PORT_COLUMNS))
             ends.append(_Termination(device, port, _cell(row, side, ("side_{}_type",))))
         if row.get("type", "").lower() != "power":
-            yield skipped + reader.line_num, row.get("status", ""), ends
+            yield skipped + reader.line_num, row.get("status", "connected"), ends
 
 
 def _column_key(heading: str) -> str:
@@ -143,15 +148,17 @@ def _json_cables(text: str, source: str, found: Evidence) -> Iterator[_Cable]:
             kind = text_of(entry, "connected_endpoints_type")
             ends = [_termination(end, kind) for end in (entry, *far_ends)] if far_ends else []
             is_planned = entry.get("connected_endpoints_reachable") is False
-            yield from [(line, "planned" if is_planned else "", ends)] if ends else []
+            yield from [(line, "planned" if is_planned else "connected", ends)] if ends else []
             continue
         ends = []
         for side in "ab":
             for item in records(entry.get(f"{side}_terminations")):
-                ends.append(_termination(child(item, "object"), text_of(item, "object_type")))
+                ends.append(_termination(child(item, "object"), text_of(item, "object_type") or "unknown"))
             if single := child(entry, f"termination_{side}"):  # before NetBox 3.3
                 ends.append(_termination(single, text_of(entry, f"termination_{side}_type")))
-        yield line, text_of(child(entry, "status"), "label"), ends
+        # The label is translated. In early releases, the value is a Boolean.
+        status = child(entry, "status")
+        yield line, text_of(status, "value" if isinstance(status.get("value"), str) else "label"), ends
 
 
 def _termination(port: Record, kind: str) -> _Termination:
