@@ -20,6 +20,7 @@ from multicast_harness._internal.ingest.bundles import (
     MemberKind,
 )
 from multicast_harness._internal.ingest.configs.base.line_coverage import LineCoverage, LineStatus
+from multicast_harness._internal.ingest.configs.base.line_rules import Impact
 from multicast_harness._internal.ingest.configs.base.platform import Platform
 from multicast_harness._internal.ingest.configs.linux.hosts import cluster_text
 from multicast_harness._internal.ingest.configs.pasted import with_host
@@ -32,6 +33,7 @@ from multicast_harness._internal.ingest.host_inputs import RunningState
 from multicast_harness._internal.ingest.outputs.base.log_lines import is_log_line
 from multicast_harness._internal.ingest.outputs.base.parsed_output import ParsedOutput, Section
 from multicast_harness._internal.ingest.outputs.base.text import Line, numbered_lines, parse_prompt
+from multicast_harness._internal.ingest.outputs.firewall.nft_scripts import FLUSH_RULESET
 from multicast_harness._internal.ingest.outputs.log_stream import read_log
 from multicast_harness._internal.ingest.outputs.read import read
 from multicast_harness._internal.net.wire.malformed import Malformed
@@ -322,6 +324,10 @@ def _add_output_coverage(beside: Outputs, lines: Sequence[Line], ledger: LineCov
             ledger.mark_used(line)
         elif line.number in beside.lines:
             ledger.note(line, LineStatus.WITHOUT_INFLUENCE)
+        elif FLUSH_RULESET.fullmatch(line.text) and line.number < min(beside.lines):
+            ledger.assess(
+                line, Impact.ON_CHANGE, "the line decides whether the rules that are already loaded remain"
+            )
 
 
 def _mark_diagnosed(reading: ParsedOutput, ledger: LineCoverage) -> None:

@@ -12,6 +12,7 @@ from multicast_harness._internal.net.protocols.firewall.rules import Unsupported
 from multicast_harness._internal.site.firewall import count_open_braces
 
 _TABLE = re.compile(r"(?:add |create )?(?=table )")
+FLUSH_RULESET = re.compile(r"\s*flush\s+ruleset[\s;]*(?:#.*)?")
 _OTHER_USE = re.compile(r"[^#]*\$|\s*include\b")
 
 
@@ -33,7 +34,7 @@ def table_lines(lines: Sequence[Line], earlier: Sequence[Line]) -> list[Line]:
         if opening is not None:
             blocks.append([replace(first, text=first.text[opening.end() :]), *rest])
             latest[table] = blocks[-1]
-        elif first.text.split() == ["flush", "ruleset"]:
+        elif FLUSH_RULESET.fullmatch(first.text):
             for name, block in latest.items():
                 block.append(replace(first, text=f"delete table {name}"))
             latest = {}
