@@ -23,7 +23,7 @@ COMMAND_PARTS = {
     "import read": {"import", "diagnosis"},
     "diagnose": {"import", "diagnosis", "fix and audit"},
     "audit emit": {"fix and audit"},
-    "fix report": {"fix and audit", "change check", "diagnosis"},
+    "fix report": {"fix and audit", "change check"},
     "search": {"fault search", "fix and audit"},
     "calibrate": {"calibration"},
 }

@@ -137,8 +137,9 @@ UNVERIFIED = {
 def test_healthy_output_passes_and_names_what_was_checked(run, name):
     code, data = run(HEALTHY[name])
     assert (code, data["unexplained"]) == (ExitCode.PASSED, [])
-    # These logs end before the node returns.
-    assert data["verdict"].startswith("inconclusive" if "shutdown" in name else "no fault found")
+    # These logs end before the node returns, and a configuration alone does not show a working cluster.
+    is_partial = "shutdown" in name or name == "spare port shut down"
+    assert data["verdict"].startswith("inconclusive" if is_partial else "no fault found")
     assert data["checked"]
 
 

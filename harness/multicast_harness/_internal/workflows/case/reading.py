@@ -202,13 +202,15 @@ def require_health(reading: Reading) -> Reading:
 
 
 def qualify_excerpt(reading: Reading) -> Reading:
-    """Call the result of ``mcast read`` inconclusive if its logs or status do not show a working cluster.
+    """Call configurations, and logs or status that do not show a working cluster, inconclusive.
 
     The exit code does not change, because ``mcast read`` reports only on the input that it was given.
     """
     has_state = any(isinstance(fact, NodeLog | ClusterSeen | ClusterLink) for fact in reading.facts)
+    sections = (section for file in reading.material.readings for section in file.sections)
+    is_static = all(section.is_configuration or section.name == "keepalived.conf" for section in sections)
     strict = require_health(reading)
-    if strict is reading or reading.assessment.next_step or not has_state:
+    if strict is reading or reading.assessment.next_step or not (has_state or is_static):
         return reading
     sentence = f"inconclusive: {strict.unexplained[0].reason}"
     return replace(reading, verdict=sentence, assessment=strict.assessment)
