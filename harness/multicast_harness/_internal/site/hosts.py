@@ -76,6 +76,8 @@ granted.
 """
 _GUEST_PORT = re.compile(r"tap|veth|fwpr|fwln|vnet|vif|macvtap|lxc|cali")
 """Matches the interface names that hypervisors and container runtimes use for guest ports."""
+_GUEST_KINDS = frozenset({"", "veth", "netkit", "macvtap", "openvswitch", OVS_INTERNAL})
+"""The kinds of interface that can lead to a guest or to the network, so that only the name can decide."""
 _GUEST_BRIDGE = re.compile(r"docker\d|virbr|lx[cd]br|fwbr\d|cni\d|podman\d|br-[0-9a-f]{12}")
 """Matches the bridges of local guests, which have no carrier while no guest is running."""
 
@@ -120,7 +122,9 @@ class HostInterface:
     @property
     def is_guest_port(self) -> bool:
         """Whether the name or the kind of the interface shows that it leads to a local guest."""
-        return self.kind == "tun" or _GUEST_PORT.match(self.name) is not None
+        if self.kind not in _GUEST_KINDS or "SLAVE" in self.flags:
+            return self.kind == "tun"
+        return _GUEST_PORT.match(self.name) is not None
 
 
 _I_co = TypeVar("_I_co", bound=HostInterface, covariant=True)
@@ -151,6 +155,11 @@ class HostNetwork(Generic[_I_co]):
         if interface.kind:
             return interface.kind == "bridge"
         return any("SLAVE" not in port.flags for port in self.members(interface))
+
+    def is_for_guests(self, name: str) -> bool:
+        """Like the function ``is_for_guests``, but false if the interface's kind contradicts its name."""
+        link = self.interfaces.get(name) or HostInterface(name=name)
+        return is_for_guests(name) and (link.is_guest_port or link.kind in {"", "bridge"})
 
     def uplinks(self, bridge: HostInterface) -> list[_I_co]:
         """Return the ports of a bridge that may lead to other hosts."""

@@ -26,7 +26,7 @@ from multicast_harness._internal.diagnostics.diagnosis.topics.hosts.host_state i
     HostState,
     host_states,
 )
-from multicast_harness._internal.site.hosts import TUNNELS, is_for_guests
+from multicast_harness._internal.site.hosts import TUNNELS
 
 _MAX_LISTED = 3
 _OFF_PATH = "which the cluster does not appear to use"
@@ -61,8 +61,21 @@ def host_gaps(case: FactIndex, located: Container[str], cited: Container[Fact]) 
                 reason = "corosync is running but did not answer; run the command again"
                 yield Gap(kind=GapKind.UNEXPLAINED, reason=reason, at=error.at)
         yield from () if host.name in located else _unloaded_file(host)
+        if guessed := join_names(_guessed_guests(case, host, paths)):
+            reason = f"{guessed} on {host.label}, assumed from the name to serve only guests"
+            yield Gap(kind=GapKind.NOT_CHECKED, reason=reason)
         for subject in _unchecked(host, paths):
             yield Gap(kind=GapKind.NOT_CHECKED, reason=subject)
+
+
+def _guessed_guests(case: FactIndex, host: HostState, paths: list[ClusterPath]) -> Iterator[str]:
+    """Yield the interfaces that only their names exclude from a path that is not known to work."""
+    if not paths and not case.is_healthy:
+        yield from filter(host.is_for_guests, sorted(host.addressed))
+    for path in paths:
+        for layer in path.stack if case.has_symptoms or path.health is not Health.WORKING else ():
+            ports = (port for port in host.members(layer) if port not in path.stack)
+            yield from (port.name for port in ports if port.is_guest_port and port.kind != "tun")
 
 
 def _is_spare(case: FactIndex, host: HostState, name: str) -> bool:
@@ -70,7 +83,7 @@ def _is_spare(case: FactIndex, host: HostState, name: str) -> bool:
     link = host.interfaces.get(name)
     if link is not None and (link.master or link.is_working):
         return False
-    return is_for_guests(name) or (link is not None and name not in host.addressed and case.is_healthy)
+    return host.is_for_guests(name) or (link is not None and name not in host.addressed and case.is_healthy)
 
 
 def _unloaded_file(host: HostState) -> Iterator[Gap]:

@@ -117,7 +117,7 @@ def _without_guests(state: HostState) -> dict[str, Interface]:
             used.update(port.name for port in state.members(interface) if port.kind == "veth")
     kept = {}
     for name, interface in state.interfaces.items():
-        is_guest = interface.is_guest_port or is_for_guests(name)
+        is_guest = interface.is_guest_port or state.is_for_guests(name)
         if "LOOPBACK" not in interface.flags and (name in used or not is_guest):
             kept[name] = interface
     return kept

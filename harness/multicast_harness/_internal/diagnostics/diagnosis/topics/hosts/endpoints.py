@@ -20,7 +20,6 @@ from multicast_harness._internal.diagnostics.diagnosis.fact_types.hosts import R
 from multicast_harness._internal.diagnostics.diagnosis.facts import HostAddress
 from multicast_harness._internal.diagnostics.diagnosis.topics.hosts.host_state import HostState, host_states
 from multicast_harness._internal.site.flows import Flow, FlowOrigin
-from multicast_harness._internal.site.hosts import is_for_guests
 
 _HOST_FACTS = (
     FirewallRules,
@@ -77,7 +76,9 @@ class Endpoint:
         routes = [r for table in self.host.all(RouteTable) for r in table.routes if interface in r.interfaces]
         if any(ip_address(self.source) in ip_network(route.destination) for route in routes):
             return False
-        others = (name for name in self.host.addressed - {interface, "lo", ""} if not is_for_guests(name))
+        others = (
+            name for name in self.host.addressed - {interface, "lo", ""} if not self.host.is_for_guests(name)
+        )
         return any(others) and interface not in self.interfaces_towards(self.source)
 
     @cached_property

@@ -19,7 +19,6 @@ from multicast_harness._internal.diagnostics.diagnosis.topics.hosts.host_paths i
 from multicast_harness._internal.diagnostics.diagnosis.topics.hosts.host_state import (
     host_states,
 )
-from multicast_harness._internal.site.hosts import is_for_guests
 
 _OVERLAY = re.compile(r"tailscale|wg|zt|tun|nebula|wt\d|ppp|vti|ipsec")
 """Matches the usual names of VPN and overlay interfaces."""
@@ -63,7 +62,7 @@ def find_dead_interfaces(case: FactIndex) -> Iterator[Graded]:
     """
     for host in case.derived(host_states).values() if case.has_symptoms else ():
         for name, fact, state in () if has_known_path(case, host.name) else host.dead_interfaces():
-            if name in host.addressed and not is_for_guests(name):
+            if name in host.addressed and not host.is_for_guests(name):
                 yield (
                     Weight.SUGGESTS,
                     RuleFinding(

@@ -16,7 +16,6 @@ from multicast_harness._internal.diagnostics.diagnosis.topics.hosts.host_state i
     Prefix,
     host_states,
 )
-from multicast_harness._internal.site.hosts import is_for_guests
 
 K = EventKind
 _ROLES = frozenset({K.VRRP_MASTER, K.VRRP_BACKUP, K.VRRP_FAULT})
@@ -96,11 +95,12 @@ def _if_active(case: FactIndex, fact: HostAddress) -> tuple[Prefix, ...]:
     Loopback and dummy interfaces are excluded, because servers behind a load balancer hold the virtual
     address on these interfaces.
     """
-    link = case.derived(host_states)[fact.where].interfaces.get(fact.interface)
+    host = case.derived(host_states)[fact.where]
+    link = host.interfaces.get(fact.interface)
     is_local = fact.interface.partition(":")[0] == "lo" or fact.interface.startswith(
         ("dummy", "tunl", "kube")
     )
-    if not fact.tool or is_local or is_for_guests(fact.interface):
+    if not fact.tool or is_local or host.is_for_guests(fact.interface):
         return ()
     if link is not None and fact.where and (link.kind == "dummy" or not link.is_enabled):
         return ()
