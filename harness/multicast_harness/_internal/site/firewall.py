@@ -3,19 +3,27 @@
 from __future__ import annotations
 
 import re
-from collections.abc import Iterator, Sequence
+from collections.abc import Callable, Iterator, Sequence
 from contextlib import suppress
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from functools import cached_property
 from itertools import pairwise
 
+from multicast_harness._internal.net.protocols.firewall.conditions import (
+    Field,
+    RangeCondition,
+    UnknownMatch,
+    simple_conditions,
+)
 from multicast_harness._internal.net.protocols.firewall.iptables import FAMILIES
 from multicast_harness._internal.net.protocols.firewall.nft_rules import read_rule
-from multicast_harness._internal.net.protocols.firewall.nft_statements import statements
+from multicast_harness._internal.net.protocols.firewall.nft_sets import NamedSet
+from multicast_harness._internal.net.protocols.firewall.nft_statements import Statement, statements
 from multicast_harness._internal.net.protocols.firewall.pasted import iptables_tables, nft_tables
 from multicast_harness._internal.net.protocols.firewall.rules import (
     Action,
     Chain,
+    Effect,
     FirewallRule,
     Tables,
     UnsupportedRuleError,
@@ -23,9 +31,17 @@ from multicast_harness._internal.net.protocols.firewall.rules import (
 
 IP_TOOLS = frozenset({"iptables", "ip6tables", "nft"})
 """The tools whose rules can be evaluated."""
+PORT_FIELDS = (
+    Field.SOURCE_PORT,
+    Field.DESTINATION_PORT,
+    Field.SOURCE_PORT_BYTES,
+    Field.DESTINATION_PORT_BYTES,
+)
 _COUNTER = re.compile(r"^\[(\d{1,20}):\d+\] | \[(\d{1,20}):\d+\]$|\bcounter packets (\d{1,20}) bytes \d+ ?")
 """Matches the packet counter of an iptables rule, of an iptables policy, or of an nftables rule."""
 _SAVED_LINE = re.compile(r"(?:\[\d+:\d+\] )?(-A |-P |:)(\S+)")
+_FREE_TEXT = re.compile(r'"(?:[^"\\]|\\.)*"|(?<!\S)#.*|(?:--|(?<!-m )(?<!\S))comment [^\s"]+')
+"""Matches a string or a comment."""
 _HOOK = re.compile(r"type \w+ hook (\w+)")
 
 
@@ -71,13 +87,17 @@ class Listing:
         return "\n".join(rule.text for rule in self.rules)
 
     def matching(self, pattern: str) -> list[int]:
-        """Return the indexes of the lines that match a regular expression."""
+        """Return the indexes of the lines that match a regular expression, without strings and comments.
+
+        This is for headers and for the tools that have no parser. Use ``Table.find`` for all other rules.
+        """
         search = re.compile(pattern).search
-        return [index for index, rule in enumerate(self.rules) if search(rule.text)]
+        return [index for index, rule in enumerate(self.rules) if search(_FREE_TEXT.sub("#", rule.text))]
 
     def warns_of_iptables(self, table: Table) -> bool:
         """Return whether nft has printed its warning that iptables-nft manages a table."""
-        return bool(self.matching(f"table {re.escape(' '.join(table.key))} is managed by iptables"))
+        warning = f"# Warning: table {' '.join(table.key)} is managed by iptables"
+        return any(rule.text.lstrip().startswith(warning) for rule in self.rules)
 
 
 class Table(Listing):
@@ -117,6 +137,16 @@ class Table(Listing):
         """The parsed chains by name."""
         return (self.parsed or {}).get(self.key, {})
 
+    def parsed_rules(self, *hooks: str) -> Iterator[FirewallRule]:
+        """Yield the drop policies and the rules of the base chains of some hooks, or else of all chains."""
+        for chain in self.chains.values():
+            if not hooks or chain.hook in hooks:
+                yield from chain.rules if chain.accepts else (chain.policy, *chain.rules)
+
+    def find(self, test: Callable[[FirewallRule], object], *hooks: str) -> list[int]:
+        """Return the indexes of the lines of the ``parsed_rules`` that pass a test."""
+        return sorted({rule.line - 1 for rule in self.parsed_rules(*hooks) if test(rule)})
+
     def is_copy_of(self, other: Table) -> bool:
         """Return whether this table is nft's view of a table that iptables has listed.
 
@@ -126,6 +156,18 @@ class Table(Listing):
             return False
         # A listing does not always name its back end, so the chains must also look alike.
         return all(_is_alike(chain, other.chains.get(name)) for name, chain in self.chains.items())
+
+
+def may_drop(rule: FirewallRule) -> bool:
+    """Return whether a rule drops packets or has an unknown verdict."""
+    return rule.action is Action.DROP or rule.effect is Effect.DECIDES
+
+
+def tested_ranges(rule: FirewallRule, *fields: Field) -> Iterator[tuple[int, int]]:
+    """Yield the ranges with which a rule compares some numeric packet fields."""
+    for condition in simple_conditions(rule.conditions):
+        if isinstance(condition, RangeCondition) and condition.field in fields:
+            yield from condition.ranges
 
 
 def _is_alike(chain: Chain, other: Chain | None) -> bool:
@@ -187,8 +229,7 @@ class RuleLine:
         rules: Sequence[FirewallRule] = ()
         if self.tool == "nft":
             with suppress(UnsupportedRuleError):
-                statement = statements(f"add rule {' '.join(self.place)} {self.text}")[0]
-                rules = read_rule(statement.words, statement, {})
+                rules = tuple(_read_alone(statements(f"add rule {' '.join(self.place)} {self.text}")[0]))
         else:
             tool, table, text = self.tool.partition("-")[0], self.table, self.bare
             if self.family == "bridge":
@@ -208,6 +249,17 @@ class RuleLine:
     def targets(self) -> set[tuple[str, str, str]]:
         """The places that the rule jumps to. An unknown target of iptables or ebtables counts as a chain."""
         return {(self.family, self.table, rule.target) for rule in self.parsed if rule.target}
+
+
+def _read_alone(statement: Statement) -> Iterator[FirewallRule]:
+    """Parse an nft rule without the sets of its table. Raises UnsupportedRuleError."""
+    names = [word[1:] for before, word in pairwise(statement.words) if word[0] == "@" and before != "vmap"]
+    unknown = NamedSet(statement=statement, flags={"dynamic"})
+    sets = {(statement.family, statement.table, name): unknown for name in names}
+    for rule in read_rule(statement.words, statement, sets):
+        known = tuple(condition for condition in rule.conditions if condition not in dict(rule.changing))
+        lookups = (UnknownMatch(name="set", tokens=statement.words) for _ in rule.changing)
+        yield replace(rule, conditions=known, unknown_matches=(*rule.unknown_matches, *lookups), changing=())
 
 
 def reaching_hooks(rule: RuleLine, listing: Sequence[RuleLine]) -> set[str]:

@@ -20,6 +20,12 @@ from multicast_harness._internal.site.linux_commands import HANDLE, LinuxCommand
 ALL_GROUPS = {4: "224.0.0.0/4", 6: "ff00::/8"}
 SAFE_NAME = re.compile(r"\w[\w./-]*")
 """Matches the names from the input that a command can contain without quotes."""
+MANAGED_TABLES = {
+    "proxmox-firewall": "proxmox-firewall rebuilds this table every 5 s and removes the rule; add an "
+    "equivalent rule to the node's host.fw instead",
+    "firewalld": "firewalld owns this table; add an equivalent rule with firewall-cmd instead",
+}
+"""The nftables tables that must be changed through their front end, with a warning for direct changes."""
 _PROTOCOLS = {ICMP: "icmp", IGMP: "igmp", TCP: "tcp", UDP: "udp", ICMPV6: "ipv6-icmp"}
 _NFT_MESSAGES = {
     (ICMP, 3): "destination-unreachable",

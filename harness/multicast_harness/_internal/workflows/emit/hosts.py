@@ -7,14 +7,18 @@ import shlex
 from collections.abc import Iterator, Mapping
 from dataclasses import replace
 
-from multicast_harness._internal.diagnostics.diagnosis.topics.firewall.firewall_advice import MANAGED_TABLES
+from multicast_harness._internal.net.protocols.firewall.nft_statements import (
+    Statement,
+    join_tokens,
+    statements,
+)
 from multicast_harness._internal.plan.types.model import Plan
 from multicast_harness._internal.scenario.model import Scenario
 from multicast_harness._internal.scenario.profiles import Profile
 from multicast_harness._internal.scenario.sections.bonds import Bond
 from multicast_harness._internal.scenario.sections.network import Firewall, Network, Nodes
 from multicast_harness._internal.scenario.sections.tools import CorosyncUse
-from multicast_harness._internal.site.openings import nft_arguments
+from multicast_harness._internal.site.openings import MANAGED_TABLES, nft_arguments
 from multicast_harness._internal.workflows.emit import data
 from multicast_harness._internal.workflows.emit.cluster_steps import cluster_steps, fence_delay_steps
 from multicast_harness._internal.workflows.emit.model import Kind
@@ -156,10 +160,14 @@ def _of_firewall(old: Firewall | None, new: Firewall | None) -> Iterator[Step]:
                 yield _step(data.HOST, Kind.FIREWALL, values, "firewall rule")
     for rule in new.nft or ():
         if rule not in (old.nft or ()) and rule.startswith("insert rule "):
-            words = rule.split()
-            values = {"chain": shlex.join(words[2:5]), "rule": shlex.join(nft_arguments(" ".join(words[5:])))}
-            step = _step(data.HOST, Kind.NFT_RULE, values, "firewall rule")
-            yield replace(step, watch=MANAGED_TABLES[words[3]]) if words[3] in MANAGED_TABLES else step
+            yield from (_nft_step(statement) for statement in statements(rule) if statement.verb == "insert")
+
+
+def _nft_step(rule: Statement) -> Step:
+    chain = shlex.join((rule.family, rule.table, rule.name))
+    values = {"chain": chain, "rule": shlex.join(nft_arguments(join_tokens(rule.words)))}
+    step = _step(data.HOST, Kind.NFT_RULE, values, "firewall rule")
+    return replace(step, watch=MANAGED_TABLES.get(rule.table, step.watch))
 
 
 def _of_cluster(old: object, new: object) -> Iterator[Step]:

@@ -29,7 +29,11 @@ from multicast_harness._internal.net.protocols.firewall.packet import (
 )
 from multicast_harness._internal.net.protocols.firewall.rules import Ruleset
 from multicast_harness._internal.net.wire.membership import Address
-from multicast_harness._internal.plan.settings.firewall import read_rules, replace_typographic_characters
+from multicast_harness._internal.plan.settings.firewall import (
+    read_rules,
+    replace_typographic_characters,
+    uses_legacy,
+)
 from multicast_harness._internal.plan.types.model import Plan, PlanHost
 from multicast_harness._internal.plan.workloads.corosync import PlanCorosync
 from multicast_harness._internal.scenario.sections.firewall import Firewall
@@ -233,8 +237,7 @@ def _changes(
     """Yield the new rule lists, with an accept rule at the top of each of the chains."""
     for tool in (tool for tool in chains if chains[tool]):
         before: tuple[str, ...] = getattr(firewall, tool)
-        # iptables-legacy has its own tables, which a rule for the other back end would not affect.
-        program = f"{tool}-legacy" if any(f"{tool}-legacy" in text for text in before) else tool
+        program = f"{tool}-legacy" if tool != "nft" and uses_legacy(before) else tool
         rules = list(before)
         for place, opening in product(dict.fromkeys(chains[tool]), proposal.openings):
             chain = ChainAddress(program, *place)

@@ -9,6 +9,7 @@ from __future__ import annotations
 import re
 from collections.abc import Collection, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field, replace
+from itertools import pairwise
 
 from multicast_harness._internal.assumptions import Assumption, AssumptionCode
 from multicast_harness._internal.diagnostics.diagnosis.fact_types.firewall import FRONT_ENDS
@@ -16,12 +17,23 @@ from multicast_harness._internal.ingest.draft.evidence import HostRules
 from multicast_harness._internal.ingest.draft.firewall.rule_texts import PROXMOX, listing_of
 from multicast_harness._internal.ingest.draft.model import DraftNode
 from multicast_harness._internal.ingest.outputs.firewall.guest_chains import guest_chain_lines
-from multicast_harness._internal.net.protocols.firewall.conditions import NameCondition
+from multicast_harness._internal.net.protocols.firewall.conditions import (
+    Field,
+    MatchKind,
+    NameCondition,
+    simple_conditions,
+)
 from multicast_harness._internal.net.protocols.firewall.outcomes import matched_interfaces_and_sources
-from multicast_harness._internal.net.protocols.firewall.packet import INTERFACE, Direction
-from multicast_harness._internal.net.protocols.firewall.rules import LOCAL_HOOKS, Action, Ruleset
+from multicast_harness._internal.net.protocols.firewall.packet import ICMP, INTERFACE, TCP, Direction
+from multicast_harness._internal.net.protocols.firewall.rules import (
+    LOCAL_HOOKS,
+    Action,
+    Effect,
+    FirewallRule,
+    Ruleset,
+)
 from multicast_harness._internal.secrets import redact
-from multicast_harness._internal.site.firewall import IP_TOOLS, Table
+from multicast_harness._internal.site.firewall import IP_TOOLS, Table, may_drop
 from multicast_harness._internal.site.names import source_device
 
 _MAX_QUOTED = 160
@@ -32,26 +44,10 @@ No scenario node has an interface with this name.
 """
 _LINK_LAYER = frozenset({"ebtables", "arptables", "bridge", "netdev", "arp"})
 _LINK_LAYER_VERDICT = r"(?i)\b(?:drop|reject|queue|fwd|redirect|[sd]nat)\b|\S set\b"
-_REWRITES = (
-    r"^(?!.*(?:(?<!! )-p |\b(?<!!= ))(?:tcp|icmp)\b)"
-    r".*(?:-j (?:[DS]NAT|REDIRECT|NETMAP)|\b(?:[ds]nat|redirect|drop))\b"
-)
-"""Matches a NAT table rule that rewrites or drops packets, unless the rule is limited to TCP or ICMP."""
-_USES_BR_NETFILTER = r"\bphysdev\b|\b(?:DOCKER|KUBE-FORWARD|PVEFW-FORWARD)\b"
-"""Matches firewall rules that indicate that br_netfilter is enabled.
-
-Such rules either come from a program that enables br_netfilter, or use a match extension that requires
-br_netfilter.
-"""
-_FORWARD_CHAIN = r"^:FORWARD |^-A FORWARD |hook forward"
+_BR_NETFILTER_CHAINS = frozenset({"DOCKER", "DOCKER-USER", "KUBE-FORWARD", "PVEFW-FORWARD"})
+"""The chains of the programs that enable br_netfilter."""
 _STATE_ACTIONS = frozenset({Action.NO_TRACKING, Action.SET_MARK})
-_INTERFACE_PATTERN = r'(?:-[io] |[io]ifname )[^\n]*?\w[+*](?:[\s",]|$)'
-_SET = re.compile(r"--match-set (?P<name>\S+)")
-_IDLE_WITH_SET = re.compile(r"^-A (?=.* -p (?:tcp|icmp) ).*--match-set .*(?:\n|$)", re.MULTILINE)
-"""Matches ipset rules for TCP or ICMP, which no scenario sends.
-
-A lab would reject these rules because the sets do not exist in the lab.
-"""
+_SENT_PROTOCOLS = frozenset(range(256)) - {TCP, ICMP}
 
 
 def with_firewalls(
@@ -221,35 +217,59 @@ def _with_tables(node: DraftNode, own: Sequence[Table], interface: str, result: 
         if is_kept:
             # If the cluster interface is unknown, it may be any interface that the rules name.
             names = set() if interface else _interfaces(table) - {INTERFACE}
-            text = _renamed(table.text, interface, _interfaces(table)) if interface else table.text
+            text = _loadable_text(table)
+            text = _renamed(text, interface, _interfaces(table)) if interface else text
             if table.is_legacy:
                 text = f"# {table.tool}-legacy\n{text}"  # A fix must use the same back end.
             kept.setdefault(table.tool, []).append(text)
             result.assumptions.extend(_kept_table_assumptions(table, names, knows_interface=bool(interface)))
             open_names |= names
+            result.remarks.extend(
+                f"the firewall rules of {node.name} refer to the ipset {name}, which does not exist in a lab"
+                for rule in filter(_is_sent, table.parsed_rules())
+                for name in _ipsets(rule)
+            )
         else:
             omitted.append(table)
         if not is_kept and any(chain.translates for chain in table.chains.values()):
             reason = "address translation is not modelled"
-            result.assumptions.extend(_assume(table, reason, index) for index in table.matching(_REWRITES))
+            result.assumptions.extend(_assume(table, reason, index) for index in table.find(_rewrites))
     for table in omitted:
         result.assumptions.extend(_omitted_table_assumptions(table, node, has_filter=bool(kept)))
-    firewall = {tool: _IDLE_WITH_SET.sub("", "\n".join(texts)) for tool, texts in kept.items()}
-    for text in firewall.values():
-        sets = (match["name"] for match in _SET.finditer(text))
-        result.remarks.extend(
-            f"the firewall rules of {node.name} refer to the ipset {name}, which does not exist in a lab"
-            for name in sets
-        )
+    firewall = {tool: "\n".join(texts) for tool, texts in kept.items()}
     if open_names:
         listed = " and ".join(sorted(open_names))
         result.remarks.append(
             f"the firewall rules of {node.name} refer to {listed}; "
             f"replace the name of the cluster interface with {INTERFACE}"
         )
-    has_patterns = any(table.matching(_INTERFACE_PATTERN) for table in own)
+    has_patterns = any(name[1:].endswith("*") for table in own for name in _mentioned_names(table))
     renamed = {INTERFACE: interface, _OTHER: INTERFACE} if interface not in {"", INTERFACE} else {}
     return replace(node, firewall=firewall, renamed_interfaces=renamed, has_interface_patterns=has_patterns)
+
+
+def _is_sent(rule: FirewallRule) -> bool:
+    return rule.can_match(Field.PROTOCOL, _SENT_PROTOCOLS)
+
+
+def _rewrites(rule: FirewallRule) -> bool:
+    """Return whether a NAT rule may rewrite or drop cluster traffic. Masquerading keeps a host's address."""
+    translates = rule.effect is Effect.TRANSLATES and rule.unsupported[-1] not in {
+        "-j MASQUERADE",
+        "masquerade",
+    }
+    return (translates or may_drop(rule)) and _is_sent(rule)
+
+
+def _ipsets(rule: FirewallRule) -> list[str]:
+    tokens = (token for match in rule.unknown_matches for token in match.tokens)
+    return [name for option, name in pairwise(tokens) if option == "--match-set"]
+
+
+def _loadable_text(table: Table) -> str:
+    """Return a table without the ipset rules for TCP or ICMP. A lab lacks the sets and would reject them."""
+    idle = set(table.find(lambda rule: _ipsets(rule) and not _is_sent(rule)))
+    return "\n".join(rule.text for index, rule in enumerate(table.rules) if index not in idle)
 
 
 def _with_interface(node: DraftNode, interface: str, nic: str) -> DraftNode:
@@ -264,28 +284,27 @@ def _kept_table_assumptions(
 ) -> Iterator[Assumption]:
     if table.parsed is None:
         yield _assume(table, "this table could not be parsed", code=AssumptionCode.FIREWALL_NOT_PARSED)
-    for index in table.matching(_SET.pattern):
-        if not _IDLE_WITH_SET.match(table.rules[index].text):
-            yield _assume(table, "the members of this ipset are unknown", index)
-    if not knows_interface and (indexes := table.matching(rf"(?<![\w.@-]){INTERFACE}(?![\w.@-])")):
+    for index in table.find(lambda rule: _ipsets(rule) and _is_sent(rule)):
+        yield _assume(table, "the members of this ipset are unknown", index)
+    mentioned = _mentioned_names(table)
+    if not knows_interface and INTERFACE in mentioned:
         reason = f"{INTERFACE} is assumed to be the cluster interface; add the node's network configuration"
-        yield _assume(table, reason, indexes[0], code=AssumptionCode.FIREWALL_INPUT)
+        yield _assume(table, reason, mentioned[INTERFACE], code=AssumptionCode.FIREWALL_INPUT)
     for name in sorted(open_names):
         reason = f"{name} is assumed not to be the cluster interface; add the node's network configuration"
-        indexes = table.matching(rf"(?<![\w.@-]){re.escape(name.rstrip('*'))}")
-        yield _assume(table, reason, *indexes[:1], code=AssumptionCode.FIREWALL_INPUT)
+        yield _assume(table, reason, mentioned.get(name, 0), code=AssumptionCode.FIREWALL_INPUT)
 
 
 def _omitted_table_assumptions(table: Table, node: DraftNode, *, has_filter: bool) -> Iterator[Assumption]:
     if table.key[0] == "ip6":
         may_use_ipv6 = node.has_made_up_address or not node.address
-        if may_use_ipv6 and (indexes := table.matching(r"(?i)\b(?:drop|reject)\b")):
+        if may_use_ipv6 and (indexes := [0] if table.parsed is None else table.find(may_drop)):
             reason = "IPv6 rules are ignored, but the node has no known IPv4 address"
             yield _assume(table, reason, indexes[0])
         return
     if has_filter and any(rule.action in _STATE_ACTIONS for rule in Ruleset(table.parsed or {}).reachable()):
         reason = "this table is left out, but the node's other rules may depend on its marks or notrack rules"
-        yield _assume(table, reason, *table.matching(r"(?i)notrack|\bmark\b")[:1])
+        yield _assume(table, reason, *table.find(lambda rule: rule.action in _STATE_ACTIONS)[:1])
 
 
 def _add_forward_rules(node: str, own: Sequence[Table], result: _Result, *, is_loaded: bool) -> None:
@@ -293,18 +312,23 @@ def _add_forward_rules(node: str, own: Sequence[Table], result: _Result, *, is_l
 
     The tables are recorded only if br_netfilter is known to be enabled, or if the rules show that it is.
     """
-    is_loaded = is_loaded or any(table.matching(_USES_BR_NETFILTER) for table in own)
+    is_loaded = is_loaded or any(map(_needs_br_netfilter, own))
     for table in filter(_filters_forwarded, own):
         if is_loaded:
             texts = result.forward.setdefault(node, {})
-            texts[table.tool] = texts.get(table.tool, "") + _IDLE_WITH_SET.sub("", table.text).rstrip() + "\n"
+            texts[table.tool] = texts.get(table.tool, "") + _loadable_text(table).rstrip() + "\n"
         else:
             reason = "forward rules are ignored; if br_netfilter is loaded, they also filter bridged frames"
-            result.assumptions.append(_assume(table, reason, table.matching(_FORWARD_CHAIN)[0]))
+            result.assumptions.append(_assume(table, reason, next(table.parsed_rules("forward")).line - 1))
+
+
+def _needs_br_netfilter(table: Table) -> bool:
+    kinds = (match.kind for rule in table.parsed_rules() for match in rule.unknown_matches)
+    return MatchKind.BRIDGE_PORT in kinds or not _BR_NETFILTER_CHAINS.isdisjoint(table.chains)
 
 
 def _filters_forwarded(table: Table) -> bool:
-    return bool(table.matching(_FORWARD_CHAIN)) and _can_drop(table, hooks=("forward",))
+    return any(table.parsed_rules("forward")) and _can_drop(table, hooks=("forward",))
 
 
 def _can_drop(table: Table, interfaces: Sequence[str] = (), hooks: Sequence[str] = LOCAL_HOOKS) -> bool:
@@ -325,12 +349,14 @@ def _can_drop(table: Table, interfaces: Sequence[str] = (), hooks: Sequence[str]
     )
 
 
-def _mentioned_names(table: Table) -> Iterator[str]:
-    """Yield the names in the conditions of a table, which include all interface names and patterns."""
-    for chain in table.chains.values():
-        for condition in (condition for rule in chain.rules for condition in rule.conditions):
-            if isinstance(condition, NameCondition):
-                yield from condition.names
+def _mentioned_names(table: Table) -> dict[str, int]:
+    """Map each name in a table's conditions, such as an interface name, to the index of its first rule."""
+    found: dict[str, int] = {}
+    for rule in table.parsed_rules():
+        for condition in simple_conditions(rule.conditions):
+            for name in condition.names if isinstance(condition, NameCondition) else ():
+                found.setdefault(name, rule.line - 1)
+    return found
 
 
 def _interfaces(table: Table) -> set[str]:

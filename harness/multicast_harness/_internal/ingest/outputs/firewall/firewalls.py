@@ -9,6 +9,7 @@ from __future__ import annotations
 import re
 from collections.abc import Collection
 from dataclasses import replace
+from ipaddress import ip_network
 
 from multicast_harness._internal.diagnostics.diagnosis.fact_types.firewall import AddressSet, FirewallRules
 from multicast_harness._internal.diagnostics.diagnosis.facts import Family, Filtered, HostFilter, Origin
@@ -28,18 +29,31 @@ from multicast_harness._internal.ingest.outputs.firewall.listings import (
     SAVED_START,
     parse_listings,
 )
+from multicast_harness._internal.net.protocols.firewall.conditions import Field
+from multicast_harness._internal.net.protocols.firewall.names import PROTOCOLS
 from multicast_harness._internal.net.protocols.firewall.outcomes import TooManyRulesError
-from multicast_harness._internal.site.firewall import IP_TOOLS, ListedRule, Listing, Table
+from multicast_harness._internal.net.protocols.firewall.rules import FirewallRule
+from multicast_harness._internal.site.firewall import (
+    IP_TOOLS,
+    PORT_FIELDS,
+    ListedRule,
+    Listing,
+    Table,
+    may_drop,
+    tested_ranges,
+)
+from multicast_harness._internal.site.openings import ALL_GROUPS
 
 _VERSIONS = {"iptables": 4, "ip6tables": 6}
 _IP_FAMILIES = frozenset({"ip", "ip6", "inet"})
 _IPSET = re.compile(r"^(?:create|(?P<add>add)) (?P<name>\S+) (?P<entry>\S+)")
-_DROP = re.compile(r"-j (?:DROP|REJECT)\b|\b(?:drop|reject)\b|^:\S+ DROP")
+_LINK_LAYER_DROP = r"-j (?:DROP|REJECT)\b|\b(?:drop|reject)\b|^:\S+ DROP"
 _SHORT_TITLE = re.compile(r"(?:num +)?target +prot ")
-_FORWARD_DROP = r"^(?:-P |:)FORWARD DROP|-A FORWARD .*-[jg] (?!ACCEPT|LOG|RETURN)"
-_OTHER_CLUSTER_TRAFFIC = re.compile(
-    r"\b(?:vrrp|pim|540[3-9]|541[0-2]|2(?:2[4-9]|3\d)(?:\.\d+){3}|ff[01][0-9a-f]:)|(?:-p|protocol) 112\b"
-)
+_CLUSTER_TRAFFIC = {
+    Field.PROTOCOL: [(PROTOCOLS[name], PROTOCOLS[name]) for name in ("vrrp", "pim")],
+    Field.DESTINATION: [(int(groups[0]), int(groups[-1])) for groups in map(ip_network, ALL_GROUPS.values())],
+    **{field: [(5403, 5412)] for field in PORT_FIELDS},
+}
 _FORWARDED = "firewall rules that drop forwarded packets, which can include bridged multicast"
 _UNEVALUATED = "the rule drops multicast or cluster traffic of a kind that the diagnosis does not evaluate"
 _OTHER_TRAFFIC = "firewall rules for traffic that does not appear in the input"
@@ -58,7 +72,7 @@ def _listings(sheet: ParseContext) -> None:
             _add_listing(sheet, listing)
         for table in tables:
             _report_unevaluated(sheet, table)
-        if listing.matching(r"\b(?:DROP|REJECT)\b") and any(
+        if any(table.find(may_drop) for table in tables) and any(
             _SHORT_TITLE.match(line.text) for line in sheet.block.lines
         ):
             sheet.report(
@@ -80,9 +94,18 @@ def _add_listing(sheet: ParseContext, listing: Listing) -> None:
     filters = [found for family in Family for found in default_filters(sheet, fact, family)]
     sheet.facts += (*filters, fact)
     sheet.report(first, _OTHER_TRAFFIC, GapKind.NOT_CHECKED)
-    for rule in () if filters else listing.rules:
-        if _DROP.search(rule.text) and _OTHER_CLUSTER_TRAFFIC.search(rule.text):
-            sheet.report(_line(rule), _UNEVALUATED, GapKind.IF_TRAFFIC_UNKNOWN)
+    for table in () if filters else listing.tables:
+        for index in table.find(_drops_cluster_traffic):
+            sheet.report(_line(table.rules[index]), _UNEVALUATED, GapKind.IF_TRAFFIC_UNKNOWN)
+
+
+def _drops_cluster_traffic(rule: FirewallRule) -> bool:
+    """Return whether a drop rule specifies a multicast group, or a protocol or port that clusters use."""
+    for field, ranges in _CLUSTER_TRAFFIC.items() if may_drop(rule) else ():
+        for low, high in tested_ranges(rule, field):
+            if any(first <= low <= last or first <= high <= last for first, last in ranges):
+                return True
+    return False
 
 
 def default_filters(
@@ -108,7 +131,9 @@ def default_filters(
             continue
         found = make_filter(family, traffic, drops)
         verdicts = {origin.drops for origin in drops}
-        if None in verdicts and fact.listing.matching(HIDDEN_INTERFACE):
+        if None in verdicts and any(
+            table.find(lambda rule: HIDDEN_INTERFACE in rule.unsupported) for table in fact.listing.tables
+        ):
             found = replace(found, doubt=_NO_INTERFACES)
         if not flows[traffic].is_outgoing or verdicts == {True}:
             filters.append(found)
@@ -120,8 +145,13 @@ def default_filters(
 
 def _accepted_probe(sheet: ParseContext, fact: FirewallRules) -> HostFilter:
     """Return the fact that omping's multicast passes a firewall that may drop the cluster's multicast."""
-    policies = fact.listing.matching(r"policy drop|^(?:-P |:)INPUT DROP")
-    rule = fact.rules[policies[0] if policies else 0]
+    policies = (
+        table.rules[chain.policy_line - 1]
+        for table in fact.listing.tables
+        for chain in table.chains.values()
+        if chain.hook == "input" and not chain.accepts
+    )
+    rule = next(policies, fact.rules[0])
     return HostFilter(
         where=fact.where,
         at=sheet.at(_line(rule)),
@@ -133,27 +163,27 @@ def _accepted_probe(sheet: ParseContext, fact: FirewallRules) -> HostFilter:
 
 def _report_unevaluated(sheet: ParseContext, table: Table) -> None:
     """Report the rules that drop packets in places that the host's own IP traffic does not reach."""
-    if table.tool in _VERSIONS:
-        has_base_chain = table.matching(r"(?:-[AIP] |^:)(?:INPUT|OUTPUT|FORWARD|PREROUTING|POSTROUTING)\b")
-        for index in () if has_base_chain else table.matching(_DROP.pattern)[:1]:
+    is_iptables = table.tool in _VERSIONS
+    if is_iptables and not any(c.hook and (c.rules or c.policy_line) for c in table.chains.values()):
+        for index in table.find(may_drop)[:1]:
             reason = "the listing has no built-in chain, so this rule could not be evaluated"
             sheet.report(_line(table.rules[index]), reason)
-        for index in table.matching(_FORWARD_DROP)[:1]:
-            sheet.report(_line(table.rules[index]), _FORWARDED, GapKind.IF_BRIDGED)
-        return
-    hook = ""
+    is_ip = table.key[0] in _IP_FAMILIES
+    unevaluated = set(table.find(_drops_or_jumps, "ingress") if is_ip else table.matching(_LINK_LAYER_DROP))
+    forwarded = table.find(_drops_or_jumps, "forward") if is_ip else []
     of_guests = guest_chain_lines([rule.text for rule in table.rules])
-    for index, rule in enumerate(table.rules):
-        if rule.text.lstrip().startswith("chain "):
-            hook = ""
-        if match := re.search(r"\bhook (\w+)", rule.text):
-            hook = match[1]
+    for index in sorted({*of_guests, *unevaluated, *(forwarded[:1] if is_iptables else forwarded)}):
+        line = _line(table.rules[index])
         if index in of_guests:
-            sheet.report(_line(rule), "the firewalls of Proxmox VE guests", GapKind.NOT_CHECKED)
-        elif (table.key[0] not in _IP_FAMILIES or hook == "ingress") and _DROP.search(rule.text):
-            sheet.report(_line(rule), "bridge, netdev and ingress rules are not evaluated")
-        elif hook == "forward" and (_DROP.search(rule.text) or re.search(r"\b(?:jump|goto) ", rule.text)):
-            sheet.report(_line(rule), _FORWARDED, GapKind.IF_BRIDGED)
+            sheet.report(line, "the firewalls of Proxmox VE guests", GapKind.NOT_CHECKED)
+        elif index in unevaluated:
+            sheet.report(line, "bridge, netdev and ingress rules are not evaluated")
+        else:
+            sheet.report(line, _FORWARDED, GapKind.IF_BRIDGED)
+
+
+def _drops_or_jumps(rule: FirewallRule) -> bool:
+    return may_drop(rule) or bool(rule.target)
 
 
 def _line(rule: ListedRule) -> Line:

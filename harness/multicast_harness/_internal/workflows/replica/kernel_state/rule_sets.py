@@ -213,10 +213,15 @@ def _remove_chains(listing: _RuleSet, places: Collection[tuple[str, str, str]]) 
 def _remove_unusable(rule_set: _RuleSet, unlisted: re.Pattern[str]) -> None:
     """Remove the unsafe and incomplete rules. ``unlisted`` matches the conditions that are not recorded."""
     is_safe = not _rejection(rule_set.step, "\n".join(rule_set.lines))
+    rules = parse_rule_lines(rule_tool(rule_set.step), [unlisted.sub("", line) for line in rule_set.lines])
+    shortened = (rule for rule in rules if unlisted.search(rule_set.lines[rule.line - 1]))
+    passing = {
+        rule.line - 1 for rule in shortened if rule.parsed[-1].action in {Action.ACCEPT, Action.RETURN}
+    }
     for index, line in enumerate(rule_set.lines):
         if HIDDEN in line:
             rule_set.remove(index, "a part of the rule is hidden")
-        elif unlisted.search(line) and re.search(r"(?i) (?:accept|return)$", line):
+        elif index in passing:
             # Without the rule, the replica could drop packets that the host accepts, and show a false cause.
             rule_set.note(index, "a condition of the rule is not recorded, and is assumed to match")
             rule_set.lines[index] = unlisted.sub("", line)

@@ -37,13 +37,13 @@ _HARMFUL = frozenset({Action.DROP, Action.NO_TRACKING, Action.SET_MARK, Action.U
 _PASSING = frozenset({Action.ACCEPT, Action.JUMP, Action.GOTO})
 """The actions that accept packets, or pass them to a chain that may accept them."""
 _NFT_MANGLING = re.compile(
-    r"(?:(?:@\S+|tcp option \S+ \S+|\S+ [^@\s]+) set |notrack |(?:add|update) @)"
+    r"(?<!\S)(?:(?:@\S+|tcp option \S+ \S+|\S+ [^@\s]+) set |notrack |(?:add|update) @)"
     r".*?(?=\b(?:accept|jump \S+|goto \S+)$)"
 )
 """Matches the statements that change a packet or a set before a rule accepts the packet or jumps."""
 _LIMIT = re.compile(
     r"\blimit rate (?:over )?\d+(?: \w+)?/\w+(?: burst \d+ \w+)? |\b(?:limit|quota) name \S+ "
-    r"|\bquota (?:over )?\d+ \w+(?: used \d+ \w+)? |\bct count (?:over )?\d+ |\bmeter \S+ [^{]*\{.*\} "
+    r"|\bquota (?:over )?\d+ \w+(?: used \d+ \w+)? |\bct count (?:over )?\d+ |(?<!\S)meter \S+ [^{]*\{.*\} "
     r"|-m (?:limit|hashlimit|quota|connlimit|statistic) .*?(?=-[mjg] )|--limit \S+ --limit-burst \d+ "
 )
 
@@ -109,8 +109,9 @@ def _reset(rule: RuleLine, *, is_jump: bool, skips: bool) -> str:
         return re.sub(r"(?<= )DROP(?= \[|$)", "ACCEPT", text).replace("policy drop", "policy accept")
     if rule.tool == "nft":
         text = re.sub(r" : (?:drop|return)\b" if skips else r" : drop\b", " : continue", text)
-        text = re.sub(r"\bgoto ", "jump ", text) if skips else text
-        text = _NFT_MANGLING.sub("", text)
+        text = re.sub(r"(?<!\S)goto ", "jump ", text) if skips else text
+        if any(part.unknown_action or part.action in _HARMFUL for part in rule.parsed):
+            text = _NFT_MANGLING.sub("", text)
     elif skips:
         text = text.replace(" -g ", " -j ")
     actions = (rule if text == rule.text else replace(rule, text=text)).actions

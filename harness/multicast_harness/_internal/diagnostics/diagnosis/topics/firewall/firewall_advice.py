@@ -45,13 +45,6 @@ from multicast_harness._internal.site.openings import (
 _Changes = list[tuple[str, str]]
 """Commands, each with its undo command. The list is empty if the right commands are not known."""
 
-MANAGED_TABLES = {
-    "proxmox-firewall": "proxmox-firewall rebuilds this table every 5 s and removes the rule; add an "
-    "equivalent rule to the node's host.fw instead",
-    "firewalld": "firewalld owns this table; add an equivalent rule with firewall-cmd instead",
-}
-"""The nftables tables that must be changed through their front end, with a warning for direct changes."""
-
 _ZONE_CHAIN = re.compile(r"(?:filter_)?IN_(?P<zone>[\w-]+?)(?:(?P<early>_deny|_pre)|_post|_allow)?")
 _AFTER_UFW_RULES = re.compile(r"ufw6?-(?:user|skip-to-policy|reject)-")
 """Matches the chains that ufw's own rules precede. The chains from before.rules come earlier."""

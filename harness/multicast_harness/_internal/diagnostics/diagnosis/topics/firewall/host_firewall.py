@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import re
 from collections.abc import Iterable, Iterator, Sequence
 from contextlib import suppress
 from dataclasses import dataclass, replace
@@ -30,6 +29,7 @@ from multicast_harness._internal.diagnostics.diagnosis.topics.firewall.flows imp
     HostFlow,
     Purpose,
 )
+from multicast_harness._internal.net.protocols.firewall.conditions import Field
 from multicast_harness._internal.net.protocols.firewall.names import PROTOCOLS
 from multicast_harness._internal.net.protocols.firewall.outcomes import (
     ChainResult,
@@ -39,11 +39,11 @@ from multicast_harness._internal.net.protocols.firewall.outcomes import (
     chain_results,
     matched_interfaces_and_sources,
 )
-from multicast_harness._internal.net.protocols.firewall.packet import Direction, Packet
-from multicast_harness._internal.net.protocols.firewall.rules import FirewallRule, Ruleset
+from multicast_harness._internal.net.protocols.firewall.packet import UDP, Direction, Packet
+from multicast_harness._internal.net.protocols.firewall.rules import FirewallRule, Ruleset, modified_fields
 from multicast_harness._internal.net.wire.membership import Address
 from multicast_harness._internal.secrets import redact
-from multicast_harness._internal.site.firewall import Table
+from multicast_harness._internal.site.firewall import PORT_FIELDS, Table, tested_ranges
 
 _Network = IPv4Network | IPv6Network
 
@@ -53,13 +53,8 @@ _MAX_CANDIDATES = 16
 """The maximum number of interfaces or networks to try when a flow's interface or source is unknown."""
 _NEIGHBOURS = {4: ("10.0.0.2", "192.168.0.2", "172.16.0.2", "198.51.100.2"), 6: ("fd00::2", "2001:db8::2")}
 _OWN_ADDRESSES = {4: "10.0.0.3", 6: "fd00::3"}
-_MARKERS = {
-    "firewalld": r"^table inet firewalld|^-A INPUT .*\bINPUT_ZONES\b",
-    "ufw": r"^-A INPUT .*\bufw6?-|\bjump ufw6?-",
-}
-"""Patterns for the kernel rules that pass incoming packets to the chains of each front end."""
-_PORT = re.compile(r"(?<![\w./])\d{2,5}(?![\w./])")
-_NAT_ADDRESS = re.compile(r"(?:--to-source|\bsnat (?:ip )?to) (\d+(?:\.\d+){3})")
+_ENTRY_CHAINS = {"firewalld": ("INPUT_ZONES",), "ufw": ("ufw-", "ufw6-")}
+"""The prefixes of the chains through which each front end receives incoming packets."""
 
 
 class Extent(Enum):
@@ -117,17 +112,24 @@ class HostFirewalls:
         self._ruleset = Ruleset({}, *(table.parsed or {} for _, table in self._tables))
         self._owners = {id(chain): pair for pair in self._tables for chain in pair[1].chains.values()}
         self._context = FlowContext(sets={fact.name: IpSet(fact.entries) for fact in sets})
-        self._tests_length = any(table.matching("length") for _, table in self._tables)
+        self._rules = [rule for _, table in self._tables for rule in table.parsed_rules()]
+        self._tests_length = any(any(tested_ranges(rule, Field.LENGTH)) for rule in self._rules)
 
     def uses_all_of(self, fact: FirewallRules) -> bool:
         """Return whether no other listing replaces a table of the given listing."""
         return sum(owner is fact for owner, _ in self._tables) == len(fact.listing.tables)
 
+    def modifies(self, field: Field) -> bool:
+        """Return whether any rule may change a packet field."""
+        return any(field in modified_fields(rule) for rule in self._rules)
+
     def named_ports(self) -> list[int]:
         """Return the ports that appear in the rules for UDP, and one other port."""
-        rules = (rule.text for _, table in self._tables for rule in table.rules if "tcp" not in rule.text)
-        numbers = (number for text in rules if "port" in text for number in _PORT.findall(text))
-        return [EPHEMERAL_PORT + 1, *sorted({int(number) for number in numbers})]
+        ports: set[int] = set()
+        for rule in self._rules:
+            if rule.can_match(Field.PROTOCOL, (UDP,)):
+                ports.update(*tested_ranges(rule, *PORT_FIELDS))
+        return [EPHEMERAL_PORT + 1, *sorted(ports - {0})]
 
     def drop(self, flow: HostFlow, *, is_bridged: bool = False) -> Drop | None:
         """Return the most severe drop that affects a flow, or None if the ruleset accepts the flow."""
@@ -224,10 +226,12 @@ class HostFirewalls:
         """Return the NAT rule that gives corosync's packets a fixed source other than the configured one."""
         is_ring = flow.purpose is Purpose.CLUSTER and flow.is_outgoing and bool(flow.source)
         for result in results if is_ring else ():
-            if result.translation is not None:
-                named = _NAT_ADDRESS.search(result.translation.text)
-                is_changed = named is not None and named[1] != flow.source
-                return self._cite(flow, Extent.TRANSLATED, result, result.translation) if is_changed else None
+            if result.translation and (action := result.translation.unknown_action):
+                with suppress(ValueError):  # The rule specifies neither an IPv4 address nor a range.
+                    ends = [IPv4Address(end) for end in action.source.split("-")]
+                    if not ends[0] <= IPv4Address(flow.source) <= ends[-1]:
+                        return self._cite(flow, Extent.TRANSLATED, result, result.translation)
+                break
         return None
 
     def _cite(self, flow: HostFlow, extent: Extent, result: ChainResult, rule: FirewallRule) -> Drop:
@@ -262,8 +266,12 @@ def _is_listed_elsewhere(fact: FirewallRules, table: Table, listings: Sequence[F
     """
     others = [known for other in listings if other.tool not in FRONT_ENDS for known in other.listing.tables]
     if fact.tool in FRONT_ENDS:
-        families = {table.key[0], "inet"}
-        return any(other.key[0] in families and other.matching(_MARKERS[fact.tool]) for other in others)
+        return any(
+            other.key == ("inet", fact.tool)
+            or other.find(lambda rule: rule.target.startswith(_ENTRY_CHAINS[fact.tool]), "input")
+            for other in others
+            if other.key[0] in {table.key[0], "inet"}
+        )
     return any(map(table.is_copy_of, others))
 
 

@@ -9,7 +9,6 @@ from ipaddress import ip_address
 from multicast_harness._internal.diagnostics.diagnosis.cause_types import FaultSite
 from multicast_harness._internal.diagnostics.diagnosis.cluster_location import parse_ip_address
 from multicast_harness._internal.diagnostics.diagnosis.fact_index import FactIndex
-from multicast_harness._internal.diagnostics.diagnosis.fact_types.firewall import FirewallRules
 from multicast_harness._internal.diagnostics.diagnosis.fact_types.flows import MembershipList, MulticastRoute
 from multicast_harness._internal.diagnostics.diagnosis.fact_types.hosts import RouteLookup, UdpSocket
 from multicast_harness._internal.diagnostics.diagnosis.facts import Fact, GroupJoined, HostAddress
@@ -22,11 +21,12 @@ from multicast_harness._internal.diagnostics.diagnosis.flow_inference import (
 )
 from multicast_harness._internal.diagnostics.diagnosis.graded_findings import Check, Graded, shell
 from multicast_harness._internal.diagnostics.diagnosis.rule_types import Weight
+from multicast_harness._internal.diagnostics.diagnosis.topics.firewall.host_firewall import host_firewalls
 from multicast_harness._internal.diagnostics.diagnosis.topics.hosts.endpoints import Endpoint, flow_endpoints
+from multicast_harness._internal.net.protocols.firewall.conditions import Field
 from multicast_harness._internal.site.flows import FlowOrigin
 
 _ALL_HOSTS = {4: "224.0.0.1", 6: "ff02::1"}
-_RAISES_TTL = r"-j (?:TTL|HL)\b|\b(?:ttl|hoplimit) set\b"
 _STRICT = 1
 _Fix = tuple[str, str]
 """A command and the command that reverts it."""
@@ -184,8 +184,8 @@ def find_wrong_group_route(case: FactIndex, end: Endpoint) -> Iterator[Graded]:
 
 def find_expiring_ttl(case: FactIndex, end: Endpoint) -> Iterator[Graded]:
     """Find a router that does not forward a flow, because the TTL does not exceed the route's threshold."""
-    is_raised = any(rules.listing.matching(_RAISES_TTL) for rules in end.host.all(FirewallRules))
-    if is_raised or LINK_LOCAL.match(end.flow.group):
+    firewall = case.derived(host_firewalls).get(end.host.name)
+    if (firewall and firewall.modifies(Field.HOPS)) or LINK_LOCAL.match(end.flow.group):
         return
     senders = [other for other in case.derived(flow_endpoints) if other.flow == end.flow and other.sends]
     silent = {capture.interface for capture in end.empty_captures}
