@@ -20,6 +20,7 @@ from multicast_harness._internal.analysis.comparison.model import (
 from multicast_harness._internal.analysis.observations.model import Record
 from multicast_harness._internal.analysis.observations.record import KINDS
 from multicast_harness._internal.cli import execute
+from multicast_harness._internal.diagnostics.diagnosis.fact_types.experiments import ResetSetting
 from multicast_harness._internal.diagnostics.diagnosis.facts import DescribedFact
 from multicast_harness._internal.net.protocols.causes import Cause
 from multicast_harness._internal.reporting.text.comparison import as_data
@@ -150,7 +151,7 @@ def test_diagnosis_json_keys_are_documented(tmp_path: Path, capsys: pytest.Captu
 
 def test_every_fact_type_is_documented() -> None:
     named = set(re.findall(r"`([A-Z]\w+)`", section("## read")))
-    kinds = DescribedFact.__subclasses__()
+    kinds = [*DescribedFact.__subclasses__(), ResetSetting]  # Commands import this type only on demand.
     kinds += [subclass for kind in kinds for subclass in kind.__subclasses__()]
     assert named == {kind.__name__ for kind in kinds}
 
