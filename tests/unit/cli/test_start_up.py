@@ -49,6 +49,7 @@ FOR_FEW = (
     "multicast_harness._internal.analysis.comparison.model",
     "multicast_harness._internal.plan.workloads.tool_kinds",
     "multicast_harness._internal.net.protocols.firewall.rules",
+    "multicast_harness._internal.net.protocols.probes.program",
     "multicast_harness._internal.engine.model.udp",
     "multicast_harness._internal.engine.runner.session",
 )

@@ -14,7 +14,6 @@ from multicast_harness._internal.analysis.explanation.subject import TracedDatag
 from multicast_harness._internal.name_matching import format_names
 from multicast_harness._internal.net.protocols.dialect import Dialect
 from multicast_harness._internal.net.protocols.firewall.frames import EPHEMERAL_PORT, udp_packet
-from multicast_harness._internal.net.protocols.firewall.host import HostFirewall, problems
 from multicast_harness._internal.net.protocols.firewall.packet import (
     ICMPV6,
     IGMP,
@@ -23,7 +22,6 @@ from multicast_harness._internal.net.protocols.firewall.packet import (
     Packet,
     State,
 )
-from multicast_harness._internal.net.protocols.firewall.rules import TooManyRulesError, UnsupportedRuleError
 from multicast_harness._internal.plan.types.model import ActionKind, Cast, PlanHost
 from multicast_harness._internal.text import abbreviate
 
@@ -56,8 +54,11 @@ def drops_datagram(
         state=state,
         protocol=stream.protocol,
     )
-    if not stream.is_udp and problems(case.scene.hosts[name].firewall, (stream.protocol,)):
-        return None
+    if not stream.is_udp:
+        from multicast_harness._internal.net.protocols.firewall.host import problems  # noqa: PLC0415  most streams use UDP
+
+        if problems(case.scene.hosts[name].firewall, (stream.protocol,)):
+            return None
     return _dropping_rule(case, name, direction, packet)
 
 
@@ -101,10 +102,17 @@ def _message(case: TracedDatagram, source: str, target: str, kind: int) -> Packe
 
 def _dropping_rule(case: TracedDatagram, name: str, direction: Direction, packet: Packet) -> str | None:
     host = case.scene.hosts[name]
+    if not host.firewall:
+        return ""
+    from multicast_harness._internal.net.protocols.firewall.host import HostFirewall  # noqa: PLC0415  most hosts have no firewall
+    from multicast_harness._internal.net.protocols.firewall.rules import (  # noqa: PLC0415
+        TooManyRulesError,
+        UnsupportedRuleError,
+    )
+
     try:
         firewall = HostFirewall.of(host.firewall, _addresses(case, host))
-        if firewall is None:
-            return ""
+        assert firewall is not None
         ruling = firewall.evaluate(direction, replace(packet, interface=host.interface))
     except (TooManyRulesError, UnsupportedRuleError):
         return None

@@ -17,7 +17,7 @@ from multicast_harness._internal.analysis.explanation.path import path_between
 from multicast_harness._internal.analysis.explanation.steps import Step
 from multicast_harness._internal.analysis.observations.model import Igmp, TableUpdate
 from multicast_harness._internal.analysis.observations.phrases import format_time
-from multicast_harness._internal.analysis.observations.switch_log import Tables, protocol_of
+from multicast_harness._internal.analysis.observations.switch_log import Tables
 from multicast_harness._internal.net.protocols.querier_config import QuerierConfig
 from multicast_harness._internal.net.protocols.snooping_config import SnoopingConfig
 from multicast_harness._internal.net.wire.igmp import ALL_HOSTS, ALL_V3_ROUTERS
@@ -79,7 +79,7 @@ class TracedDatagram:
     @property
     def protocol(self) -> str:
         """Return the group's membership protocol, "igmp" or "mld"."""
-        return protocol_of(self.group)
+        return "igmp" if self.stream.group.version == 4 else "mld"
 
     @property
     def source(self) -> str:

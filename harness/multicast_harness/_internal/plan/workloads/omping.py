@@ -6,8 +6,8 @@ import math
 from dataclasses import dataclass, field
 from typing import TYPE_CHECKING, ClassVar, Self
 
+from multicast_harness._internal.net.protocols.probes.cast import Cast
 from multicast_harness._internal.net.protocols.probes.omping_config import DEFAULT_GROUPS, TransportMethod
-from multicast_harness._internal.net.protocols.probes.program import Cast
 from multicast_harness._internal.net.wire.membership import Address
 from multicast_harness._internal.plan.types.model import PlanStream
 from multicast_harness._internal.plan.types.tools import PlanTool

@@ -10,7 +10,7 @@ from __future__ import annotations
 
 from dataclasses import replace
 
-from multicast_harness._internal.net.protocols.probes import program
+from multicast_harness._internal.net.protocols.probes.cast import Cast as ProbeCast
 from multicast_harness._internal.plan.types.model import Cast, Plan, PlanStream
 from multicast_harness._internal.plan.types.tools import PlanTool
 
@@ -71,7 +71,7 @@ def build_reply_streams(
         senders=tool.parties,
         receivers=tool.parties,
     )
-    streams = {program.Cast.MULTICAST: multicast, program.Cast.UNICAST: unicast}
+    streams = {ProbeCast.MULTICAST: multicast, ProbeCast.UNICAST: unicast}
     return tuple(stream for cast, stream in streams.items() if cast in tool.casts)
 
 

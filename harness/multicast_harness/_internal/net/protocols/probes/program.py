@@ -13,26 +13,10 @@ from __future__ import annotations
 
 from collections.abc import Iterable
 from dataclasses import dataclass
-from enum import Enum
 from typing import Protocol
 
+from multicast_harness._internal.net.protocols.probes.cast import Cast as Cast  # noqa: PLC0414  part of this interface
 from multicast_harness._internal.net.wire.membership import Address
-
-
-class Cast(Enum):
-    """The addressing mode of an answer: unicast, multicast or broadcast.
-
-    BROADCAST corresponds to omping's ``ipbc`` mode.
-    """
-
-    UNICAST = "unicast"
-    MULTICAST = "multicast"
-    BROADCAST = "broadcast"
-
-    __hash__ = object.__hash__
-    """Hash enum members by identity, which is faster than the default of hashing the member name on every
-    call.
-    """
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
