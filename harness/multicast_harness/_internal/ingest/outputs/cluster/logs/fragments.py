@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import re
+from functools import cache
 
 from multicast_harness._internal.diagnostics.diagnosis.fact_types.logs import (
     EventKind,
@@ -54,13 +55,25 @@ def restore_prefix(line: str) -> tuple[str, str] | None:
 
 
 def _is_known(program: str, prefix: str, message: str, *, needs_fault: bool) -> bool:
-    if not needs_fault and not prefix and find_steps(program, message) and len(message) >= _MIN_MATCHED:
+    if len(message) < _MIN_MATCHED:
+        return False
+    if not needs_fault and not prefix and find_steps(program, message):
         return True
+    text = prefix + message
+    for pattern, kind in _distinctive_patterns(program):
+        match = pattern.match(text)
+        if match and match.end() - len(prefix) >= _MIN_MATCHED:
+            return not needs_fault or classify_event(LogEvent(kind=kind)) == "fault"
+    return False
+
+
+@cache
+def _distinctive_patterns(program: str) -> tuple[tuple[re.Pattern[str], EventKind], ...]:
+    """Return the message patterns that identify a program, each with its event."""
+    found = []
     for rule in PROGRAMS.get(program, corosync_messages.RULES):
         kind = rule.meaning
         # A pattern that starts with a wildcard matches a keyword in any text.
         if isinstance(kind, EventKind) and kind not in _GENERIC and not rule.pattern.pattern.startswith("."):
-            match = rule.pattern.match(prefix + message)
-            if match and match.end() - len(prefix) >= _MIN_MATCHED:
-                return not needs_fault or classify_event(LogEvent(kind=kind)) == "fault"
-    return False
+            found.append((rule.pattern, kind))
+    return tuple(found)
