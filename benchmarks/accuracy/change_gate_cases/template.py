@@ -34,12 +34,30 @@ class Scope:
     uplinks: list[Scope] = field(default_factory=list)
 
     def holds(self, condition: str) -> bool:
-        return not condition or all(
-            self.flags.isdisjoint(names) == negated for names, negated in _terms(condition)
-        )
+        for names, negated in _terms(condition):  # noqa: SIM110  a generator takes twice as long
+            if self.flags.isdisjoint(names) != negated:
+                return False
+        return True
 
     def substitute(self, text: str) -> str:
-        return Template(text).substitute(self.variables) if "$" in text else text
+        return _format_string(text).format_map(self.variables) if "$" in text else text
+
+
+@dataclass(frozen=True)
+class _Statement:
+    """A line of output, or a block whose ``text`` is the keyword that opens it."""
+
+    text: str
+    condition: str = ""
+    body: tuple[_Statement, ...] | None = None
+
+
+@cache
+def _format_string(text: str) -> str:
+    """Convert a text with ``$name`` variables to a format string, which is much faster to fill in."""
+    template = Template(text)
+    marked = template.substitute({name: f"\0{name}\1" for name in template.get_identifiers()})
+    return marked.translate(str.maketrans({"{": "{{", "}": "}}", "\0": "{", "\1": "}"}))
 
 
 @cache
@@ -56,7 +74,7 @@ def render(name: str, scope: Scope) -> dict[str, str]:
     """Render a template and return the text of its files by name."""
     files: dict[str, list[str]] = {}
     lines: list[str] = []
-    for line in takewhile(lambda line: line != "@stop", _expand(iter(source(name).splitlines()), scope)):
+    for line in takewhile(lambda line: line != "@stop", _expand(_statements(name), scope)):
         if line.startswith("@file "):
             lines = files.setdefault(line.removeprefix("@file "), [])
         else:
@@ -64,24 +82,32 @@ def render(name: str, scope: Scope) -> dict[str, str]:
     return {path: "".join(text) for path, text in files.items()}
 
 
-def _expand(lines: Iterator[str], scope: Scope) -> Iterator[str]:
+def _expand(statements: tuple[_Statement, ...], scope: Scope) -> Iterator[str]:
+    for statement in statements:
+        if statement.condition and not scope.holds(statement.condition):
+            continue
+        if statement.body is None:
+            yield scope.substitute(statement.text)
+        else:
+            for inner in {"@if": [scope], "@ports": scope.ports, "@uplinks": scope.uplinks}[statement.text]:
+                yield from _expand(statement.body, inner)
+
+
+@cache
+def _statements(name: str) -> tuple[_Statement, ...]:
+    return tuple(_parse(iter(source(name).splitlines())))
+
+
+def _parse(lines: Iterator[str]) -> Iterator[_Statement]:
     for line in lines:
         keyword, _, argument = line.partition(" ")
-        if keyword == "@if":
-            block = list(_block(lines))
-            if scope.holds(argument):
-                yield from _expand(iter(block), scope)
-        elif keyword in {"@ports", "@uplinks"}:
-            block = list(_block(lines))
-            for port in scope.ports if keyword == "@ports" else scope.uplinks:
-                yield from _expand(iter(block), port)
+        if keyword in {"@if", "@ports", "@uplinks"}:
+            yield _Statement(keyword, argument, tuple(_parse(_block(lines))))
         elif keyword == "@stop":
-            if scope.holds(argument):
-                yield keyword
+            yield _Statement(keyword, argument)
         else:
             text, _, condition = line.partition(" @ ")
-            if scope.holds(condition):
-                yield scope.substitute(text)
+            yield _Statement(text, condition)
 
 
 def _block(lines: Iterator[str]) -> Iterator[str]:
