@@ -1,7 +1,9 @@
 """Nodes that run a program each, on a network of virtual time: every datagram takes 1 ms, some are lost."""
 
 import heapq
+import math
 from itertools import count
+from operator import attrgetter
 
 from multicast_harness._internal.net.protocols.probes.program import (
     Endpoint,
@@ -27,6 +29,11 @@ class Node:
         self.joined = set()
         self.status: int | None = None
         self.runs = False
+        self.deadline_s = math.inf
+
+    def update_deadline(self):
+        at_s = self.program.next_deadline()
+        self.deadline_s = math.inf if at_s is None else at_s
 
     def of(self, kind):
         return [effect for effect in self.effects if isinstance(effect, kind)]
@@ -66,6 +73,7 @@ class Network:
                 case ProgramExited():
                     node.status = effect.status
                     node.runs = False
+        node.update_deadline()
 
     def at(self, at_s, what):
         heapq.heappush(self._queue, (at_s, next(self._order), what))
@@ -100,15 +108,17 @@ class Network:
 
     def run(self, until_s):
         """Let everything happen up to a moment."""
+        for node in self.nodes:
+            node.update_deadline()  # a test may have called the program directly
         while True:
-            due = [(at_s, node) for node in self.nodes if (at_s := node.program.next_deadline()) is not None]
-            tick_s, ticked = min(due, key=lambda found: found[0], default=(float("inf"), None))
-            next_s = min(tick_s, self._queue[0][0] if self._queue else float("inf"))
+            ticked = min(self.nodes, key=attrgetter("deadline_s"))
+            tick_s = ticked.deadline_s
+            next_s = min(tick_s, self._queue[0][0] if self._queue else math.inf)
             if next_s > until_s:
                 self.now = until_s
                 return
             self.now = max(self.now, next_s)
             if self._queue and self._queue[0][0] <= tick_s:
                 heapq.heappop(self._queue)[2]()
-            elif ticked is not None and ticked.runs:
+            elif ticked.runs:
                 self.do(ticked, ticked.program.tick(self.now))

@@ -22,10 +22,13 @@ import pytest
 
 PACKAGE = "multicast_harness._internal"
 MODULES = (
+    "analysis.verdicts.assumptions",
     "cli.scenarios.run",
     "engine.model.simulation",
     "engine.runner.pool",
+    "pytest_plugin.html",
     "pytest_plugin.items",
+    "pytest_plugin.shard",
     "workflows.what_if.answer",
 )
 SCENARIO = Path(__file__).parents[2] / "scenarios" / "querier-missing" / "short-test-passes.scenario.yaml"
@@ -106,6 +109,7 @@ def main() -> None:
     assert preloaded is pytest.ExitCode.NO_TESTS_COLLECTED, preloaded
     sys.stdout.flush()
     gc.freeze()
+    gc.set_threshold(50_000)  # short programs produce little garbage
     gc.enable()
     sys.executable = command  # the workers of xdist are then forks too
 

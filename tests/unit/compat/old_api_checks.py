@@ -3,6 +3,7 @@
 # ruff: noqa: PLC0415  Which modules a process has imported is part of what is checked.
 
 import dataclasses
+import gc
 import inspect
 import pickle
 import struct
@@ -14,7 +15,6 @@ from pkgutil import resolve_name
 from types import SimpleNamespace
 
 import multicast_harness  # noqa: F401  Adds the finder if the .pth file is not installed.
-import pytest
 
 GROUP = IPv4Address("239.1.2.3")
 SCENARIO = """\
@@ -95,6 +95,7 @@ def check_renamed_classes_fields_and_enum_members():
 
 
 def check_renamed_keywords():
+    import pytest
     from harness.observations.tool_log import Heard
 
     assert Heard().sent(asked=((1, 5),)) == Heard().sent(requests=((1, 5),)) > 0
@@ -206,4 +207,5 @@ def check_nftables_in_the_notation_of_pyroute2():
 
 
 if __name__ == "__main__":
+    gc.disable()  # a check consists mostly of imports, which produce no garbage
     globals()[sys.argv[1]]()

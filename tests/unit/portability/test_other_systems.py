@@ -160,6 +160,7 @@ print(json.dumps(results))
 def python(platform, folder, code, *arguments):
     """Run Python code on a simulated system."""
     prelude = (
+        "import atexit, gc; gc.set_threshold(100_000); atexit.register(gc.freeze)\n"  # for speed, like mcast
         f"import sys; sys.path.append({str(ROOT)!r})\n"
         f"from tests.simulated_system import simulate; simulate({platform!r})\n"
     )

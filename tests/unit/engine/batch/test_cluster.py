@@ -39,6 +39,16 @@ interface GigabitEthernet0/2
 """
 
 
+@pytest.fixture(scope="module", autouse=True)
+def _no_self_monitoring():
+    """Stop Dask's processes from profiling themselves, which uses CPU time even when they are idle."""
+    with pytest.MonkeyPatch.context() as patch:
+        patch.setenv("DASK_DISTRIBUTED__WORKER__PROFILE__ENABLED", "False")
+        patch.setenv("DASK_DISTRIBUTED__ADMIN__TICK__INTERVAL", "500ms")
+        patch.setenv("DASK_DISTRIBUTED__ADMIN__SYSTEM_MONITOR__INTERVAL", "10s")
+        yield
+
+
 @pytest.fixture(scope="module")
 def address(tmp_path_factory):
     with dask_cluster(tmp_path_factory.mktemp("dask")) as begun:
