@@ -4,17 +4,19 @@ import json
 import os
 import signal
 import sys
+from collections import Counter
 from itertools import combinations, islice
 from pathlib import Path
 
 import pytest
 from multicast_harness import ArgumentError, Budget, Faults, HostError, LabError, SearchResult, build, load
 from multicast_harness._internal.cli import execute
+from multicast_harness._internal.engine.common.programs import TimeStalledError
 from multicast_harness._internal.errors import ExitCode
 from multicast_harness._internal.workflows.search.generation import Generator
 from multicast_harness._internal.workflows.search.loop import Search
 from multicast_harness._internal.workflows.search.schedule import Trial, save_schedule, timeline
-from multicast_harness._internal.workflows.search.space import KINDS, FaultSpace
+from multicast_harness._internal.workflows.search.space import KINDS, Choice, FaultSpace
 
 SCENARIO = """\
 scenario: A stream that must recover
@@ -40,7 +42,9 @@ VARIANT = load(Path("feed.scenario.yaml"), text=SCENARIO).variant("recovers")
 
 
 def make_space(**restrictions):
-    return FaultSpace(VARIANT, build(VARIANT), Faults(**restrictions), (0, 60))
+    space = FaultSpace(VARIANT, build(VARIANT), Faults(**restrictions), (0, 60))
+    space.set_programs([("n1", "server"), ("client", "writer")])
+    return space
 
 
 def generate(number, seed="1", **restrictions):
@@ -105,6 +109,7 @@ def test_schedules_obey_the_restrictions():
         ({"kinds": ["crsh"]}, 'did you mean "crash"'),
         ({"exclude": ["clint"]}, 'did you mean "client"'),
         ({"kinds": ["crash", "bridge"], "targets": ["n1", "n2"]}, "allow no faults of bridge"),
+        ({"kinds": ["kill"], "targets": ["n2"]}, "allow no faults of kill"),
         ({"durations": (90, 100)}, "no fault of 90 s fits"),
         ({"window": (5, 5)}, "end after its start"),
     ],
@@ -128,11 +133,49 @@ def test_failure_shrinks_to_the_necessary_faults_without_repeating_a_run(tmp_pat
 
 def test_shrinking_does_not_slip_to_another_failure():
     def failures(schedule):
-        return ["many"] if len(schedule) >= 3 else ["few"] if len(subject.runs) > 2 else []
+        return ["many"] if len(schedule) >= 3 else ["few"] if max(map(len, subject.runs)) >= 3 else []
 
     subject = FakeSubject(failures)
     result = subject.search(shrink_schedules=6)
     assert (len(result.failure.schedule), result.failure.failures) == (3, ("many",))
+
+
+def test_each_single_fault_runs_for_the_whole_window_before_random_schedules():
+    subject = FakeSubject(lambda _: [], exclude="client")
+    result = subject.search(schedules=60)
+    singles = [fault for (fault,) in result.passed[:29]]
+    assert {(fault.start_s, fault.end_s) for fault in singles} == {(0, 60)}
+    expected = dict.fromkeys(KINDS, 3) | {"one-way": 6, "kill": 1, "querier": 1}
+    assert Counter(fault.kind for fault in set(singles)) == expected
+    assert len(result.passed[29]) > 1
+    assert {"clock-skew", "unsynced-writes"} <= set(result.as_data()["limits"])
+
+
+def test_single_faults_use_at_most_half_of_the_budget():
+    result = FakeSubject(lambda _: [], exclude="client").search(schedules=6)
+    assert result.as_data()["single_faults"] == {"possible": 29, "passed": 3}
+
+
+def test_long_one_way_fault_is_found_and_shortened():
+    def failures(schedule):
+        inbound = [fault for fault in schedule if fault.inject == ("partition: {from: [n1, n3], to: [n2]}",)]
+        return ["no progress" for fault in inbound if fault.end_s - fault.start_s > 25]
+
+    result = FakeSubject(failures, exclude="client", max_faulty=1).search(schedules=38)
+    assert ([fault.end_s for fault in result.failure.schedule], result.is_minimal) == ([33], True)
+
+
+@pytest.mark.parametrize(("start_s", "kinds"), [(1, ["crash"]), (2.1, ["crash"]), (3, ["crash", "kill"])])
+def test_program_is_not_killed_before_its_node_has_booted(start_s, kinds):
+    schedule = make_space(targets="n1").schedule([Choice("crash", 0, 2, 0), Choice("kill", 0, 1, start_s)])
+    assert [fault.kind for fault in schedule] == kinds
+
+
+def test_stall_without_faults_is_inconclusive():
+    def failures(_):
+        raise TimeStalledError("stalled")
+
+    assert FakeSubject(failures).search().exit_code is ExitCode.UNVERIFIED
 
 
 def test_exhausted_shrink_budget_is_reported():
@@ -166,12 +209,12 @@ def test_interruption_keeps_the_best_result(fails, code):
     def failures(schedule):
         if len(subject.runs) == 5:
             raise KeyboardInterrupt
-        return ["bug"] * (fails and any(fault.end_s > 30 for fault in schedule))
+        return ["bug"] * (fails and any(fault.end_s > 2 for fault in schedule))
 
     subject = FakeSubject(failures)
     result = subject.search()
     assert (result.interrupted, result.exit_code, result.saved is not None) == (True, code, fails)
-    assert len(result.failure.schedule) < len(result.original) if fails else len(result.passed) == 3
+    assert result.failure.schedule[0].end_s < result.original[0].end_s if fails else len(result.passed) == 3
 
 
 def test_replay_that_ends_with_an_error_is_not_called_unrepeatable():

@@ -101,3 +101,35 @@ def test_search_that_is_never_called_fails(pytester):
     result = pytester.runpytest(file)
     result.assert_outcomes(failed=2)
     result.stdout.fnmatch_lines(["*requests mcast_search, but never calls it*"])
+
+
+PARAMETERS = """
+import pytest
+from multicast_harness import Budget, Faults
+
+@pytest.mark.parametrize("mode", ["search-a", "b"])
+@pytest.mark.mcast_lab("two.scenario.yaml", backend="netns", seeds=[3])
+def test_mode(mcast_search, mode, monkeypatch):
+    def invariant(lab, nemesis):
+        nemesis.run()
+        assert not nemesis.schedule or "SET_BY_TEST=search-a" not in lab.nodes["n1"].run("env").stdout
+
+    monkeypatch.setenv("SET_BY_TEST", mode)
+    mcast_search(invariant, faults=Faults(kinds="pause", window=(0, 0.1)), budget=Budget(shrink_schedules=0))
+"""
+
+
+@pytest.mark.lab
+def test_saved_schedule_belongs_to_the_failing_parameter_while_that_exists(pytester):
+    try:
+        NetnsBackend().check_host()
+    except HostError as error:
+        pytest.skip(str(error))
+    pytester.makefile(".scenario.yaml", two=NETWORK)
+    pytester.makepyfile(test_own=PARAMETERS)
+    output = pytester.runpytest("-k", "search-a").stdout.str()
+    command = output.partition("replay: pytest ")[2].splitlines()[0]
+    pytester.runpytest(*shlex.split(command)).assert_outcomes(failed=1)
+    pytester.runpytest("-m", "not mcast_search").assert_outcomes(failed=1)
+    pytester.makepyfile(test_own=PARAMETERS.replace('["search-a"', '["c"'))
+    pytester.runpytest("-m", "not mcast_search").assert_outcomes(passed=2)

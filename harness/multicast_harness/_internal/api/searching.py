@@ -36,6 +36,7 @@ def search_faults(  # noqa: PLR0913  independent options
     backend: str | None = None,
     save: bool = True,
     schedules_folder: FilePath | None = None,
+    parameters: str = "",
     directory: FilePath = ".",
     folder: FilePath = DEFAULT_PARENT,
     allow_programs: bool = False,
@@ -43,23 +44,24 @@ def search_faults(  # noqa: PLR0913  independent options
     on_progress: Callable[[str], None] = lambda _: None,
     **lab_options: Any,
 ) -> SearchResult:
-    """Run random schedules of faults until one violates an invariant, and shrink that schedule.
+    """Run single faults and then random schedules until one violates an invariant, and shrink that schedule.
 
     The invariant is a function that takes a ``Lab`` and a ``Nemesis``, or else the scenario's expectations.
     The default backend is the model if it can evaluate the invariant, and otherwise that of ``open_lab``,
     which also receives the ``lab_options``. Searches with different ``shard`` labels try different schedules.
 
     If ``save`` is true, a failure of the expectations is saved as a scenario file beside the original, and a
-    failure of a function is saved in ``schedules_folder`` (default: ``fault-schedules/FUNCTION``).
+    failure of a function is saved in ``schedules_folder`` (default: ``fault-schedules/FUNCTION``), with the
+    ID of the test's ``parameters``.
 
     Neither a failure nor Ctrl-C raises an exception. Raises HarnessError if the search cannot start.
     """
     __tracebackhide__ = True
-    variant = _variant_in(scenario, directory)
+    variant = variant_in(scenario, directory)
     plan = plan_of(variant, seed)
     faults, parent = faults or Faults(), Path(folder) / _RUNS_FOLDER
     if backend is None and (invariant or plan.programs or plan.linux_hosts):
-        backend = backends.first_available((backends.VIRTUAL, backends.DEFAULT))
+        backend = backends.default_for_programs()
     backend = backend or backends.MODEL
     check_backend(backend)
     subject: Subject
@@ -68,7 +70,7 @@ def search_faults(  # noqa: PLR0913  independent options
         options = {"name": name, "backend": backend, "folder": parent, **lab_options}
         options |= {"directory": directory, "allow_host_control": allow_host_control}
         saved = Path(schedules_folder or Path(directory, SCHEDULES_FOLDER, name))
-        subject = FunctionSubject(invariant, variant, faults, plan.seed, saved, options)
+        subject = FunctionSubject(invariant, variant, faults, plan.seed, saved, options, parameters)
     elif lab_options:
         raise ArgumentError("invariant", f"{', '.join(lab_options)} can be used only with a function")
     else:
@@ -86,17 +88,22 @@ def search_faults(  # noqa: PLR0913  independent options
 
 
 def replay_faults(scenario: Source, invariant: Invariant, schedule: FilePath, **lab_options: Any) -> None:
-    """Call an invariant once, with a schedule that ``search_faults`` has saved. Needs no Hypothesis.
+    """Call an invariant with a schedule that ``search_faults`` has saved. Needs no Hypothesis.
 
     ``lab_options`` contains arguments for ``open_lab``. The invariant's exceptions propagate.
     """
     __tracebackhide__ = True
-    experiment = Experiment.read(Path(schedule))
-    variant = _variant_in(scenario, lab_options.get("directory", "."))
-    with experiment.open_lab(variant, **lab_options) as lab:
-        experiment.run(invariant, lab)
+    saved = Experiment.read(Path(schedule))
+    variant = variant_in(scenario, lab_options.get("directory", "."))
+
+    def run(experiment: Experiment) -> None:
+        __tracebackhide__ = True
+        with experiment.open_lab(variant, **lab_options) as lab:
+            experiment.run(invariant, lab)
+
+    saved.replay(run, invariant, variant, lab_options)
 
 
-def _variant_in(scenario: Source, directory: FilePath) -> LoadedVariant:
+def variant_in(scenario: Source, directory: FilePath) -> LoadedVariant:
     """Return a scenario variant. A relative path starts at ``directory``."""
     return variant_of(Path(directory, scenario) if isinstance(scenario, str | os.PathLike) else scenario)

@@ -105,6 +105,7 @@ def build(variant: LoadedVariant, *, ipv6: bool = False, origin: LoadedVariant |
         speed=scenario.speed,
         seed=scenario.seed,
         date=scenario.date.isoformat() if scenario.date else "",
+        has_fixed_environment=scenario.environment == "fixed",
         duration_s=duration_s,
         prefix_length=scenario.network.subnet.prefixlen,
         prefix_length6=scenario.network.subnet6.prefixlen,

@@ -43,16 +43,18 @@ class _Case:
 
     backend: str | None
     seed: int | None
+    name: str = ""
+    """The ID of the run, which is empty if the test is not repeated."""
 
 
 def parametrize(metafunc: pytest.Metafunc) -> None:
     """Repeat a test for each of its seeds, and for each backend if the command line selects several."""
-    if values := [pytest.param(case, id=name) for name, case in cases(metafunc) if name]:
+    if values := [pytest.param(case, id=case.name) for case in cases(metafunc) if case.name]:
         metafunc.parametrize(FIXTURE, values, indirect=True)
 
 
-def cases(metafunc: pytest.Metafunc) -> list[tuple[str, _Case]]:
-    """Return each run of a test with its ID, which is empty if the test is not repeated."""
+def cases(metafunc: pytest.Metafunc) -> list[_Case]:
+    """Return each run of a test."""
     config = metafunc.config
     if not config.pluginmanager.has_plugin(FIXTURE):
         config.pluginmanager.register(_LabPlugin(), FIXTURE)
@@ -68,7 +70,7 @@ def cases(metafunc: pytest.Metafunc) -> list[tuple[str, _Case]]:
     found = []
     for name, seed in product(names, seeds or [None]):
         parts = (name if len(names) > 1 else "", f"seed{seed}" if seeds else "")
-        found.append(("-".join(filter(None, parts)), _Case(backend=name, seed=seed)))
+        found.append(_Case(backend=name, seed=seed, name="-".join(filter(None, parts))))
     return found
 
 

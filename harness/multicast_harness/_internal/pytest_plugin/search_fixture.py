@@ -6,21 +6,22 @@ import shlex
 import sys
 import time
 from collections.abc import Iterator
-from contextlib import contextmanager, nullcontext
+from contextlib import ExitStack, contextmanager, nullcontext, suppress
 from pathlib import Path
+from typing import Any
 
 import pytest
 
-from multicast_harness._internal.api.searching import SCHEDULES_FOLDER, search_faults
+from multicast_harness._internal.api.searching import SCHEDULES_FOLDER, search_faults, variant_in
 from multicast_harness._internal.engine.runner.paths import relative_path
-from multicast_harness._internal.errors import ExitCode
+from multicast_harness._internal.errors import ArgumentError, ExitCode
 from multicast_harness._internal.pytest_plugin import lab_fixture, lab_results
 from multicast_harness._internal.pytest_plugin.shared import REMARK, SEARCH_FIXTURE, tell
 from multicast_harness._internal.workflows.search.loop import Budget, import_generator
 from multicast_harness._internal.workflows.search.nemesis import Experiment, Invariant
-from multicast_harness._internal.workflows.search.result import SearchFailure, SearchResult
+from multicast_harness._internal.workflows.search.result import ENVIRONMENT_NOTES, SearchFailure, SearchResult
 from multicast_harness._internal.workflows.search.space import Faults
-from multicast_harness._internal.workflows.testing.lab import Lab
+from multicast_harness._internal.workflows.testing import LabFailure
 
 _PROGRESS_EVERY_S = 10.0
 
@@ -29,28 +30,49 @@ def parametrize(metafunc: pytest.Metafunc) -> None:
     """Create a test for each search, and a regression test for each schedule that a search has saved."""
     marks = getattr(pytest.mark, SEARCH_FIXTURE)
     cases = lab_fixture.cases(metafunc)
-    values = [pytest.param(case, id=f"search-{name}".rstrip("-"), marks=marks) for name, case in cases]
+    values = [pytest.param(case, id=_search_id(case.name), marks=marks) for case in cases]
     saved = sorted(_schedules_folder(metafunc.definition).glob("*.json"))
     values += [pytest.param(path, id=path.stem) for path in saved]
     metafunc.parametrize(SEARCH_FIXTURE, values, indirect=True)
+    plugins = metafunc.config.pluginmanager
+    if not plugins.has_plugin(SEARCH_FIXTURE):
+        plugins.register(_SchedulePlugin(), SEARCH_FIXTURE)
+
+
+class _SchedulePlugin:
+    """The hook that only sessions with ``mcast_search`` tests need."""
+
+    @pytest.hookimpl(tryfirst=True)
+    def pytest_collection_modifyitems(self, items: list[pytest.Item]) -> None:
+        """Run each saved schedule only with its test parameters, or with all if those no longer exist."""
+        replays: dict[Path, list[pytest.Function]] = {}
+        for item in items:
+            if isinstance(item, pytest.Function) and hasattr(item, "callspec"):
+                value = item.callspec.params.get(SEARCH_FIXTURE)
+                if isinstance(value, Path):
+                    replays.setdefault(value, []).append(item)
+        removed: set[pytest.Item] = set()
+        for path, tests in replays.items():
+            with suppress(ArgumentError):  # the tests report an invalid file
+                parameters = Experiment.read(path).parameters
+                others = [test for test in tests if _replace_own_id(test) != parameters]
+                if len(others) < len(tests):
+                    removed.update(others)
+        items[:] = [item for item in items if item not in removed]
 
 
 def provide(request: pytest.FixtureRequest) -> Iterator[FaultSearch]:
-    """Provide the fixture. For a saved schedule, build the lab as the ``mcast_lab`` fixture does."""
-    if not isinstance(request.param, Path):
-        yield FaultSearch(request, None)
-        return
-    experiment = Experiment.read(request.param)
-    with contextmanager(lab_fixture.provide)(request, experiment.open_lab) as lab:
-        yield FaultSearch(request, (experiment, lab))
+    """Provide the fixture. The lab of a saved schedule stays open until the test has been reported."""
+    with ExitStack() as labs:
+        yield FaultSearch(request, labs)
 
 
 class FaultSearch:
     """The type of the ``mcast_search`` fixture."""
 
-    def __init__(self, request: pytest.FixtureRequest, saved: tuple[Experiment, Lab] | None) -> None:
+    def __init__(self, request: pytest.FixtureRequest, labs: ExitStack) -> None:
         self._request = request
-        self._saved = saved
+        self._labs = labs
         self._shown_s = time.monotonic()
         self.was_called = False
 
@@ -69,11 +91,10 @@ class FaultSearch:
         """
         __tracebackhide__ = True
         self.was_called = True
-        if self._saved is not None:
+        if isinstance(self._request.param, Path):
             if invariant is None:
                 pytest.fail(f"{self._request.param} is a schedule for a function; remove it", pytrace=False)
-            experiment, lab = self._saved
-            experiment.run(invariant, lab)
+            self._replay(Experiment.read(self._request.param), invariant)
             return
         import_generator()  # unlike a host without labs, a missing dependency must not skip the test
         item, config = self._request.node, self._request.config
@@ -88,6 +109,7 @@ class FaultSearch:
                 budget=budget,
                 save=save,
                 schedules_folder=_schedules_folder(item),
+                parameters=_replace_own_id(item),
                 shard=config.getoption("--harness-shard") or "",
                 allow_programs=config.getoption("--harness-allow-programs")
                 or config.getini("harness_allow_programs"),
@@ -97,6 +119,29 @@ class FaultSearch:
         result.strict = config.getoption("--harness-strict")
         self._report(result, is_function=invariant is not None)
 
+    def _replay(self, saved: Experiment, invariant: Invariant) -> None:
+        """Run a saved schedule. Its lab opens only now, to receive the variables that the test has set."""
+        __tracebackhide__ = True
+        request = self._request
+        scenario, options = lab_fixture.lab_arguments(request)
+        with lab_fixture.reporting_errors(request.config):
+            variant = variant_in(scenario, options["directory"])
+
+        def run(experiment: Experiment) -> None:
+            __tracebackhide__ = True
+            with suppress(LabFailure):  # from an attempt in the wrong environment
+                self._labs.close()
+            provider = contextmanager(lab_fixture.provide)(
+                request, lambda _, **arguments: experiment.open_lab(variant, **arguments)
+            )
+            experiment.run(invariant, self._labs.enter_context(provider))
+            if not saved.environment and not variant.scenario.environment:
+                request.node.user_properties.append(
+                    (REMARK, ENVIRONMENT_NOTES[experiment.environment or "fixed"])
+                )
+
+        saved.replay(run, invariant, variant, options)
+
     def _report(self, result: SearchResult, *, is_function: bool) -> None:
         __tracebackhide__ = True
         item, config = self._request.node, self._request.config
@@ -105,8 +150,10 @@ class FaultSearch:
         if result.saved is not None and is_function:
             file = relative_path(item.path, config.invocation_params.dir)
             test = item.nodeid.partition("::")[2].partition("[")[0]
-            options = (f"--harness-backend={result.backend}", "-k", result.saved.stem)
-            replay = shlex.join(("pytest", f"{file}::{test}", *options))
+            selection = [f"{file}::{test}", "-k", result.saved.stem]
+            if _replace_own_id(item):
+                selection = [f"{file}::{test}[{_replace_own_id(item, result.saved.stem)}]"]
+            replay = shlex.join(("pytest", *selection, f"--harness-backend={result.backend}"))
             text += f"\nreplay: {replay}"
         item.stash[lab_fixture.ASSUMED_KEY] = result.assumptions
         lab_results.attach(item, None, backend=result.backend, replay=replay, note=result.summary)
@@ -117,7 +164,7 @@ class FaultSearch:
             raise KeyboardInterrupt
         if result.exit_code is not ExitCode.PASSED:
             raise SearchFailure(result, text)
-        item.user_properties.append((REMARK, result.summary))
+        item.user_properties.append((REMARK, "; ".join((result.summary, *result.caveats))))
 
     def _show_progress(self, activity: str) -> None:
         """Print to the real standard error, which also reaches the terminal from an xdist worker."""
@@ -128,6 +175,18 @@ class FaultSearch:
         capture = config.pluginmanager.getplugin("capturemanager")
         with capture.global_and_fixture_disabled() if capture else nullcontext():
             print(f"\n{self._request.node.name}: {activity} ", end="", file=sys.stderr, flush=True)  # noqa: T201
+
+
+def _search_id(case_name: str) -> str:
+    return f"search-{case_name}".rstrip("-")
+
+
+def _replace_own_id(item: pytest.Function, replacement: str = "") -> str:
+    """Return the ID of a test's parameters, with this fixture's part replaced or removed."""
+    value: Any = item.callspec.params[SEARCH_FIXTURE]
+    own = value.stem if isinstance(value, Path) else _search_id(value.name)
+    before, _, after = f"-{item.callspec.id}-".partition(f"-{own}-")
+    return "-".join(filter(None, (before[1:], replacement, after[:-1])))
 
 
 def _schedules_folder(item: pytest.Function) -> Path:

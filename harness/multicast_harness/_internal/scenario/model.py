@@ -10,7 +10,7 @@ from __future__ import annotations
 
 import datetime
 from enum import StrEnum
-from typing import Any
+from typing import Any, Literal
 
 from pydantic import BaseModel, ConfigDict, Field
 
@@ -22,6 +22,8 @@ from multicast_harness._internal.scenario.sections.programs import Program
 from multicast_harness._internal.scenario.sections.timeline import Step
 from multicast_harness._internal.scenario.sections.traffic import Traffic
 from multicast_harness._internal.scenario.strict import Strict
+
+Environment = Literal["fixed", "inherited"]
 
 
 class VariantRole(StrEnum):
@@ -75,6 +77,13 @@ class Scenario(Strict):
     seed: int = Field(1, description="The seed for all randomness outside the kernel.")
     date: datetime.date | None = Field(
         None, description="The date on which programs start in virtual time. The default is tomorrow."
+    )
+    environment: Environment | None = Field(
+        None,
+        description=(
+            "Whether programs inherit all variables of the shell, or run in a fixed environment for an exact "
+            "replay. The default is inherited, except in a fault search."
+        ),
     )
     duration: Length | None = Field(
         None,

@@ -21,9 +21,9 @@ from multicast_harness._internal.workflows.search.space import KINDS, Faults
 
 _HELP = """Search for a sequence of faults that violates a scenario's expectations.
 
-The search adds random partitions, crashes, pauses, link faults and querier failures to the timeline. It
-shrinks the first failure to a minimal timeline, and saves that as a new scenario file beside FILE. It needs
-the extra multicast-harness[search].
+The search adds partitions, crashes, pauses, killed programs, link faults and querier failures to the
+timeline, first one at a time and then in random combinations. It shrinks the first failure to a minimal
+timeline, and saves that as a new scenario file beside FILE. It needs the extra multicast-harness[search].
 
 \b
 Examples:

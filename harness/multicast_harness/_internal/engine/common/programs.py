@@ -9,11 +9,12 @@ from __future__ import annotations
 import os
 import sys
 from collections.abc import Callable, Iterable, Mapping
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 from datetime import UTC, date, datetime, timedelta
 from pathlib import Path
 from typing import TYPE_CHECKING, Protocol
 
+from multicast_harness._internal.engine.common.environment import fixed_variables, variables_named_by
 from multicast_harness._internal.errors import ExitCode, HarnessError, HostError
 
 if TYPE_CHECKING:
@@ -55,18 +56,42 @@ class ProgramSettings:
         return (self.start_date - date(1970, 1, 1)).days * 86400
 
 
-def default_settings(directory: Path, shared: Iterable[Path] = (), planned_date: str = "") -> ProgramSettings:
-    """Return the settings for programs that run in ``directory`` with this process's environment.
+def inherited_variables() -> dict[str, str]:
+    """Return the variables of this process that programs can inherit."""
+    return {
+        name: value
+        for name, value in os.environ.items()
+        if name not in _NOT_INHERITED | _SET_BY_CALLER and not name.startswith("PYTEST_")
+    }
+
+
+def withheld_variables(settings: ProgramSettings) -> dict[str, str]:
+    """Return the variables that a program receives only if it refers to them."""
+    return {name: value for name, value in inherited_variables().items() if name not in settings.environment}
+
+
+def scenario_settings(plan: Plan) -> ProgramSettings:
+    """Return the settings for the programs of a scenario file. Raises HostError."""
+    settings = default_settings(
+        plan.file.parent, (Path.cwd(),), plan.date, is_fixed=plan.has_fixed_environment
+    )
+    environment, withheld = dict(settings.environment), withheld_variables(settings)
+    for program in plan.programs:
+        words = (*program.argv, *(source for _, source in program.files))
+        environment |= variables_named_by(words, (), settings.directory, withheld)
+    return replace(settings, environment=environment)
+
+
+def default_settings(
+    directory: Path, shared: Iterable[Path] = (), planned_date: str = "", *, is_fixed: bool = False
+) -> ProgramSettings:
+    """Return the settings for programs that run in ``directory``, in the inherited or fixed environment.
 
     Virtual time starts on the date in the environment, or else on ``planned_date``. The default is the next
     midnight, so that a certificate that was just issued is valid. Raises HostError if an environment variable
     of the harness has an invalid value.
     """
-    environment = {
-        name: value
-        for name, value in os.environ.items()
-        if name not in _NOT_INHERITED | _SET_BY_CALLER and not name.startswith("PYTEST_")
-    }
+    environment = fixed_variables(inherited_variables()) if is_fixed else inherited_variables()
     searched = (entry for name in ("PATH", "PYTHONPATH") for entry in os.environ.get(name, "").split(":"))
     installed = (Path(entry) for entry in (sys.prefix, sys.base_prefix, *searched, *sys.path))
     paths = (directory, *shared, *filter(Path.is_absolute, installed))

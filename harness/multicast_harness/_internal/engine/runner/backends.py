@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import gc
 import sys
+import warnings
 from collections.abc import Callable, Iterable
 from dataclasses import dataclass
 from importlib import import_module
@@ -98,6 +99,20 @@ def first_available(names: Iterable[str] = (DEFAULT, "virtual")) -> str:
     problems = dict.fromkeys(error.missing for error in refused)
     remedies = dict.fromkeys(error.cure for error in refused)
     raise HostError("; ".join(problems), "; or ".join(remedies))
+
+
+def default_for_programs() -> str:
+    """Return the virtual backend if it can run, and otherwise the real-time backend. Raises HostError.
+
+    Warn if real time is used only because the kernel was built by another release.
+    """
+    from multicast_harness._internal.engine.kernels import cache  # noqa: PLC0415  needed only for programs
+
+    name = first_available((VIRTUAL, DEFAULT))
+    if name != VIRTUAL and not cache.kernels() and any(cache.folder().glob("*/linux")):
+        problem = "the kernel for virtual time is outdated, so programs run in real time without exact replay"
+        warnings.warn(f"{problem}; fix: run {cache.BUILD}", RuntimeWarning, stacklevel=2)
+    return name
 
 
 def preload(name: str) -> None:

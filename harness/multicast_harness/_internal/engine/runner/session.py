@@ -12,12 +12,11 @@ import time
 from collections.abc import Callable, Sequence
 from dataclasses import replace
 from importlib import import_module
-from pathlib import Path
 
 from multicast_harness._internal.analysis.observations.model import Record
 from multicast_harness._internal.analysis.observations.record import Recorder
 from multicast_harness._internal.engine.common.base import Backend, Options
-from multicast_harness._internal.engine.common.programs import default_settings
+from multicast_harness._internal.engine.common.programs import scenario_settings
 from multicast_harness._internal.engine.runner import backends, plan_file
 from multicast_harness._internal.engine.runner.backends import MODEL, create
 from multicast_harness._internal.engine.runner.events import Listener, PhaseEntered, ignore
@@ -150,8 +149,7 @@ def _carry_out(request: RunRequest, backend: Backend, folder: RunFolder, listen:
             # The records file exists first, so reports notice this run even if its plan cannot be written.
             _save_plan_and_scenario(plan, folder)
             if plan.programs and request.allow_programs:
-                settings = default_settings(plan.file.parent, (Path.cwd(),), plan.date)
-                options = replace(options, programs=settings)
+                options = replace(options, programs=scenario_settings(plan))
             watch = RunMonitor(
                 plan,
                 backend,

@@ -116,6 +116,7 @@ class Plan:
     seed: int
     date: str = optional("")
     """The date on which programs start in virtual time, in ISO format, if the scenario specifies it."""
+    has_fixed_environment: bool = optional(False)
     duration_s: float
     prefix_length: int
     prefix_length6: int = 64

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import shutil
 from dataclasses import replace
+from functools import partial
 from pathlib import Path
 
 from multicast_harness import shipped
@@ -18,10 +19,13 @@ from multicast_harness._internal.errors import ArgumentError, ScenarioError
 from multicast_harness._internal.plan.build import build
 from multicast_harness._internal.plan.types import expected
 from multicast_harness._internal.plan.types.model import Plan
+from multicast_harness._internal.plan.types.programs import ProgramCheck
 from multicast_harness._internal.reporting.text.terminal import render
 from multicast_harness._internal.scenario.loader import BASE, SUFFIX, LoadedVariant, load, revise_variant
+from multicast_harness._internal.scenario.model import Environment
 from multicast_harness._internal.scenario.source import APPENDED, Mapping, merge, parse, to_data
 from multicast_harness._internal.workflows.audit.reproduction import BlockList, dump_scenario
+from multicast_harness._internal.workflows.search.baseline import run_baseline
 from multicast_harness._internal.workflows.search.schedule import Schedule, Trial, save_schedule, timeline
 from multicast_harness._internal.workflows.search.space import Faults, FaultSpace
 from multicast_harness._internal.workflows.trial import duration
@@ -44,6 +48,8 @@ class ScenarioSubject:
             raise ArgumentError("window", f"the window must end by {last_s:g} s, when the expectations end")
         start_s, end_s = (round(share * last_s, 3) for share in _DEFAULT_WINDOW)
         self.space = FaultSpace(variant, plan, faults, (start_s, end_s))
+        self.space.set_programs(_daemons(plan))
+        self._environment: Environment | None = None
         self._variant = variant
         self._request = request
         self._settings = f"seed: {plan.seed}\nduration: {duration(plan.duration_s)}\n"
@@ -55,6 +61,15 @@ class ScenarioSubject:
 
     def run(self, schedule: Schedule, label: str) -> Trial:
         """Run a schedule, from its regression test if it has been saved."""
+        if not schedule and self._request.plan.programs:
+            return run_baseline(partial(self._run_without_faults, label), self._variant.scenario.environment)
+        return self._run(schedule, label)
+
+    def _run_without_faults(self, label: str, environment: Environment) -> Trial:
+        self._environment = environment
+        return self._run((), label)
+
+    def _run(self, schedule: Schedule, label: str) -> Trial:
         saved = self._saved.get(schedule)
         try:
             plan = build(load(saved).variant(BASE) if saved else self._with_faults(schedule))
@@ -65,7 +80,7 @@ class ScenarioSubject:
             return Trial(schedule=schedule, problem=conflicts[0].message, is_skipped=True)
         outcome = self._execute(plan, label)
         failed = [index for index, verdict in enumerate(outcome.verdicts) if verdict.status is Status.FAILED]
-        trial = Trial(schedule=schedule, assumptions=outcome.assumptions)
+        trial = Trial(schedule=schedule, assumptions=outcome.assumptions, environment=self._environment)
         if outcome.status is Status.PASSED:
             if outcome.folder is not None:
                 shutil.rmtree(outcome.folder, ignore_errors=True)
@@ -104,7 +119,8 @@ class ScenarioSubject:
         return self._saved[schedule]
 
     def _with_faults(self, schedule: Schedule) -> LoadedVariant:
-        changes = parse(f"{self._settings}timeline: [{', '.join(timeline(schedule))}]", _GENERATED)
+        settings = self._settings + (f"environment: {self._environment}\n" if self._environment else "")
+        changes = parse(f"{settings}timeline: [{', '.join(timeline(schedule))}]", _GENERATED)
 
         def append(tree: Mapping) -> Mapping:
             merged = merge(tree, changes, append=APPENDED)
@@ -125,6 +141,18 @@ class ScenarioSubject:
         if outcome.error is not None:
             raise outcome.error
         return outcome
+
+
+def _daemons(plan: Plan) -> list[tuple[str, str]]:
+    """Return the host and the name of each program that is meant to run throughout the scenario."""
+    temporary = {(action.target, action.program.name) for action in plan.actions if action.program}
+    for expectation in plan.expectations:
+        if isinstance(expectation, expected.ExpectProgram) and expectation.check is ProgramCheck.EXITS:
+            temporary.update((host, expectation.program) for host in expectation.hosts)
+    started = (program for program in plan.programs if program.autostart and not program.may_exit)
+    return [
+        (program.host, program.name) for program in started if (program.host, program.name) not in temporary
+    ]
 
 
 def _end_s(expectation: expected.Expectation) -> float:

@@ -5,8 +5,9 @@ from __future__ import annotations
 import math
 import time
 import traceback
+from bisect import bisect_left
 from collections import Counter
-from collections.abc import Callable, Hashable
+from collections.abc import Callable, Hashable, Iterator
 from concurrent.futures import BrokenExecutor
 from contextlib import closing
 from dataclasses import dataclass, replace
@@ -15,6 +16,7 @@ from pathlib import Path
 from typing import TYPE_CHECKING, Protocol
 
 from multicast_harness._internal.engine.batch.processes import answers_to_stream
+from multicast_harness._internal.engine.common.programs import TimeStalledError
 from multicast_harness._internal.errors import ArgumentError, HarnessError, HostError, LabError
 from multicast_harness._internal.text import count
 from multicast_harness._internal.workflows.search.result import MAX_SKIPS_PER_RUN, SearchResult
@@ -94,9 +96,10 @@ class Search:
         """
         __tracebackhide__ = True
         result = self._result
-        generator = import_generator()(self._subject.space, f"{result.seed} {stream}".strip())
+        seed = f"{result.seed} {stream}".strip()
+        generator = import_generator()(self._subject.space, seed)
         try:
-            self._explore(generator)
+            self._explore(generator, seed)
             if result.failure is not None and result.failure.schedule:
                 _Shrinker(self._try, result, self._budget, self._on_progress).shrink(generator)
         except KeyboardInterrupt:
@@ -106,17 +109,22 @@ class Search:
         if result.failure is not None and result.failure.schedule:
             self._confirm(result.failure, save=save)
 
-    def _explore(self, generator: Generator) -> None:
+    def _explore(self, generator: Generator, seed: str) -> None:
         __tracebackhide__ = True
         result, budget = self._result, self._budget
         deadline_s = time.monotonic() + (budget.seconds or math.inf)
         limit = budget.schedules or (math.inf if budget.seconds else DEFAULT_SCHEDULES)
         self._on_progress("running the schedule without faults")
-        baseline = self._subject.run((), "0")
+        try:
+            baseline = self._subject.run((), "0")
+        except TimeStalledError as stall:
+            baseline = Trial(schedule=(), problem=str(stall))
+        result.environment = baseline.environment
         result.add(baseline)
         if baseline.failures or baseline.problem:
             return
-        in_time = takewhile(lambda _: time.monotonic() < deadline_s, generator.schedules())
+        result.single_faults = self._subject.space.single_faults(seed)
+        in_time = takewhile(lambda _: time.monotonic() < deadline_s, self._schedules(generator, limit))
         tasks = ((schedule, str(number)) for number, schedule in enumerate(in_time, 1))
         of_limit = "" if limit == math.inf else f" of {limit}"
         self._on_progress(f"schedule 1{of_limit}")
@@ -130,6 +138,17 @@ class Search:
                     return
                 self._on_progress(f"schedule {result.schedules + 1}{of_limit}")
         result.exhausted = time.monotonic() < deadline_s
+
+    def _schedules(self, generator: Generator, limit: float) -> Iterator[Schedule]:
+        """Yield single faults for up to half of the budget, and then random schedules."""
+        half_time_s = time.monotonic() + (self._budget.seconds or math.inf) / 2
+        tried: set[Schedule] = set()
+        for schedule in self._result.single_faults:
+            if len(tried) >= limit / 2 or time.monotonic() >= half_time_s:
+                break
+            tried.add(schedule)
+            yield schedule
+        yield from (schedule for schedule in generator.schedules() if schedule not in tried)
 
     def _try(self, schedule: Schedule, label: str) -> Trial:
         """Run a schedule. An error makes only this run inconclusive."""
@@ -187,6 +206,9 @@ class _Shrinker:
         """Shrink until no simpler schedule fails, or the budget is spent."""
         original = self._best
         try:
+            if original in self._result.single_faults:
+                self._shorten(original[0])
+                return
             # Removing faults gains the most, so it comes first. Hypothesis would start with their times.
             self._remove_faults()
             removed = set(original) - set(self._best)
@@ -195,6 +217,15 @@ class _Shrinker:
         except _ShrinkLimit:
             return
         self._result.is_minimal = is_finished
+
+    def _shorten(self, fault: Fault) -> None:
+        """Find the shortest duration with which a single fault fails, by bisection."""
+
+        def fails(duration_s: float) -> bool:
+            return self._fails((replace(fault, end_s=round(fault.start_s + duration_s, 3)),))
+
+        bisect_left(self._result.space.durations_s[:-1], True, key=fails)
+        self._result.is_minimal = True
 
     def _remove_faults(self) -> None:
         """Remove ever smaller groups of faults, as in delta debugging, until each fault is necessary."""

@@ -12,6 +12,7 @@ from multicast_harness._internal.assumptions import Assumption
 from multicast_harness._internal.errors import ExitCode
 from multicast_harness._internal.name_matching import format_names
 from multicast_harness._internal.reporting.text.assumptions import block
+from multicast_harness._internal.scenario.model import Environment
 from multicast_harness._internal.scenario.source.duration import text as seconds
 from multicast_harness._internal.text import count
 from multicast_harness._internal.workflows.search.schedule import Schedule, Trial, timeline
@@ -19,6 +20,16 @@ from multicast_harness._internal.workflows.search.space import KINDS, FaultSpace
 
 MAX_SKIPS_PER_RUN = 9
 """With more skips for each schedule that ran, a search has covered too few of the selected faults to pass."""
+LIMITS = {
+    "clock-skew": "clock skew",
+    "unsynced-writes": "the loss of unsynced writes in a crash",
+    "disk-faults": "disk faults",
+}
+"""The faults that no search can inject, by their codes."""
+ENVIRONMENT_NOTES = {
+    "fixed": 'programs ran in a fixed environment; to pass all variables, specify "environment: inherited"',
+    "inherited": "programs inherited all variables, so a replay in another shell may differ",
+}
 
 
 @dataclass(slots=True, kw_only=True)
@@ -33,6 +44,10 @@ class SearchResult:
     """The number of schedules with faults that ran, up to and including the first failure."""
     passed: list[Schedule] = field(default_factory=list, repr=False)
     """The schedules with faults that passed before the first failure."""
+    single_faults: list[Schedule] = field(default_factory=list, repr=False)
+    """The schedules with one long fault, which run first as far as the budget allows."""
+    environment: Environment | None = None
+    """The environment of the programs, or None if no programs ran."""
     inconclusive: list[Trial] = field(default_factory=list, repr=False)
     skipped: list[Trial] = field(default_factory=list, repr=False)
     failure: Trial | None = field(default=None, repr=False)
@@ -91,6 +106,19 @@ class SearchResult:
         skipped = f", {len(self.skipped)} skipped" if self.skipped else ""
         return f"{count(len(self.passed), 'schedule')} passed{skipped} (faults: {faults})"
 
+    @property
+    def caveats(self) -> list[str]:
+        """Sentences that state the limits of a pass."""
+        caveats = [
+            f"{self._single_faults_passed} of {count(len(self.single_faults), 'single fault')} passed",
+            f"the search cannot test: {', '.join(LIMITS.values())}",
+        ]
+        return [*caveats, *self._environment_lines()]
+
+    @property
+    def _single_faults_passed(self) -> int:
+        return len(set(self.single_faults).intersection(self.passed))
+
     def as_data(self) -> dict[str, Any]:
         """Return the result as JSON-compatible data."""
         data = {
@@ -101,6 +129,9 @@ class SearchResult:
             "schedules": self.schedules,
             "passed": len(self.passed),
             "coverage": self.coverage,
+            "single_faults": {"possible": len(self.single_faults), "passed": self._single_faults_passed},
+            "limits": list(LIMITS),
+            "environment": self.environment,
             "window_s": self.space.window,
             "inconclusive": [_trial_data(trial) for trial in self.inconclusive],
             "skipped": len(self.skipped),
@@ -134,8 +165,13 @@ class SearchResult:
         )
         if untested := [kind for kind in KINDS if not self.coverage.get(kind)]:
             yield f"not tested: {', '.join(untested)}"
+        yield from self.caveats
         if self.exhausted:
             yield "the search ended early, because it could not generate any new schedule"
+
+    def _environment_lines(self) -> Iterator[str]:
+        if self.environment is not None:
+            yield ENVIRONMENT_NOTES[self.environment]
 
     def _failure_lines(self, failure: Trial) -> Iterator[str]:
         if not failure.schedule:
@@ -146,7 +182,7 @@ class SearchResult:
             f"schedule {self.schedules} failed with {count(len(self.original), 'fault')}; "
             f"after {count(self.shrink_runs, 'run')} of shrinking, the timeline is:"
         )
-        yield from (f"  - {step}" for step in timeline(failure.schedule))
+        yield from (f"  - {step}" for step in timeline(failure.schedule, failure.offset_s))
         if not self.is_minimal:
             cause = "an interruption" if self.interrupted else "its budget"
             yield f"the shrinking was cut short by {cause}, so a smaller schedule may also fail"
@@ -155,6 +191,7 @@ class SearchResult:
             False: "the failure did NOT occur again in a replay, so the run is not repeatable",
             None: "the replay was interrupted or had no result, so the run may not be repeatable",
         }[self.replayed]
+        yield from self._environment_lines()
         if self.saved or self.save_error:
             yield f"saved as {self.saved}" if self.saved else f"not saved: {self.save_error}"
         yield from ("", failure.report)
@@ -184,5 +221,6 @@ def _trial_data(trial: Trial) -> dict[str, Any]:
     return {
         "faults": [asdict(fault) for fault in trial.schedule],
         "timeline": timeline(trial.schedule),
+        "offset_s": trial.offset_s,
         "report": trial.report or trial.problem,
     }

@@ -11,6 +11,7 @@ from pathlib import Path
 from multicast_harness._internal.assumptions import Assumption
 from multicast_harness._internal.errors import write_error
 from multicast_harness._internal.files import write_atomically
+from multicast_harness._internal.scenario.model import Environment
 from multicast_harness._internal.workflows.trial import duration
 
 
@@ -24,6 +25,8 @@ class Fault:
     nodes: tuple[str, ...]
     inject: tuple[str, ...]
     repair: tuple[str, ...]
+    program: str = ""
+    """The name of the program that a fault of the kind ``kill`` affects."""
 
     def is_active(self, at_s: float) -> bool:
         """Return whether the fault is present at a time, including the times of its own steps."""
@@ -49,14 +52,18 @@ class Trial:
     folder: Path | None = None
     """The run folder of a failure in a lab."""
     assumptions: tuple[Assumption, ...] = ()
+    environment: Environment | None = None
+    """The environment of the programs, or None if the subject runs no programs."""
+    offset_s: float = 0.0
+    """The lab's time from which the times of the schedule count."""
 
 
-def timeline(schedule: Schedule) -> list[str]:
+def timeline(schedule: Schedule, offset_s: float = 0.0) -> list[str]:
     """Return the steps of a schedule in chronological order, as entries of a scenario's timeline."""
     steps = [(fault.start_s, step) for fault in schedule for step in fault.inject]
     steps += [(fault.end_s, step) for fault in schedule for step in fault.repair]
     steps.sort(key=lambda timed: timed[0])
-    return [f"{{at: {duration(at_s)}, {step}}}" for at_s, step in steps]
+    return [f"{{at: {duration(offset_s + at_s)}, {step}}}" for at_s, step in steps]
 
 
 def save_schedule(schedule: Schedule, text: str, directory: Path, prefix: str, suffix: str) -> Path:

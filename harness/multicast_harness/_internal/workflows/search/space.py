@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import json
 import math
-from collections.abc import Iterable, Sequence
+from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import dataclass, replace
 from pathlib import Path
 from random import Random
@@ -29,6 +29,7 @@ KINDS = {
     "bridge": 1,
     "crash": 3,
     "pause": 2,
+    "kill": 2,
     "link-down": 1,
     "loss": 1,
     "delay": 1,
@@ -43,6 +44,10 @@ _LOSSES = ("10%", "30%", "60%", "100%")
 _DELAYS_MS = (20, 100, 400, 1000)
 _SIDE_EFFECTS: tuple[dict[str, str], ...] = ({}, {"duplicate": "20%"}, {"reorder": "25%"}, {"corrupt": "5%"})
 _MIN_DURATION_S = 0.01
+_FIRST_KINDS = frozenset({"partition", "one-way", "crash", "pause", "kill"})
+"""The kinds whose single faults run first, because they make a whole node or program unavailable."""
+_STARTUP_S = 0.2
+"""The time after a boot in which a node's programs may not have started yet."""
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -98,7 +103,10 @@ class _Template(NamedTuple):
 
 
 class FaultSpace:
-    """The faults that are possible in a network. Raises ArgumentError if the restrictions do not fit."""
+    """The faults that are possible in a network. Raises ArgumentError if the restrictions do not fit.
+
+    Faults of the kind ``kill`` are possible only after a call of ``set_programs``.
+    """
 
     def __init__(
         self, variant: LoadedVariant, plan: Plan, faults: Faults, default_window: tuple[float, float]
@@ -126,10 +134,36 @@ class FaultSpace:
         min_nodes = {"crash": 1, "pause": 1, "partition": 2, "one-way": 2, "bridge": 3}
         possible = {kind for kind, needed in min_nodes.items() if len(self.nodes) >= needed}
         possible |= {kind for kind, components in self._components.items() if components}
-        self.kinds = [kind for kind in KINDS if kind in possible and kind in (faults.kinds or KINDS)]
-        if not self.kinds or not possible.issuperset(faults.kinds):
-            wanted = ", ".join(kind for kind in faults.kinds if kind not in possible) or "any kind"
+        self._possible = possible
+        self._programs: list[tuple[str, str]] = []
+        self.kinds = self._select_kinds(possible | ({"kill"} & set(faults.kinds)))
+
+    def set_programs(self, programs: Iterable[tuple[str, str]]) -> None:
+        """Specify the node and the name of each program that can be killed. Raises ArgumentError."""
+        self._programs = [(node, name) for node, name in programs if node in self.nodes]
+        self.kinds = self._select_kinds(self._possible | ({"kill"} if self._programs else set()))
+
+    def single_faults(self, seed: str) -> list[Schedule]:
+        """Return a schedule for each kind and target, with one fault that lasts as long as possible."""
+        start_s = self.starts_s[0]
+        end_s = round(start_s + self.durations_s[-1], 3)
+        faults: dict[object, Fault] = {}
+        for kind in self.kinds:
+            for template in self._single_templates(kind):
+                # With two nodes, the partitions that isolate either node are the same.
+                key = template.fault.inject if kind in {"one-way", "kill"} else (kind, template.components)
+                if self._is_allowed([template]):
+                    faults.setdefault(key, replace(template.fault, start_s=start_s, end_s=end_s))
+        shuffled = Random(seed).sample(list(faults.values()), len(faults))  # noqa: S311  not cryptography
+        return [(fault,) for fault in sorted(shuffled, key=lambda fault: fault.kind not in _FIRST_KINDS)]
+
+    def _select_kinds(self, possible: set[str]) -> list[str]:
+        selected = self.faults.kinds
+        kinds = [kind for kind in KINDS if kind in possible and kind in (selected or KINDS)]
+        if not kinds or not possible.issuperset(selected):
+            wanted = ", ".join(kind for kind in selected if kind not in possible) or "any kind"
             raise ArgumentError("kinds", f"the targets in this network allow no faults of {wanted}")
+        return kinds
 
     def schedule(self, choices: Iterable[Choice]) -> Schedule:
         """Return the faults for some choices. A fault that conflicts with an earlier choice is omitted."""
@@ -148,6 +182,8 @@ class FaultSpace:
     def _is_allowed(self, timed: Sequence[_Template]) -> bool:
         # The set of active faults grows only when a fault starts.
         for started, _ in timed:
+            if started.kind == "kill" and any(_is_booting(fault, started) for fault, _ in timed):
+                return False
             active = [template for template in timed if template.fault.is_active(started.start_s)]
             components = [component for template in active for component in template.components]
             faulty = {node for template in active for node in template.fault.nodes}
@@ -174,14 +210,39 @@ class FaultSpace:
         clean = [link for link in links if impaired.isdisjoint(link.devices)]
         return {"link-down": links, "loss": clean, "delay": clean, "querier": queriers}
 
+    def _single_templates(self, kind: str) -> Iterator[_Template]:
+        if kind == "kill":
+            yield from (_kill(node, name) for node, name in self._programs)
+        elif kind in {"crash", "pause"}:
+            yield from (_node_fault(kind, node) for node in self.nodes)
+        elif kind in self._components:
+            effect = {"loss": _LOSSES[-1]} if kind == "loss" else _delay(_DELAYS_MS[-1])
+            yield from (self._component_fault(kind, failure, effect) for failure in self._components[kind])
+        else:
+            for index, node in enumerate(self.nodes):
+                bridge = self.nodes[index - 1] if kind == "bridge" else None
+                sides = [[node], [other for other in self.nodes if other not in {node, bridge}]]
+                for direction in (sides, sides[::-1]) if kind == "one-way" else (None,):
+                    yield _partition(kind, sides, direction)
+
     def _template(self, kind: str, rng: Random) -> _Template:
+        if kind == "kill":
+            return _kill(*rng.choice(self._programs))
         if kind in {"crash", "pause"}:
-            node = rng.choice(self.nodes)
-            repair = "boot" if kind == "crash" else "resume"
-            return _template(kind, [node], kind, repair, [node], [node])
+            return _node_fault(kind, rng.choice(self.nodes))
         if kind not in self._components:
-            return self._partition(kind, rng)
+            return self._random_partition(kind, rng)
         failure = rng.choice(self._components[kind])
+        effect = {"loss": rng.choice(_LOSSES)}
+        if kind == "delay":
+            effect = _delay(rng.choice(_DELAYS_MS)) | rng.choice(_SIDE_EFFECTS)
+        keys = rng.choice((None, None, ("from", "to"), ("to", "from")))
+        return self._component_fault(kind, failure, effect, keys)
+
+    def _component_fault(
+        self, kind: str, failure: Failure, effect: dict[str, str], keys: tuple[str, str] | None = None
+    ) -> _Template:
+        """Return the fault of a link or querier. ``effect`` and the direction ``keys`` define impairments."""
         nodes = sorted(self._hosts.intersection(failure.devices))
         if kind == "querier":
             inject = tuple(_step(action, name) for step in failure.steps for action, name in step.items())
@@ -191,27 +252,44 @@ class FaultSpace:
         links = [step["link_down"] for step in failure.steps]
         if kind == "link-down":
             return _template(kind, nodes, "link_down", "link_up", links, failure.components)
-        effect: dict[str, object] = {"loss": rng.choice(_LOSSES)}
-        if kind == "delay":
-            delay_ms = rng.choice(_DELAYS_MS)
-            effect = {"delay": f"{delay_ms}ms", "jitter": f"{delay_ms // 2}ms"}
-            effect |= rng.choice(_SIDE_EFFECTS)
-        keys = rng.choice((None, None, ("from", "to"), ("to", "from")))
         directions = [dict(zip(keys, ends, strict=True)) if keys else {"between": ends} for ends in links]  # type: ignore[arg-type]
         template = _template(kind, nodes, "impair", "repair", links, failure.components)
         inject = tuple(_step("impair", direction | effect) for direction in directions)
         return template._replace(fault=replace(template.fault, inject=inject))
 
-    def _partition(self, kind: str, rng: Random) -> _Template:
+    def _random_partition(self, kind: str, rng: Random) -> _Template:
         nodes = rng.sample(self.nodes, len(self.nodes))
         if kind == "bridge":
             nodes.pop()  # this node is on neither side, so it reaches both
         size = rng.randint(1, min(len(nodes) // 2, self.faults.max_faulty or len(nodes)))
         sides = [sorted(side, key=self.nodes.index) for side in (nodes[:size], nodes[size:])]
-        value: object = {"between": sides}
-        if kind == "one-way":
-            value = dict(zip(("from", "to"), rng.sample(sides, 2), strict=True))
-        return _template(kind, sides[0], "partition", "heal", [value], [str(sorted(sides))])
+        return _partition(kind, sides, rng.sample(sides, 2) if kind == "one-way" else None)
+
+
+def _partition(kind: str, sides: list[list[str]], direction: list[list[str]] | None) -> _Template:
+    value = dict(zip(("from", "to"), direction, strict=True)) if direction else {"between": sides}
+    return _template(kind, sides[0], "partition", "heal", [value], [str(sorted(sides))])
+
+
+def _node_fault(kind: str, node: str) -> _Template:
+    return _template(kind, [node], kind, "boot" if kind == "crash" else "resume", [node], [node])
+
+
+def _kill(node: str, program: str) -> _Template:
+    selection = {"program": program, "on": node}
+    template = _template("kill", [node], "kill_program", "start_program", [selection], [node])
+    return template._replace(fault=replace(template.fault, program=program))
+
+
+def _delay(delay_ms: int) -> dict[str, str]:
+    return {"delay": f"{delay_ms}ms", "jitter": f"{delay_ms // 2}ms"}
+
+
+def _is_booting(fault: Fault, kill: Fault) -> bool:
+    """Return whether ``fault`` is a crash whose node has only just booted when ``kill`` starts."""
+    return (
+        fault.kind == "crash" and fault.nodes == kill.nodes and 0 <= kill.start_s - fault.end_s < _STARTUP_S
+    )
 
 
 def _template(

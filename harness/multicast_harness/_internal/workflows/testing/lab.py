@@ -16,13 +16,13 @@ from typing import TypeVar
 from multicast_harness._internal.analysis.observations.history import History
 from multicast_harness._internal.analysis.observations.model import StepExecuted
 from multicast_harness._internal.analysis.observations.program_log import (
-    Execution,
     describe_activity,
     format_status,
 )
 from multicast_harness._internal.analysis.observations.switch_log import Tables
 from multicast_harness._internal.analysis.verdicts.assumptions import Selector
 from multicast_harness._internal.assumptions import Assumption, AssumptionCode
+from multicast_harness._internal.engine.common.environment import variables_named_by
 from multicast_harness._internal.engine.common.programs import (
     OUTPUT_LIMIT,
     Flush,
@@ -39,6 +39,7 @@ from multicast_harness._internal.plan.types.model import ExpectProgram, Origin, 
 from multicast_harness._internal.plan.types.programs import ProgramCheck
 from multicast_harness._internal.reporting.results import Result, save_test_result
 from multicast_harness._internal.scenario.loader import LoadedVariant, load
+from multicast_harness._internal.scenario.model import Environment
 from multicast_harness._internal.scenario.variant_path import split
 from multicast_harness._internal.workflows.testing.program import Program
 from multicast_harness._internal.workflows.testing.session import LabFailure, Session
@@ -58,6 +59,8 @@ class Node:
         self.address = host.address
         self._session = session
         self._names: set[str] = set()
+        self._background: list[Program] = []
+        """The programs that ``start`` has started."""
 
     def __repr__(self) -> str:
         return f"<Node {self.name}>"
@@ -101,7 +104,8 @@ class Node:
         )
         if relative := [path for path in (*request.files, *request.private) if not Path(path).is_absolute()]:
             raise ValueError(f"{relative[0]} is a relative path; specify an absolute path on the node")
-        return Program(self._session, self._launch(request))
+        self._background.append(self._launch(request))
+        return self._background[-1]
 
     def run(
         self,
@@ -118,8 +122,8 @@ class Node:
         """
         __tracebackhide__ = True
         request = replace(self._request(argv, env), stdin=input.encode(), terminal=False, may_exit=True)
-        execution = self._launch(request)
-        program = Program(self._session, execution)
+        program = self._launch(request)
+        execution = program._execution
         try:
             status = program.wait(within=within)
         except LabFailure:
@@ -151,11 +155,16 @@ class Node:
         environment = {key: str(value) for key, value in (env or {}).items()}
         return StartProgram(program=name, host=self.name, argv=words, environment=environment)
 
-    def _launch(self, request: StartProgram) -> Execution:
+    def _launch(self, request: StartProgram) -> Program:
         __tracebackhide__ = True
-        self._session.request(request)
+        session = self._session
+        named = variables_named_by(
+            request.argv, request.files.values(), session.settings.directory, session.withheld
+        )
+        request = replace(request, environment={**named, **request.environment})
+        session.request(request)
         self._names.add(request.program)
-        return self._session.programs.latest(request.program, self.name)
+        return Program(session, request)
 
 
 class Lab:
@@ -268,7 +277,7 @@ class Lab:
 
         if self._session.is_usable:
             self._session.request(Flush())
-        state = describe_state(self._session.current_plan, self._session.records)
+        state = describe_state(self._session.current_plan, self._session.records, self._session.first_fault_s)
         return "\n".join((*state, f"run folder: {self.folder}"))
 
 
@@ -285,6 +294,7 @@ def open_lab(  # noqa: PLR0913  independent options
     folder: _Path = DEFAULT_PARENT,
     name: str = "",
     allow_host_control: bool = False,
+    environment: Environment | None = None,
 ) -> Iterator[Lab]:
     """Build the network of ``FILE[::VARIANT]``, and tear it down at the end of the ``with`` block.
 
@@ -292,7 +302,8 @@ def open_lab(  # noqa: PLR0913  independent options
     links that can delay frames. ``directory`` is the programs' working directory and the base of a relative
     scenario path. ``shared`` lists further paths that stay visible inside the nodes' private directories. The
     run folder is ``folder/.tests/name``, with a default name derived from the scenario. Programs can set this
-    host's clock, reboot it or load kernel modules only if ``allow_host_control`` is true.
+    host's clock, reboot it or load kernel modules only if ``allow_host_control`` is true. ``environment``
+    overrides the scenario's key of that name.
 
     Raises ScenarioError for an invalid file, and HostError if this host cannot run the lab. If the block
     raises an exception, the lab's state is added to the exception as a note. ``mcast report`` shows the
@@ -300,7 +311,7 @@ def open_lab(  # noqa: PLR0913  independent options
     """
     __tracebackhide__ = True
     variant = scenario if isinstance(scenario, LoadedVariant) else _load_variant(scenario, Path(directory))
-    chosen = backends.create(backend or backends.first_available((backends.VIRTUAL, backends.DEFAULT)))
+    chosen = backends.create(backend or backends.default_for_programs())
     if chosen.virtual:
         raise HostError(f"the {chosen.name} backend cannot run programs", "use the virtual or netns backend")
     live = LiveScenario(variant=variant, at_rest=True)
@@ -312,7 +323,8 @@ def open_lab(  # noqa: PLR0913  independent options
     chosen.check_tools(plan)
     parent = Path(folder).absolute() / TESTS_FOLDER
     paths = (shared,) if isinstance(shared, str) else shared
-    settings = default_settings(Path(directory), (parent, *map(Path, paths)), plan.date)
+    is_fixed = (environment or variant.scenario.environment) == "fixed"
+    settings = default_settings(Path(directory), (parent, *map(Path, paths)), plan.date, is_fixed=is_fixed)
     run_folder = claim(parent, name or name_of(plan, chosen.name))
     settings = replace(settings, output_limit=output_limit)
     session = Session(live, plan, chosen, run_folder, settings, allow_host_control=allow_host_control)

@@ -6,8 +6,9 @@ import re
 import signal
 from dataclasses import dataclass, replace
 
-from multicast_harness._internal.analysis.observations.program_log import Execution, format_status
-from multicast_harness._internal.engine.common.programs import Advance, Flush, SignalProgram
+from multicast_harness._internal.analysis.observations.model import ProgramOutput
+from multicast_harness._internal.analysis.observations.program_log import format_status
+from multicast_harness._internal.engine.common.programs import Advance, Flush, SignalProgram, StartProgram
 from multicast_harness._internal.workflows.testing.session import LabFailure, Session
 
 
@@ -22,11 +23,14 @@ class OutputLine:
 class Program:
     """A program that ``Node.start`` has started. Its standard output and error form one list of lines."""
 
-    def __init__(self, session: Session, execution: Execution) -> None:
-        self.name = execution.started.program
-        self.node = execution.started.host
+    def __init__(self, session: Session, request: StartProgram) -> None:
+        self.name = request.program
+        self.node = request.host
         self._session = session
-        self._execution = execution
+        self._request = request
+        self._execution = session.programs.latest(self.name, self.node)
+        self._earlier_lines: list[ProgramOutput] = []
+        """The output before the last restart."""
         self._next_line = 0
         self._next_column = 0
         """The offset at which the search resumes in a partial line that has already matched."""
@@ -85,7 +89,8 @@ class Program:
         if self._session.is_usable:
             self._session.request(Flush())
         compiled = re.compile(pattern)
-        found = (line for line in self._execution.lines if line.at_s >= since and compiled.search(line.text))
+        lines = (*self._earlier_lines, *self._execution.lines)
+        found = (line for line in lines if line.at_s >= since and compiled.search(line.text))
         return [OutputLine(at=line.at_s, text=line.text) for line in found]
 
     def wait(self, *, within: float) -> int:
@@ -130,6 +135,15 @@ class Program:
     def resume(self) -> None:
         """Resume a paused program."""
         self.signal(signal.SIGCONT)
+
+    def _restart(self) -> None:
+        """Start a killed program again, as a service manager would. Its files keep their current contents."""
+        __tracebackhide__ = True
+        self.wait(within=10)
+        self._session.request(replace(self._request, files={}, private=()))
+        self._earlier_lines += self._execution.lines
+        self._execution = self._session.programs.latest(self.name, self.node)
+        self._next_line = self._next_column = 0
 
     def _describe_missing(self, pattern: str, within: float) -> str:
         if (exited := self._execution.exited) is not None:

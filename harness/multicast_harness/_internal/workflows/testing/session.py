@@ -19,6 +19,7 @@ from multicast_harness._internal.engine.common.programs import (
     ProgramSettings,
     Request,
     TimeStalledError,
+    withheld_variables,
 )
 from multicast_harness._internal.engine.runner import plan_file
 from multicast_harness._internal.engine.runner.events import ignore
@@ -64,6 +65,11 @@ class Session:
         """Whether the lab is waiting for a request."""
         self.timers: list[tuple[float, Callable[[], object]]] = []
         """The functions that ``advance`` calls when the lab reaches their times, in chronological order."""
+        self.withheld = withheld_variables(settings)
+        self.stall: TimeStalledError | None = None
+        """The stall of virtual time that has ended the lab, if any."""
+        self.first_fault_s: float | None = None
+        """The time of the first fault, if the lab runs a fault schedule."""
         self._scenario = scenario
         self._problems: list[Execution] = []
         self._reported: list[Execution] = []
@@ -117,6 +123,7 @@ class Session:
         try:
             reply = self._connection.exchange(request)
         except TimeStalledError as stalled:
+            self.stall = stalled
             raise LabFailure(str(stalled)) from None
         self.is_usable = True
         self.at_s = reply.at_s

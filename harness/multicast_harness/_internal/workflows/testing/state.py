@@ -18,6 +18,7 @@ from multicast_harness._internal.analysis.observations.program_groups import gro
 from multicast_harness._internal.analysis.observations.program_log import describe_activity
 from multicast_harness._internal.engine.runner.recorder import impairments
 from multicast_harness._internal.plan.types.model import Cast, Plan, PlanStream
+from multicast_harness._internal.workflows.testing.chronology import describe_chronology
 
 _MAX_SWITCHES = 8
 _MAX_TRACES = 30
@@ -27,17 +28,26 @@ _STEP_LINE = re.compile(r" \(line 1\)")
 """Matches the placeholder line number of a step that comes from test code instead of a file."""
 
 
-def describe_state(plan: Plan, records: Sequence[Record]) -> Iterator[str]:
-    """Yield the programs' last output, the steps, the switch tables and a path that drops multicast."""
+def describe_state(
+    plan: Plan, records: Sequence[Record], first_fault_s: float | None = None
+) -> Iterator[str]:
+    """Yield the programs' last output, the steps, the switch tables and a path that drops multicast.
+
+    For a fault schedule, yield the output around the faults, and the tables only if the lab uses multicast.
+    """
     history = History(records, plan)
     at_s = max(plan.duration_s, history.last_at_s)
-    yield from describe_activity(history.programs.executions, history.steps)
+    if first_fault_s is None:
+        yield from describe_activity(history.programs.executions, history.steps)
+    else:
+        yield from describe_chronology(history.programs.executions, history.steps, first_fault_s, at_s)
     if active := NetworkState(history).partitions(at_s):
         yield "active partitions:"
         yield from (f"  {partition}" for partition in active)
     switches = [switch.name for switch in plan.switches if not switch.is_bond]
-    for switch in switches[:_MAX_SWITCHES]:
-        yield from _tables(history, switch, at_s)
+    if first_fault_s is None or plan.streams or groups_of_programs(history):
+        for switch in switches[:_MAX_SWITCHES]:
+            yield from _tables(history, switch, at_s)
     yield from _dropping_path(history, records, at_s)
     if load := impairments((record for record in records if isinstance(record, HostDisturbance)), 1.0):
         yield f"{load}, which may have affected the test"
