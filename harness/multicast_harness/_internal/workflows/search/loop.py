@@ -212,7 +212,15 @@ class _Shrinker:
             # Removing faults gains the most, so it comes first. Hypothesis would start with their times.
             self._remove_faults()
             removed = set(original) - set(self._best)
-            is_finished = generator.shrink(original, lambda simpler: self._fails(_without(simpler, removed)))
+            # Hypothesis moves one fault at a time, which takes many runs if the faults must overlap.
+            start_s = self._result.space.starts_s[0]
+            is_movable = self._fails(_moved_to(self._best, start_s))
+
+            def fails(simpler: Schedule) -> bool:
+                remaining = _without(simpler, removed)
+                return self._fails(_moved_to(remaining, start_s) if is_movable else remaining)
+
+            is_finished = generator.shrink(original, fails)
             self._remove_faults()
         except _ShrinkLimit:
             return
@@ -260,6 +268,15 @@ class _Shrinker:
 
 def _without(schedule: Schedule, faults: set[Fault]) -> Schedule:
     return tuple(fault for fault in schedule if fault not in faults)
+
+
+def _moved_to(schedule: Schedule, start_s: float) -> Schedule:
+    """Move all faults by the same time, so that the first fault starts at ``start_s``."""
+    shift_s = start_s - schedule[0].start_s if schedule else 0
+    return tuple(
+        replace(fault, start_s=round(fault.start_s + shift_s, 3), end_s=round(fault.end_s + shift_s, 3))
+        for fault in schedule
+    )
 
 
 def _actions(schedule: Schedule) -> Counter[tuple[str, ...]]:
