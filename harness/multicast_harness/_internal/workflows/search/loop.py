@@ -213,14 +213,12 @@ class _Shrinker:
             self._remove_faults()
             removed = set(original) - set(self._best)
             # Hypothesis moves one fault at a time, which takes many runs if the faults must overlap.
-            start_s = self._result.space.starts_s[0]
-            is_movable = self._fails(_moved_to(self._best, start_s))
-
-            def fails(simpler: Schedule) -> bool:
-                remaining = _without(simpler, removed)
-                return self._fails(_moved_to(remaining, start_s) if is_movable else remaining)
-
-            is_finished = generator.shrink(original, fails)
+            shift_s = self._result.space.starts_s[0] - self._best[0].start_s
+            if not self._fails(_shifted(self._best, shift_s)):
+                shift_s = 0
+            is_finished = generator.shrink(
+                original, lambda simpler: self._fails(_shifted(_without(simpler, removed), shift_s))
+            )
             self._remove_faults()
         except _ShrinkLimit:
             return
@@ -253,6 +251,8 @@ class _Shrinker:
         if _actions(schedule) - _actions(self._best) or _size(schedule) >= _size(self._best):
             return False
         result = self._result
+        if schedule[0].start_s < result.space.starts_s[0]:
+            return False
         if result.shrink_runs >= self._budget.shrink_schedules or time.monotonic() >= self._deadline_s:
             raise _ShrinkLimit
         result.shrink_runs += 1
@@ -270,9 +270,7 @@ def _without(schedule: Schedule, faults: set[Fault]) -> Schedule:
     return tuple(fault for fault in schedule if fault not in faults)
 
 
-def _moved_to(schedule: Schedule, start_s: float) -> Schedule:
-    """Move all faults by the same time, so that the first fault starts at ``start_s``."""
-    shift_s = start_s - schedule[0].start_s if schedule else 0
+def _shifted(schedule: Schedule, shift_s: float) -> Schedule:
     return tuple(
         replace(fault, start_s=round(fault.start_s + shift_s, 3), end_s=round(fault.end_s + shift_s, 3))
         for fault in schedule

@@ -20,6 +20,7 @@ from pydantic import TypeAdapter, ValidationError
 
 from multicast_harness._internal.engine.common.programs import (
     DATE_VARIABLE,
+    StartProgram,
     TimeStalledError,
     default_settings,
 )
@@ -138,13 +139,17 @@ class Nemesis:
     def _running(self, node: str) -> list[Program]:
         return [program for program in self._lab.nodes[node]._background if program.returncode is None]
 
+    def _request_of(self, program: Program) -> StartProgram:
+        return self._lab.nodes[program.node]._requests[program.name]
+
     def _instance_of(self, program: Program) -> Program | None:
         """Return the program if it is running, or else a successor with the same command line, if any."""
         running = self._running(program.node)
         if program in running:
             return program
+        argv = self._request_of(program).argv
         successors = (other for other in running if other not in self._programs.values())
-        return next((other for other in successors if other._request.argv == program._request.argv), None)
+        return next((other for other in successors if self._request_of(other).argv == argv), None)
 
     def _kill(self, fault: Fault) -> None:
         if program := self._instance_of(self._programs[fault.nodes[0], fault.program]):
@@ -157,7 +162,7 @@ class Nemesis:
         """Restart a node's killed program, unless the workload has already replaced it."""
         program = self._killed.pop(node, None)
         if program is not None and self._instance_of(program) in {None, program}:
-            program._restart()
+            program._restart(self._request_of(program))
 
     def _evaluate(self, invariant: Invariant) -> None:
         """Call an invariant. Raises ArgumentError if it returns before all faults have occurred.

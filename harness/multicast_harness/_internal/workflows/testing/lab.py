@@ -58,7 +58,8 @@ class Node:
         self.name = host.name
         self.address = host.address
         self._session = session
-        self._names: set[str] = set()
+        self._requests: dict[str, StartProgram] = {}
+        """The request that started each program, by its name."""
         self._background: list[Program] = []
         """The programs that ``start`` has started."""
 
@@ -151,7 +152,7 @@ class Node:
         )
         base = re.sub(r"[^\w.+-]", "_", Path(words[0]).name)[:64] or "program"
         candidates = (base if number == 1 else f"{base}-{number}" for number in count(1))
-        name = next(candidate for candidate in candidates if candidate not in self._names)
+        name = next(candidate for candidate in candidates if candidate not in self._requests)
         environment = {key: str(value) for key, value in (env or {}).items()}
         return StartProgram(program=name, host=self.name, argv=words, environment=environment)
 
@@ -163,8 +164,8 @@ class Node:
         )
         request = replace(request, environment={**named, **request.environment})
         session.request(request)
-        self._names.add(request.program)
-        return Program(session, request)
+        self._requests[request.program] = request
+        return Program(session, session.programs.latest(request.program, self.name))
 
 
 class Lab:

@@ -7,7 +7,7 @@ import signal
 from dataclasses import dataclass, replace
 
 from multicast_harness._internal.analysis.observations.model import ProgramOutput
-from multicast_harness._internal.analysis.observations.program_log import format_status
+from multicast_harness._internal.analysis.observations.program_log import Execution, format_status
 from multicast_harness._internal.engine.common.programs import Advance, Flush, SignalProgram, StartProgram
 from multicast_harness._internal.workflows.testing.session import LabFailure, Session
 
@@ -23,12 +23,11 @@ class OutputLine:
 class Program:
     """A program that ``Node.start`` has started. Its standard output and error form one list of lines."""
 
-    def __init__(self, session: Session, request: StartProgram) -> None:
-        self.name = request.program
-        self.node = request.host
+    def __init__(self, session: Session, execution: Execution) -> None:
+        self.name = execution.started.program
+        self.node = execution.started.host
         self._session = session
-        self._request = request
-        self._execution = session.programs.latest(self.name, self.node)
+        self._execution = execution
         self._earlier_lines: list[ProgramOutput] = []
         """The output before the last restart."""
         self._next_line = 0
@@ -136,11 +135,11 @@ class Program:
         """Resume a paused program."""
         self.signal(signal.SIGCONT)
 
-    def _restart(self) -> None:
+    def _restart(self, request: StartProgram) -> None:
         """Start a killed program again, as a service manager would. Its files keep their current contents."""
         __tracebackhide__ = True
         self.wait(within=10)
-        self._session.request(replace(self._request, files={}, private=()))
+        self._session.request(replace(request, files={}, private=()))
         self._earlier_lines += self._execution.lines
         self._execution = self._session.programs.latest(self.name, self.node)
         self._next_line = self._next_column = 0
