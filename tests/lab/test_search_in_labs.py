@@ -171,3 +171,14 @@ expect:
     result = search_faults(scenario, faults=Faults(kinds="kill"), budget=budget, allow_programs=True)
     assert ([fault.program for fault in result.failure.schedule], result.replayed) == (["app"], True)
     assert build(load(result.saved).variant("base")).has_fixed_environment
+
+
+def test_program_that_is_killed_as_it_starts_does_not_make_the_run_inconclusive(scenario):
+    program = """\
+duration: 2s
+programs: {app: {run: [sleep, "60"], on: n1}}
+timeline: [{at: 0s, kill_program: app}, {at: 1s, start_program: app}]
+expect: [{never_prints: app, line: error}]
+"""
+    scenario.write_text(NETWORK + program)
+    assert execute(["run", str(scenario), "--backend=virtual", "--allow-programs"]) is ExitCode.PASSED

@@ -179,6 +179,8 @@ def _has_failed(history: History, exited: ProgramExited, started_s: float) -> bo
     expectation = _expectation_for(history, exited)
     if exited.status == 0 or (expectation is not None and expectation.status == exited.status):
         return False
+    if exited.status in _ENDED_BY_STEP and not exited.problem:
+        started_s = round(started_s, 3)  # a step can end a program whose start was planned for the same time
     for action in history.plan.actions:
         if action.target == exited.host and started_s <= action.at_s <= exited.at_s:
             control = action.program
