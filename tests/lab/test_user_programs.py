@@ -177,8 +177,7 @@ def test_the_watchdog_names_a_program_that_stalls_virtual_time(opened):
         lab.nodes["n2"].start("sh", "-c", "sleep 1; while :; do :; done")
         lab.sleep(0.5)
         lab._session._connection._job._watchdog._limit_s = 2  # only now, because a busy host starts slowly
-        name = "sh on n2" if os.geteuid() == 0 else ""
-        with pytest.raises(LabFailure, match=f"{name} stalled virtual time"):
+        with pytest.raises(LabFailure, match="sh on n2 stalled virtual time"):
             lab.sleep(5)
 
 

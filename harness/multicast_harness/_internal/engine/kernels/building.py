@@ -18,6 +18,7 @@ from pathlib import Path
 from multicast_harness._internal.engine.kernels import (
     cache,
     determinism_patches,
+    polling_patches,
     portability_patches,
     snapshot_patches,
     speed_patches,
@@ -29,6 +30,7 @@ from multicast_harness._internal.errors import HostError, LabError
 
 CHANGES = (
     *determinism_patches.CHANGES,
+    *polling_patches.CHANGES,
     *snapshot_patches.CHANGES,
     *speed_patches.CHANGES,
     *portability_patches.CHANGES,

@@ -1,4 +1,4 @@
-"""Kernel patches that make runs of a scenario reproducible and prevent hangs in virtual time."""
+"""Kernel patches that make runs of a scenario reproducible in virtual time."""
 
 from multicast_harness._internal.engine.kernels.patching import Change
 
@@ -126,61 +126,6 @@ static unsigned int __maybe_unused crng_real_reseed_interval(void)
         file="include/linux/once.h",
         old=r"DO_ONCE\(get_random_bytes, \(buf\), \(nbytes\)\)",
         new="DO_ONCE(memset, (buf), 1, (nbytes))",
-    ),
-    # A program that polls without sleeping would stop the clock that it is waiting for. libqb, and therefore
-    # corosync, polls like this for the last millisecond of every timer.
-    Change(
-        file="fs/eventpoll.c",
-        old=r"^static int ep_poll\((?:.*\n)*?\{",
-        new=r"""static void let_time_pass(void)
-{
-	static pid_t last;
-	static unsigned long sleeps;
-	static int polls;
-	ktime_t a_little = 50 * NSEC_PER_USEC;
-
-	if (current->pid != last || current->nvcsw != sleeps)
-		polls = 0;
-	if (++polls >= 10) {
-		set_current_state(TASK_INTERRUPTIBLE);
-		schedule_hrtimeout(&a_little, HRTIMER_MODE_REL);
-		polls = 10;
-	}
-	last = current->pid;
-	sleeps = current->nvcsw;
-}
-
-\g<0>""",
-    ),
-    Change(
-        file="fs/eventpoll.c",
-        old=r"^\t\tif \(timed_out\)\n\t\t\treturn 0;",
-        new=r"""\t\tif (timed_out) {
-			if (!to)
-				let_time_pass();
-			return 0;
-		}""",
-    ),
-    # A failed system call takes a microsecond, so that a loop of retries ends. The number of failed file
-    # lookups depends on the host's caches and search paths, so they are free until they look like a loop.
-    Change(
-        file="arch/um/kernel/skas/syscall.c",
-        old=r"^(void handle_syscall\((?:.*\n)*?\t+if \(IS_ERR_VALUE\(ret\) &&)",
-        new=r"""static bool is_free_failure(long error)
-{
-	static pid_t last;
-	static unsigned long sleeps, failures;
-
-	if (current->pid != last || current->nvcsw != sleeps)
-		failures = 0;
-	last = current->pid;
-	sleeps = current->nvcsw;
-	return (error == -ENOENT || error == -ENOTDIR || error == -EEXIST || error == -EINVAL ||
-		error == -ENOTTY || error == -EACCES) && ++failures < 20000;
-}
-
-\1 !is_free_failure(ret) &&""",
-        only_some=True,
     ),
     # The number of temporary files depends on the host's paths, so they must not consume random numbers.
     Change(file="mm/shmem.c", old=r"i_generation = get_random_u32\(\);", new="i_generation = 1;"),

@@ -76,6 +76,13 @@ class Outcome:
         return self._lenient_exit_code is ExitCode.PASSED and bool(self.assumptions)
 
     @property
+    def is_stalled(self) -> bool:
+        """Return whether a program stalled virtual time, which makes the run inconclusive."""
+        from multicast_harness._internal.engine.common.programs import TimeStalledError  # noqa: PLC0415  predictions do not load it
+
+        return isinstance(self.error, TimeStalledError)
+
+    @property
     def exit_code(self) -> ExitCode:
         """Return the exit code that ``mcast run`` would return for this run alone."""
         return ExitCode.UNVERIFIED if self.strict and self.is_unverified else self._lenient_exit_code

@@ -28,7 +28,7 @@ from multicast_harness._internal.engine.common.base import Emit, Options
 from multicast_harness._internal.engine.virtual import memory
 from multicast_harness._internal.engine.virtual.cpu_affinity import pinned_to_one_cpu
 from multicast_harness._internal.engine.virtual.job import Job
-from multicast_harness._internal.engine.virtual.watchdog import Watchdog
+from multicast_harness._internal.engine.virtual.watchdog import KERNEL_ENVIRONMENT, Watchdog
 from multicast_harness._internal.errors import HostError, LabError
 from multicast_harness._internal.net.sockets.termination_signals import signals_blocked
 from multicast_harness._internal.plan.types.model import Plan
@@ -90,6 +90,7 @@ class GuestKernel:
                 process_group=0,
                 # The kernel creates a folder in $HOME/.uml, and panics if HOME is not set.
                 env=os.environ
+                | KERNEL_ENVIRONMENT
                 | {"HOME": str(self._folder), "TMPDIR": memory.choose_folder(memory.candidate_folders())},
                 pass_fds=() if line is None else (line,),
             )

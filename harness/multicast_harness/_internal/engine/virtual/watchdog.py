@@ -1,8 +1,9 @@
 """Detect that virtual time has stopped advancing, and identify the program that is responsible.
 
 Virtual time advances only while all guest processes sleep, and the guest kernel cannot preempt a process that
-makes no system calls. The host must therefore detect a stall. Every guest process is also a host process,
-so the host finds the busiest one and reads the name of its program from the environment on its stack.
+makes no system calls. The host must therefore detect a stall. The guest kernel publishes the name of the
+running process. Every guest process is also a host process, so the host finds the user program that started
+the process by reading the environment on the stack of the busiest process.
 """
 
 from __future__ import annotations
@@ -10,6 +11,7 @@ from __future__ import annotations
 import os
 import re
 import time
+from collections import Counter
 from contextlib import suppress
 from pathlib import Path
 
@@ -18,8 +20,16 @@ from multicast_harness._internal.engine.common.programs import (
     STALL_VARIABLE,
     TimeStalledError,
 )
+from multicast_harness._internal.engine.kernels.polling_patches import (
+    HOST_NAME_SIZE,
+    PROCESS_NAME_SIZE,
+    RUNNING_VARIABLE,
+)
 
+KERNEL_ENVIRONMENT = {RUNNING_VARIABLE: " " * (PROCESS_NAME_SIZE + HOST_NAME_SIZE)}
+"""The variable that reserves the space in which a guest kernel publishes its running process."""
 _SAMPLE_S = 0.5
+_NAME_SAMPLES = 25
 _FIRST_SAMPLE, _CPU_SHARE, _MAX_EXTENSION = 0.25, 0.5, 10
 """Multiples of the limit: the start of the CPU measurement, the CPU time of a stall, and the longest wait."""
 _GUEST_MAPPING = re.compile(rb"^(\w+)-(\w+) r..s ", re.MULTILINE)
@@ -68,9 +78,9 @@ class Watchdog:
         self._next_scan_s = now_s + _SAMPLE_S
         if self._has_computed():
             raise TimeStalledError(
-                f"{_busiest_program(self._group) or 'a program'} stalled virtual time: it computed for "
-                f"{self._limit_s:g} s of real time without sleeping; make it sleep, use the "
-                f"netns backend, or raise the limit with {STALL_VARIABLE}=SECONDS"
+                f"{_describe_busy_process(self._group)} stalled virtual time, so the run is inconclusive: "
+                f"it computed for {self._limit_s:g} s of real time within one virtual second; make it sleep, "
+                f"use the netns backend, or raise the limit with {STALL_VARIABLE}=SECONDS"
             )
 
     def _has_computed(self) -> bool:
@@ -81,10 +91,34 @@ class Watchdog:
         return has_share or self._stalled_s > self._limit_s * _MAX_EXTENSION
 
 
-def _busiest_program(group: int) -> str:
-    """Return the identity of the user program that uses the most CPU time, or an empty string."""
+def _describe_busy_process(group: int) -> str:
+    """Name the guest process that runs most often, and its user program if that has a different name."""
     before = _cpu_ticks(group)
-    time.sleep(_SAMPLE_S)
+    samples: Counter[str] = Counter()
+    for _ in range(_NAME_SAMPLES):
+        samples[_running_process(group)] += 1
+        time.sleep(_SAMPLE_S / _NAME_SAMPLES)
+    process = max(samples, key=samples.__getitem__)
+    program = _busiest_program(group, before)
+    if process and program and process != program:
+        return f"{process} (started by {program})"
+    return process or program or "a program"
+
+
+def _running_process(kernel: int) -> str:
+    """Return "PROCESS on HOST" as the guest kernel has published it, or an empty string."""
+    try:
+        environment = Path(f"/proc/{kernel}/environ").read_bytes()
+    except OSError:
+        return ""
+    value = environment.partition(f"{RUNNING_VARIABLE}=".encode())[2]
+    fields = (value[:PROCESS_NAME_SIZE], value[PROCESS_NAME_SIZE:])
+    process, host = (field.partition(b"\0")[0].decode(errors="replace").strip() for field in fields)
+    return f"{process} on {host}" if process else ""
+
+
+def _busiest_program(group: int, before: dict[int, int]) -> str:
+    """Return the user program that has used the most CPU time since ``before``, or an empty string."""
     used = {process: ticks - before.get(process, 0) for process, ticks in _cpu_ticks(group).items()}
     busy = sorted((process for process in used if used[process] > 0), key=used.__getitem__, reverse=True)
     return next(filter(None, (_identity(process) for process in busy if process != group)), "")

@@ -168,7 +168,7 @@ def _state(outcome: Outcome, *, skipped: bool) -> str:
     if skipped:
         return "skipped"
     if outcome.error is not None:
-        return "error"
+        return "inconclusive" if outcome.is_stalled else "error"
     if outcome.interrupted or outcome.status is None:
         return "interrupted"
     if outcome.status is not Status.PASSED:

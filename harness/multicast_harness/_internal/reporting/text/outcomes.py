@@ -128,4 +128,6 @@ def _without_verdicts(outcome: Outcome) -> str:
 
 
 def _state(outcome: Outcome) -> str:
+    if outcome.is_stalled:
+        return "inconclusive"
     return "interrupted" if outcome.error is None else "error"
