@@ -9,12 +9,13 @@ PYTHON ?= $(shell /usr/bin/python3 -c '$(USABLE)' 2>/dev/null && echo /usr/bin/p
 VENV ?= .venv
 ARGS ?=
 BIN := $(VENV)/bin
+PARALLEL_PYTEST := $(BIN)/pytest --numprocesses auto --dist loadgroup --no-loadscope-reorder
 STAMP := $(VENV)/.set-up
 # Without cached bytecode, each of the many processes that tests and labs start would recompile the modules.
 unexport PYTHONDONTWRITEBYTECODE
 
 .DEFAULT_GOAL := help
-.PHONY: help set-up scenarios test lint types imports check schema platforms faults vocabulary docs images site bench clean
+.PHONY: help set-up scenarios test test-all lint types imports check schema platforms faults vocabulary docs images site bench clean
 
 help: ## List the available targets
 	@awk -F ':.*## ' '/^[a-z-]+:.*## / {printf "make %-10s %s\n", $$1, $$2}' Makefile
@@ -22,8 +23,11 @@ help: ## List the available targets
 scenarios: $(STAMP) ## Run every scenario in real network namespaces and compare the results with the model
 	@$(BIN)/pytest scenarios/ --harness-compare=model $(ARGS)
 
-test: $(STAMP) ## Run the harness's own tests in parallel
-	@$(BIN)/pytest --numprocesses auto --dist loadgroup --no-loadscope-reorder $(ARGS)
+test: $(STAMP) ## Run the quick tests, which cover every command and include some labs
+	@$(PARALLEL_PYTEST) --part=quick $(ARGS)
+
+test-all: $(STAMP) ## Run all tests, including the slow tests and all labs
+	@$(PARALLEL_PYTEST) $(ARGS)
 
 set-up: $(STAMP) ## Create the virtual environment without running anything else
 

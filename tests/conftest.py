@@ -27,6 +27,7 @@ from multicast_harness._internal.engine.runner import sensitivity
 from xdist.remote import Producer
 
 from tests.scheduling import COMPUTING, OverlapScheduling
+from tests.selection import PARTS, Selection
 from tests.skip_summary import write_skip_summary
 from tests.warm_python import serve
 
@@ -43,6 +44,14 @@ COMPUTING_GC_THRESHOLDS = (50_000, 20, 20)
 """Thresholds for all other tests, which collect less often and therefore spend less time on it."""
 Chosen = Callable[[str], list[pytest.Item]]
 """The items of a module that were chosen to run, by its ``__file__``."""
+
+
+def pytest_addoption(parser: pytest.Parser) -> None:
+    parser.addoption("--part", choices=PARTS, default="all", help="the part of the test suite to run")
+
+
+def pytest_configure(config: pytest.Config) -> None:
+    config.pluginmanager.register(Selection(config.getoption("part")))
 
 
 @pytest.hookimpl(optionalhook=True)
