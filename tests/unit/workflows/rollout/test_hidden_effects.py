@@ -78,6 +78,7 @@ def test_switch_change_is_compared_with_the_settings_that_remain(check_switches,
     [
         ("[10.0.53.53]", "[10.0.53.54]", "passed"),
         ("[10.0.53.53]", "10.0.53.53", "unverified"),
+        ("[10.0.53.53]", "[10.0.53.53/24]", "unverified"),
         ("true", "maybe", "unverified"),
     ],
 )
@@ -162,3 +163,28 @@ def test_new_junos_vlan_needs_an_unused_id(check_switches, vlan, status):
     old = "set vlans web vlan-id 10\n"
     old += "set interfaces ge-0/0/1 unit 0 family ethernet-switching vlan members web\n"
     assert check_switches(old, f"{old}set vlans backup vlan-id {vlan}\n").status == status
+
+
+@pytest.mark.parametrize(("metric", "status"), [(" metric 200\n", "unverified"), ("", "passed")])
+def test_second_default_route_must_not_have_the_lower_metric(check_hosts, metric, status):
+    stanza = "auto eno{0}\niface eno{0} inet static\n address 10.{0}.0.5/24\n gateway 10.{0}.0.1\n"
+    old = stanza.format(1) + metric
+    new = old + stanza.format(2) + " metric 100\n"
+    assert check_hosts({"interfaces": old}, {"interfaces": new}).status == status
+
+
+@pytest.mark.parametrize(("name", "status"), [("storage", "unverified"), ("web", "passed")])
+def test_new_vnet_needs_an_unused_name(check_hosts, name, status):
+    old = {
+        "interfaces": "auto storage\niface storage inet manual\n bridge-ports eno1\n",
+        "zones.cfg": "simple: lan\n",
+    }
+    assert check_hosts(old, old | {"vnets.cfg": f"vnet: {name}\n\tzone lan\n"}).status == status
+
+
+@pytest.mark.parametrize(("method", "status"), [("disabled", "unverified"), ("auto", "passed")])
+def test_networkmanager_name_server_needs_an_enabled_address_family(check_hosts, method, status):
+    old = f"[connection]\nid=eno1\ntype=ethernet\n[ipv4]\nmethod=auto\n[ipv6]\nmethod={method}\n"
+    assert (
+        check_hosts({"a.nmconnection": old}, {"a.nmconnection": old + "dns=2001:db8::1;\n"}).status == status
+    )

@@ -86,3 +86,29 @@ def test_interface_of_a_rule_must_not_join_a_bridge(check_switches, port, status
 )
 def test_name_server_must_remain_available_to_hosts(check_switches, before, after, status):
     assert check_switches(ROUTER, ROUTER.replace(before, after)).status == status
+
+
+@pytest.mark.parametrize(("members", "status"), [(["ether1"], "unverified"), (["ether1", "wan"], "passed")])
+def test_bridge_must_be_in_the_interface_lists_of_its_new_port(check_switches, members, status):
+    old = ROUTER.replace("-interface=ether1", "-interface-list=WAN")
+    old += "/interface bridge add name=wan\n/interface list add name=WAN\n"
+    old += "".join(f"/interface list member add list=WAN interface={name}\n" for name in members)
+    assert (
+        check_switches(old, old + "/interface bridge port add bridge=wan interface=ether1\n").status == status
+    )
+
+
+@pytest.mark.parametrize(
+    ("policy", "status"),
+    [("/ip ipsec policy add dst-address=10.2.0.0/24 tunnel=yes\n", "unverified"), ("", "passed")],
+)
+def test_fasttrack_must_not_bypass_ipsec(check_switches, policy, status):
+    rule = "add action=fasttrack-connection chain=forward connection-state=established\n"
+    assert check_switches(ROUTER + policy, ROUTER.replace(WEB, rule + WEB) + policy).status == status
+
+
+@pytest.mark.parametrize(("host", "status"), [(2, "unverified"), (3, "passed")])
+def test_new_wireguard_peer_needs_an_unused_address(check_switches, host, status):
+    peer = "/interface wireguard peers add allowed-address=10.9.0.{}/32 interface=wg0 name={}\n"
+    old = ROUTER + peer.format(2, "first")
+    assert check_switches(old, old + peer.format(host, "second")).status == status

@@ -156,6 +156,12 @@ def _take(
     references: Container[str],
 ) -> LineStatus:
     key, value = entry.key, entry.value
+    if (
+        key in {"dns", "dns-search"}
+        and value
+        and section.last("method") in {"disabled", "ignore", "link-local"}
+    ):
+        host.decision.add(LineStatus.NOT_UNDERSTOOD, f"NetworkManager rejects {key} with this method")
     if _HARMLESS.fullmatch(f"{section.name}.{key}={value}"):
         return LineStatus.WITHOUT_INFLUENCE
     if link is None:

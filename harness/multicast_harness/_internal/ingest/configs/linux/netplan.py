@@ -9,6 +9,7 @@ from __future__ import annotations
 import re
 from collections.abc import Iterator, Sequence
 from contextlib import contextmanager
+from ipaddress import ip_address
 from pathlib import Path
 
 from multicast_harness._internal.errors import ScenarioError
@@ -239,12 +240,20 @@ def _has_valid_type(key: str, node: tree.Node) -> bool:
     """Return whether a setting has the type that netplan requires. Netplan otherwise rejects the file."""
     if key == "nameservers":
         return isinstance(node, tree.Mapping) and all(
-            name.text in {"addresses", "search"} and isinstance(value, tree.Sequence)
-            for name, value in node.entries
+            _is_name_server_list(name.text, value) for name, value in node.entries
         )
     if key in {"addresses", "optional-addresses", "link-local"}:
         return isinstance(node, tree.Sequence)
     return key not in _HARMLESS or key == "dhcp-identifier" or parse_boolean(_text(node)) is not None
+
+
+def _is_name_server_list(key: str, node: tree.Node) -> bool:
+    if not isinstance(node, tree.Sequence):
+        return False
+    try:
+        return key == "search" or (key == "addresses" and all(ip_address(_text(item)) for item in node.items))
+    except ValueError:
+        return False
 
 
 def _renderer(host: Host) -> LineStatus:

@@ -11,6 +11,7 @@ from dataclasses import replace
 
 from multicast_harness._internal.ingest.configs.switches import routeros_tables
 from multicast_harness._internal.ingest.configs.switches.routeros_lists import InterfaceLists
+from multicast_harness._internal.ingest.outputs.base.networks import canonical_network
 from multicast_harness._internal.net.protocols.firewall.conditions import (
     Condition,
     Field,
@@ -47,6 +48,7 @@ FILTER_MENUS = {
 """The netfilter family and table of each menu."""
 NAT_MENUS = {"ip firewall nat": 4, "ipv6 firewall nat": 6}
 """The IP version of each menu."""
+PEER_MENU = "interface wireguard peers"
 _HOOKS = {"filter": ("input", "forward", "output"), "raw": ("prerouting", "output")}
 _ACTIONS = {
     "accept": Action.ACCEPT,
@@ -54,8 +56,10 @@ _ACTIONS = {
     "return": Action.RETURN,
     "notrack": Action.NO_TRACKING,
     **dict.fromkeys(("drop", "reject", "tarpit"), Action.DROP),
-    **dict.fromkeys(("log", "passthrough", "fasttrack-connection"), Action.NOTHING),
+    **dict.fromkeys(("log", "passthrough"), Action.NOTHING),
 }
+_BYPASSED_MENUS = ("ip ipsec policy", "ip firewall mangle", "ipv6 firewall mangle")
+"""The features that FastTrack bypasses. Without them, it only speeds up connections that were accepted."""
 _NOT_MATCHES = frozenset(
     {
         "chain",
@@ -90,6 +94,8 @@ def parse_filter_menu(export: routeros_tables.Tables, menu: str) -> Tables:
     for row in export.of(menu):
         if row.get("place-before", "copy-from"):
             raise UnsupportedRuleError("a rule refers to another rule that only the device can identify")
+        if row.get("action") == "fasttrack-connection" and not any(map(export.of, _BYPASSED_MENUS)):
+            continue
         rule = _parse_rule(row, 4 if family == "ip" else 6)
         chains.setdefault(row.get("chain"), Chain(name=row.get("chain"))).rules.append(rule)
         if rule.target:
@@ -131,6 +137,13 @@ def internal_forwardings(export: routeros_tables.Tables, menu: str) -> Iterator[
         has_destination = row.get("dst-address", "dst-address-list", "dst-address-type")
         if uplinks and not has_destination and interfaces(row, "in-interface") - uplinks:
             yield row.line().number
+
+
+def peer_addresses(export: routeros_tables.Tables) -> Iterator[tuple[int, str, str]]:
+    """Yield the line, the interface and each allowed prefix of the WireGuard peers."""
+    for row in export.of(PEER_MENU):
+        for prefix in row.names("allowed-address"):
+            yield row.line().number, row.get("interface"), canonical_network(prefix)
 
 
 def _parse_rule(row: routeros_tables.Row, version: int) -> FirewallRule:

@@ -52,6 +52,10 @@ class InterfaceLists:
         for name in names:
             yield from self._members.get(name, {name: None}).items()
 
+    def containing(self, interface: str) -> set[str]:
+        """Return the configured lists that contain an interface."""
+        return {name for name in self._rows if interface in self._members[name]}
+
     def dependencies(self, names: Iterable[str]) -> set[str]:
         """Return the lists among ``names``, and the lists that those lists include or exclude."""
         found: set[str] = set()

@@ -36,7 +36,8 @@ def sdn_findings(old: Site, new: Site) -> Iterator[Finding]:
     """Yield the losses and the unverified lines in zones.cfg and vnets.cfg."""
     old_files, files = proxmox_files(old), proxmox_files(new)
     before, after = _parse(old_files), _parse(files)
-    interfaces = (found for host in old.hosts for found in host.device.network.interfaces.values())
+    interfaces = [found for host in old.hosts for found in host.device.network.interfaces.values()]
+    host_names = {found.name for found in interfaces}
     host_vlans = {str(found.vlan) for found in interfaces if found.addresses}
     used_zones = {section.value("zone") for file in before.values() for section in file.sections.values()}
     has_vnets = any(file.kind == _VNETS for file in old_files.values())
@@ -45,7 +46,7 @@ def sdn_findings(old: Site, new: Site) -> Iterator[Finding]:
         yield from changed_problems(was.problems, now.problems)
         for name, section in (now.sections | was.sections).items():
             if name not in was.sections:
-                yield from _new_section(section, host_vlans)
+                yield from _new_section(section, host_vlans, host_names)
             elif name in now.sections:
                 yield from _compare(section, now.sections[name])
             elif section.kind == "vnet" or name in used_zones:
@@ -80,9 +81,15 @@ def _parse(files: Mapping[str, ProxmoxFile]) -> dict[str, SdnFile]:
     return parsed
 
 
-def _new_section(section: Section, host_vlans: Collection[str]) -> Iterator[Finding]:
+def _new_section(
+    section: Section, host_vlans: Collection[str], host_names: Collection[str]
+) -> Iterator[Finding]:
     if section.kind == "evpn":
         yield unverified_at(culprit_at(section.title, "added"), _UNKNOWN)
+    elif section.kind == "vnet" and section.name in host_names:
+        yield unverified_at(
+            culprit_at(section.title, "added"), "a node already has an interface of this name"
+        )
     elif section.value("tag") in host_vlans:
         culprit = culprit_at(section.properties["tag"][1], "added")
         yield unverified_at(culprit, "the bridge may take this VLAN from a node")

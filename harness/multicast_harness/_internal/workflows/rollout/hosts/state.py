@@ -362,9 +362,10 @@ class HostComparison:
             yield Difference(Severity.UNVERIFIED, "", "routes", reason)
 
     def _may_compete(self, existing: Counter[str], added: Counter[str]) -> bool:
-        """Return whether new routes are in the address family of old ones, without a metric or table."""
+        """Return whether new routes are in the address family of old ones, and may be preferred."""
         old, new = count_separated_routes(self._old), count_separated_routes(self._new)
-        return new <= old and not _families(existing).isdisjoint(_families(added))
+        is_subordinate = old == 0 and new > 0  # otherwise the new route may have the lower metric
+        return not is_subordinate and not _families(existing).isdisjoint(_families(added))
 
     def _unreachable_gateway(self, removed: Counter[str], added: Counter[str]) -> str:
         """Return a new gateway outside the host's subnets that replaces one inside them, or else ""."""

@@ -23,7 +23,7 @@ CLUSTER_TCP_PORTS = frozenset(
     (
         *(5403, 21064, 2224, 3121),  # corosync-qnetd, DLM, pcsd, Pacemaker Remote
         *(22, 8006),  # Proxmox VE nodes use SSH and the API between each other
-        8007,  # Proxmox Backup Server
+        *(85, 8007),  # pvedaemon and Proxmox Backup Server
         *(111, 2049, 3260, 3300, 6789),  # NFS, iSCSI and the Ceph monitors
         *range(6800, 7569),  # the other Ceph daemons
         *range(7788, 7800),  # DRBD

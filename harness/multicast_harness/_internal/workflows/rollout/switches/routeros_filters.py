@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from collections import Counter
 from collections.abc import Iterator, Sequence
 
 from multicast_harness._internal.ingest.configs.base.line_coverage import LineCoverage
@@ -9,10 +10,13 @@ from multicast_harness._internal.ingest.configs.read import Configuration
 from multicast_harness._internal.ingest.configs.switches.routeros_firewall import (
     FILTER_MENUS,
     NAT_MENUS,
+    PEER_MENU,
     internal_forwardings,
     parse_filter_menu,
     parse_nat_menu,
+    peer_addresses,
 )
+from multicast_harness._internal.ingest.configs.switches.routeros_lists import InterfaceLists
 from multicast_harness._internal.ingest.configs.switches.routeros_tables import Tables, tables
 from multicast_harness._internal.net.protocols.firewall.conditions import Field, NameCondition, exactly
 from multicast_harness._internal.net.protocols.firewall.difference import DroppedTraffic, compare_tables
@@ -55,7 +59,7 @@ def is_filter_rule(change: Change) -> bool:
 
 
 def routeros_firewall_findings(switch: SwitchChange) -> Iterator[Finding]:
-    """Yield the changes that may drop more packets, or take packets from an existing NAT rule."""
+    """Yield the changes that may drop more packets, or take packets from a NAT rule or a VPN peer."""
     if switch.new.platform != "routeros":
         return
     yield from _invalidated_rules(switch)
@@ -70,6 +74,8 @@ def routeros_firewall_findings(switch: SwitchChange) -> Iterator[Finding]:
                 yield from _compare_filters(switch, menu, changes)
             elif menu in NAT_MENUS:
                 yield from _competing_translations(switch, menu, changes)
+            elif menu == PEER_MENU:
+                yield from _competing_peers(switch, changes)
         except UnsupportedRuleError as error:
             yield from switch.unverified(changes, str(error))
         except TooComplexError as error:
@@ -83,15 +89,33 @@ def _menu(change: Change) -> str:
 
 def _invalidated_rules(switch: SwitchChange) -> Iterator[Finding]:
     """Report the interfaces that join a bridge or a bond, although IP rules or services refer to them."""
-    for name in sorted(_member_ports(switch.pair.new.device) - _member_ports(switch.pair.old.device)):
-        if any(clause.context[0].startswith("/ip") for clause, _ in list_users(switch.pair.new, name)):
-            reason = f"{name} joins a bridge or a bond, so the rules and services that name it stop working"
-            yield from switch.unverified(switch.lines_about(name), reason)
+    before, after = _masters(switch.pair.old.device), _masters(switch.pair.new.device)
+    joined = sorted(after.keys() - before.keys())
+    if not joined:
+        return
+    lists = InterfaceLists(_export(switch.pair.new))
+    for port in joined:
+        names = {port} | (lists.containing(port) - lists.containing(after[port]))
+        menus = {clause.context[0] for name in names for clause, _ in list_users(switch.pair.new, name)}
+        if any(menu.startswith("/ip") for menu in menus):
+            reason = f"{port} joins {after[port]}, so the rules and services for {port} stop working"
+            yield from switch.unverified(switch.lines_about(port), reason)
 
 
-def _member_ports(device: Device) -> set[str]:
-    bridged = {name for bridge in device.bridges.values() for name in bridge.ports}
-    return bridged | {name for name, port in device.ports.items() if port.lag}
+def _masters(device: Device) -> dict[str, str]:
+    """Return the bridge or bond of each interface that has one."""
+    bridges = {name: bridge.name for bridge in device.bridges.values() for name in bridge.ports}
+    return bridges | {name: port.lag for name, port in device.ports.items() if port.lag}
+
+
+def _competing_peers(switch: SwitchChange, changes: Sequence[Change]) -> Iterator[Finding]:
+    """Report the new WireGuard peers that repeat a prefix, which can belong to only one peer."""
+    added = {change.setting.line.number: change for change in changes if change.kind == "added"}
+    entries = list(peer_addresses(_export(switch.pair.new)))
+    counts = Counter((interface, prefix) for _, interface, prefix in entries)
+    for line, interface, prefix in entries:
+        if line in added and counts[interface, prefix] > 1:
+            yield added[line].unverified(f"another peer on {interface} has the address {prefix}")
 
 
 def _competing_translations(switch: SwitchChange, menu: str, changes: Sequence[Change]) -> Iterator[Finding]:
