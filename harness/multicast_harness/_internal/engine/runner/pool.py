@@ -13,6 +13,7 @@ from dataclasses import dataclass, replace
 from functools import partial
 
 from multicast_harness._internal.engine.common.priority import can_raise_priority
+from multicast_harness._internal.engine.netns.external.survey import CONVERGENCE_S
 from multicast_harness._internal.engine.runner import load
 from multicast_harness._internal.engine.runner.attempts import link_attempts
 from multicast_harness._internal.engine.runner.backends import create
@@ -394,7 +395,7 @@ class Pool:
             running.job.request.backend.partition(":")[0], 1
         )
         if (real_switch := running.job.request.real_switch) is not None:
-            limit_s += real_switch.listen_s or 0.0
+            limit_s += CONVERGENCE_S + (real_switch.listen_s or 0.0)
         if running.phase == JUDGE_PHASE:
             limit_s += EVALUATION_TIMEOUT_S
         if running.job.computes:
