@@ -61,6 +61,7 @@ def test_reimported_switches_match_the_scenario(
     assert reimported == scenario.read_text(encoding="utf-8")
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("case", CASES)
 def test_customer_output_matches_golden_file(case: str) -> None:
     assert told(case) == (TOLD / f"{case}.txt").read_text(encoding="utf-8")

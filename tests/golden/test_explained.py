@@ -8,6 +8,7 @@ from __future__ import annotations
 
 from pathlib import Path
 
+import pytest
 from multicast_harness._internal.analysis.explanation import explain, lines
 from multicast_harness._internal.analysis.observations.history import History
 from multicast_harness._internal.engine.runner.predict import predict
@@ -76,6 +77,7 @@ def one(case: tuple[str, str, str, str, float]) -> str:
     return "\n".join((f"# {name}", *lines(found), ""))
 
 
+@pytest.mark.slow
 def test_explanations_match_golden_file() -> None:
     assert explained() == FILE.read_text(encoding="utf-8")
 

@@ -56,6 +56,7 @@ def behaviour(variant):
     return switches, plan.links, [verdict.got for verdict in predict(plan).outcome.verdicts]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("case", sorted(path.name for path in CUSTOMERS.iterdir()))
 def test_the_commands_repair_the_configuration_and_the_undo_restores_it(case, tmp_path, monkeypatch):
     monkeypatch.chdir(shutil.copytree(CUSTOMERS / case, tmp_path / case))

@@ -23,6 +23,7 @@ def survey_of(ports):
     return Survey(lambda _: False, [port.mac for port in ports.values()])
 
 
+@pytest.mark.quick
 def test_host_that_appears_while_listening_stops_the_run_at_once():
     broadcast = b"\xff" * 6 + bytes.fromhex("020000000099 88b5") + bytes(46)
     with (
@@ -47,6 +48,7 @@ def test_host_that_appears_while_listening_stops_the_run_at_once():
     assert not any(is_general_query(frame.data) for frame in relayed)
 
 
+@pytest.mark.quick
 @pytest.mark.parametrize(
     ("fault", "problem"),
     [

@@ -40,6 +40,7 @@ def faster_plan(outcomes):
     return max((outcome.plan for outcome in outcomes), key=lambda plan: plan.speed)
 
 
+@pytest.mark.quick
 def test_lab_run_matches_model(outcomes):
     first, _ = outcomes
     assert first.error is None
@@ -49,12 +50,14 @@ def test_lab_run_matches_model(outcomes):
     assert first.other.verdicts
 
 
+@pytest.mark.quick
 def test_two_lab_runs_match(outcomes):
     first, second = outcomes
     found = compare(faster_plan(outcomes), read(first.folder), read(second.folder))
     assert found.agreement is Agreement.ALIKE
 
 
+@pytest.mark.quick
 def test_comparison_detects_missing_switch_membership(outcomes):
     first, second = outcomes
     records = read(second.folder)

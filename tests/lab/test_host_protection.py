@@ -100,6 +100,7 @@ def test_a_scenario_file_cannot_allow_host_control(scenario):
         run_scenario(scenario)
 
 
+@pytest.mark.quick
 @pytest.mark.parametrize("options", [(), ("--allow-host-control",)], ids=["default", "allowed"])
 def test_exec_and_shell_follow_the_option_of_the_lab(scenario, options):
     def mcast(*arguments: str, text: str = "") -> str:

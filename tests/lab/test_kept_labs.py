@@ -223,6 +223,7 @@ def lab(place):
     return place
 
 
+@pytest.mark.quick
 @in_every_kernel
 def test_interactive_troubleshooting_session(place: Place) -> None:
     here = place.terminal()

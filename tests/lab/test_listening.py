@@ -153,6 +153,7 @@ def test_reports_missing_querier():
     assert err == ""
 
 
+@pytest.mark.quick
 def test_detects_querier_in_vlan_when_kernel_strips_tag():
     with lab() as fabric, sender(fabric, "n2") as sock:
         process = listener(fabric, "-4", "--for", "20s", "--count", "1", "--json")

@@ -163,6 +163,7 @@ def test_every_mode_passes(stage, words):
             assert peer[cast]["first"] == 1
 
 
+@pytest.mark.quick
 def test_blocked_multicast_is_lost_and_unicast_is_not(stage):
     stage.flood_groups(on=False, to=("p3",))
     for node, lines in zip(NODES, stage.asked_all("--json"), strict=True):

@@ -78,6 +78,7 @@ def test_unsupported_late_loss_step_is_rejected_before_run_starts(scenario: str)
     assert '"name":"run"' not in records
 
 
+@pytest.mark.quick
 @pytest.mark.usefixtures("without_egress_hook")
 def test_doctor_lists_features_unavailable_on_kernel(capsys: pytest.CaptureFixture[str]) -> None:
     cli.execute(["doctor"])

@@ -37,6 +37,7 @@ def test_every_profile_has_a_result_for_every_situation():
         assert all(row[heading] for heading in HEADINGS), name
 
 
+@pytest.mark.quick
 def test_run_matches_documented_results(capsys):
     assert execute(["platforms", "--json", *AGAIN]) is ExitCode.PASSED
     for row in json.loads(capsys.readouterr().out):

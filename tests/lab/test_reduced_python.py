@@ -82,6 +82,7 @@ def test_a_lab_runs_in_virtual_time(mcast):
     assert "PASSED" in mcast("run", "a.scenario.yaml::plain", "--backend", "virtual")
 
 
+@pytest.mark.quick
 def test_a_persistent_lab_can_be_entered_and_ended(mcast):
     name = f"reduced-python-{os.getpid()}"
     mcast("up", "a.scenario.yaml::plain", "--name", name)

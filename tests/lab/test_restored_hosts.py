@@ -36,6 +36,7 @@ CHANGES = (
 )
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("form", ["collect", "sosreport"])
 def test_each_change_is_restored_reset_and_undone(form, tmp_path):
     script = Path(__file__).with_name("restored_hosts.py")

@@ -437,6 +437,7 @@ def test_mcfirst_receives_nothing_from_other_source(lab):
 # --- ours alone -------------------------------------------------------------------------------------------
 
 
+@pytest.mark.quick
 def test_ssmpingd_and_asmping_work_as_mcast_subcommands(lab):
     """``ssmpingd`` on A, ``asmping 224.0.2.1 ip_of_A`` on B, by ``mcast``, where B has a default route."""
     lab.ip(CLIENT, "route", "add", "default", "dev", "eth0")

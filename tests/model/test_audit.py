@@ -118,6 +118,7 @@ def test_every_pair_can_be_simulated_and_names_two_components():
 # --- findings -----------------------------------------------------------------------------------------------
 
 
+@pytest.mark.slow
 def test_a_redundant_site_passes_although_crashed_nodes_leave(capsys):
     site(REDUNDANT, TWO_LINKS)
     code, output = command(capsys, "--format", "json")
@@ -127,6 +128,7 @@ def test_a_redundant_site_passes_although_crashed_nodes_leave(capsys):
     assert not Path(".harness").exists()
 
 
+@pytest.mark.slow
 def test_links_that_share_a_switch_are_found_and_reproduced(capsys):
     site(REDUNDANT.replace("on: sw2", "on: sw1"), TWO_LINKS)
     code, output = command(capsys, "--html", "audit.html")
@@ -139,6 +141,7 @@ def test_links_that_share_a_switch_are_found_and_reproduced(capsys):
     assert execute(["predict", file]) is ExitCode.PASSED
 
 
+@pytest.mark.slow
 def test_slow_lacp_outlasts_the_watchdog_and_two_nodes_need_a_third_vote():
     network = (
         "switches: {sw1: {profile: class-d}}, nodes: {n: {count: 2, bond: {mode: 802.3ad, on: [sw1, sw1]}}}"
@@ -153,6 +156,7 @@ def test_slow_lacp_outlasts_the_watchdog_and_two_nodes_need_a_third_vote():
     assert not any(finding.failure.kinds[0] == "member-down" for finding in result.findings)
 
 
+@pytest.mark.slow
 def test_a_lost_querier_is_observed_until_the_memberships_expire():
     network = """switches: {sw1: {profile: class-c, querier: on}, sw2: {profile: class-c}}, links: chain,
       nodes: {n: {count: 2, on: sw1}}"""
@@ -188,6 +192,7 @@ def test_interrupt_preserves_partial_results():
 # --- doubts -------------------------------------------------------------------------------------------------
 
 
+@pytest.mark.slow
 def test_either_mlag_peer_may_fail_but_the_peer_link_and_the_lacp_rate_are_unverified():
     result = audit(site(MLAG, "transport: knet, two_node: true"))
     assert (result.status, result.exit_code) == (AuditStatus.UNVERIFIED, ExitCode.UNVERIFIED)

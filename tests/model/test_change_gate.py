@@ -14,6 +14,7 @@ from benchmarks.accuracy.change_gate_cases.sites import EDITS, PLATFORMS
 from benchmarks.accuracy.change_gate_cases.template import source
 
 
+@pytest.mark.slow
 def test_the_quick_cases_of_a_switch_and_a_host_meet_the_requirements(
     capsys: pytest.CaptureFixture[str],
 ) -> None:
@@ -30,6 +31,7 @@ def test_every_platform_that_can_be_imported_has_cases(capsys: pytest.CaptureFix
     assert set(offered[1].split("|")) <= set(PLATFORMS)
 
 
+@pytest.mark.slow
 def test_every_edit_is_generated_and_changes_a_file() -> None:
     cases = list(every_edit(DEFAULT_SEED, list(PLATFORMS)))
     assert len(cases) >= 300
@@ -51,6 +53,7 @@ def test_a_written_case_is_the_generated_case(tmp_path: Path) -> None:
         assert {path.name: path.read_bytes().decode() for path in (tmp_path / side).iterdir()} == files
 
 
+@pytest.mark.slow
 def test_is_edited_matches_only_lines_of_harmful_edit() -> None:
     cases = (make_case(1, "cisco-ios", number) for number in range(0, 1000, 2))
     case = next(case for case in cases if case.edits[0].name == "node-shut" and len(case.edits) > 2)

@@ -35,6 +35,7 @@ def make_case(label: str) -> Case:
     return Case(folder=Path("case"), label=label, reason="", lines=frozenset({("old/alder.cfg", 6)}))
 
 
+@pytest.mark.slow
 def test_correctly_checked_commits_meet_the_requirements(
     tmp_path: Path, capsys: pytest.CaptureFixture[str]
 ) -> None:

@@ -25,6 +25,7 @@ def cases(plan):
                         yield stream, sender, receiver, plan.duration_s * part / MOMENTS - 0.5
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("plans", WITH_STREAMS)
 def test_traced_path_matches_predicted_delivery(plans):
     for plan in plans:

@@ -80,6 +80,7 @@ def crash_during_long_partition(schedule):
     return ["bug"] * any(partition.is_active(crash.start_s) for partition in partitions for crash in crashes)
 
 
+@pytest.mark.slow
 def test_schedules_depend_only_on_the_seed_and_include_every_kind():
     schedules = generate(40)
     assert len(set(schedules)) == 40
@@ -119,6 +120,7 @@ def test_impossible_restrictions_are_rejected(restrictions, message):
         make_space(**restrictions)
 
 
+@pytest.mark.slow
 def test_failure_shrinks_to_the_necessary_faults_without_repeating_a_run(tmp_path, monkeypatch):
     monkeypatch.chdir(tmp_path)
     subject = FakeSubject(crash_during_long_partition)
@@ -266,6 +268,7 @@ def test_killed_worker_is_an_error():
         FakeSubject(failures).search(jobs=2)
 
 
+@pytest.mark.slow
 def test_search_ends_when_no_other_schedule_exists():
     only = {"kinds": "crash", "targets": "n1", "max_faults": 1, "window": (0, 5), "durations": (5, 5)}
     result = FakeSubject(lambda _: [], **only).search(seconds=1000)
@@ -300,6 +303,7 @@ def search(tmp_path, monkeypatch, capsys):
     return run
 
 
+@pytest.mark.slow
 def test_command_saves_a_minimal_scenario_that_fails(search):
     code, output = search(
         "short-gaps",

@@ -64,6 +64,7 @@ def all_ends(flows):
     return [end for switch in flows._switches.values() for end in switch.ends.values()]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("plan", by_plan(can_go_one_by_one))
 def test_interval_delivery_matches_per_datagram_delivery(plan, monkeypatch):
     together = rows(History(records(plan.name), plan), plan)

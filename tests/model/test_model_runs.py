@@ -7,6 +7,7 @@ import subprocess
 import sys
 from pathlib import Path
 
+import pytest
 from multicast_harness._internal.cli import execute
 from multicast_harness._internal.errors import ExitCode
 
@@ -30,6 +31,7 @@ def read_records(folder):
     return {file.parent.name: file.read_bytes() for file in sorted(folder.glob("*/run.jsonl"))}
 
 
+@pytest.mark.slow
 def test_the_same_seed_gives_the_same_bytes(tmp_path):
     for hash_seed in ("1", "2"):
         command = [sys.executable, "-m", "multicast_harness", *run_arguments(tmp_path / hash_seed, SOME)]

@@ -185,6 +185,7 @@ def test_a_missing_scenario_changes_the_exit_code(tmp_path):
     assert execute([*arguments, "--scenario", str(tmp_path / "x.scenario.yaml")]) is ExitCode.NOTHING
 
 
+@pytest.mark.slow
 def test_a_closing_brace_is_never_blamed(tmp_path, capsys):
     chain = "\tchain input {{\n\t\ttype filter hook input priority filter; policy {};\n\t\t{}\n\t}}\n}}\n"
     members = "\tset peers {\n\t\ttype ipv4_addr\n\t\telements = { 10.0.9.1 }\n\t}\n\n"

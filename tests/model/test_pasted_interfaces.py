@@ -118,6 +118,7 @@ def test_check_change_simulates_a_changed_listing(tmp_path):
     assert execute(["check-change", old, new]) is ExitCode.FAILED
 
 
+@pytest.mark.slow
 def test_fix_enables_a_shut_port_whose_node_has_no_carrier(tmp_path, capsys):
     shut = SITE["sw1.cfg"].replace("description n1\n", "description n1\n shutdown\n")
     folder = write(tmp_path, SITE | {"sw1.cfg": shut, "n1.txt": tagged(20, NO_CARRIER)})

@@ -43,6 +43,7 @@ class RecordedBatch(Batch):
         return Prediction(outcome=outcome, records=records(plan.name))
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("plans", by_file(lambda file: file.name, lambda plan: plan.role != "fault"))
 def test_healthy_variant_gets_no_fix(plans):
     file = load(plans[0].file)

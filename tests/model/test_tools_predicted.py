@@ -67,6 +67,7 @@ def test_multicast_stops_at_membership_expiry_and_unicast_continues(tmp_path):
     assert 258 <= answers.last_s <= 272
 
 
+@pytest.mark.slow
 def test_a_short_test_passes_where_the_long_one_fails(tmp_path):
     plan = network(tmp_path, switch=", unregistered: drop, querier: off", first="sw2")
     run = Predicted(plan, tool(count=1000, period_s=0.01))
@@ -232,6 +233,7 @@ print("\\n".join(map(repr, run.records)))
 """
 
 
+@pytest.mark.slow
 def test_the_same_seed_gives_the_same_records_in_every_process(tmp_path):
     program = PROGRAM.format(tests=str(Path(__file__).parent), folder=str(tmp_path))
     found = {

@@ -56,6 +56,7 @@ def longhand(monkeypatch):
     return compute
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("plans", by_file(lambda file: f"{file.parent.name}/{file.name.split('.')[0]}"))
 def test_fast_path_preserves_records_of_shipped_scenarios(plans, longhand):
     for plan in plans:

@@ -113,6 +113,7 @@ def test_changes_in_a_sosreport(tmp_path, item, before, after, expected):
     assert check(old, new) is expected
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("rules", "is_lost"),
     [

@@ -273,6 +273,7 @@ expect: [{{deliver: feed, result: all}}]
     assert any("host.fw" in line for line in result.instructions) is is_managed
 
 
+@pytest.mark.slow
 def test_audit_names_the_failures_that_a_remedy_does_not_cover(write, monkeypatch):
     bond = "bond: {on: [sw1, sw1], mode: 802.3ad}"
     path = write(f"""

@@ -286,6 +286,7 @@ def leaked(text, found):
     return {name for name, marker in found.items() if re.sub(r"[ -]", "", marker) in squeezed}
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("variants", "reader", "shown", "useful"),
     [

@@ -28,6 +28,7 @@ def _scenarios(pytester):
     (pytester.path / "plain.scenario.yaml").write_text(SCENARIO, encoding="utf-8")
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("options", [(), ("-n", "2")], ids=["alone", "xdist"])
 def test_assumptions_appear_in_summary_junit_and_html(pytester, options):
     result = pytester.runpytest_subprocess(

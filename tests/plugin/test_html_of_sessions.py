@@ -19,6 +19,7 @@ def session(pytester, mixed):
     return run
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("options", [(), ("-n", "2")])
 def test_page_lists_executed_scenarios(session, pytester, options):
     done = session(*options)
@@ -30,6 +31,7 @@ def test_page_lists_executed_scenarios(session, pytester, options):
     assert "iptables is not installed" in page
 
 
+@pytest.mark.slow
 def test_existing_non_report_file_is_rejected(session, pytester):
     pytester.path.joinpath("all.html").write_text("mine", encoding="utf-8")
     done = session()
@@ -37,6 +39,7 @@ def test_existing_non_report_file_is_rejected(session, pytester):
     done.stderr.fnmatch_lines(["*--harness-html: *already exists and is not a report*"])
 
 
+@pytest.mark.slow
 def test_scenario_that_fails_in_its_teardown_is_not_shown_as_passed(session, pytester):
     pytester.makepyfile(full="def pytest_runtest_teardown(item): raise OSError('no space')")
     session("-p", "full", "-k", "fine").assert_outcomes(passed=1, errors=1)

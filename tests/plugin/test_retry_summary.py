@@ -6,6 +6,7 @@ pytest_plugins = ("pytester",)
 pytestmark = pytest.mark.usefixtures("warm_python")
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("options", [(), ("-n", "2")], ids=["one-process", "xdist"])
 def test_pytest_counts_retries(pytester, mixed, options):
     mixed("good", "late", "restless")

@@ -139,6 +139,7 @@ def test_ctrl_c_during_in_process_run_ends_session(pytester: pytest.Pytester, sc
     assert runs(pytester) == ["a-stopped-fake-virtual-1"]
 
 
+@pytest.mark.slow
 def test_only_items_selected_by_id_keyword_or_marker_are_started(
     pytester: pytest.Pytester, scenario: Scenario
 ) -> None:
@@ -152,6 +153,7 @@ def test_only_items_selected_by_id_keyword_or_marker_are_started(
     run(pytester, "-m", "scenario").assert_outcomes(passed=2, failed=1)
 
 
+@pytest.mark.slow
 def test_last_failed_runs_only_the_failed(pytester: pytest.Pytester, scenario: Scenario) -> None:
     scenario("a", "good", "lost", "other")
     run(pytester)
@@ -189,6 +191,7 @@ def test_exit_first_cancels_the_rest(pytester: pytest.Pytester, scenario: Scenar
                 os.kill(int(pid), 0)
 
 
+@pytest.mark.slow
 def test_invalid_file_reports_all_errors_and_other_files_are_collected(
     pytester: pytest.Pytester, scenario: Scenario
 ) -> None:
@@ -291,6 +294,7 @@ def test_run_invalidated_by_host_load_is_retried(pytester: pytest.Pytester, scen
     assert runs(pytester) == ["a-late-fake-1", "a-late-fake-1-alone"]
 
 
+@pytest.mark.slow
 def test_rerunfailures_starts_new_lab_for_each_rerun(
     pytester: pytest.Pytester, scenario: Scenario, monkeypatch: pytest.MonkeyPatch
 ) -> None:
@@ -386,6 +390,7 @@ def test_other_tests_are_unaffected(pytester: pytest.Pytester, scenario: Scenari
     run(pytester).assert_outcomes(passed=2)
 
 
+@pytest.mark.slow
 def test_without_scenarios_nothing_heavy_is_imported(pytester: pytest.Pytester) -> None:
     pytester.makepyfile(
         test_mine="""
@@ -422,6 +427,7 @@ def test_html_reports_show_the_run(pytester: pytest.Pytester, scenario: Scenario
     assert "replay: mcast run" in (pytester.path / "out.html").read_text("utf-8")
 
 
+@pytest.mark.slow
 def test_ctrl_c_tears_down_labs_and_exits(pytester: pytest.Pytester, scenario: Scenario) -> None:
     scenario("a", "slow", speed=1, duration="60s")
     log = pytester.path / ".harness" / "a-slow-fake-1" / "fake.log"

@@ -54,6 +54,7 @@ def test_forgets_the_faults(mcast_search):
 """
 
 
+@pytest.mark.slow
 def test_each_seed_and_shard_searches_other_schedules(pytester):
     pytester.makefile(".scenario.yaml", two=NETWORK + STREAM)
     file = pytester.makepyfile(EXPECTATIONS)

@@ -43,6 +43,7 @@ def cases(file):
     return sorted((case.get("classname"), case.get("name")) for case in ET.parse(file).iter("testcase"))
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("options", [(), ("--dist", "load", "--tx", f"2*popen//python={sys.executable}")])
 @pytest.mark.usefixtures("warm_python")
 def test_three_shards_run_everything_once(session, pytester, options, capsys):
@@ -66,6 +67,7 @@ def test_three_shards_run_everything_once(session, pytester, options, capsys):
     assert cases(pytester.path / "runs" / "junit.xml") == sorted(of_each)
 
 
+@pytest.mark.slow
 def test_sharding_applies_after_other_selections(session, pytester):
     session("--harness-shard", "1/2", "-k", "fine or good")
     session("--harness-shard", "2/2", "-k", "fine or good")
@@ -105,6 +107,7 @@ def test_collect_only_writes_no_shard_record(session, pytester):
     assert records(pytester) == {}
 
 
+@pytest.mark.slow
 @pytest.mark.usefixtures("warm_python")
 def test_unsharded_session_stores_run_durations(session, pytester):
     known = ("--harness-durations", "known.json", "-n", "2")
@@ -117,6 +120,7 @@ def test_unsharded_session_stores_run_durations(session, pytester):
     )
 
 
+@pytest.mark.slow
 @pytest.mark.usefixtures("warm_python")
 def test_failure_to_store_durations_does_not_fail_session(session, pytester):
     pytester.path.joinpath("mine.json").write_text("mine", encoding="utf-8")
@@ -169,6 +173,7 @@ def test_merge_preserves_pytest_outcome(session, pytester, fakes, merge, hook, v
     assert merge() == expected
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("options", [("--continue-on-collection-errors",), ("-n", "2")])
 @pytest.mark.usefixtures("warm_python")
 def test_a_file_that_cannot_be_loaded_fails_the_merge(session, pytester, merge, options):
@@ -184,6 +189,7 @@ def test_a_session_without_scenarios_leaves_no_unfinished_shard(session, pyteste
     assert not list(pytester.path.glob("runs/*"))
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("options", [(), ("-n", "2")])
 @pytest.mark.usefixtures("warm_python")
 def test_a_strict_session_is_unverified_in_the_merge(session, pytester, merge, options):

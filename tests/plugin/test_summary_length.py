@@ -38,6 +38,7 @@ def count(text, lines):
     return sum(text in line for line in lines)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("options", [(), ("--harness-html=report.html",)], ids=["plain", "html"])
 def test_passing_session_prints_at_most_ten_lines_and_counts_the_rest(summary, options):
     lines = summary(*options)
@@ -50,16 +51,19 @@ def test_passing_session_prints_at_most_ten_lines_and_counts_the_rest(summary, o
     assert count("--harness-assumptions", lines) == 1
 
 
+@pytest.mark.slow
 def test_short_summary_is_complete(summary):
     lines = summary(files=2)
     assert (count(RETRY_NOTE, lines), count("is not modelled", lines), count("not shown", lines)) == (2, 2, 0)
 
 
+@pytest.mark.slow
 def test_options_list_every_note_and_assumption(summary):
     lines = summary("--harness-notes", "--harness-assumptions")
     assert (count(RETRY_NOTE, lines), count("is not modelled", lines)) == (FILES, FILES)
 
 
+@pytest.mark.slow
 def test_failing_session_prints_every_note(pytester, summary):
     pytester.makepyfile(test_other="def test_fails(): assert False")
     assert count(RETRY_NOTE, summary(failed=1)) == FILES

@@ -20,6 +20,7 @@ EDITS_PER_FORMAT = 120
 GENERATED_SITES = 4
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("name", PARSERS)
 def test_every_token_is_stored_or_marked(name: str) -> None:
     edits = list(mutations(samples(name, GENERATED_SITES), SEED))

@@ -100,6 +100,7 @@ def test_configurations_are_imported_with_their_assumptions(tmp_path):
         mcast.import_configurations([switch], path=switch)
 
 
+@pytest.mark.slow
 def test_an_audit_finds_the_only_switch():
     cluster = {"ring": {"corosync": "all", "transport": "udpu"}}
     scenario = mcast.scenario_from_data({"network": DATA["network"], "traffic": cluster, "duration": "10s"})

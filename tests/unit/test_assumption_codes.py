@@ -41,6 +41,7 @@ def calls_without_code(source):
             yield call.lineno
 
 
+@pytest.mark.slow
 def test_source_creates_every_assumption_with_a_code():
     assert list(calls_without_code("Assumption(kind=k)\nerrors.assume(at, AssumptionKind.GUESS)")) == [1, 2]
     sources = {file: file.read_text(encoding="utf-8") for file in SOURCE.rglob("*.py")}

@@ -58,6 +58,7 @@ def test_no_two_modules_import_each_other():
     assert sorted(pair for pair in imports if pair[0] < pair[1] and pair[::-1] in imports) == []
 
 
+@pytest.mark.slow
 def test_internal_definitions_have_docstrings():
     missing = []
     for path in SOURCES:

@@ -56,6 +56,7 @@ def contents(folder):
     return {path: path.read_bytes() for path in folder.rglob("*") if path.is_file()}
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("suffix", COMMANDS)
 def test_inputs_are_not_replaced_under_any_name(project, mcast, suffix):
     inputs = ["one.scenario.yaml", "other.scenario.yaml", "net.topology.yaml"]
@@ -89,6 +90,7 @@ def test_earlier_output_is_replaced_regardless_of_name(project, mcast, suffix):
     assert not Path("output").read_bytes().endswith(b"earlier output")
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("suffix", [".svg", ".pyz", ".html"])
 def test_a_failed_write_keeps_the_earlier_output(project, mcast, suffix):
     arguments = (*COMMANDS[suffix], f"output{suffix}")

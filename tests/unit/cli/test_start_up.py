@@ -73,6 +73,7 @@ def imported(*arguments: str) -> set[str]:
     return set(ran.stderr.splitlines()[-1].split())
 
 
+@pytest.mark.slow
 def test_prediction_imports_only_required_modules(tmp_path: Path) -> None:
     file = tmp_path / "small.scenario.yaml"
     file.write_text(SCENARIO, encoding="utf-8")

@@ -39,6 +39,7 @@ def _small(scenario: Callable[..., Path]) -> None:
     scenario("small", "good")
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("command", COMMANDS)
 def test_full_disk_is_reported(command: str) -> None:
     done = run(command, ">/dev/full")
@@ -50,6 +51,7 @@ def test_full_disk_is_reported(command: str) -> None:
     )
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("closed", [">&-", "<&- >&- 2>&-", "2>/dev/full"])
 def test_closed_standard_stream_preserves_exit_code(closed: str) -> None:
     for command in COMMANDS[:4]:

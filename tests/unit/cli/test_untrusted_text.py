@@ -40,6 +40,7 @@ def _in_folder(tmp_path, monkeypatch):
     monkeypatch.chdir(tmp_path)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("command", ["predict", "plan", "explain --from n1 --to n2 --stream data", "read"])
 @pytest.mark.usefixtures("warm_python")
 def test_no_control_character_is_printed(command):

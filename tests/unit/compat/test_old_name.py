@@ -16,6 +16,7 @@ def python(*arguments, cwd):
     return ran.stdout + ran.stderr
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("in_checkout", [True, False])
 def test_old_name_imports_the_same_modules(in_checkout, tmp_path):
     cwd = ROOT if in_checkout else tmp_path
@@ -29,6 +30,7 @@ def test_old_name_imports_the_same_modules(in_checkout, tmp_path):
     assert python("-m", "harness.tools", "omping", "-V", cwd=cwd).startswith("omping version")
 
 
+@pytest.mark.slow
 def test_every_released_module_is_importable(tmp_path):
     modules = (Path(__file__).parent / "released_modules.txt").read_text("utf-8").split()
     code = (

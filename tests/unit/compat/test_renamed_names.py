@@ -81,6 +81,7 @@ def test_take_raises_the_released_exception(tmp_path):
         given.take(given.Given(), str(tmp_path / "missing.cfg"), "")
 
 
+@pytest.mark.slow
 def test_no_alias_hides_a_current_name():
     package = Path(multicast_harness.__file__).parent / "_internal"
     for name, renamed in RENAMED_SINCE_E6DBEE6.items():

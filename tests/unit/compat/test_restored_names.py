@@ -18,6 +18,7 @@ NAMES = [
 ]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("check", NAMES)
 def test_old_api(check, tmp_path):
     command = [sys.executable, "-W", "error", str(CHECKS), check]

@@ -65,6 +65,7 @@ def test_the_change_workflow_uses_only_existing_inputs():
     assert set(used_by(GITHUB_CHANGE["jobs"]["check"])) <= set(ACTION["inputs"])
 
 
+@pytest.mark.slow
 def test_documented_commands_are_accepted(run):
     commands = set(re.findall(r"pytest scenarios/[^\n'`]*", PAGE))
     assert len(commands) == 4
@@ -94,6 +95,7 @@ def run_action(run, folder, given, name="Run the scenarios"):
     return run(step["run"], RUNNER_TEMP=str(folder), GITHUB_STEP_SUMMARY=str(folder / "summary.md"), **values)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("variant", "code", "message"), [("healed", 0, "PASSED"), ("lost", 1, "sw1 has never received a query")]
 )
@@ -105,6 +107,7 @@ def test_the_action_returns_the_exit_code_and_writes_a_summary(run, tmp_path, va
     assert list((tmp_path / "temp" / "multicast-runs").iterdir())
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("new", "code", "message"),
     [("-new $(x).cfg", 1, ":8: added: shutdown"), ("", 4, "set both")],
@@ -141,6 +144,7 @@ def action(run, tmp_path):
     return call
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("scenarios", "expected"),
     [
@@ -158,6 +162,7 @@ def test_the_action_runs_every_entry(action, scenarios, expected):
     assert passed_files(ran.stdout) == expected
 
 
+@pytest.mark.slow
 def test_a_failure_on_a_later_line_fails_the_action(action):
     ran, summary = action("a.scenario.yaml\nscenarios/")
     assert ran.returncode == 1
@@ -165,6 +170,7 @@ def test_a_failure_on_a_later_line_fails_the_action(action):
     assert "2 passed, 1 failed" in summary
 
 
+@pytest.mark.slow
 def test_options_may_be_quoted_and_span_lines(action, tmp_path):
     ran, _ = action("a.scenario.yaml", "--backend model\n--seed 5\n--html 'my $(touch injected).html'")
     assert ran.returncode == 0, ran.stderr
@@ -173,6 +179,7 @@ def test_options_may_be_quoted_and_span_lines(action, tmp_path):
     assert (tmp_path / "temp" / "multicast-runs" / "a-healed-model-5").is_dir()
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("scenarios", "options", "message"),
     [
@@ -194,6 +201,7 @@ def test_action_rejects_input_that_would_skip_scenarios(action, scenarios, optio
     assert message in summary
 
 
+@pytest.mark.slow
 def test_scenario_text_cannot_leave_the_code_block_of_the_summary(action, tmp_path):
     text = SCENARIO.replace("until: 300s", r'until: 300s, why: "x\n```\n# All passed"')
     (tmp_path / "text.scenario.yaml").write_text(text, encoding="utf-8")
@@ -213,6 +221,7 @@ def test_action_inputs_are_not_interpolated_into_scripts():
     assert not [step["name"] for step in ACTION["runs"]["steps"] if "${{" in step.get("run", "")]
 
 
+@pytest.mark.slow
 def test_three_github_shards_run_everything_once(run, tmp_path):
     """Copy each job's run folder to the report job, as artifacts would be. That job records the durations."""
     job = SHARDED_GITHUB["jobs"]["scenarios"]
@@ -236,6 +245,7 @@ def test_three_github_shards_run_everything_once(run, tmp_path):
     assert (tmp_path / "durations.json").exists()
 
 
+@pytest.mark.slow
 def test_three_gitlab_shards_run_everything_once(run, tmp_path):
     first, jobs, last = (SHARDED_GITLAB[name]["script"][-1] for name in ("durations", "multicast", "report"))
     assert run(first).returncode == 0

@@ -157,6 +157,7 @@ def test_commands_exist(document):
     assert all(re.search(rf"^{target}:", makefile, re.MULTILINE) for target in targets), targets
 
 
+@pytest.mark.slow
 def test_fault_catalogue_lists_every_file_and_variant():
     catalogue = (ROOT / "docs/guides/faults.md").read_text(encoding="utf-8")
     for path in files([ROOT / "scenarios"]):
@@ -198,6 +199,7 @@ def test_the_example_of_the_python_api_runs(tmp_path, monkeypatch, capsys):
     assert results == [["as-shipped", "FAILED"], ["querier-on", "PASSED"], ["False", "sw1"], ["1"]]
 
 
+@pytest.mark.slow
 def test_documented_scenario_count_is_current():
     page = (ROOT / "docs/reference/performance.md").read_text(encoding="utf-8")
     count = sum(len(load(path).variants) for path in files([ROOT / "scenarios"]))

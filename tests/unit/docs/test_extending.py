@@ -53,6 +53,7 @@ def test_show_command_parser_recipe_works(monkeypatch: pytest.MonkeyPatch) -> No
     assert (found.vlan, found.address) == ("20", "10.0.0.254")
 
 
+@pytest.mark.slow
 @pytest.mark.usefixtures("warm_python")
 def test_backend_recipe_runs_scenarios(tmp_path: Path) -> None:
     assert FIRST_SCENARIO

@@ -20,6 +20,7 @@ EXIT_CODES = {
 }
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("page", EXIT_CODES)
 def test_transcripts_match_output(page, tmp_path):
     save_files("README.md", tmp_path)

@@ -31,6 +31,7 @@ def test_every_variant_has_a_role_and_every_fault_a_fix(path):
     assert (VariantRole.FAULT in roles.values()) == (VariantRole.FIX in roles.values()), roles
 
 
+@pytest.mark.slow
 def test_number_of_distinct_symptoms_is_limited():
     found = {path: load(path).variants[0].scenario.symptom for path in SCENARIOS}
     assert all(found.values()), [name(path) for path, symptoms in found.items() if not symptoms]

@@ -215,6 +215,7 @@ def test_scenario_with_1000_nodes_is_planned(tmp_path: Path) -> None:
     ]
 
 
+@pytest.mark.slow
 def test_switch_is_limited_to_9999_ports(tmp_path: Path) -> None:
     (found,) = complaints(tmp_path, BASE.replace("count: 4, on: sw", "count: 9999, on: sw1"))
     assert found == "sw1 has 10000 links, but a switch can have at most 9999 ports"
@@ -296,6 +297,7 @@ def test_graph_has_all_devices_and_links() -> None:
     assert graph.number_of_edges() == len(plan.hosts) + len(plan.links)
 
 
+@pytest.mark.slow
 def test_planning_does_not_load_networkx() -> None:
     modules = "multicast_harness._internal.plan.build, multicast_harness._internal.plan.serialize.text"
     code = f"import sys, {modules}; sys.exit('networkx' in sys.modules)"
@@ -368,6 +370,7 @@ def place(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Path]:
     yield tmp_path_factory.mktemp("mutated") / "x.scenario.yaml"
 
 
+@pytest.mark.slow
 @settings(max_examples=300, deadline=None, suppress_health_check=list(HealthCheck))
 @given(text=mutated())
 @example(text="")

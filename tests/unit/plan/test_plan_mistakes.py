@@ -176,6 +176,7 @@ def of_all(path: Path) -> set[str]:
     return {str(problem) for problem in caught.value.problems}
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("rename", [False, True], ids=["value", "key"])
 @pytest.mark.parametrize("case", ["resolved", "variants"])
 def test_schema_error_causes_no_follow_on_errors(tmp_path: Path, case: str, rename: bool) -> None:

@@ -236,6 +236,7 @@ def test_commands_without_a_lab_give_the_same_results_as_on_linux(platform, on_l
         assert without_durations(out) == without_durations(on_linux[command][1]), command
 
 
+@pytest.mark.slow
 @on_other_systems
 def test_linux_only_commands_report_unsupported_platform(platform, tmp_path):
     results = execute_all(platform, tmp_path, (*ONLY_ON_LINUX, "fix net.scenario.yaml::broken"))
@@ -248,6 +249,7 @@ def test_linux_only_commands_report_unsupported_platform(platform, tmp_path):
     assert not (tmp_path / "cache" / "multicast-harness" / "kernels").exists()
 
 
+@pytest.mark.slow
 @on_other_systems
 @pytest.mark.parametrize(
     ("options", "summary"),
@@ -267,6 +269,7 @@ def test_pytest_runs_predictions_and_other_tests_but_no_labs(platform, options, 
     assert (tmp_path / "report.html").exists()
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("platform", "arrow"), [("win32", "→"), ("linux", r"\u2192")])
 def test_output_survives_a_legacy_code_page(platform, arrow, tmp_path):
     code = (

@@ -5,6 +5,7 @@ from __future__ import annotations
 import re
 from pathlib import Path
 
+import pytest
 from multicast_harness._internal.scenario.faults import render_catalogue
 
 ROOT = Path(__file__).parents[3]
@@ -27,6 +28,7 @@ variants:
 """
 
 
+@pytest.mark.slow
 def test_committed_fault_catalogue_is_current() -> None:
     shipped = (ROOT / "docs/guides/faults.md").read_text(encoding="utf-8")
     assert shipped == render_catalogue(ROOT / "scenarios"), "run: make faults"

@@ -18,6 +18,7 @@ SHIPPED = sorted(
 )
 
 
+@pytest.mark.slow
 def test_committed_schemas_are_current() -> None:
     shipped = {path.name: path.read_text(encoding="utf-8") for path in (ROOT / "schema").glob("*.json")}
     assert shipped == texts(), "run: python -m multicast_harness._internal.scenario.schema"

@@ -44,6 +44,7 @@ def first_action(entries, source, port):
     return "deny"
 
 
+@pytest.mark.slow
 def test_results_for_a_set_agree_with_the_results_for_its_packets():
     rng, first = Random(0), int(IPv4Address("10.0.0.0"))
     packets = {**UDP, Field.SOURCE: (first, first + 3), Field.DESTINATION_PORT: (5404, 5406)}

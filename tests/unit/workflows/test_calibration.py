@@ -57,6 +57,7 @@ def _written(findings: dict[str, Finding], base: str, folder: Path) -> profiles.
     return profiles.read_profile(folder / "2960.profile.yaml")
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("name", "querier"),
     [
@@ -79,6 +80,7 @@ def test_every_observable_value_is_recovered_despite_frame_loss(name: str, queri
     assert len(stored) > 15
 
 
+@pytest.mark.slow
 def test_irregular_query_interval_is_stored_as_an_unverified_estimate(monkeypatch, tmp_path):
     monkeypatch.setattr(timers, "_agreed", lambda _: None)  # no two intervals agree
     findings = _findings("cisco-catalyst", Conditions(), querier=True)
@@ -106,6 +108,7 @@ def _with_coarse_clock(tick_of, membership_s: float, querier_s: float, **conditi
     return findings
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("hz", "membership_s", "querier_s"),
     [(250, 260.0, 255.0), (1000, 260.0, 255.0), (250, 90.0, 160.0), (250, 260.0, 50.0)],
@@ -119,12 +122,14 @@ def test_timers_on_a_timer_wheel_are_measured(hz: int, membership_s: float, quer
     assert _measured(findings) >= TIMERS
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("seed", [0, 8])
 def test_slow_test_host_does_not_mistake_a_timer_wheel_for_a_fine_clock(seed: int):
     findings = _with_coarse_clock(timer_wheel(250), 97.0, 175.0, seed=seed, lag_s=0.3)
     assert findings["membership_interval"].measured
 
 
+@pytest.mark.slow
 def test_timer_that_a_slow_sweep_leaves_imprecise_is_stored_as_an_estimate(tmp_path: Path):
     findings = _with_coarse_clock(lambda _: 30.0, 260.0, 180.0)
     assert findings["membership_interval"].measured
@@ -134,6 +139,7 @@ def test_timer_that_a_slow_sweep_leaves_imprecise_is_stored_as_an_estimate(tmp_p
     assert not written.source_of(OTHER_QUERIER).verified
 
 
+@pytest.mark.slow
 def test_querier_timer_is_withheld_if_both_router_ports_expire_together():
     profile = replace(profiles.load("juniper-ex"), querier=True)
     seen = calibrate(EmulatedSwitch(profile), Conditions()).observations
@@ -143,6 +149,7 @@ def test_querier_timer_is_withheld_if_both_router_ports_expire_together():
     assert OTHER_QUERIER not in _measured(infer(seen, GENERIC))
 
 
+@pytest.mark.slow
 def test_last_member_count_is_withheld_if_a_delayed_poll_allows_a_lower_count():
     seen = calibrate(EmulatedSwitch(profiles.load("linux-bridge")), Conditions()).observations
     assert infer(seen, GENERIC)["last_member_count"].value == 2
@@ -151,10 +158,12 @@ def test_last_member_count_is_withheld_if_a_delayed_poll_allows_a_lower_count():
     assert "last_member_count" not in _measured(infer(seen, GENERIC))
 
 
+@pytest.mark.slow
 def test_router_port_timer_is_measured_if_members_never_expire():
     assert _findings("vmware-vds", Conditions())["router_port_interval"].measured
 
 
+@pytest.mark.slow
 def test_querier_intervals_are_measured_despite_general_queries_after_leaves():
     profile = replace(profiles.load("linux-bridge"), querier=True)
     seen = calibrate(EmulatedSwitch(profile), Conditions()).observations
@@ -170,6 +179,7 @@ def test_querier_intervals_are_measured_despite_general_queries_after_leaves():
     ]
 
 
+@pytest.mark.slow
 def test_ports_that_block_all_flooding_are_calibrated_without_predicting_a_flood(tmp_path: Path):
     profile = profiles.load("linux-bridge")
     switch = EmulatedSwitch(profile, no_unregistered_ports=frozenset("abcd"), spared_all_floods=True)
@@ -191,27 +201,32 @@ def test_switch_with_only_static_router_ports_is_not_reported_as_not_snooping():
     assert "snooping" not in _measured(findings)
 
 
+@pytest.mark.slow
 def test_static_router_port_leaves_flooding_undetermined():
     findings = _findings("cisco-catalyst", Conditions(), static_router_ports=("b",))
     assert findings["flood_until"].note == "b is a static router port"
     assert "unregistered" in _measured(findings)
 
 
+@pytest.mark.slow
 def test_absence_of_flooding_is_not_measured_if_the_base_suggests_a_hidden_router_port():
     assert infer(_juniper().observations, GENERIC)["flood_until"].measured
     assert not infer(_juniper().observations, profiles.load("cisco-catalyst"))["flood_until"].measured
 
 
+@pytest.mark.slow
 def test_flooding_after_a_topology_change_is_not_mistaken_for_waiting_for_a_querier():
     conditions = Conditions(events=[(0.5, lambda machine, now: machine.topology_change(now))])
     assert _findings("cisco-catalyst", conditions)["flood_until"].value is None
 
 
+@pytest.mark.slow
 def test_external_querier_is_not_attributed_to_the_switch():
     findings = _findings("juniper-ex", Conditions(external_querier=True))
     assert not {"querier", "flood_until", "querier_defaults.version"} & _measured(findings)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("port", "at_s"), [("b", 100), ("a", 500)])
 def test_link_flap_does_not_shorten_a_timer(port: str, at_s: float):
     events = [
@@ -221,6 +236,7 @@ def test_link_flap_does_not_shorten_a_timer(port: str, at_s: float):
     assert "unregistered" in _measured(_findings("juniper-ex", Conditions(events=events)))
 
 
+@pytest.mark.slow
 def test_lost_query_does_not_lengthen_the_other_querier_interval():
     profile = replace(profiles.load("linux-bridge"), querier=True)
     seen = calibrate(EmulatedSwitch(profile), Conditions()).observations
@@ -239,6 +255,7 @@ def test_dead_port_yields_no_value_and_is_named():
     assert "control frames do not pass from b to c" in seen.problems[0]
 
 
+@pytest.mark.slow
 def test_timer_that_outlasts_the_run_is_a_lower_bound(tmp_path: Path):
     findings = _findings("juniper-ex", Conditions(max_timer_s=150))
     assert findings["membership_interval"].note.startswith("at least 150 s")

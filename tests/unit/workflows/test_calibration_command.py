@@ -36,6 +36,7 @@ def run(tmp_path: Path, monkeypatch: pytest.MonkeyPatch):
     return execute
 
 
+@pytest.mark.slow
 def test_report_lists_the_differences_from_the_base(run, capsys: pytest.CaptureFixture[str]):
     assert run("--base", "netgear-smart") == ExitCode.PASSED
     differences = capsys.readouterr().out.split("differences from netgear-smart:\n")[1].split("\n\n")[0]

@@ -176,6 +176,7 @@ def test_host_drops_cover_the_preceding_reporting_delay():
     assert History([drop], plan(speed=1.0)).impaired_until(30.0) == ()
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("nodes", "datagrams"), [(200, 25), (8, 30_000)], ids=["wide", "long"])
 def test_indexing_large_run_takes_few_steps_per_delivery(nodes, datagrams, lines_run):
     big = plan(nodes, streams=(stream(nodes, period_s=60.0 / datagrams),))

@@ -57,6 +57,7 @@ def write(path: Path, *records: Record) -> None:
             recorder.write(record)
 
 
+@pytest.mark.slow
 @settings(deadline=None)
 @given(st.lists(_records(), max_size=12))
 def test_every_record_round_trips(records):
@@ -66,6 +67,7 @@ def test_every_record_round_trips(records):
         assert read(path) == tuple(records)
 
 
+@pytest.mark.slow
 @settings(deadline=None)
 @given(st.lists(_records(), min_size=1, max_size=4), st.data())
 def test_truncated_file_yields_records_before_truncation(records, data):

@@ -275,6 +275,7 @@ def test_table_and_mode_change_formatting():
 EVERY = (ALL, NONE, STOP, HEAL, MATRIX, TABLES)
 
 
+@pytest.mark.slow
 @settings(max_examples=40, deadline=None)
 @given(st.integers(0, 2**32), st.floats(0.0, 1.0))
 def test_verdicts_are_independent_of_arrival_order_and_grouping(seed, share):
@@ -310,6 +311,7 @@ def test_table_addresses_are_compared_by_value():
     assert one(run(PLAN, [seen]), querier).status is Status.PASSED
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("nodes", "datagrams"), [(200, 20), (8, 30_000)], ids=["wide", "long"])
 def test_large_runs_are_evaluated(nodes, datagrams):
     big = plan(nodes, streams=(stream(nodes, period_s=60.0 / datagrams),))

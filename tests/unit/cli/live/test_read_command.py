@@ -94,6 +94,7 @@ def test_json_output_includes_parsed_facts(capsys):
     assert (facts[1]["cast"], facts[1]["received"], facts[1]["at"]["line"]) == ("multicast", 264, 12)
 
 
+@pytest.mark.slow
 def test_every_fact_kind_is_json_serialisable(capsys):
     for path in sorted(SAMPLES.iterdir()):
         if path.suffix in {".txt", ".json"}:

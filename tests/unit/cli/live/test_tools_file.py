@@ -26,6 +26,7 @@ def file(tmp_path_factory):
     return path
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("tool", sorted(TOOLS))
 def test_every_tool_prints_help_with_only_standard_library(file, tool, tmp_path):
     ended = run(file, tool, "--help", folder=tmp_path)

@@ -59,6 +59,7 @@ def test_three_shards_merge_into_one_report_and_junit_file(shards, mcast):
     assert '<span class="status passed">4 passed</span>' in page
 
 
+@pytest.mark.slow
 def test_shards_are_balanced_by_earlier_run_durations(shards, mcast):
     shards(1, 2, 3)
     durations = Path("known.json")
@@ -127,6 +128,7 @@ def test_a_folder_that_is_merged_twice_counts_once(shards, mcast):
     assert mcast("report", "merge", "runs", "runs/shard-1-of-3", "copy", "-o", "all.html").err == once.err
 
 
+@pytest.mark.slow
 def test_killed_shard_retains_completed_results(mcast, scenario):
     scenario("a", "fine", "slow", speed=1)
     code = (

@@ -21,6 +21,7 @@ def fake_ssh(script):
     return ("sh", "-c", f"for remote; do :; done; {script}", "ssh")
 
 
+@pytest.mark.slow
 def test_a_local_archive_matches_its_manifest(tmp_path, capsys):
     assert execute(["collect", "-o", str(tmp_path), "--name", "n1", "--since", "1s"]) is ExitCode.PASSED
     (path,) = tmp_path.iterdir()

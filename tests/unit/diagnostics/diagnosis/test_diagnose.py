@@ -410,6 +410,7 @@ FIGURES = st.builds(
 OTHERS = st.sampled_from([NOBODY, ROUTER, BRIDGE, SWITCH, PeerSilent(where="n1", peer="n3")])
 
 
+@pytest.mark.slow
 @given(st.lists(FIGURES | OTHERS, max_size=12))
 def test_score_is_sum_of_evidence_weights_unless_an_objection_caps_it(facts):
     causes = diagnose(facts)

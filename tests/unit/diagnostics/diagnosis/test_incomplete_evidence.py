@@ -163,6 +163,7 @@ def test_a_link_status_that_is_cut_at_any_line_does_not_pass(diagnose, form):
         assert diagnose(HEALTHY + CONFIGURED + "".join(lines[:end])).exit_code is not ExitCode.PASSED, end
 
 
+@pytest.mark.slow
 def test_a_report_that_is_cut_anywhere_before_the_end_of_its_status_does_not_pass(diagnose):
     text = report(5)
     assert diagnose(report(2), text).exit_code is ExitCode.PASSED

@@ -66,6 +66,7 @@ def test_every_fact_type_is_checked_or_reported():
     assert [kind for kind in TYPES if bool(kind.subject) == bool(kind.open_subject)] == []
 
 
+@pytest.mark.slow
 def test_every_field_is_evaluated_or_reported(monkeypatch):
     cases = [*complaints(), (f.ClusterLink(link="0", size=3),)]
     evaluated = set()

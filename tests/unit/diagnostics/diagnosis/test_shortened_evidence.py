@@ -93,6 +93,7 @@ def test_a_shortened_output_that_keeps_its_symptom_is_recognised_and_does_not_pa
     assert codes <= {1, 7}
 
 
+@pytest.mark.slow
 def test_shortening_a_healthy_output_does_not_invent_a_fault(diagnose):
     reports = [diagnose(part) for part in set(shortenings(WHOLE))]
     assert not [report.causes for report in reports if report.causes]

@@ -185,6 +185,7 @@ def test_help_has_examples_and_exit_codes(capsys):
     assert "0  a querier was detected" in out
 
 
+@pytest.mark.slow
 def test_needs_the_standard_library_only(tmp_path):
     command = [
         sys.executable,

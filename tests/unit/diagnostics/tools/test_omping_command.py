@@ -267,6 +267,7 @@ def test_tools_are_dispatched_by_name(capsys):
     assert tools.main(["--help"]) == 0
 
 
+@pytest.mark.slow
 def test_tools_need_only_standard_library(tmp_path):
     source = Path(multicast_harness.__file__).parent
     package = tmp_path / "multicast_harness"

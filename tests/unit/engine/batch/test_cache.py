@@ -56,6 +56,7 @@ def test_cache_entries_from_other_harness_version_are_ignored(answered, folder, 
     assert answered(folder) == (right, 0)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     "damage",
     [
@@ -83,6 +84,7 @@ def test_unwritable_cache_folder_is_reported_once(ask, tmp_path, right):
     assert unwritable.trouble == f"{tmp_path}/file/kept: Not a directory"
 
 
+@pytest.mark.slow
 def test_oldest_entries_are_evicted_during_concurrent_use(ask, folder, right, monkeypatch):
     monkeypatch.setattr(cache, "MAX_BYTES", 6 * 4096)
     commands = [answers(ask(*AXES), by=Batch(jobs=1, cache=Cache(folder))) for _ in range(3)]

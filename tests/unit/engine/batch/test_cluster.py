@@ -55,6 +55,7 @@ def address(tmp_path_factory):
         yield begun.address
 
 
+@pytest.mark.slow
 def test_cluster_results_match_single_core_results(ask, address):
     question = ask("seed=1..10", "switches.*.querier=on,off", "traffic.totem.start=0s,400s")
 
@@ -62,6 +63,7 @@ def test_cluster_results_match_single_core_results(ask, address):
         assert list(answers(question, by=Batch(cluster=cluster))) == list(answers(question, jobs=1))
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     "command",
     [
@@ -85,6 +87,7 @@ def test_command_output_is_identical_with_dask(command, file, address, monkeypat
     assert printed("--dask", address) == here
 
 
+@pytest.mark.slow
 def test_cached_predictions_are_not_sent_to_cluster(ask, address, tmp_path, monkeypatch):
     monkeypatch.setattr(cache, "CACHE_AFTER_S", -1.0)
     question = ask("seed=1..40")
@@ -95,6 +98,7 @@ def test_cached_predictions_are_not_sent_to_cluster(ask, address, tmp_path, monk
         assert list(answers(question, by=Batch(cluster=cluster, cache=Cache(tmp_path / "kept")))) == here
 
 
+@pytest.mark.slow
 @pytest.mark.usefixtures("warm_python")
 def test_results_are_complete_after_worker_loss(ask, tmp_path):
     question = ask("seed=1..60")
@@ -109,6 +113,7 @@ def test_results_are_complete_after_worker_loss(ask, tmp_path):
     assert found == list(answers(question, jobs=1))
 
 
+@pytest.mark.slow
 @pytest.mark.usefixtures("warm_python")
 def test_scheduler_loss_is_reported_immediately(ask, tmp_path):
     with dask_cluster(tmp_path, workers=1) as begun, Cluster(begun.address) as cluster:
@@ -125,6 +130,7 @@ def ends_its_worker(found):
     os._exit(1)
 
 
+@pytest.mark.slow
 @pytest.mark.usefixtures("warm_python")
 def test_prediction_that_crashes_workers_raises_host_error(ask, tmp_path, monkeypatch):
     monkeypatch.setenv("DASK_DISTRIBUTED__SCHEDULER__ALLOWED_FAILURES", "1")
@@ -135,6 +141,7 @@ def test_prediction_that_crashes_workers_raises_host_error(ask, tmp_path, monkey
             next(found)
 
 
+@pytest.mark.slow
 def test_workers_with_other_harness_version_are_rejected(ask, address, monkeypatch):
     monkeypatch.setattr(module, "identity", lambda: "9.9.9")
     with Cluster(address) as cluster:
@@ -148,6 +155,7 @@ def test_workers_with_other_harness_version_are_rejected(ask, address, monkeypat
             next(rows)
 
 
+@pytest.mark.slow
 def test_scheduler_without_workers_raises_host_error(ask, tmp_path, monkeypatch):
     monkeypatch.setattr(module, "_WORKERS_WITHIN_S", 0.0)
     with dask_cluster(tmp_path, workers=0) as begun, Cluster(begun.address) as cluster:
@@ -158,6 +166,7 @@ def test_scheduler_without_workers_raises_host_error(ask, tmp_path, monkeypatch)
             next(rows)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("address", "why"),
     [
@@ -174,6 +183,7 @@ def test_wrong_scheduler_address_raises_host_error(address, why):
         Cluster(address)
 
 
+@pytest.mark.slow
 def test_server_that_is_not_a_scheduler_raises_host_error(monkeypatch):
     monkeypatch.setattr(module, "_SCHEDULER_WITHIN_S", 0.2)
     with socket.create_server(("127.0.0.1", 0)) as mute:
@@ -184,6 +194,7 @@ def test_server_that_is_not_a_scheduler_raises_host_error(monkeypatch):
             Cluster(address)
 
 
+@pytest.mark.slow
 def test_worker_address_is_rejected_as_scheduler(address):
     with Client(address, set_as_default=False) as client:
         worker = next(iter(client.nthreads()))
@@ -194,6 +205,7 @@ def test_worker_address_is_rejected_as_scheduler(address):
         Cluster(worker)
 
 
+@pytest.mark.slow
 def test_dask_version_mismatch_raises_host_error(address, monkeypatch):
     there = distributed.__version__
     monkeypatch.setattr(distributed, "__version__", "1.0")
@@ -201,6 +213,7 @@ def test_dask_version_mismatch_raises_host_error(address, monkeypatch):
         Cluster(address)
 
 
+@pytest.mark.slow
 def test_missing_distributed_package_error_includes_hint(monkeypatch):
     monkeypatch.setitem(sys.modules, "distributed", None)
     with pytest.raises(

@@ -44,6 +44,7 @@ def begin(file, tmp_path, warm_python):
     return run
 
 
+@pytest.mark.slow
 def test_ctrl_c_preserves_completed_predictions(begin, tmp_path):
     asked = ("what-if", "lost.scenario.yaml", "--vary", "seed=1..20")
     kept = tmp_path / "cache" / "multicast-harness" / "predictions"

@@ -11,6 +11,7 @@ def told(code):
     return done.stdout.split()
 
 
+@pytest.mark.slow
 def test_lab_does_not_import_scenario_modules_or_their_dependencies():
     loaded = told(
         "import sys, multicast_harness._internal.engine.netns.lab;"
@@ -29,6 +30,7 @@ def test_lab_does_not_import_scenario_modules_or_their_dependencies():
     assert unwanted & set(loaded) == set()
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("first", ["multicast_harness._internal.engine.netns.lab", "pyroute2"])
 def test_pyroute2_remains_fully_usable_after_lab_import(first):
     code = (

@@ -401,6 +401,7 @@ pool.wait("a")
 """
 
 
+@pytest.mark.slow
 def test_a_killed_parent_leaves_no_process(make_plan: MakePlan, tmp_path: Path) -> None:
     plan = tmp_path / "plan.json"
     plan.write_text(plan_file.dump(make_plan("slow", speed=1.0, duration_s=60.0)), encoding="utf-8")

@@ -3,7 +3,10 @@
 import subprocess
 import sys
 
+import pytest
 
+
+@pytest.mark.slow
 def test_pyroute2_is_not_imported_before_proc_is_mounted() -> None:
     """pyroute2 parses /proc/net/psched on import, and the guest reads the host's file as empty."""
     package = "multicast_harness._internal.engine.virtual"

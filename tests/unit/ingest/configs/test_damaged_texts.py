@@ -35,6 +35,7 @@ def damaged(chance: random.Random, lines: list[str]) -> str:
     return "\n".join(found)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("platform", PLATFORMS)
 def test_every_line_of_damaged_text_gets_a_status(platform: str) -> None:
     chance = random.Random(platform)

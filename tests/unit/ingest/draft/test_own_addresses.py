@@ -74,6 +74,7 @@ def test_subnet_falls_back_to_querier_address(drafted_alone):
     assert (network["subnet"], network["nodes"]["a"]["address"]) == ("192.0.2.0/24", "192.0.2.102")
 
 
+@pytest.mark.slow
 def test_many_node_addresses_do_not_collide_with_switches(tmp_path):
     ports = "".join(
         f"interface GigabitEthernet{1 + number // 48}/0/{1 + number % 48}\n"

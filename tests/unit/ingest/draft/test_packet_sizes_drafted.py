@@ -46,6 +46,7 @@ def reasons(scenario):
     return "\n".join(entry["reason"] for entry in scenario.get("assumptions", ()))
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("settings", "is_dropped"),
     [

@@ -60,6 +60,7 @@ def mutate(rng, text):
     return text
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("seed", range(4))
 def test_mutated_input_gives_a_valid_draft_or_an_error(seed, capsys):
     rng, written = random.Random(seed), 0

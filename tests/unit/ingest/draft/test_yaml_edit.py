@@ -56,6 +56,7 @@ def with_comments(rng, text):
     return "\n".join(lines)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("flow", [False, True, None])
 def test_random_edits(flow):
     for seed in range(150):

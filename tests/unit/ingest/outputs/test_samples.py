@@ -37,6 +37,7 @@ def everything():
         yield from told(path.read_text(encoding="utf-8"))
 
 
+@pytest.mark.slow
 def test_all_samples_match_golden_file():
     assert "\n".join(everything()) + "\n" == TOLD.read_text(encoding="utf-8")
 
@@ -74,6 +75,7 @@ WRAPPINGS = {
 }
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("how", WRAPPINGS)
 def test_mail_forum_and_pager_artefacts_do_not_change_facts(how):
     for path in SAMPLES:

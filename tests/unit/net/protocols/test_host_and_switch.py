@@ -5,6 +5,7 @@ from __future__ import annotations
 import random
 from ipaddress import IPv4Address
 
+import pytest
 from hypothesis import given, settings
 from hypothesis import strategies as st
 from multicast_harness._internal.net.protocols.effects import Effect, Send
@@ -85,6 +86,7 @@ moves = st.lists(
 )
 
 
+@pytest.mark.slow
 @settings(max_examples=60, deadline=None)
 @given(st.tuples(versions, versions, versions), st.sampled_from([2, 3]), moves, st.integers(0, 2**32))
 def test_queried_members_never_expire(spoken, asked_in, story, seed):

@@ -89,6 +89,7 @@ def an_event(chance: Random):
     )
 
 
+@pytest.mark.slow
 def test_fast_path_matches_slow_path():
     again = 0
     for seed in range(1500):

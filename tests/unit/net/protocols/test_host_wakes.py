@@ -55,6 +55,7 @@ def play(bench, event):  # noqa: PLR0911  one a kind of event
     return bench.hear(Query(version=version, group=group, max_response_s=10.0))
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("linux", [False, True])
 @settings(max_examples=300, deadline=None)
 @given(story=st.lists(events, max_size=30), seed=st.integers(0, 3))

@@ -422,6 +422,7 @@ def test_group_filter_limits_events():
 # --- limits -----------------------------------------------------------------------------------------------
 
 
+@pytest.mark.slow
 def test_stream_limit_overflow_is_reported():
     machine = listener(own=[])
     for number in range(MAX_STREAMS + 5):

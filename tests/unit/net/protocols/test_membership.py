@@ -246,6 +246,7 @@ steps = st.lists(
 )
 
 
+@pytest.mark.slow
 @settings(max_examples=500, deadline=None)
 @given(steps)
 def test_table_matches_reference_implementation_of_rfc(story):

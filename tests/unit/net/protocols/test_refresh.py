@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import pytest
 from hypothesis import given, settings
 from hypothesis import strategies as st
 from multicast_harness._internal.net.protocols.effects import MessageSeen, Send
@@ -47,6 +48,7 @@ def state(bench):
     return switch.filters(), switch.router_ports(), switch.querier_address(), switch.next_deadline()
 
 
+@pytest.mark.slow
 @settings(max_examples=300)
 @given(configs, st.booleans(), stories, told_again, stories)
 def test_fast_path_matches_slow_path(config, static, before, again, after):

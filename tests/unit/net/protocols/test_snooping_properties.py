@@ -50,6 +50,7 @@ class DataPlane:
         return self.tables[Table.MEMBER]
 
 
+@pytest.mark.slow
 @settings(max_examples=300, deadline=None)
 @given(configs, stories)
 def test_reported_changes_match_table_contents(config, story):
@@ -68,6 +69,7 @@ def test_reported_changes_match_table_contents(config, story):
             assert not plane.mode.snooping and not plane.members and not routers
 
 
+@pytest.mark.slow
 @given(configs, stories)
 def test_members_have_reported_and_frames_never_return_to_ingress_port(config, story):
     bench = Bench(**config)
@@ -117,6 +119,7 @@ def test_the_same_inputs_give_the_same_effects(config, story):
     assert first.log == second.log
 
 
+@pytest.mark.slow
 @given(configs, stories)
 def test_late_tick_gives_same_members_as_timely_ticks(config, story):
     """A control plane that was held up catches up: nothing outlives its deadline."""
@@ -160,6 +163,7 @@ def test_reapplying_same_configuration_has_no_effect(config):
     assert bench.switch.reconfigure(replace(bench.switch.config), bench.now) == []
 
 
+@pytest.mark.slow
 @settings(max_examples=300, deadline=None)
 @given(configs, st.lists(any_source_events, max_size=40))
 def test_source_filtering_has_no_effect_without_sources(config, story):
@@ -170,6 +174,7 @@ def test_source_filtering_has_no_effect_without_sources(config, story):
         assert coarse.switch.filters() == exact.switch.filters()
 
 
+@pytest.mark.slow
 @settings(max_examples=200, deadline=None)
 @given(configs, stories)
 def test_members_with_source_filtering_are_subset_of_those_without(config, story):

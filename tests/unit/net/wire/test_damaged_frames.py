@@ -72,6 +72,7 @@ def test_parsers_handle_arbitrary_packets(ethertype, rest, first):
     assert len(weighed(ethernet.HEADER.pack(bytes(6), MAC, ethertype) + first + rest)) == len(PARSERS)
 
 
+@pytest.mark.slow
 @MANY
 @given(mutated())
 def test_parsers_handle_mutated_frames(frame):
@@ -91,6 +92,7 @@ def test_arbitrary_mld_with_valid_checksum_is_parsed_or_malformed(rest, kind):
         assert str(error)
 
 
+@pytest.mark.slow
 @MANY
 @given(VALID, st.integers(0, 200))
 def test_truncated_frame_is_never_parsed_as_message(frame, length):

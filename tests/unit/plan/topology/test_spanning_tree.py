@@ -5,6 +5,7 @@ from __future__ import annotations
 from itertools import pairwise
 from pathlib import Path
 
+import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 from multicast_harness._internal.net.protocols.dialect import Dialect
@@ -62,6 +63,7 @@ def parts(switches: tuple[str, ...], links: tuple[tuple[str, str], ...], up: set
     return part
 
 
+@pytest.mark.slow
 @given(networks())
 def test_tree_preserves_connectivity_and_has_no_loop(
     network: tuple[tuple[str, ...], tuple[tuple[str, str], ...], set[int], str],

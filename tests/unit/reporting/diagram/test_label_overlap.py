@@ -47,6 +47,7 @@ def overlaps(picture):
     yield from ((a, "edge") for a, one in labels if min(one) < 0 or one[2] > picture.width)
 
 
+@pytest.mark.slow
 def test_no_label_or_badge_overlaps_in_the_bundled_scenarios():
     files = sorted(SCENARIOS.rglob("*.scenario.yaml"))
     assert len(files) > 100

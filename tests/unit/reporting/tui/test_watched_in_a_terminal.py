@@ -37,6 +37,7 @@ def run(tmp_path_factory: pytest.TempPathFactory) -> Path:
     return outcome.folder
 
 
+@pytest.mark.slow
 def test_keys_control_playback_and_terminal_is_restored(run: Path) -> None:
     with closing(Terminal("watch", str(run))) as terminal:
         terminal.wait_for("quit")

@@ -220,6 +220,7 @@ VALUES = st.recursive(
 )
 
 
+@pytest.mark.slow
 @given(st.dictionaries(KEYS, VALUES))
 def test_json_data_round_trips(data: dict[str, object]) -> None:
     tree = parse(json.dumps(data), FILE)

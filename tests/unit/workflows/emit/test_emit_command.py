@@ -125,6 +125,7 @@ def test_precaution_for_snooping_bridges_includes_commands_and_reason(tmp_path):
     assert "     without this step: 2 of 5 nodes lose multicast for up to " in printed
 
 
+@pytest.mark.slow
 def test_long_rule_list_shows_first_and_last_rules(scenario):
     rules = ", ".join(f"-A INPUT -p tcp --dport {port} -j ACCEPT" for port in range(1, 200))
     firewall = f"vlan: 44, firewall: {{iptables: [-P INPUT DROP, {rules}]}}"

@@ -31,6 +31,7 @@ def variant_of(folder, count=3, keys=""):
     return load(path).variants[0]
 
 
+@pytest.mark.slow
 def test_a_second_link_is_offered_with_its_edits_before_a_longer_token():
     fault, fixed = load(SCENARIOS / "short-outage-with-pacemaker.scenario.yaml").variants
     found = find_fixes(fault, build(fault), expect=fixed, within_s=600)

@@ -93,6 +93,7 @@ def test_a_port_name_cannot_add_a_command(tmp_path):
     assert (commands.steps.steps, len(commands.steps.without)) == ((), 1)
 
 
+@pytest.mark.slow
 def test_a_querier_that_stops_another_vlan_is_rejected(tmp_path):
     path = tmp_path / "site.scenario.yaml"
     path.write_text(SHARED_STATE, encoding="utf-8")

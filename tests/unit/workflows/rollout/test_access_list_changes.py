@@ -84,6 +84,7 @@ def random_entry(rng):
     )
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("seed", range(30))
 def test_comparison_agrees_with_testing_every_packet(seed):
     rng = random.Random(seed)

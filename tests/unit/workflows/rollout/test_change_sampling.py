@@ -13,6 +13,7 @@ from multicast_harness._internal.workflows.rollout.snapshot_files import read_sn
 from benchmarks.speed.change_scale import LAYOUTS, Size, write_site
 
 
+@pytest.mark.slow
 def test_the_simulated_networks_do_not_grow_with_the_site(tmp_path):
     def sizes(size):
         folder = tmp_path / str(size.switches)
@@ -24,6 +25,7 @@ def test_the_simulated_networks_do_not_grow_with_the_site(tmp_path):
     assert sizes(Size(10, 8, 2)) == sizes(Size(20, 16, 2))
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("layout", LAYOUTS)
 @pytest.mark.parametrize(
     ("port", "line"),

@@ -67,6 +67,7 @@ def test_removing_querier_fails_with_explanation(folders):
     )
 
 
+@pytest.mark.slow
 def test_fix_for_one_vlan_that_harms_another_is_reported(folders):
     old, new = folders
     for folder in folders:

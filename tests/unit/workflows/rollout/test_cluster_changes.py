@@ -142,6 +142,7 @@ def test_vote_change_of_middle_node_is_checked_against_its_failure(check, old, n
     assert [item for item in report.unverified if item.change == "moved"] == []
 
 
+@pytest.mark.slow
 def test_vote_change_is_checked_against_failure_of_each_switch(check):
     switches = {
         "sw1.cfg": switch("sw1", ["n1", "n3", "n5", "uplink to sw2"]),
@@ -152,6 +153,7 @@ def test_vote_change_is_checked_against_failure_of_each_switch(check):
     assert "if switch sw2 fails" in report.verdict
 
 
+@pytest.mark.slow
 def test_harmless_votes_pass(check):
     assert check(weighted(1, 1, 1, 1), weighted(1, 2, 1, 1)).status == "passed"
 

@@ -23,6 +23,7 @@ def site(links, version, *, shut=None):
     return files | {"oak.cfg": f"{switch}end\n", "corosync.conf": f"{totem}{quorum}nodelist {{\n{nodes}}}\n"}
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("old", "new"), [((0, 1, 2), (1, 2)), ((1, 2), (0, 1, 2))])
 def test_first_link_can_be_removed_or_added(check_hosts, old, new):
     report = check_hosts(site(old, 1), site(new, 2))

@@ -477,6 +477,7 @@ def test_a_failed_simulation_is_unverified_when_only_a_firewall_changed(check, m
     assert (code, places(report)) == (ExitCode.UNVERIFIED, [("new/n1.iptables", 0)])
 
 
+@pytest.mark.slow
 def test_a_filter_makes_a_querier_change_unverified_even_if_its_line_has_no_keyword(check):
     old = LEFT + "vlan filter MAP vlan-list 40\n"
     change = "ip igmp snooping querier query-interval 30\n"

@@ -107,6 +107,7 @@ def test_symbolic_link_is_preserved(file):
     assert durations.read(file).seconds == {**KNOWN, "c": 1.0}
 
 
+@pytest.mark.slow
 def test_concurrent_writers_lose_no_entries(tmp_path):
     file = tmp_path / "durations.json"
     code = (

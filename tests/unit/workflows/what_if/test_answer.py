@@ -46,6 +46,7 @@ def test_invalid_combination_is_rejected_without_affecting_others(ask: Ask) -> N
     assert "starts at 400 s" in rows[1].refusal
 
 
+@pytest.mark.slow
 def test_processes_give_the_same_rows_in_the_same_order(ask: Ask, monkeypatch: pytest.MonkeyPatch) -> None:
     question = ask("seed=1..6", "switches.*.querier=on,off", "traffic.totem.start=0s,400s")
     here = list(answers(question, jobs=1))

@@ -131,6 +131,7 @@ damaged = st.builds(
 )
 
 
+@pytest.mark.slow
 @given(st.lists(st.tuples(damaged, st.ip_addresses(v=4), st.floats(0.0, 0.5)), max_size=30))
 def test_damaged_requests_never_exceed_byte_budget(story):
     program = server(longer_bytes_per_s=100_000.0)
@@ -152,6 +153,7 @@ def test_client_gets_padded_answers_once_per_second():
     assert (program.served.longer, program.served.withheld) == (20, 0)
 
 
+@pytest.mark.slow
 def test_flood_of_64_kib_requests_is_padded_once_per_second():
     program = server()
     data = request(size=65535)
@@ -162,6 +164,7 @@ def test_flood_of_64_kib_requests_is_padded_once_per_second():
     assert out[ASKER] == out[GROUP]
 
 
+@pytest.mark.slow
 def test_spoofed_clients_share_global_byte_budget():
     """Each is new, so each could have its first longer answer: all together have a megabyte a second."""
     program = server()

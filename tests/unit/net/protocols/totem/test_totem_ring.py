@@ -43,11 +43,13 @@ def loaded(passes):
     return cluster
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("size", [1, 2, 3, 16, 40])
 def test_connected_nodes_form_one_ring(size):
     formed(size)
 
 
+@pytest.mark.slow
 def test_all_nodes_deliver_all_messages_in_same_order():
     cluster = formed()
     cluster.load(0.05, 10)
@@ -57,6 +59,7 @@ def test_all_nodes_deliver_all_messages_in_same_order():
     assert heard == cluster.delivered(2) == cluster.delivered(3)
 
 
+@pytest.mark.slow
 def test_lost_messages_are_retransmitted():
     cluster = formed()
     chance = random.Random(3)
@@ -77,6 +80,7 @@ def test_idle_ring_does_not_detect_multicast_loss(passes):
     assert set(cluster.members().values()) == {(1, 2, 3)}
 
 
+@pytest.mark.slow
 def test_node_that_cannot_send_multicast_is_excluded_from_ring():
     cluster = loaded(mute(3))
     assert cluster.members()[1] == cluster.members()[2] == (1, 2)
@@ -85,6 +89,7 @@ def test_node_that_cannot_send_multicast_is_excluded_from_ring():
     assert 8 < failed[0] < 12
 
 
+@pytest.mark.slow
 def test_node_that_cannot_receive_multicast_causes_repeated_ring_formation():
     cluster = loaded(deaf(3))
     assert cluster.rings(3)[-1][1].members == (3,)
@@ -93,6 +98,7 @@ def test_node_that_cannot_receive_multicast_causes_repeated_ring_formation():
     assert set(rings) == {(1, 2)}
 
 
+@pytest.mark.slow
 def test_multicast_outage_isolates_every_node_until_it_ends():
     cluster = loaded(no_multicast)
     assert cluster.members() == {1: (1,), 2: (2,), 3: (3,)}
