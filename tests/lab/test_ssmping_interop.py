@@ -296,6 +296,7 @@ def test_server_version_and_packet_size_options(lab, server, size, warning):
 
 
 @needs_real
+@pytest.mark.quick
 def test_missing_server_gives_connection_refused(lab):
     real, ours = lab.both("asmping", "-I", "eth0", "-c", "2", "224.0.2.1", "10.0.0.1")
     assert "unicast:\n   0 packets received, 100% packet loss\nmulticast:\n" in same(real, ours, status=1)
@@ -426,6 +427,7 @@ def test_mcfirst_output_matches_original(lab, words, joined):
 
 
 @needs_real
+@pytest.mark.quick
 def test_mcfirst_receives_nothing_from_other_source(lab):
     other = lab.both("mcfirst", "-I", "eth0", "-t", "2", "10.0.0.9", "239.192.1.1", "5405")
     for client in other:
@@ -469,6 +471,7 @@ def test_interrupted_mcfirst_prints_statistics(lab):
     assert client.said.splitlines()[-1].startswith("100 bytes (payload) and 1 packets received in ")
 
 
+@pytest.mark.quick
 def test_json_option_prints_summary_on_exit(lab):
     server = lab.run(SERVER, OURS, "ssmpingd", "--json")
     lab.wait_bound("ours")

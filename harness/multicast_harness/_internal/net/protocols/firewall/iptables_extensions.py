@@ -100,7 +100,7 @@ UNKNOWN_MATCHES = {
 """The options of the match extensions that are recognised, but not modelled."""
 NEEDS_NO_OPTION = frozenset({"tcp", "udp", "udplite", "sctp", "dccp", "limit", "rpfilter", "socket", "time"})
 
-_RATE = r"[1-9]\d*(?:/(?:s(?:ec(?:ond)?)?|m(?:in(?:ute)?)?|h(?:our)?|d(?:ay)?))?"
+_RATE = r"[1-9]\d*(?:/(?:second|sec|s|minute|min|m|hour|h|day|d))?"
 VALUE_PATTERNS = {
     "--limit": re.compile(_RATE),
     "--limit-burst": re.compile(r"\d{1,4}|10000"),
