@@ -152,6 +152,12 @@ def test_generic_error_or_quoted_success_is_not_a_log_message(text):
     assert not read(text).facts
 
 
+@pytest.mark.parametrize(("last", "is_fenced"), [(FENCED, True), (FENCE, False)])
+def test_impact_calls_a_node_fenced_only_after_a_logged_success(diagnose, last, is_fenced):
+    (incident,) = diagnose(log((0, FENCE), (5, last))).facts.timeline.current
+    assert ("was fenced" in incident.impact) is is_fenced
+
+
 def test_firewall_explains_blocked_cluster_messages(diagnose):
     reading = diagnose(
         log((0, "pmxcfs[5]: [status] crit: cpg_send_message failed: 9")),

@@ -42,7 +42,7 @@ def localise(incident: Incident, logs: MergedLogs) -> Incident:
     scope, nodes = _find_scope(incident, faults, pairs, logs)
     located = replace(incident, scope=scope, nodes=nodes, link=link)
     return replace(
-        located, summary=_summarise(located, pairs, logs), impact=_describe_impact(faults, located)
+        located, summary=_summarise(located, pairs, logs), impact=_describe_impact(faults, located, logs)
     )
 
 
@@ -190,10 +190,10 @@ def _describe_trigger(event: LogEvent) -> str:
     return f"{program} on {node} {rest}" if program in _PROGRAMS else f"{node} logged that {text}"
 
 
-def _describe_impact(faults: Sequence[LogEvent], incident: Incident) -> str:
+def _describe_impact(faults: Sequence[LogEvent], incident: Incident, logs: MergedLogs) -> str:
     """Describe the effects, naming each group of nodes once: "n3 left the cluster and lost quorum"."""
     effects: dict[str, list[str]] = {}
-    for nodes, effect in _effects(faults, incident):
+    for nodes, effect in _effects(faults, incident, logs):
         if nodes:
             effects.setdefault(name_nodes(sorted(nodes)), []).append(effect)
     clauses = [f"{nodes} {join_names(verbs)}" for nodes, verbs in effects.items()]
@@ -206,7 +206,9 @@ def _describe_impact(faults: Sequence[LogEvent], incident: Incident) -> str:
     return join_names(clauses, ", and ") or NO_EFFECT
 
 
-def _effects(faults: Sequence[LogEvent], incident: Incident) -> Iterator[tuple[set[str], str]]:
+def _effects(
+    faults: Sequence[LogEvent], incident: Incident, logs: MergedLogs
+) -> Iterator[tuple[set[str], str]]:
     def nodes(*kinds: EventKind) -> set[str]:
         return {event.peer or event.where for event in faults if event.kind in kinds}
 
@@ -219,5 +221,7 @@ def _effects(faults: Sequence[LogEvent], incident: Incident) -> Iterator[tuple[s
             yield set(incident.nodes if is_known else largest.left), "left the cluster"
     yield nodes(K.QUORUM_LOST), "lost quorum"
     fenced = nodes(K.WATCHDOG_EXPIRED, K.FENCING)
-    yield fenced, "was fenced" if len(fenced) == 1 else "were fenced"
+    pending = {unfinished.start.target for unfinished in logs.unfinished} - {""} - nodes(K.WATCHDOG_EXPIRED)
+    yield fenced - pending, "was fenced" if len(fenced - pending) == 1 else "were fenced"
+    yield fenced & pending, "awaited fencing with no logged success"
     yield {event.where for event in faults if event.detail == HOST_RESET} - fenced, "restarted"
