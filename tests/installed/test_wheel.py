@@ -12,7 +12,7 @@ from multicast_harness._internal.errors import ExitCode, HostError
 
 from tests.installed.conftest import ROOT, Installed
 
-pytestmark = pytest.mark.xdist_group("one environment with the wheel")
+pytestmark = [pytest.mark.slow, pytest.mark.xdist_group("one environment with the wheel")]
 
 SHIPPED = "scenarios/querier-missing/short-test-passes.scenario.yaml"
 TEST = "from harness.tool import helper\n\n\ndef test_helper():\n    assert helper() == 'theirs'\n"
@@ -36,7 +36,6 @@ def first_scenario(tmp_path: Path) -> str:
     return "mine.scenario.yaml"
 
 
-@pytest.mark.slow
 def test_html_report_works_without_a_checkout(
     installed: Installed, first_scenario: str, tmp_path: Path
 ) -> None:
@@ -70,14 +69,12 @@ def test_first_readme_scenario_runs(installed: Installed, first_scenario: str) -
     assert missing == [], ran.stdout
 
 
-@pytest.mark.slow
 def test_pytest_runs_scenarios(installed: Installed, first_scenario: str) -> None:
     ran = installed("pytest", "--harness-backend", "model", first_scenario, "-k", "querier-on")
     assert ran.returncode == 0, ran.stdout + ran.stderr
     assert "1 passed, 1 deselected" in ran.stdout
 
 
-@pytest.mark.slow
 def test_wheel_includes_scenarios_topologies_and_schema(
     installed: Installed, environment: Path, tmp_path: Path
 ) -> None:
@@ -129,7 +126,6 @@ def test_plugin_does_not_conflict_with_a_project_module_named_harness(
     assert "1 passed" in ran.stdout
 
 
-@pytest.mark.slow
 def test_wheel_includes_platform_command_templates(installed: Installed) -> None:
     printed = installed("mcast", "emit", "scenarios/two-switches/cisco-catalyst.scenario.yaml::one-querier")
     assert "ip igmp snooping vlan VLAN-ID querier" in printed.stdout, printed.stderr

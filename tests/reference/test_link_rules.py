@@ -66,6 +66,7 @@ def linked_bridges(number, ports, bonds=()):
     return {"namespaces": namespaces, "steps": [("", "ip", links), *steps], "hosts": hosts}
 
 
+@pytest.mark.slow
 def test_vlan_rules_predict_the_vlan_in_which_frames_arrive(measure):
     links = list(combinations_with_replacement(PORTS, 2))
     measured = measure([linked_bridges(number, ports) for number, ports in enumerate(links)])
@@ -86,6 +87,7 @@ def test_vlan_rules_predict_the_vlan_in_which_frames_arrive(measure):
                 assert is_native_mismatch(ends[near], ends[far], vlan) == (arrived != vlan)
 
 
+@pytest.mark.slow
 def test_lacp_rule_predicts_which_bonds_form(measure):
     # Linux 6.1 bundles two passive bonds, although a passive end must not start the negotiation (IEEE
     # 802.1AX-2014, 6.4.1), so the kernel is not a reference for that pair.

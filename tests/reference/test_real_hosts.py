@@ -25,6 +25,7 @@ def measure():
     ]
 
 
+@pytest.mark.slow
 def test_a_querier_in_another_vlan_stops_the_cluster_as_predicted(measure, tmp_path):
     network = cases.TABLE["querier-in-other-vlan"]
     real = measure(network)
@@ -33,6 +34,7 @@ def test_a_querier_in_another_vlan_stops_the_cluster_as_predicted(measure, tmp_p
     assert comparison.differences(network, real, comparison.predict(network, tmp_path)) == []
 
 
+@pytest.mark.slow
 def test_generated_bridges_with_queriers_on_active_backup_bonds_deliver_as_predicted(measure, tmp_path):
     network = cases.generate(44)
     assert {(host.uplink, host.options) for host in network.hosts} == {("active-backup", (cases.QUERIER,))}
@@ -57,6 +59,7 @@ def lost_from(start_s, *pairs):
         ("own-querier", lost_from(260, "hosts pve2 pve1"), 0),
     ],
 )
+@pytest.mark.slow
 def test_only_timer_noise_and_the_outcome_of_an_election_are_tolerated(row, predicted, differing):
     real = lost_from(261, "hosts pve1 pve2")
     assert len(comparison.differences(cases.TABLE[row], real, predicted)) == differing

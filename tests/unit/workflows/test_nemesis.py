@@ -16,6 +16,7 @@ class ClockLab:
 
     def __init__(self, failing_step=""):
         self.now = 0.0
+        self.nodes = {}
         self.steps = []
         self._failing_step = failing_step
         self._sleeps = 0

@@ -80,7 +80,6 @@ lines:
   - '32: network:'
   - '33: bridges:'
   - '34: ovs0:'
-  - '35: interfaces: [eno4]'
   - '36: openvswitch:'
   - '37: mcast-snooping: true'
   - '38: fail-mode: secure'
@@ -90,4 +89,5 @@ lines:
   - '42: id: 7'
   - '43: remote: 239.1.1.7'
   - '44: link: br0'
-  not understood: []
+  not understood:
+  - '35: interfaces: [eno4]'

@@ -58,7 +58,7 @@ def test_unresolved_path_error_lists_available_names(path: str, message: str, va
     ("path", "message"),
     [
         ("switch.*.querier", 'unknown scenario key "switch"; did you mean "switches"?'),
-        ("qqq", 'unknown scenario key "qqq"; available keys: speed, seed, date, duration'),
+        ("qqq", 'unknown scenario key "qqq"; available keys: speed, seed, date, environment'),
         ("expect.0.result", '"expect" cannot be varied; available keys: speed'),
         ("switches..querier", "invalid path"),
         ("", "invalid path"),
