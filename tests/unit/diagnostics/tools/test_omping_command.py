@@ -47,6 +47,7 @@ IN_ZIP_FILES = (
     "__init__.py",
     "files.py",
     "secrets",
+    "streams.py",
     "terminal.py",
     "text.py",
     "assumptions.py",
