@@ -17,6 +17,7 @@ _EXPORTED_FROM = {
     "api.scenarios": ("load_scenario", "predict", "run_scenario", "scenario_from_data"),
     "api.searching": ("replay_faults", "search_faults"),
     "analysis.explanation.model": ("Explanation",),
+    "analysis.observations.model": ("NodeReset",),
     "assumptions": ("Assumption",),
     "engine.common.programs": ("ProgramStartError",),
     "engine.common.base": ("Backend",),

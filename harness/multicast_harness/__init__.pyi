@@ -1,6 +1,7 @@
 # The lazy exports of __init__.py, for type checkers and editors.
 
 from multicast_harness._internal.analysis.explanation.model import Explanation
+from multicast_harness._internal.analysis.observations.model import NodeReset
 from multicast_harness._internal.api.auditing import audit
 from multicast_harness._internal.api.changes import check_change
 from multicast_harness._internal.api.diagnosing import diagnose_case
@@ -62,6 +63,7 @@ __all__ = [
     "Nemesis",
     "NetnsBackend",
     "Node",
+    "NodeReset",
     "Outcome",
     "OutputLine",
     "Plan",

@@ -458,6 +458,7 @@ MOVED_SINCE_C5071BA: dict[str, str] = {
     "diagnostics.tools.streams": "streams",
     "engine.model.bonds": "engine.model.network",
     "engine.netns.hosts.firewall": "engine.netns.hosts.host_state",
+    "engine.netns.workloads.corosync_node": "engine.node_programs.corosync_node",
     "ingest.configs.base.model": "site.devices",
     "ingest.configs.base.vlan_ranges": "site.vlan_ranges",
     "ingest.configs.linux.names": "ingest.configs.linux.ifupdown_options",

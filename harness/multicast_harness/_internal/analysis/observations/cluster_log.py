@@ -16,6 +16,7 @@ from multicast_harness._internal.analysis.observations.model import (
     ClusterFormed,
     ClusterLost,
     ClusterQuorum,
+    FencingReady,
     ToolEnded,
     ToolRecord,
     ToolReplies,
@@ -38,6 +39,7 @@ class ClusterLog:
         self._quorum: dict[int, dict[str, list[ClusterQuorum]]] = {}
         records = tuple(records)
         self._failures = tuple(end for end in records if isinstance(end, ToolEnded) and end.status > 0)
+        self.fencing_starts = tuple(record for record in records if isinstance(record, FencingReady))
         for report in records:
             if isinstance(report, ClusterQuorum):
                 self._quorum.setdefault(report.tool, {}).setdefault(report.host, []).append(report)
@@ -50,6 +52,10 @@ class ClusterLog:
     def is_running(self, node: str, at_s: float) -> bool:
         """Return whether a node is powered on at ``at_s``."""
         return is_running(self._outages, node, at_s)
+
+    def is_reset(self, node: str, at_s: float) -> bool:
+        """Return whether a node is off at ``at_s`` because it was reset."""
+        return any(outage.is_reset and outage.covers(at_s) for outage in self._outages.get(node, ()))
 
     def is_paused(self, node: str, at_s: float) -> bool:
         """Return whether a node's processes are frozen at ``at_s``."""

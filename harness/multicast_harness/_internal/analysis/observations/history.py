@@ -20,6 +20,8 @@ from multicast_harness._internal.analysis.observations.model import (
     Igmp,
     Membership,
     Mode,
+    NodeBooted,
+    NodeReset,
     Phase,
     ProgramRecord,
     Queried,
@@ -80,7 +82,8 @@ class Flow:
 class History:
     """An index of all observations of a run.
 
-    ``guard_s`` is the safety margin ``GUARD_REAL_S``, converted from real time to scenario time.
+    ``guard_s`` is the safety margin ``GUARD_REAL_S``, converted from real time to scenario time. The
+    timeline of ``plan`` includes the resets that occurred in the run.
     """
 
     def __init__(self, records: Iterable[Record], plan: Plan) -> None:
@@ -113,6 +116,7 @@ class History:
         steps: list[StepExecuted] = []
         impairments: list[HostDisturbance] = []
         tools: list[ToolRecord] = []
+        power: list[NodeReset | NodeBooted] = []
         last_s = 0.0
         for record in records:
             match record:
@@ -134,6 +138,8 @@ class History:
                     self._take_frame(record)
                 case ProgramRecord():
                     self.programs.add(record)
+                case NodeReset() | NodeBooted():
+                    power.append(record)
                 case Phase() | Remark():
                     continue
                 case _:
@@ -142,6 +148,7 @@ class History:
                 last_s = record.at_s
         self.last_at_s = last_s
         """The latest timestamp in the records."""
+        self._take_power(power)
         self._take_sent(sent)
         self.steps = tuple(steps)
         self.tools = ToolLog(continue_numbers(tools, self.plan))
@@ -158,6 +165,18 @@ class History:
             self.started = record
         else:
             self.ended = record
+
+    def _take_power(self, records: list[NodeReset | NodeBooted]) -> None:
+        """Add the resets and the following boots to the plan's timeline."""
+        self.resets = tuple(record for record in records if isinstance(record, NodeReset))
+        if records:
+            from multicast_harness._internal.plan.types.resets import PowerChange, with_resets  # noqa: PLC0415  few runs have resets
+
+            changes = (
+                PowerChange(at_s=record.at_s, node=record.host, on=isinstance(record, NodeBooted))
+                for record in records
+            )
+            self.plan = with_resets(self.plan, changes)
 
     def _arrived(self, record: Arrived) -> None:
         flow = self._flows.get((record.stream, record.sender))

@@ -19,6 +19,7 @@ Buffering is used because each report costs many system calls.
 """
 
 OUTPUT_LIMIT_EXCEEDED = "exceeded the output limit"
+KILLED_BY_RESET = "was killed by a reset of its node"
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -341,6 +342,32 @@ class ClusterMtu(ToolRecord):
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
+class FencingReady(ToolRecord):
+    """A record that the fencing software on a cluster node has taken effect."""
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class NodeReset:
+    """A running node lost its power without a timeline step.
+
+    ``cause`` is the value of a ``ResetCause``. ``by`` is the node that ran the fence agent, if any.
+    """
+
+    at_s: float
+    host: str
+    cause: str
+    by: str = ""
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class NodeBooted:
+    """A node started again after a reset."""
+
+    at_s: float
+    host: str
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
 class ProgramRecord:
     """Base class for the records of a user program on one host."""
 
@@ -413,6 +440,8 @@ Record = (
     | HostDisturbance
     | Remark
     | ToolRecord
+    | NodeReset
+    | NodeBooted
     | ProgramRecord
     | Ended
 )

@@ -6,7 +6,8 @@ Times are seconds of scenario time, shown with one to three decimal places.
 from __future__ import annotations
 
 from multicast_harness._internal.analysis.observations.causes import format_cause, in_brackets
-from multicast_harness._internal.analysis.observations.model import Mode, TableUpdate
+from multicast_harness._internal.analysis.observations.model import Mode, NodeReset, TableUpdate
+from multicast_harness._internal.plan.types.fencing import ResetCause
 from multicast_harness._internal.text import count as count  # noqa: PLC0414  re-exported
 
 _UNREGISTERED = {
@@ -28,6 +29,16 @@ def names(found: tuple[str, ...], most: int = 8) -> str:
         return "none"
     rest = len(found) - most
     return " ".join(found) if rest <= 0 else f"{' '.join(found[:most])} and {rest} more"
+
+
+def describe_reset(reset: NodeReset) -> str:
+    """Describe a reset: ``n1 fenced n2 at 25.0 s``."""
+    events = {
+        ResetCause.FENCE_AGENT: f"{reset.by} fenced {reset.host}",
+        ResetCause.WATCHDOG: f"the watchdog reset {reset.host}",
+        ResetCause.PANIC: f"SBD reset {reset.host}",
+    }
+    return f"{events[ResetCause(reset.cause)]} at {format_time(round(reset.at_s, 1))}"
 
 
 def change(line: TableUpdate | Mode) -> str:

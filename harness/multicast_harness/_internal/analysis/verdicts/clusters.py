@@ -14,7 +14,7 @@ from multicast_harness._internal.analysis.verdicts.delivery import LOST
 from multicast_harness._internal.analysis.verdicts.finding import Finding
 from multicast_harness._internal.analysis.verdicts.model import Status
 from multicast_harness._internal.analysis.verdicts.pairs import Pair, Violation
-from multicast_harness._internal.plan.types.model import ActionKind, Cast, ExpectCluster
+from multicast_harness._internal.plan.types.model import Action, ActionKind, Cast, ExpectCluster
 from multicast_harness._internal.plan.workloads.corosync import PlanCorosync
 
 _STOPPED = "lost in an established ring"
@@ -123,11 +123,10 @@ def _state(history: History, expectation: ExpectCluster, cluster: PlanCorosync) 
 
 
 def _rings(history: History, cluster: PlanCorosync, at_s: float) -> dict[str, tuple[str, ...]]:
-    """Return the ring members that each running node sees."""
+    """Return the ring members that each node sees, except for the nodes that the timeline has stopped."""
     log = history.clusters
-    return {
-        node: log.members(cluster.number, node, at_s) for node in cluster.hosts if log.is_running(node, at_s)
-    }
+    nodes = (node for node in cluster.hosts if log.is_running(node, at_s) or log.is_reset(node, at_s))
+    return {node: log.members(cluster.number, node, at_s) for node in nodes}
 
 
 def _is_whole(rings: dict[str, tuple[str, ...]]) -> bool:
@@ -301,7 +300,7 @@ def _power_steps(history: History, cluster: PlanCorosync, expectation: ExpectClu
     """
     rings = _rings(history, cluster, expectation.at_s)
     steps = [
-        f"{action.target} {_POWER_VERBS[action.kind]} at {phrases.format_time(action.at_s)}"
+        f"{action.target} {_power_verb(action)} at {phrases.format_time(action.at_s)}"
         for action in history.plan.actions
         if action.kind in _POWER_VERBS and action.target in cluster.hosts
         if expectation.since_s <= action.at_s <= expectation.at_s
@@ -309,6 +308,11 @@ def _power_steps(history: History, cluster: PlanCorosync, expectation: ExpectClu
     if not steps or not all(set(rings) <= set(members) for members in rings.values()):
         return ""
     return f"{', '.join(steps)}."
+
+
+def _power_verb(action: Action) -> str:
+    is_reset = action.is_unplanned and action.kind is ActionKind.CRASH
+    return "was reset" if is_reset else _POWER_VERBS[action.kind]
 
 
 def _cluster(history: History, expectation: ExpectCluster) -> PlanCorosync:

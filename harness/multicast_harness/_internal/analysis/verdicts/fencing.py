@@ -1,6 +1,7 @@
 """Derive from a run's records which cluster nodes would be fenced, and the safety margin of the others.
 
-No fencing software runs. The rules follow the documented timers, which docs/reference/fencing.md lists.
+The rules follow the documented timers, which docs/reference/fencing.md lists. If a lab has run the fencing
+software, the recorded resets take precedence.
 """
 
 from __future__ import annotations
@@ -21,6 +22,7 @@ from multicast_harness._internal.analysis.verdicts.availability import (
     merged,
 )
 from multicast_harness._internal.analysis.verdicts.model import FencingState, NodeFencing
+from multicast_harness._internal.analysis.verdicts.resets import observed_fencing
 from multicast_harness._internal.plan.types.fencing import DEVICE_FEED_S, FencingKind, FencingPolicy
 from multicast_harness._internal.plan.workloads.corosync import PlanCorosync
 
@@ -37,6 +39,8 @@ class ClusterAssessment:
 
     pauses: tuple[Pause, ...]
     nodes: tuple[NodeFencing, ...]
+    is_observed: bool = False
+    """Whether the outcomes are those of real fencing software."""
 
     @property
     def longest_pause(self) -> Pause | None:
@@ -116,7 +120,10 @@ def assess_cluster(
     if policy.kind is not FencingKind.PROXMOX:
         found += _Pacemaker(observed, policy, window).outcomes(pauses)
     nodes = (max((item for item in found if item.node == node), key=severity) for node in cluster.hosts)
-    return ClusterAssessment(pauses=pauses, nodes=tuple(nodes))
+    is_observed = policy.is_installed and history.started is not None and history.started.backend != "model"
+    if is_observed:
+        nodes = (observed_fencing(observed, policy, window, derived) for derived in nodes)
+    return ClusterAssessment(pauses=pauses, nodes=tuple(nodes), is_observed=is_observed)
 
 
 @dataclass(frozen=True, slots=True)

@@ -344,7 +344,7 @@ def _fencing(found: ClusterAssessment, expected: tuple[str, ...]) -> Check:
     outcome = _fenced(found.fenced)
     if status is Status.INCONCLUSIVE or excess is racing:
         outcome = f"{phrases.listed(item.node for item in shown)} may be fenced"
-    got = f"{outcome}: {worst.text} ({DERIVED})"
+    got = f"{outcome}: {worst.text} ({'observed in the lab' if found.is_observed else DERIVED})"
     return Check(
         status=status,
         expected=_fenced(expected),

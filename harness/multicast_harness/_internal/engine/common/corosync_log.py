@@ -12,6 +12,7 @@ from dataclasses import dataclass
 from ipaddress import ip_address
 
 from multicast_harness._internal.engine.common.corosync_config import configuration as configuration  # noqa: PLC0414  re-exported
+from multicast_harness._internal.engine.node_programs.fencing_software import READY
 from multicast_harness._internal.net.protocols.probes.output_lines import OmpingParser, ProbeEvent
 from multicast_harness._internal.net.protocols.probes.program import Event, Join, RequestSentToAll
 from multicast_harness._internal.net.protocols.quorum.service import QuorumChanged
@@ -26,7 +27,7 @@ _QUORUM = re.compile(r"^votequorum: quorate=(?P<quorate>yes|no) votes=(?P<votes>
 _HOST = re.compile(r"^application: host (?P<name>\S+)$")
 _PEERS = re.compile(r"^application: peers (?P<addresses>[0-9a-f.: ]+)$")
 _SENDING = re.compile(r"^application: sending seq=(?P<number>\d+)$")
-_DEVICE_EXITED = re.compile(r"^qdevice: exited status=(?P<status>-?\d+)$")
+_DAEMON_EXITED = re.compile(r"^(?P<program>[\w-]+): exited status=(?P<status>-?\d+)$")
 _RACE = re.compile(r"\borf_token_rtr: Assertion `range < QUEUE_RTR_ITEMS_SIZE_MAX' failed")
 """The failed assertion that results from a race in corosync's udp transport.
 
@@ -75,10 +76,16 @@ class _StartAborted(Event):
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
-class _DeviceExited(Event):
-    """An event for a corosync-qdevice daemon that exited while corosync kept running."""
+class _DaemonExited(Event):
+    """An event for a daemon, such as corosync-qdevice, that exited while corosync kept running."""
 
+    program: str
     status: int
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class _FencingStarted(Event):
+    """An event for fencing software that has taken effect."""
 
 
 class CorosyncLines:
@@ -114,8 +121,10 @@ class CorosyncLines:
             self._hosts[self._ids[found["name"]]] = found["name"]
         if found := _PEERS.match(line):
             self._peers = tuple(map(ip_address, found["addresses"].split()))
-        if found := _DEVICE_EXITED.match(line):
-            return _DeviceExited(status=int(found["status"]))
+        if found := _DAEMON_EXITED.match(line):
+            return _DaemonExited(program=found["program"], status=int(found["status"]))
+        if line == READY:
+            return _FencingStarted()
         if found := _QUORUM.match(line):
             votes, expected = int(found["votes"]), int(found["all"])
             return QuorumChanged(quorate=found["quorate"] == "yes", votes=votes, expected_votes=expected)

@@ -102,11 +102,8 @@ class InstalledProgram:
     reader: Callable[[Any], Reader]
     arguments: Callable[[Plan, Any, ScheduledProgram], tuple[str, ...]] = lambda *_: ()
     """A function that returns the additional command-line arguments that are specific to one host."""
-    extra_programs: Callable[[Any], tuple[str, ...]] = lambda _: ()
-    """A function that lists the additional programs that a tool needs.
-
-    Each program is provided by a package with the same name as the program.
-    """
+    extra_programs: Callable[[Any], Mapping[str, str]] = lambda _: {}
+    """A function that returns the additional programs that a tool needs, each with its package."""
     tcp_port: Callable[[Any], int | None] = lambda _: None
     """A function that returns the port of the tool's server, if the server uses TCP."""
     package: str = ""

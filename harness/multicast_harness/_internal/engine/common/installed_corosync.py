@@ -11,6 +11,7 @@ from multicast_harness._internal.analysis.observations.model import (
     ClusterFormed,
     ClusterLink,
     ClusterMtu,
+    FencingReady,
     HostDisturbance,
     ToolCrashed,
 )
@@ -20,7 +21,8 @@ from multicast_harness._internal.engine.common.corosync_log import (
     LinkLogged,
     MtuLogged,
     RingLogged,
-    _DeviceExited,
+    _DaemonExited,
+    _FencingStarted,
     _StartAborted,
 )
 from multicast_harness._internal.engine.common.event_records import EventContext, RecordConverter
@@ -31,13 +33,19 @@ from multicast_harness._internal.engine.common.host_programs import (
     address_of,
 )
 from multicast_harness._internal.net.protocols.probes.program import Event
+from multicast_harness._internal.plan.types.fencing import DEVICE_FEED_S, PROXMOX_ROUND_S, FencingKind
 from multicast_harness._internal.plan.types.model import Plan
 from multicast_harness._internal.plan.workloads.corosync import PlanCorosync
 from multicast_harness._internal.plan.workloads.corosync_fields import host_name
 from multicast_harness._internal.site.cluster import Transport
 
-_SCRIPT = Path(__file__).parents[1] / "netns" / "workloads" / "corosync_node.py"
-"""The script that runs the daemons together with a test application."""
+_SCRIPT = (
+    "import sys; sys.path.append(sys.argv[1]); "
+    "from multicast_harness._internal.engine.node_programs.corosync_node import main; "
+    "sys.exit(main(sys.argv[2:]))"
+)
+"""The script that runs the daemons and a test application. Its first argument is the source root."""
+_SOURCE_ROOT = Path(__file__).parents[4]
 _RING_NUMBERS_PER_S = 100
 """An upper bound on the increase of a cluster's ring sequence number per second.
 
@@ -45,11 +53,17 @@ A real node stores its last ring number on disk. If it restarts with a lower num
 while. A lab node loses its files when it stops, so it boots with a number that is higher than any earlier
 ring number.
 """
+_DEVICE_PROGRAMS = {"corosync-qdevice": "corosync-qdevice", "corosync-qnetd": "corosync-qnetd"}
+_FENCING_PROGRAMS: dict[FencingKind, dict[str, str]] = {
+    FencingKind.PROXMOX: {},
+    FencingKind.PACEMAKER: {"pacemakerd": "pacemaker"},
+    FencingKind.SBD: {"pacemakerd": "pacemaker", "sbd": "sbd"},
+}
 
 
 def _command_lines(plan: Plan, tool: PlanCorosync, interface: str) -> Mapping[ProgramRole, tuple[str, ...]]:
     del plan, tool, interface
-    script = ("unshare", "--mount", sys.executable, "-I", "-S", str(_SCRIPT))
+    script = ("unshare", "--mount", sys.executable, "-I", "-S", "-c", _SCRIPT, str(_SOURCE_ROOT))
     return {ProgramRole.SERVER: (*script, "qnetd"), ProgramRole.CLIENT: (*script, "node")}
 
 
@@ -67,7 +81,7 @@ def _arguments(plan: Plan, tool: PlanCorosync, hosted: ScheduledProgram) -> tupl
     settings = {
         "files": node_files(plan, tool, hosted.host),
         "host": hosted.host,
-        "name": host_name(host) if hosted.host in dict(tool.file_ids) else node_name(ids[hosted.host]),
+        "name": _name_in_node_list(plan, tool, hosted.host),
         "node_id": ids[hosted.host],
         "peers": peers,
         "cast": own.casts[0].value,
@@ -77,16 +91,54 @@ def _arguments(plan: Plan, tool: PlanCorosync, hosted: ScheduledProgram) -> tupl
         "has_device": own.quorum.device is not None,
         "polls_votes": any(quorum.device is not None or quorum.last_man_standing for quorum in quorums),
         "may_fail": host.has_linux_state,
+        **_fencing_settings(plan, tool, hosted.host),
     }
     return (json.dumps(settings),)
+
+
+def _name_in_node_list(plan: Plan, tool: PlanCorosync, host: str) -> str:
+    return host_name(plan.host(host)) if host in dict(tool.file_ids) else node_name(tool.installed_ids[host])
+
+
+def _fencing_settings(plan: Plan, tool: PlanCorosync, host: str) -> dict[str, object]:
+    policy = tool.installed_fencing
+    if policy is None:
+        return {}
+    if policy.kind is FencingKind.PROXMOX:
+        timers = {
+            "has_services": policy.nodes is None or host in policy.nodes,
+            "timeout_s": policy.timeout_s,
+            "round_s": PROXMOX_ROUND_S,
+            "retry_s": policy.retry_s,
+            "device_s": policy.device_timeout_s,
+            "feed_s": DEVICE_FEED_S,
+        }
+        return {"proxmox": timers}
+    from multicast_harness._internal.engine.common import pacemaker_config  # noqa: PLC0415  rarely needed
+
+    delays = dict(policy.delays)
+    nodes = [
+        pacemaker_config.ClusterNode(
+            plug=plan.host(name).owner,
+            name=_name_in_node_list(plan, tool, name),
+            node_id=tool.installed_ids[name],
+            delay_s=delays.get(name, 0.0),
+        )
+        for name in tool.hosts
+    ]
+    timeout_s = round(policy.timeout_s) if policy.kind is FencingKind.SBD else 0
+    cib = pacemaker_config.cluster_information_base(policy, nodes)
+    return {"pacemaker": {"cib": cib, "sbd_timeout_s": timeout_s}}
 
 
 def _server_port(tool: PlanCorosync) -> int | None:
     return None if tool.quorum.device is None else tool.quorum.device.port
 
 
-def _extra_programs(tool: PlanCorosync) -> tuple[str, ...]:
-    return () if tool.quorum.device is None else ("corosync-qdevice", "corosync-qnetd")
+def _extra_programs(tool: PlanCorosync) -> dict[str, str]:
+    device = {} if tool.quorum.device is None else _DEVICE_PROGRAMS
+    policy = tool.installed_fencing
+    return device if policy is None else device | _FENCING_PROGRAMS[policy.kind]
 
 
 def _lacks(tool: PlanCorosync, version: str) -> str:
@@ -122,10 +174,15 @@ def _aborted(event: _StartAborted, when: EventContext) -> HostDisturbance:
     return HostDisturbance(at_s=when.at_s, what="aborted", host=when.host)
 
 
-def _device_exited(event: _DeviceExited, when: EventContext) -> ToolCrashed:
+def _daemon_exited(event: _DaemonExited, when: EventContext) -> ToolCrashed:
     return ToolCrashed(
-        at_s=when.at_s, tool=when.tool, host=when.host, program="corosync-qdevice", status=event.status
+        at_s=when.at_s, tool=when.tool, host=when.host, program=event.program, status=event.status
     )
+
+
+def _fencing_ready(event: _FencingStarted, when: EventContext) -> FencingReady:
+    del event
+    return FencingReady(at_s=when.at_s, tool=when.tool, host=when.host)
 
 
 LOGGED_RECORDS: Mapping[type[Event], RecordConverter] = {
@@ -133,7 +190,8 @@ LOGGED_RECORDS: Mapping[type[Event], RecordConverter] = {
     LinkLogged: _link,
     MtuLogged: _mtu,
     _StartAborted: _aborted,
-    _DeviceExited: _device_exited,
+    _DaemonExited: _daemon_exited,
+    _FencingStarted: _fencing_ready,
 }
 INSTALLED_COROSYNC = InstalledProgram(
     command_lines=_command_lines,
@@ -147,6 +205,7 @@ INSTALLED_COROSYNC = InstalledProgram(
     lacks=_lacks,
     deliberate_exits=(
         "is different than my config version",  # cmap_sync_activate in exec/cmap.c
+        "Shutting down and staying down after fatal error",  # Pacemaker, which then stops corosync
         "corosync: failed to start",  # printed by the script
     ),
     keeps_answers=False,

@@ -50,6 +50,14 @@ class NetnsBackend:
         check_isolation()
 
     def check_tools(self, plan: Plan) -> None:
+        """Raise HostError with a suggested fix if the plan needs a missing program, privilege or device."""
+        if plan.installed_fencing:
+            from multicast_harness._internal.engine.netns.fencing.requirements import check_real_time  # noqa: PLC0415
+
+            check_real_time(plan)
+        self.check_programs(plan)
+
+    def check_programs(self, plan: Plan) -> None:
         """Raise HostError with a suggested fix if the plan needs a missing program or real switch."""
         from multicast_harness._internal.engine.netns.hosts import host_state  # noqa: PLC0415
         from multicast_harness._internal.engine.netns.switches import vswitchd  # noqa: PLC0415

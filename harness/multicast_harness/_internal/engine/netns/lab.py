@@ -9,7 +9,7 @@ from __future__ import annotations
 import os
 import time
 import traceback
-from collections.abc import Mapping
+from collections.abc import Callable, Mapping
 from contextlib import ExitStack
 from functools import partial
 from importlib import import_module
@@ -38,6 +38,7 @@ from multicast_harness._internal.plan.types.model import Action, Plan
 
 if TYPE_CHECKING:
     from multicast_harness._internal.engine.common.programs import Controller
+    from multicast_harness._internal.engine.netns.fencing.devices import FencingDevices
     from multicast_harness._internal.engine.netns.persistent.scheduled_programs import ScheduledPrograms
 
 _QUIET_S = 0.002
@@ -101,6 +102,9 @@ class Lab:
         self._ears = QuerySniffers(plan, self._loop, self._clock, emit, devices.enter_host)
         self._timeline = Timeline(plan, self._devices, self._traffic, emit)
         self._programs: ScheduledPrograms | None = None
+        self._fencing: FencingDevices | None = None
+        self._followers: list[Callable[[Action], None]] = [self._tools.follow]
+        """The functions that apply each executed action to the programs and the fencing devices."""
 
     def __enter__(self) -> Self:
         return self
@@ -135,6 +139,8 @@ class Lab:
         self._tools.open()
         if self._plan.programs:
             self._open_programs()
+        if self._plan.installed_fencing or self._options.programs is not None:
+            self._open_fencing()
         for switch, port in self._options.captures:
             path = self._options.folder / f"{switch}-{port}.pcap"
             namespace, interface = self._devices.link_interface(switch, port)
@@ -193,6 +199,8 @@ class Lab:
         self._loop.run_until(self._clock.real(self._plan.duration_s))
         if self._programs is not None:
             self._programs.flush()
+        if self._fencing is not None:
+            self._fencing.resets.is_enabled = False
         self._tools.finish()
         self._devices.catch_up()
         self._drain_frames()
@@ -215,12 +223,13 @@ class Lab:
             self._plan,
             self._options.programs,
             self._devices.namespaces(),
-            lambda plan: Timeline(plan, self._devices, self._traffic, self._emit).carry_out,
+            self._executor_for,
             self._loop,
             self._clock,
             self._emit,
         )
         self._stack.callback(lockstep.close)
+        self._followers.append(lockstep.follow)
         lockstep.serve(controller)
 
     def hold(self) -> None:
@@ -250,10 +259,31 @@ class Lab:
     # --- helpers ------------------------------------------------------------------------------------------
 
     def _act(self, action: Action) -> None:
-        self._timeline.carry_out(action, late_s=max(0.0, self._clock.now() - action.at_s))
-        self._tools.follow(action)
-        if self._programs is not None:
-            self._programs.follow(action)
+        self._execute_step(action, late_s=max(0.0, self._clock.now() - action.at_s))
+
+    def _executor_for(self, plan: Plan) -> Callable[[Action], None]:
+        self._timeline = Timeline(plan, self._devices, self._traffic, self._emit)
+        return self._execute_step
+
+    def _execute_step(self, action: Action, late_s: float = 0.0) -> None:
+        self._execute(action if self._fencing is None else self._fencing.resets.adapt(action), late_s)
+
+    def _execute(self, action: Action, late_s: float = 0.0) -> None:
+        self._timeline.carry_out(action, late_s)
+        for follow in self._followers:
+            follow(action)
+
+    def _open_fencing(self) -> None:
+        from multicast_harness._internal.engine.netns.fencing.devices import FencingDevices  # noqa: PLC0415  rarely needed
+        from multicast_harness._internal.engine.netns.fencing.node_resets import NodeResets  # noqa: PLC0415
+
+        resets = NodeResets(
+            self._plan, self._loop, self._clock, self._emit, self._execute, self._tools.follow_reset
+        )
+        self._fencing = FencingDevices(resets, self._loop, self._devices.namespaces)
+        self._stack.callback(self._fencing.close)
+        self._fencing.open()
+        self._followers.append(self._fencing.follow)
 
     def _reopen_sockets(self, node: str) -> None:
         self._traffic.follow_addresses(node, is_new=True)
@@ -274,6 +304,7 @@ class Lab:
             self._emit,
         )
         self._stack.callback(self._programs.close)
+        self._followers.append(self._programs.follow)
 
     def _propagate_frames(self) -> None:
         """Forward the frames that are in transit until the network is quiet.

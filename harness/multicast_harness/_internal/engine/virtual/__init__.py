@@ -76,7 +76,7 @@ class VirtualBackend:
         """Raise HostError with a suggested fix if a firewall, switch or tool needs a missing program."""
         from multicast_harness._internal.engine.netns import NetnsBackend  # noqa: PLC0415
 
-        NetnsBackend().check_tools(plan)
+        NetnsBackend().check_programs(plan)
 
     def prepare(self) -> None:
         """Start an additional guest kernel for the labs of this process and its child processes.

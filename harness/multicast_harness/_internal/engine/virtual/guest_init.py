@@ -146,7 +146,7 @@ def _run(job: Job) -> HarnessError | None:
         programs = options.programs
         _reset_state(plan.seed, _DATE_S if programs is None else programs.start_timestamp)
         with keeping_visible((job.folder, options.folder, *(programs.shared if programs else ()))):
-            if programs is None:
+            if programs is None and not plan.installed_fencing:
                 mount_shared_memory()
             else:
                 mount_devices()

@@ -8,6 +8,7 @@ from dataclasses import replace
 from itertools import count
 
 from multicast_harness._internal.engine.common.base import Options
+from multicast_harness._internal.engine.netns.fencing import devices  # noqa: F401  loaded once for all labs
 from multicast_harness._internal.engine.netns.persistent import lockstep  # noqa: F401  loaded once for all labs
 from multicast_harness._internal.engine.virtual.job import Job
 from multicast_harness._internal.engine.virtual.mailbox import GuestController, Mailbox

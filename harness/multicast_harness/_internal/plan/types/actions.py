@@ -112,6 +112,8 @@ class Action:
     partitions: tuple[Partition, ...] = optional(())
     commands: tuple[HostCommand, ...] = optional(())
     files: HostFiles = optional(())  # noqa: RUF009  declares a field
+    is_unplanned: bool = optional(False)
+    """Whether the action belongs to a reset or the following boot, instead of a timeline step."""
 
     @property
     def devices(self) -> tuple[str, ...]:

@@ -5,6 +5,8 @@ from __future__ import annotations
 from dataclasses import dataclass
 from enum import Enum
 
+from multicast_harness._internal.plan.types.optional import optional
+
 PROXMOX_WATCHDOG_S = 60.0
 PROXMOX_ROUND_S = 10.0
 """The interval at which the Proxmox resource manager renews its lock and feeds the watchdog."""
@@ -19,6 +21,20 @@ SBD_LOOP_S = 1.0
 SBD_OUTDATED_S = 4.0
 """The time that SBD treats the last health report from Pacemaker as valid."""
 STARTUP_GRACE_S = 20.0
+BOOT_S = 60.0
+"""The default time from a reset until a node's network and daemons start again."""
+POWER_SWITCH_S = 1.0
+"""The time that a lab's fence device needs to cut the power."""
+_DECISION_S = 10.0
+"""The time that Pacemaker may need to elect a coordinator and to schedule the fencing."""
+
+
+class ResetCause(Enum):
+    """The mechanism that has reset a node in a lab."""
+
+    FENCE_AGENT = "fence-agent"
+    WATCHDOG = "watchdog"
+    PANIC = "panic"
 
 
 class FencingKind(Enum):
@@ -35,7 +51,7 @@ class FencingPolicy:
 
     If ``watchdog_s`` is None, the mechanism's default timeout applies. ``nodes`` lists the nodes with an
     active watchdog, and None means all nodes. ``delays`` pairs node names with the delay before each node is
-    fenced.
+    fenced. If ``is_installed`` is true, a lab runs the fencing software, and the fields after it apply.
     """
 
     kind: FencingKind
@@ -43,6 +59,10 @@ class FencingPolicy:
     nodes: tuple[str, ...] | None = None
     delays: tuple[tuple[str, float], ...] = ()
     startup_grace_s: float = STARTUP_GRACE_S
+    is_installed: bool = optional(False)
+    action: str = optional("reboot")
+    boot_s: float = optional(BOOT_S)
+    power_wait_s: float = optional(0.0)
 
     @property
     def timeout_s(self) -> float:
@@ -66,6 +86,13 @@ class FencingPolicy:
     def retry_s(self) -> float:
         """The maximum delay after the end of an outage until the watchdog is fed again."""
         return PROXMOX_RETRY_S if self.kind is FencingKind.PROXMOX else SBD_LOOP_S
+
+    @property
+    def reset_within_s(self) -> float:
+        """The longest time from the start of an outage until the fencing software has reset a node."""
+        watchdog_s = self.expiry_s[1] + DEVICE_FEED_S + self.device_timeout_s
+        agent_s = max((delay_s for _, delay_s in self.delays), default=0.0) + POWER_SWITCH_S + _DECISION_S
+        return agent_s if self.kind is FencingKind.PACEMAKER else watchdog_s
 
     @property
     def safe_s(self) -> float:

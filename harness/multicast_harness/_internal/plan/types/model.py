@@ -52,6 +52,7 @@ from multicast_harness._internal.plan.types.expected import (
     Origin,
     Subject,
 )
+from multicast_harness._internal.plan.types.fencing import FencingPolicy
 from multicast_harness._internal.plan.types.optional import optional
 from multicast_harness._internal.plan.types.overlays import PlanVxlan, carriers
 from multicast_harness._internal.plan.types.programs import PlanProgram
@@ -248,6 +249,15 @@ class Plan:
         The default interface comes first.
         """
         return self._interfaces[self._hosts[name].owner]
+
+    @cached_property
+    def installed_fencing(self) -> dict[str, FencingPolicy]:
+        """The policy of each node on which a lab runs fencing software."""
+        policies = {}
+        for tool in self.tools:
+            if (policy := tool.installed_fencing) is not None:
+                policies |= {self.host(name).owner: policy for name in tool.hosts}
+        return policies
 
     @cached_property
     def linux_hosts(self) -> tuple[str, ...]:

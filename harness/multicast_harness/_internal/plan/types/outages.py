@@ -19,6 +19,8 @@ class Outage:
     from_s: float
     until_s: float = math.inf
     clean: bool
+    is_reset: bool = False
+    """Whether fencing caused the outage, instead of a timeline step."""
 
     def covers(self, at_s: float) -> bool:
         """Return whether the period includes the given time."""
@@ -35,7 +37,8 @@ def find_outages(actions: Iterable[Action]) -> Outages:
     for action in actions:
         before = found.get(action.target, ())
         if action.kind in {ActionKind.SHUTDOWN, ActionKind.CRASH}:
-            outage = Outage(from_s=action.at_s, clean=action.kind is ActionKind.SHUTDOWN)
+            clean = action.kind is ActionKind.SHUTDOWN
+            outage = Outage(from_s=action.at_s, clean=clean, is_reset=action.is_unplanned)
             found[action.target] = (*before, outage)
         elif action.kind is ActionKind.BOOT:
             found[action.target] = (*before[:-1], replace(before[-1], until_s=action.at_s))

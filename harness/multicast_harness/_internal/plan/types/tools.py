@@ -14,6 +14,7 @@ from multicast_harness._internal.net.wire.membership import Address
 from multicast_harness._internal.plan.types.implementations import Made
 
 if TYPE_CHECKING:  # avoids a circular import
+    from multicast_harness._internal.plan.types.fencing import FencingPolicy
     from multicast_harness._internal.plan.types.streams import PlanStream
     from multicast_harness._internal.plan.types.tool_use import Use
 
@@ -63,6 +64,11 @@ class PlanTool(ABC):
     def helpers(self) -> tuple[str, ...]:
         """Additional hosts that exchange unrecorded unicast traffic with the hosts in ``parties``."""
         return ()
+
+    @property
+    def installed_fencing(self) -> FencingPolicy | None:
+        """The policy of the fencing software that a lab runs on the tool's hosts, if any."""
+        return None
 
     @abstractmethod
     def peers_of(self, host: str) -> tuple[str, ...]:

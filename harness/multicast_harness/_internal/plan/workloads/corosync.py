@@ -16,6 +16,7 @@ from multicast_harness._internal.net.protocols.totem.group import PORT, message_
 from multicast_harness._internal.net.wire.membership import Address
 from multicast_harness._internal.net.wire.totem import MULTICAST_HEADER
 from multicast_harness._internal.plan.types.fencing import (
+    BOOT_S,
     PROXMOX_ROUND_S,
     STARTUP_GRACE_S,
     FencingKind,
@@ -89,6 +90,11 @@ class PlanCorosync(CorosyncFields):
             if own != common or name in differing:
                 differing[name] = own
         return replace(common, differing=tuple(differing.items()))
+
+    @property
+    def installed_fencing(self) -> FencingPolicy | None:
+        """The fencing policy, if a lab runs its software."""
+        return self.fencing if self.fencing is not None and self.fencing.is_installed else None
 
     def port_of(self, link: KnetLink) -> int:
         """Return the UDP port of a link."""
@@ -294,6 +300,10 @@ def _planned_fencing(use: Use[CorosyncUse], hosts: tuple[str, ...]) -> FencingPo
             f"the Proxmox watchdog is fed only every {PROXMOX_ROUND_S:g} s; "
             f"use a timeout of more than {2 * PROXMOX_ROUND_S:g} s",
         )
+    if written.tool == "system" and use.written.tool != "system":
+        use.mistake(
+            "fencing", 'fencing software needs the installed corosync; add "tool: system" to the cluster'
+        )
     nodes = None
     if written.nodes is not None:
         loc = ("traffic", use.common["name"], "fencing", "nodes")
@@ -308,4 +318,8 @@ def _planned_fencing(use: Use[CorosyncUse], hosts: tuple[str, ...]) -> FencingPo
         nodes=nodes,
         delays=tuple(delays.items()),
         startup_grace_s=written.startup_grace or STARTUP_GRACE_S,
+        is_installed=written.tool == "system",
+        action=written.action or "reboot",
+        boot_s=written.boot_time or BOOT_S,
+        power_wait_s=written.power_wait or 0.0,
     )

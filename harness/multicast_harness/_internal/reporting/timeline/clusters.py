@@ -157,7 +157,8 @@ class _Outage:
             return ""
         found = assess_cluster(self._observed.history, self._cluster)
         if found.fenced:
-            return f"{format_names(found.fenced)} would be fenced"
+            verb = "would be" if not found.is_observed else "was" if len(found.fenced) == 1 else "were"
+            return f"{format_names(found.fenced)} {verb} fenced"
         return f"{format_names(found.at_risk)} could be fenced" if found.at_risk else ""
 
     def _running(self, at_s: float) -> tuple[str, ...]:

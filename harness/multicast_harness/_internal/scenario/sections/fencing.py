@@ -16,7 +16,10 @@ _POLICIES_OF = {
     "nodes": ("proxmox",),
     "delay": ("pacemaker",),
     "startup_grace": ("pacemaker", "sbd"),
+    "action": ("pacemaker",),
+    "power_wait": ("pacemaker",),
 }
+_NEED_SOFTWARE = ("action", "boot_time", "power_wait")
 
 
 class Fencing(Strict):
@@ -42,6 +45,22 @@ class Fencing(Strict):
     startup_grace: Length | None = Field(
         None, description="The time before Pacemaker fences a node that it has never seen (dc-deadtime)."
     )
+    tool: Literal["native", "system"] = Field(
+        "native",
+        description=(
+            "Whether a lab derives fencing from the timers (native), or runs the fencing software and resets "
+            "the nodes (system)."
+        ),
+    )
+    action: Literal["reboot", "off"] | None = Field(
+        None, description="For pacemaker, what the fence agent does (stonith-action). Defaults to reboot."
+    )
+    boot_time: Length | None = Field(
+        None, description="The time from a reset until the node's daemons start again. Defaults to 60 s."
+    )
+    power_wait: Duration | None = Field(
+        None, description="For pacemaker, the time from the reset until the fence agent reports success."
+    )
 
     @model_validator(mode="before")
     @classmethod
@@ -56,6 +75,14 @@ class Fencing(Strict):
                     f'"{key}" does not apply to the policy {self.policy}; '
                     f"remove it, or use the policy {' or '.join(policies)}"
                 )
+        for key in _NEED_SOFTWARE:
+            if getattr(self, key) is not None and self.tool != "system":
+                raise ValueError(
+                    f'"{key}" applies only if nodes are really reset; add "tool: system" beside it'
+                )
+        timers = (self.watchdog, self.startup_grace, *(self.delay or {}).values())
+        if self.tool == "system" and any(timer % 1 for timer in timers if timer is not None):
+            raise ValueError("the fencing software accepts only whole seconds; round its timers")
         return self
 
 

@@ -14,7 +14,7 @@ from pathlib import Path
 from typing import TypeVar
 
 from multicast_harness._internal.analysis.observations.history import History
-from multicast_harness._internal.analysis.observations.model import StepExecuted
+from multicast_harness._internal.analysis.observations.model import NodeReset, StepExecuted
 from multicast_harness._internal.analysis.observations.program_log import (
     describe_activity,
     format_status,
@@ -195,6 +195,12 @@ class Lab:
     def now(self) -> float:
         """The current time."""
         return self._session.now()
+
+    @property
+    def resets(self) -> list[NodeReset]:
+        """The resets so far, by a fence agent or a watchdog, in chronological order."""
+        self._session.now()
+        return [record for record in self._session.records if isinstance(record, NodeReset)]
 
     @property
     def assumptions(self) -> tuple[Assumption, ...]:

@@ -9,7 +9,12 @@ from collections.abc import Callable, Sequence
 from contextlib import ExitStack
 from dataclasses import replace
 
-from multicast_harness._internal.analysis.observations.model import ProgramExited, ProgramRecord, Record
+from multicast_harness._internal.analysis.observations.model import (
+    KILLED_BY_RESET,
+    ProgramExited,
+    ProgramRecord,
+    Record,
+)
 from multicast_harness._internal.analysis.observations.program_log import Execution, ProgramLog, format_status
 from multicast_harness._internal.analysis.observations.record import Recorder
 from multicast_harness._internal.engine.common.base import Backend, Options, is_cpu_bound
@@ -217,5 +222,7 @@ def _describe_exit(exited: ProgramExited) -> str:
     what = f"{exited.program} on {exited.host} {exited.problem} at {exited.at_s:.3f} s"
     if exited.exceeded_limit:
         return f"{what} and was killed; make it print less, or raise output_limit"
+    if exited.problem == KILLED_BY_RESET:
+        return f"{what}; start it with may_exit=True if you expect the reset"
     hint = "; keep it in the foreground, or start it with may_exit=True" if exited.status == 0 else ""
     return f"{what} with {format_status(exited.status)}{hint}"

@@ -204,6 +204,7 @@ class RealDevices:
         interrupted = {(end.device, end.port) for end in changed}
         interrupted |= {end for link in plan.links if not link.carries for end in (link.a, link.b)}
         restarted = {action.target for action in plan.actions if action.kind is ActionKind.RESTART_NODE}
+        restarted |= {host.name for host in plan.hosts if host.owner in plan.installed_fencing}
         interrupted |= {
             (host.switch, host.port) for host in plan.hosts if host.name in restarted or not host.up
         }

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import re
-from collections.abc import Callable, Mapping
+from collections.abc import Mapping
 from typing import assert_never
 
 from multicast_harness._internal.analysis.observations.model import ProgramExited, ProgramOutput, Record
@@ -43,7 +43,6 @@ class Lockstep:
         emit: Emit,
     ) -> None:
         self._plan = plan
-        self._executor = executor
         self._loop = loop
         self._clock = clock
         self._emit = emit
@@ -53,7 +52,7 @@ class Lockstep:
         In a real-time lab, programs can also produce output between requests.
         """
         self._programs = Supervisor(plan, settings, networks, loop, clock, self._observe)
-        self._timeline = LiveTimeline(self._executor_for, loop, clock, _raise)
+        self._timeline = LiveTimeline(executor, loop, clock, _raise)
 
     def serve(self, controller: Controller) -> None:
         """Serve requests until the test has finished."""
@@ -73,6 +72,10 @@ class Lockstep:
                     self._handle(request)
             except (ProgramStartError, RuleRejectedError) as rejected:
                 error = rejected
+
+    def follow(self, action: Action) -> None:
+        """Apply an action's effect on the test's programs, if it has one."""
+        self._programs.follow(action)
 
     def close(self) -> None:
         """Record the remaining output and kill all programs."""
@@ -95,15 +98,6 @@ class Lockstep:
                 self._programs.flush()
             case _:
                 assert_never(request)
-
-    def _executor_for(self, plan: Plan) -> Callable[[Action], None]:
-        execute = self._executor(plan)
-
-        def execute_with_programs(action: Action) -> None:
-            execute(action)
-            self._programs.follow(action)
-
-        return execute_with_programs
 
     def _observe(self, record: Record) -> None:
         self._emit(record)

@@ -25,6 +25,7 @@ from multicast_harness._internal.engine.common.programs import ProgramSettings, 
 from multicast_harness._internal.engine.control.host_protection import keeping_files_hidden
 from multicast_harness._internal.engine.control.local_exec import NAMESPACE_KINDS, PAUSE_MARKER
 from multicast_harness._internal.engine.netns.persistent.mounts import OWN_FILES, PrivateMounts
+from multicast_harness._internal.engine.node_programs import isolation
 from multicast_harness._internal.net.sockets import system_calls as kernel
 
 EXIT = struct.Struct("ii")
@@ -131,6 +132,9 @@ class _Init:
         self._mounts: dict[str, PrivateMounts] = {}
         kernel.unshare(kernel.CLONE_NEWNS)  # a namespace that this process is allowed to return to
         kernel.mount(None, "/", None, kernel.MS_REC | kernel.MS_SLAVE)  # do not propagate mounts to the host
+        if settings is not None and (isolation.AGENT_FOLDER / "pacemakerd").exists():
+            with suppress(OSError):  # Pacemaker reports the missing agent if it needs it
+                isolation.add_fence_agent()
         self._home = _open_namespace("mnt")
 
     def serve(self) -> None:

@@ -11,6 +11,7 @@ from dataclasses import dataclass, field, replace
 from functools import partial
 
 from multicast_harness._internal.analysis.observations.model import (
+    KILLED_BY_RESET,
     OUTPUT_LIMIT_EXCEEDED,
     ProgramExited,
     ProgramOutput,
@@ -57,6 +58,8 @@ class _Process:
     streams: list[_Stream] = field(default_factory=list)
     printed: int = 0
     is_running: bool = True
+    is_reset: bool = False
+    """Whether a reset of its host has killed the program."""
     is_stopped: bool = False
     """Whether the program itself has been paused, independently of its host."""
 
@@ -163,7 +166,9 @@ class Supervisor:
         if action.kind in {ActionKind.SHUTDOWN, ActionKind.CRASH}:
             self._record_exits()  # an earlier crash must not be attributed to this step
             for process in self._processes:
-                process.may_exit |= process.host == action.target
+                if process.host == action.target:
+                    process.may_exit |= not action.is_unplanned
+                    process.is_reset |= action.is_unplanned
         self.power.follow(action, tuple(process.group for process in self._processes if process.is_stopped))
 
     def flush(self) -> None:
@@ -200,7 +205,8 @@ class Supervisor:
             for process in self._processes:
                 if process.group == group and process.is_running:
                     self._drain(process)
-                    self._record_exit(process, status, "" if process.may_exit else "exited unexpectedly")
+                    problem = KILLED_BY_RESET if process.is_reset else "exited unexpectedly"
+                    self._record_exit(process, status, "" if process.may_exit else problem)
         self._processes = [process for process in self._processes if process.is_running or process.streams]
 
     def _record_exit(self, process: _Process, status: int, problem: str) -> None:

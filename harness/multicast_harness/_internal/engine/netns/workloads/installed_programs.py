@@ -29,7 +29,7 @@ def check_tools(plan: Plan) -> None:
         command_lines = installed.command_lines(plan, tool, INTERFACE).values()
         programs = (*(argv[0] for argv in command_lines), *installed.needs)
         packages = {SETPRIV: "util-linux"} | dict.fromkeys(programs, installed.package)
-        packages |= {program: program for program in installed.extra_programs(tool)}
+        packages |= installed.extra_programs(tool)
         for program, package in packages.items():
             if find(program) is None:
                 missing = f"{tool.name} (tool: system) requires {program}, which is not installed"

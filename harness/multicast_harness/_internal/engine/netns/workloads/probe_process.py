@@ -12,6 +12,8 @@ import signal
 import subprocess
 import termios
 from collections.abc import Callable, Sequence
+from contextlib import suppress
+from pathlib import Path
 
 from multicast_harness._internal.engine.netns.hosts.commands import find_tool
 from multicast_harness._internal.engine.netns.linux.error_hints import hint_for_errno
@@ -139,9 +141,12 @@ class ToolProcess:
         self._signal(signal.SIGKILL)
 
     def signal_group(self, number: signal.Signals) -> None:
-        """Send a signal to the process and its children."""
+        """Send a signal to the process and its descendants, including those that have left its group."""
         if self._status is None:
             os.killpg(self.pid, number)
+            for process in _descendants(self.pid):
+                with suppress(ProcessLookupError):
+                    os.kill(process, number)
 
     def close(self) -> None:
         """Kill the process and collect its exit status. Safe to call more than once."""
@@ -166,6 +171,18 @@ class ToolProcess:
         self._loop.unwatch(self._pidfd)
         os.close(self._pidfd)
         return self._status
+
+
+def _descendants(ancestor: int) -> list[int]:
+    children: dict[int, list[int]] = {}
+    for path in Path("/proc").glob("[0-9]*/stat"):
+        with suppress(OSError):  # the process has exited
+            parent = int(path.read_bytes().rpartition(b")")[2].split()[1])
+            children.setdefault(parent, []).append(int(path.parent.name))
+    found = sorted(children.get(ancestor, ()))
+    for process in found:
+        found += sorted(children.get(process, ()))
+    return found
 
 
 def _launch(argv: Sequence[str], output: int, errors: int, *, own_group: bool) -> subprocess.Popen[bytes]:

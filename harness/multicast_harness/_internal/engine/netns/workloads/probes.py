@@ -80,6 +80,8 @@ class Probes:
             for tool in plan.tools
         )
         self._parts: list[tuple[ScheduledProgram, Part]] = []
+        self._waiting: set[Part] = set()
+        """The programs whose start has been scheduled."""
         self.early_joins = _EarlyJoins(plan, loop, clock, devices)
 
     # --- phases -------------------------------------------------------------------------------------------
@@ -128,16 +130,39 @@ class Probes:
 
     def start(self) -> None:
         """Schedule the start and stop of every program. Servers start first and stop last."""
+        self._schedule(self._plan, self._parts)
+
+    def follow_reset(self, plan: Plan, node: str, at_s: float) -> None:
+        """Kill a node's programs, and schedule those that start from ``at_s`` on.
+
+        The timeline of ``plan`` includes the reset or the boot of the node at that time.
+        """
+        hosts = {host.name for host in plan.interfaces_of(node)}
+        for hosted, part in self._parts:
+            if hosted.host in hosts:
+                part.kill()
+        cancelled = {part for hosted, part in self._parts if hosted.host in hosts} & self._waiting
+        self._waiting -= cancelled
+        added = []
+        for tool, records in zip(plan.tools, self._records, strict=True):
+            programs = programs_of(plan, tool, plan.seed, installed=tool.made is Made.SYSTEM)
+            later = [hosted for hosted in programs if hosted.host in hosts and hosted.start_s >= at_s]
+            added += [(hosted, self._part(tool, hosted, records)) for hosted in later]
+        self._parts = [entry for entry in self._parts if entry[1] not in cancelled] + added
+        self._schedule(plan, added)
+
+    def _schedule(self, plan: Plan, entries: list[tuple[ScheduledProgram, Part]]) -> None:
         order = list(ProgramRole)
-        boots = {action.at_s for action in self._plan.actions if action.kind is ActionKind.BOOT}
-        for start_s in dict.fromkeys(hosted.start_s for hosted, _ in self._parts):
-            parts = [(hosted, part) for hosted, part in self._parts if hosted.start_s == start_s]
+        boots = {action.at_s for action in plan.actions if action.kind is ActionKind.BOOT}
+        self._waiting.update(part for _, part in entries)
+        for start_s in dict.fromkeys(hosted.start_s for hosted, _ in entries):
+            parts = [(hosted, part) for hosted, part in entries if hosted.start_s == start_s]
             parts.sort(key=lambda entry: order.index(entry[0].role))
             due_s = self._clock.real(start_s) + (_AFTER_STEPS_S if start_s in boots else 0.0)
             self._loop.call_at(due_s, partial(self._begin, [part for _, part in parts]))
             self._loop.call_at(due_s, partial(self.early_joins.release, start_s))
-        outages = find_outages(self._plan.actions)
-        for hosted, part in self._in_stop_order():
+        outages = find_outages(plan.actions)
+        for hosted, part in _in_stop_order(entries):
             is_stopped = not is_running(outages, hosted.host, hosted.stop_s)
             if hosted.killed:
                 self._loop.call_at(self._clock.real(hosted.stop_s) + _AFTER_STEPS_S / 2, part.kill)
@@ -153,16 +178,13 @@ class Probes:
                 if hosted.host == action.target and isinstance(part, InstalledProbe):
                     part.set_paused(paused=action.kind is ActionKind.PAUSE)
 
-    def _in_stop_order(self) -> list[tuple[ScheduledProgram, Part]]:
-        order = list(ProgramRole)
-        return sorted(self._parts, key=lambda entry: -order.index(entry[0].role))
-
-    @staticmethod
-    def _begin(parts: Iterable[Part]) -> None:
+    def _begin(self, parts: list[Part]) -> None:
         """Open the sockets of all given programs, and then start the programs.
 
         This order ensures that every socket is open before any program sends a datagram.
         """
+        parts = [part for part in parts if part in self._waiting]
+        self._waiting.difference_update(parts)
         for part in parts:
             part.open()
         for part in parts:
@@ -177,7 +199,7 @@ class Probes:
         """
         listeners = [part for hosted, part in self._parts if hosted.role is ProgramRole.LISTENER]
         self._loop.wait_until(lambda: _have_ended(listeners), self._loop.now() + _LISTENER_GRACE_S)
-        for _, part in self._in_stop_order():
+        for _, part in _in_stop_order(self._parts):
             part.end()
         parts = [part for _, part in self._parts]
         end_s = self._loop.now() + EXIT_TIMEOUT_S + _KILL_TIMEOUT_S
@@ -205,6 +227,11 @@ class Probes:
         for _, part in reversed(self._parts):
             part.close()
         self.early_joins.close()
+
+
+def _in_stop_order(entries: list[tuple[ScheduledProgram, Part]]) -> list[tuple[ScheduledProgram, Part]]:
+    order = list(ProgramRole)
+    return sorted(entries, key=lambda entry: -order.index(entry[0].role))
 
 
 def _have_ended(parts: Iterable[Part]) -> bool:

@@ -1,12 +1,12 @@
-"""A standalone script that runs the installed corosync and a test application on one lab host.
+"""A script that runs the installed corosync, a test application and fencing software on one lab host.
 
-Run it as ``unshare --mount python3 FILE node SETTINGS`` in the host's network namespace. SETTINGS is a JSON
-object with the fields of ``Settings``. With ``qnetd PORT`` as its arguments, the script runs corosync-qnetd
-instead. The daemons write only to private temporary file systems, so the real host is not modified, and they
-are killed if the script is killed.
+Call ``main`` with ``node SETTINGS`` in the host's network namespace and a new mount namespace. SETTINGS is a
+JSON object with the fields of ``Settings``. With ``qnetd PORT`` as its arguments, the script runs
+corosync-qnetd instead. The daemons write only to private temporary file systems, so the real host is not
+modified, and they are killed if the script is killed.
 
 The daemons' logs go to standard output. The script adds the quorum state that votequorum reports, and the
-messages that the application receives, in omping's output format. It uses only the standard library.
+messages that the application receives, in omping's output format.
 """
 
 from __future__ import annotations
@@ -29,7 +29,14 @@ from collections.abc import Iterator
 from contextlib import contextmanager, suppress
 from ctypes import byref, c_size_t, c_uint32, c_uint64, c_void_p
 from pathlib import Path
-from typing import NamedTuple
+from typing import Any, NamedTuple
+
+from multicast_harness._internal.engine.node_programs import isolation
+from multicast_harness._internal.engine.node_programs.fencing_software import (
+    ClusterState,
+    FencingSoftware,
+    print_line,
+)
 
 _GROUP = b"harness"
 _OK, _DISPATCH_ALL, _AGREED = 1, 2, 2
@@ -48,7 +55,6 @@ _SHUTDOWN_S = 0.5
 _PRIVATE = ("/run", "/dev/shm", "/var/lib/corosync", "/etc/corosync")  # noqa: S108  replaced by private mounts
 _NICE = -20
 _PR_SET_TIMERSLACK, _TIMER_SLACK_NS = 29, 2_000_000
-_MS_BIND = 4096
 _NUMBER_BYTES = 4
 _MAX_HOST_NAME_LENGTH = 64
 _SIOCSIFFLAGS, _IFF_UP = 0x8914, 1
@@ -63,6 +69,7 @@ class Settings(NamedTuple):
     ``peers`` maps the node ID of every other node to its address. ``ring_number`` is the ring sequence number
     that corosync finds in its state directory. ``files`` maps paths to contents. ``may_fail`` is true if the
     scenario's own files or commands can prevent corosync from starting. ``host`` is the name in the scenario.
+    ``pacemaker`` and ``proxmox`` contain the settings of the fencing software, if the node runs it.
     """
 
     files: dict[str, str]
@@ -77,6 +84,8 @@ class Settings(NamedTuple):
     has_device: bool
     polls_votes: bool
     may_fail: bool
+    pacemaker: dict[str, Any] | None = None
+    proxmox: dict[str, Any] | None = None
 
 
 class _Name(ctypes.Structure):
@@ -159,15 +168,15 @@ class Application(_Client):
         self._echoed_s = -math.inf
         self._queued = self._sent = 0
         self._received: Counter[str] = Counter()
-        _print(f"application: host {settings.host}")
-        _print(f"application: peers {' '.join(settings.peers.values())}")
+        print_line(f"application: host {settings.host}")
+        print_line(f"application: peers {' '.join(settings.peers.values())}")
 
     def work(self) -> float:
         """Send the messages that are due, and return the number of seconds until the next call."""
         while time.monotonic_ns() >= self._due_ns:
             self._due_ns += self._period_ns
             self._queued += 1
-            _print(f"application: sending seq={self._queued}")
+            print_line(f"application: sending seq={self._queued}")
         if not self._has_joined and self.connect():
             self._has_joined = self._call("join", byref(_Name(length=len(_GROUP), value=_GROUP)))
             self._check_node_id()
@@ -193,7 +202,7 @@ class Application(_Client):
         for peer in self._settings.peers.values():
             sent, count = self._queued, self._received[peer]
             loss = round(100 * (1 - count / sent)) if sent else 0
-            _print(f"{peer} : {self._settings.cast}, xmt/rcv/%loss = {sent}/{count}/{loss}%")
+            print_line(f"{peer} : {self._settings.cast}, xmt/rcv/%loss = {sent}/{count}/{loss}%")
 
     def send(self, size: int) -> bool:
         """Send the next message, and return whether corosync accepted it."""
@@ -222,7 +231,7 @@ class Application(_Client):
         elif (peer := self._settings.peers.get(str(node))) is not None:
             self._received[peer] += 1
             number = int.from_bytes(ctypes.string_at(message, _NUMBER_BYTES), "little")
-            _print(f"{peer} : {self._settings.cast}, seq={number}, size={length} bytes")
+            print_line(f"{peer} : {self._settings.cast}, seq={number}, size={length} bytes")
 
 
 class _QuorumMonitor(_Client):
@@ -244,6 +253,11 @@ class _QuorumMonitor(_Client):
     def is_complete(self) -> bool:
         """Whether the ring contains all nodes."""
         return self._members > len(self._settings.peers)
+
+    @property
+    def is_quorate(self) -> bool:
+        """Whether the node had quorum when its last ring finished synchronising."""
+        return self._is_quorate
 
     @property
     def stable_s(self) -> float:
@@ -283,7 +297,7 @@ class _QuorumMonitor(_Client):
         line = f"votequorum: quorate={quorate} votes={votes.total} expected={votes.expected}"
         if line != self._reported:
             self._reported = line
-            _print(line)
+            print_line(line)
 
 
 def _is_ring_stable(application: Application, monitor: _QuorumMonitor) -> bool:
@@ -296,7 +310,7 @@ def _is_ring_stable(application: Application, monitor: _QuorumMonitor) -> bool:
 
 
 class _Node:
-    """Runs corosync, the application and, if it is configured, corosync-qdevice."""
+    """Runs corosync, the application and, if they are configured, corosync-qdevice and fencing software."""
 
     def __init__(self, settings: Settings) -> None:
         self._settings = settings
@@ -316,11 +330,7 @@ class _Node:
         signal.set_wakeup_fd(wakeup)
         signal.signal(signal.SIGINT, self._interrupt)
         signal.signal(signal.SIGCHLD, lambda *_: None)
-        _set_host_name(settings.name)
-        for path, text in settings.files.items():
-            _write_private_file(Path(path), text)
-        state = Path(f"/var/lib/corosync/ringid_{settings.node_id}")
-        state.write_bytes(struct.pack("=Q", settings.ring_number))
+        fencing = _create_fencing(settings)
         with _timer_slack():
             corosync = self._start("corosync")
         application, monitor = Application(settings), _QuorumMonitor(settings)
@@ -328,10 +338,14 @@ class _Node:
             wait_s = application.work()
             if application.descriptor() is not None:  # until then, corosync rejects all connections
                 wait_s = min(wait_s, monitor.work())
+                if fencing is not None:
+                    wait_s = min(
+                        wait_s, fencing.work(ClusterState(monitor.is_quorate, application.is_delivering))
+                    )
             if settings.has_device and len(self._daemons) == 1 and _is_ring_stable(application, monitor):
                 self._start("corosync-qdevice")
             self._watch_device()
-            clients = {client.descriptor(): client for client in (application, monitor)}
+            clients = {client.descriptor(): client for client in (application, monitor, fencing) if client}
             descriptors = [descriptor for descriptor in clients if descriptor is not None]
             for descriptor in select.select([signals, *descriptors], [], [], wait_s)[0]:
                 if descriptor == signals:
@@ -341,8 +355,10 @@ class _Node:
                     clients[descriptor].dispatch()
         status = 0 if self._is_interrupted else corosync.returncode or 1
         if status > 0 and settings.may_fail and application.descriptor() is None:
-            _print("corosync: failed to start")
+            print_line("corosync: failed to start")
         application.report()
+        if fencing is not None:
+            fencing.stop()
         self._stop()
         return status if status >= 0 else 128 - status
 
@@ -354,7 +370,7 @@ class _Node:
             self._device_exited_s = time.monotonic()
         elif time.monotonic() > self._device_exited_s + _SHUTDOWN_S:
             self._device_exited_s = math.inf
-            _print(f"qdevice: exited status={status}")
+            print_line(f"corosync-qdevice: exited status={status}")
 
     def _interrupt(self, *_: object) -> None:
         self._is_interrupted = True
@@ -376,19 +392,47 @@ class _Node:
 
 def main(arguments: list[str]) -> int:
     """Run a node or the quorum server, and return the exit status."""
-    role, settings = arguments
+    role, argument = arguments
+    os.environ["PATH"] = "/usr/sbin:/usr/bin:/sbin:/bin"
     with suppress(PermissionError):  # qnetd starts before the lab raises its priority
         os.setpriority(os.PRIO_PROCESS, 0, _NICE)
     resource.setrlimit(resource.RLIMIT_MEMLOCK, (0, 0))
     _bring_up_loopback()
     if role == "qnetd":
-        _make_private("/run")
+        isolation.make_private("/run")
         Path("/run/corosync-qnetd").mkdir()
         os.dup2(sys.stdout.fileno(), sys.stderr.fileno())
-        os.execvp("corosync-qnetd", ("corosync-qnetd", "-f", "-s", "off", "-p", settings))  # noqa: S606, S607
-    _make_private(*_PRIVATE)
+        os.execvp("corosync-qnetd", ("corosync-qnetd", "-f", "-s", "off", "-p", argument))  # noqa: S606, S607
+    settings = Settings(**json.loads(argument))
+    _prepare_node(settings)
+    return _Node(settings).run()
+
+
+def _prepare_node(settings: Settings) -> None:
+    """Give the node its name and its private files."""
+    if settings.pacemaker is not None:
+        isolation.enter_process_namespace()
+        isolation.make_devices_private()
+        isolation.add_fence_agent()
+    isolation.make_private(*_PRIVATE)
     Path("/run/corosync-qdevice").mkdir()
-    return _Node(Settings(**json.loads(settings))).run()
+    _set_host_name(settings.name)
+    for path, text in settings.files.items():
+        _write_private_file(Path(path), text)
+    state = Path(f"/var/lib/corosync/ringid_{settings.node_id}")
+    state.write_bytes(struct.pack("=Q", settings.ring_number))
+
+
+def _create_fencing(settings: Settings) -> FencingSoftware | None:
+    if settings.pacemaker is not None:
+        from multicast_harness._internal.engine.node_programs import pacemaker  # noqa: PLC0415  rarely needed
+
+        return pacemaker.Pacemaker(pacemaker.PacemakerSettings(**settings.pacemaker))
+    if settings.proxmox is not None:
+        from multicast_harness._internal.engine.node_programs import proxmox_watchdog  # noqa: PLC0415  rarely needed
+
+        return proxmox_watchdog.ProxmoxWatchdog(proxmox_watchdog.ProxmoxSettings(**settings.proxmox))
+    return None
 
 
 @contextmanager
@@ -399,18 +443,13 @@ def _timer_slack() -> Iterator[None]:
     Real-time processes have no timer slack, and virtual time makes their priority unnecessary.
     """
     policy, priority = os.sched_getscheduler(0), os.sched_getparam(0)
-    is_virtual = b"time-travel=inf-cpu" in Path("/proc/cmdline").read_bytes()
+    is_virtual = isolation.is_virtual_time()
     if is_virtual:
         os.sched_setscheduler(0, os.SCHED_BATCH, os.sched_param(0))
-        _call_libc("prctl", _PR_SET_TIMERSLACK, ctypes.c_ulong(_TIMER_SLACK_NS))
+        isolation.call_libc("prctl", _PR_SET_TIMERSLACK, ctypes.c_ulong(_TIMER_SLACK_NS))
     yield
     if is_virtual:
         os.sched_setscheduler(0, policy, priority)
-
-
-def _print(line: str) -> None:
-    """Write a line in one system call, so that it cannot be interleaved with a daemon's log."""
-    os.write(sys.stdout.fileno(), f"{line}\n".encode())
 
 
 def _start_time_ns() -> int:
@@ -421,28 +460,18 @@ def _start_time_ns() -> int:
     return (int(fields[_START_TIME_FIELD]) + 1 - suspended_ticks) * tick_ns
 
 
-def _make_private(*folders: str) -> None:
-    for folder in folders:
-        _call_libc("mount", b"tmpfs", folder.encode(), b"tmpfs", ctypes.c_ulong(), b"size=128m")
-
-
 def _write_private_file(path: Path, text: str) -> None:
     """Create a file in a private folder, or mount a private copy over one of the host's files."""
     private = path if str(path.parent) in _PRIVATE else Path("/run", path.name)
     private.write_text(text, encoding="utf-8")
     if private != path and path.exists():
-        _call_libc("mount", bytes(private), bytes(path), None, ctypes.c_ulong(_MS_BIND), None)
+        isolation.bind(private, path)
 
 
 def _set_host_name(name: str) -> None:
     """Set the host name in a new UTS namespace, so that corosync finds its node without DNS lookups."""
-    _call_libc("unshare", _CLONE_NEWUTS)
+    isolation.call_libc("unshare", _CLONE_NEWUTS)
     socket.sethostname(name[:_MAX_HOST_NAME_LENGTH])
-
-
-def _call_libc(function: str, *arguments: object) -> None:
-    if getattr(ctypes.CDLL(None, use_errno=True), function)(*arguments):
-        raise OSError(ctypes.get_errno(), f"{function}: {os.strerror(ctypes.get_errno())}")
 
 
 def _bring_up_loopback() -> None:
@@ -452,8 +481,3 @@ def _bring_up_loopback() -> None:
     """
     with socket.socket(socket.AF_INET, socket.SOCK_DGRAM) as sock:
         fcntl.ioctl(sock, _SIOCSIFFLAGS, struct.pack("16sH14x", b"lo", _IFF_UP))
-
-
-if __name__ == "__main__":
-    os.environ["PATH"] = "/usr/sbin:/usr/bin:/sbin:/bin"
-    sys.exit(main(sys.argv[1:]))

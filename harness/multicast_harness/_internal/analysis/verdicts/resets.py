@@ -1,0 +1,98 @@
+"""Determine which nodes were fenced in a lab that ran the fencing software.
+
+A reset is a fact. The absence of a reset counts only if the software had started and had time to react.
+"""
+
+from __future__ import annotations
+
+from multicast_harness._internal.analysis.observations.model import NodeReset
+from multicast_harness._internal.analysis.observations.phrases import describe_reset, format_time
+from multicast_harness._internal.analysis.verdicts.availability import Availability, Period
+from multicast_harness._internal.analysis.verdicts.model import FencingState, NodeFencing
+from multicast_harness._internal.plan.types.fencing import FencingKind, FencingPolicy
+
+
+def observed_fencing(
+    observed: Availability, policy: FencingPolicy, window: Period, derived: NodeFencing
+) -> NodeFencing:
+    """Return the outcome for a node. ``derived`` is the outcome that the documented timers give."""
+    node = derived.node
+    if (reset := _reset_of(observed, policy, window, derived)) is not None:
+        from_s = reset.at_s if derived.from_s is None else min(derived.from_s, reset.at_s)
+        return NodeFencing(
+            node=node,
+            state=FencingState.FENCED,
+            from_s=from_s,
+            outage_s=reset.at_s - from_s,
+            text=describe_reset(reset),
+        )
+    if doubt := _describe_inactive_software(observed, policy, node) or _describe_short_run(
+        observed, policy, derived
+    ):
+        return NodeFencing(node=node, state=FencingState.UNDECIDED, from_s=derived.from_s, text=doubt)
+    if derived.state is FencingState.SAFE:
+        return derived
+    text = f"{node} was not reset"
+    if derived.from_s is not None:
+        text += f" after its outage at {format_time(round(derived.from_s, 1))}, although it was at risk"
+    return NodeFencing(
+        node=node,
+        state=FencingState.SAFE,
+        from_s=derived.from_s,
+        outage_s=derived.outage_s,
+        margin_s=derived.margin_s,
+        text=text,
+    )
+
+
+def _reset_of(
+    observed: Availability, policy: FencingPolicy, window: Period, derived: NodeFencing
+) -> NodeReset | None:
+    """Return a node's first reset within the window, or a later reset for an outage within the window."""
+    since_s, until_s = window
+    if derived.from_s is not None:
+        until_s = max(until_s, _decided_s(observed, policy, derived.from_s + derived.outage_s))
+    owner = observed.history.plan.host(derived.node).owner
+    resets = observed.history.resets
+    return next((reset for reset in resets if reset.host == owner and since_s <= reset.at_s <= until_s), None)
+
+
+def _describe_inactive_software(observed: Availability, policy: FencingPolicy, node: str) -> str:
+    """Name the nodes whose software could have fenced ``node`` but never took effect, if there are any."""
+    history, starts_s = observed.history, _starts_s(observed)
+    reset = {record.host for record in history.resets}
+    needed = (node,) if policy.kind is FencingKind.PROXMOX else observed.cluster.hosts
+    inactive = [
+        name
+        for name in needed
+        if observed.running[name] and name not in starts_s and history.plan.host(name).owner not in reset
+    ]
+    if not inactive:
+        return ""
+    if policy.kind is FencingKind.PROXMOX:
+        return f"{node} never works with quorum, so its watchdog never becomes active"
+    log = f"{observed.cluster.name}-{inactive[0]}.txt"
+    return f"Pacemaker on {inactive[0]} never finishes starting; use a longer duration, or see {log}"
+
+
+def _describe_short_run(observed: Availability, policy: FencingPolicy, derived: NodeFencing) -> str:
+    if derived.state is FencingState.SAFE or derived.from_s is None:
+        return ""
+    decided_s = _decided_s(observed, policy, derived.from_s)
+    if derived.state is not FencingState.UNDECIDED and decided_s <= observed.end_s:
+        return ""
+    return f"{derived.node} may still be reset after the run ends; use a longer duration"
+
+
+def _decided_s(observed: Availability, policy: FencingPolicy, outage_s: float) -> float:
+    """Return the time by which an outage that begins at ``outage_s`` must have caused its reset."""
+    return max([outage_s, *_starts_s(observed).values()]) + policy.reset_within_s
+
+
+def _starts_s(observed: Availability) -> dict[str, float]:
+    """Return the time at which the fencing software first took effect on each node."""
+    starts_s: dict[str, float] = {}
+    for record in observed.history.clusters.fencing_starts:
+        if record.tool == observed.cluster.number:
+            starts_s.setdefault(record.host, record.at_s)
+    return starts_s

@@ -1,0 +1,96 @@
+"""Reset the nodes of a running lab, boot them again, and record both events."""
+
+from __future__ import annotations
+
+from collections.abc import Callable
+from functools import partial
+
+from multicast_harness._internal.analysis.observations.model import NodeBooted, NodeReset, Remark
+from multicast_harness._internal.analysis.observations.phrases import describe_reset, format_time
+from multicast_harness._internal.engine.common.base import Emit
+from multicast_harness._internal.engine.netns.recording.clock import Clock
+from multicast_harness._internal.net.sockets.loop import Loop
+from multicast_harness._internal.plan.types.fencing import BOOT_S, ResetCause
+from multicast_harness._internal.plan.types.model import Action, Plan
+from multicast_harness._internal.plan.types.resets import PowerChange, ResetTracker, with_resets
+
+
+class NodeResets:
+    """Switches the power of nodes.
+
+    ``execute`` is called for each action that resets or boots a node. ``on_change`` is then called with a
+    plan whose timeline includes all changes so far, the node and the time.
+    """
+
+    def __init__(
+        self,
+        plan: Plan,
+        loop: Loop,
+        clock: Clock,
+        emit: Emit,
+        execute: Callable[[Action], None],
+        on_change: Callable[[Plan, str, float], None],
+    ) -> None:
+        self.nodes = tuple(host.name for host in plan.hosts if not host.node)
+        self._tracker = ResetTracker(plan)
+        self.is_enabled = True
+        """Whether resets take place. They are disabled while the daemons exit at the end of a run."""
+        self._plan = plan
+        self._loop = loop
+        self._clock = clock
+        self._emit = emit
+        self._execute = execute
+        self._on_change = on_change
+        self._changes: list[PowerChange] = []
+        self._boots_s: dict[str, float] = {}
+        """The time at which each node that is starting will have booted."""
+
+    def adapt(self, action: Action) -> Action:
+        """Return the effect that a timeline action has, given the resets so far."""
+        action = self._tracker.adapt(action)
+        self._boots_s = {node: at_s for node, at_s in self._boots_s.items() if self._tracker.is_reset(node)}
+        return action
+
+    def has_power(self, node: str) -> bool:
+        """Return whether a node is running or starting."""
+        return self._tracker.is_on(node) or node in self._boots_s
+
+    def reset(self, node: str, cause: ResetCause, *, by: str = "", boots: bool = True) -> None:
+        """Cut a node's power, and switch it on again if ``boots`` is true.
+
+        A node that the timeline has switched off stays off.
+        """
+        if not self.is_enabled:
+            return
+        record = NodeReset(at_s=self._clock.now(), host=node, cause=cause.value, by=by)
+        self._boots_s.pop(node, None)
+        if self._tracker.is_on(node):
+            self._emit(record)
+            self._emit(Remark(at_s=record.at_s, text=describe_reset(record)))
+            self._change(PowerChange(at_s=record.at_s, node=node, on=False))
+        elif by:
+            text = f"{by} fenced {node} at {format_time(round(record.at_s, 1))}, while {node} was not running"
+            self._emit(Remark(at_s=record.at_s, text=text))
+        if boots:
+            self.power_on(node)
+
+    def power_on(self, node: str) -> None:
+        """Start a node that is off after a reset."""
+        if self._tracker.is_reset(node) and node not in self._boots_s:
+            policy = self._plan.installed_fencing.get(node)
+            due_s = self._boots_s[node] = self._loop.now() + (BOOT_S if policy is None else policy.boot_s)
+            self._loop.call_at(due_s, partial(self._boot, node, due_s))
+
+    def _boot(self, node: str, due_s: float) -> None:
+        if self.is_enabled and self._boots_s.get(node) == due_s:
+            del self._boots_s[node]
+            at_s = self._clock.now()
+            self._emit(NodeBooted(at_s=at_s, host=node))
+            self._change(PowerChange(at_s=at_s, node=node, on=True))
+
+    def _change(self, change: PowerChange) -> None:
+        self._changes.append(change)
+        for action in self._tracker.change_power(change):
+            self._execute(action)
+        if self._plan.tools:
+            self._on_change(with_resets(self._plan, self._changes), change.node, change.at_s)

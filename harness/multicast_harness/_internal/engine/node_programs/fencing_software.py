@@ -1,0 +1,40 @@
+"""The interface between a corosync node and the software that fences it."""
+
+from __future__ import annotations
+
+import os
+import sys
+from collections.abc import Callable
+from typing import NamedTuple, Protocol
+
+READY = "fencing: ready"
+"""The line that a node prints when its fencing software has taken effect."""
+
+
+class ClusterState(NamedTuple):
+    """The state of corosync on this node."""
+
+    is_quorate: bool
+    is_delivering: Callable[[], bool]
+    """A function that sends a test message if necessary, and returns whether it has just been delivered."""
+
+
+class FencingSoftware(Protocol):
+    """Software that runs on top of corosync, driven by the node's event loop."""
+
+    def work(self, state: ClusterState) -> float:
+        """Do what is due, and return the number of seconds until the next call."""
+
+    def descriptor(self) -> int | None:
+        """Return a file descriptor for which ``dispatch`` must be called when it is readable, if any."""
+
+    def dispatch(self) -> None:
+        """Process the pending input."""
+
+    def stop(self) -> None:
+        """Stop cleanly, and disable the watchdog."""
+
+
+def print_line(line: str) -> None:
+    """Write a line in one system call, so that it cannot be interleaved with a daemon's log."""
+    os.write(sys.stdout.fileno(), f"{line}\n".encode())

@@ -1,0 +1,87 @@
+"""A stand-in for the parts of Proxmox VE that feed the watchdog, which Debian does not package.
+
+The resource manager renews a lock in the cluster file system, which needs quorum and a ring that delivers
+messages. The multiplexer feeds the device until the last renewal is too old. docs/reference/fencing.md lists
+the sources of the timers.
+"""
+
+from __future__ import annotations
+
+import fcntl
+import math
+import os
+import struct
+import time
+from typing import NamedTuple
+
+from multicast_harness._internal.engine.node_programs.fencing_software import READY, ClusterState, print_line
+from multicast_harness._internal.engine.node_programs.isolation import WATCHDOG, is_virtual_time
+
+_WDIOC_SETTIMEOUT = 0xC0045706
+_MAGIC_CLOSE = b"V"
+
+
+class ProxmoxSettings(NamedTuple):
+    """The timers of one node. ``has_services`` is false if the node's resource manager is idle."""
+
+    has_services: bool
+    timeout_s: float
+    round_s: float
+    retry_s: float
+    device_s: float
+    feed_s: float
+
+
+class ProxmoxWatchdog:
+    """Feeds the node's watchdog device as long as the node can renew its lock."""
+
+    def __init__(self, settings: ProxmoxSettings) -> None:
+        if not is_virtual_time():
+            raise OSError("the watchdog device belongs to the host")
+        self._settings = settings
+        self._device = os.open(WATCHDOG, os.O_WRONLY)
+        fcntl.ioctl(self._device, _WDIOC_SETTIMEOUT, struct.pack("i", round(settings.device_s)))
+        self._feed_at_s = 0.0
+        self._renew_at_s = 0.0 if settings.has_services else math.inf
+        self._expires_at_s = math.inf
+        self._has_expired = False
+        if not settings.has_services:
+            print_line(READY)
+
+    def work(self, state: ClusterState) -> float:
+        """Renew the lock and feed the device if these are due. Return the time until the next call."""
+        now_s = time.monotonic()
+        if now_s > self._expires_at_s and not self._has_expired:
+            self._has_expired = True
+            print_line("watchdog-mux: the lock has not been renewed in time; the watchdog is no longer fed")
+        if self._has_expired:
+            return math.inf
+        if now_s >= self._renew_at_s:
+            self._renew(state, now_s)
+        if now_s >= self._feed_at_s:
+            self._feed_at_s = now_s + self._settings.feed_s
+            os.write(self._device, b"\0")
+        is_blocked = self._renew_at_s <= now_s
+        return (self._feed_at_s if is_blocked else min(self._feed_at_s, self._renew_at_s)) - now_s
+
+    def descriptor(self) -> None:
+        """Return None, because there is no input."""
+
+    def dispatch(self) -> None:
+        """Do nothing, because there is no input."""
+
+    def stop(self) -> None:
+        """Disable the watchdog, unless it has already expired."""
+        if not self._has_expired:
+            os.write(self._device, _MAGIC_CLOSE)
+        os.close(self._device)
+
+    def _renew(self, state: ClusterState, now_s: float) -> None:
+        """Try to renew the lock. The write fails without quorum, and blocks while the ring is stalled."""
+        if not state.is_quorate:
+            self._renew_at_s = now_s + self._settings.retry_s
+        elif state.is_delivering():
+            if self._expires_at_s == math.inf:
+                print_line(READY)
+            self._renew_at_s = now_s + self._settings.round_s
+            self._expires_at_s = now_s + self._settings.timeout_s
