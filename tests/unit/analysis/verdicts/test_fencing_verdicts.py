@@ -6,7 +6,13 @@ Pacemaker manual.
 
 import pytest
 from factory import run
-from multicast_harness._internal.analysis.observations.model import ClusterFormed, ClusterQuorum, ToolReplies
+from multicast_harness._internal.analysis.observations.model import (
+    ClusterFormed,
+    ClusterQuorum,
+    FencingReady,
+    NodeReset,
+    ToolReplies,
+)
 from multicast_harness._internal.analysis.verdicts.judge import Status, judge
 from multicast_harness._internal.errors import ScenarioError
 from multicast_harness._internal.plan.build import build
@@ -182,3 +188,38 @@ def test_a_whole_ring_reports_a_stall_that_does_not_fail_it(planned):
 def test_invalid_input(planned, expected, keys, message):
     with pytest.raises(ScenarioError, match=message):
         planned(expected, keys)
+
+
+INSTALLED = "tool: system, fencing: {policy: pacemaker, tool: system}"
+
+
+def observed_verdict(plan, events, *resets, ready=ALL):
+    events = [*events, *((FencingReady, {"at_s": 5.0, "host": host}) for host in ready)]
+    records = [kind(tool=plan.tools[0].number, **keys) for kind, keys in events]
+    records += [NodeReset(at_s=at_s, host=host, cause="fence-agent", by="n1") for at_s, host in resets]
+    (verdict,) = judge(plan, run(plan, records))
+    return verdict
+
+
+@pytest.mark.parametrize(
+    ("expected", "events", "resets", "status"),
+    [
+        ("fenced: n3", isolation(500), [(29, "n3")], PASSED),
+        ("fenced: none", isolation(500), [(29, "n3")], FAILED),
+        ("fenced: n3", isolation(30), [], FAILED),
+        ("fenced: none", isolation(30), [], PASSED),
+        ("fenced: none", stall(2), [(100, "n2")], FAILED),
+        ("at: 90s, fenced: none", stall(2), [(100, "n2")], PASSED),
+        ("at: 28.5s, fenced: none", isolation(500), [(29, "n3")], FAILED),
+        ("fenced: none", isolation(500, from_s=188), [], INCONCLUSIVE),
+        ("ring: whole", isolation(500), [(29, "n3")], FAILED),
+    ],
+)
+def test_recorded_resets_override_the_timers(planned, expected, events, resets, status):
+    assert observed_verdict(planned(expected, INSTALLED), events, *resets).status is status
+
+
+def test_absent_reset_is_inconclusive_if_pacemaker_never_started(planned):
+    verdict = observed_verdict(planned("fenced: none", INSTALLED), isolation(30), ready=ALL[1:])
+    assert verdict.status is INCONCLUSIVE
+    assert {found.state.value for found in verdict.fencing} == {"undecided"}
