@@ -32,6 +32,8 @@ _PAUSE_BUSY_TASK = r"""#include <linux/hrtimer.h>
 /* Pauses grow with their total duration, so that short bursts stay fast and endless loops become cheap. */
 #define GROWTH_PERIOD_NS (50 * NSEC_PER_MSEC)
 #define MAX_GROWTH 20
+/* Event loops poll through the last millisecond before a timer, so these pauses double instead. */
+#define EMPTY_POLL_GROWTH_PERIOD_NS (50 * NSEC_PER_USEC)
 
 extern unsigned long total_idle_ns;
 
@@ -110,7 +112,8 @@ static void pause_busy_task(long number, long result)
 		memset(busy, 0, sizeof(*busy));
 	busy->calls[kind] += weight;
 	if (busy->calls[kind] >= call_limits[kind].allowance) {
-		u64 growth = min_t(u64, 1 + busy->paused_ns / GROWTH_PERIOD_NS, MAX_GROWTH);
+		u64 period = weight == EMPTY_POLL_WEIGHT ? EMPTY_POLL_GROWTH_PERIOD_NS : GROWTH_PERIOD_NS;
+		u64 growth = min_t(u64, 1 + busy->paused_ns / period, MAX_GROWTH);
 		ktime_t pause = growth * call_limits[kind].pause_us * NSEC_PER_USEC;
 
 		busy->calls[kind] -= call_limits[kind].interval;

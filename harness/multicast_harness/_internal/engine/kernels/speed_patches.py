@@ -131,6 +131,7 @@ static void fault_around(struct vm_area_struct *vma, unsigned long address)
 	unsigned long end = min(vma->vm_end, ALIGN_DOWN(address, size) + size);
 	unsigned int flags = vma->vm_flags & VM_WRITE ? FAULT_FLAG_WRITE : 0;
 	bool has_threads = atomic_read(&vma->vm_mm->mm_users) > 1;
+	bool may_copy = is_cow_mapping(vma->vm_flags) && (vma->vm_flags & VM_WRITE);
 	bool is_shared_file = (vma->vm_flags & VM_SHARED) && !vma_is_shmem(vma);
 
 	faulting_around = current;
@@ -138,7 +139,7 @@ static void fault_around(struct vm_area_struct *vma, unsigned long address)
 		pte_t *entry = virt_to_pte(vma->vm_mm, address);
 
 		/* Until the flush, another thread could use the old copy of a page that is replaced here. */
-		if (has_threads && entry && pte_present(*entry))
+		if (has_threads && may_copy && entry && pte_present(*entry) && !pte_write(*entry))
 			continue;
 		if (handle_mm_fault(vma, address, flags, NULL) & VM_FAULT_ERROR)
 			break;
@@ -187,6 +188,20 @@ int guess_page_fault(unsigned long address, unsigned long ip, int is_mapped)
 					guess_page_fault((long)si.si_addr, UPT_IP(regs), si.si_code == SEGV_ACCERR))
 					break;
 \2""",
+        only_some=True,
+    ),
+    # Linux 6.1 sets a thread's TLS address with five calls of ptrace at each context switch. The address is
+    # among the registers that are restored anyway, so only a new thread needs it to be stored there.
+    Change(
+        file="arch/x86/um/syscalls_64.c",
+        old=r"^\tarch_prctl\(to, ARCH_SET_FS, .*$",
+        new="",
+        only_some=True,
+    ),
+    Change(
+        file="arch/x86/um/tls_64.c",
+        old=r"^\tt->thread.arch.fs = tls;$",
+        new=r"\g<0>\n\tt->thread.regs.regs.gp[FS_BASE / sizeof(unsigned long)] = tls;",
         only_some=True,
     ),
     # Writing the floating-point registers is the slowest step of resuming a program. Skip it if the host
