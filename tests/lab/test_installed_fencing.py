@@ -54,13 +54,13 @@ def resets_of(outcome):
 
 @pytest.mark.usefixtures("kernel")
 def test_proxmox_watchdog_resets_only_the_isolated_node(write, tmp_path):
-    steps = "{at: 5s, link_down: n3}, {at: 78s, link_up: n3}"
-    file = write("policy: proxmox, boot_time: 15s", steps, 95, "fenced: n3, ring: whole")
+    steps = "{at: 12s, link_down: n3}, {at: 84s, link_up: n3}"
+    file = write("policy: proxmox, boot_time: 15s", steps, 105, "fenced: n3, ring: whole")
     outcome = run_scenario(file, backend="virtual", folder=tmp_path)
     assert outcome.verdicts[0].status is Status.PASSED
     (reset,) = resets_of(outcome)
     assert (reset.host, reset.cause) == ("n3", "watchdog")
-    assert 5 + 60 <= reset.at_s <= 5 + 70
+    assert 12 + 60 <= reset.at_s <= 12 + 70
     assert "fencing-timers" in {assumption.code.value for assumption in outcome.assumptions}
 
 

@@ -223,3 +223,9 @@ def test_absent_reset_is_inconclusive_if_pacemaker_never_started(planned):
     verdict = observed_verdict(planned("fenced: none", INSTALLED), isolation(30), ready=ALL[1:])
     assert verdict.status is INCONCLUSIVE
     assert {found.state.value for found in verdict.fencing} == {"undecided"}
+
+
+@pytest.mark.parametrize(("from_s", "status"), [(3, INCONCLUSIVE), (20, PASSED)])
+def test_absent_reset_counts_only_if_the_watchdog_was_active(planned, from_s, status):
+    plan = planned("fenced: none", "tool: system, fencing: {policy: proxmox, tool: system}")
+    assert observed_verdict(plan, isolation(50, from_s=from_s)).status is status

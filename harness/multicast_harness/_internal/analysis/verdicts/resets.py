@@ -26,9 +26,11 @@ def observed_fencing(
             outage_s=reset.at_s - from_s,
             text=describe_reset(reset),
         )
-    if doubt := _describe_inactive_software(observed, policy, node) or _describe_short_run(
-        observed, policy, derived
-    ):
+    if policy.kind is FencingKind.PROXMOX:
+        doubt = _describe_inactive_watchdog(observed, derived)
+    else:
+        doubt = _describe_inactive_pacemaker(observed)
+    if doubt := doubt or _describe_short_run(observed, policy, derived):
         return NodeFencing(node=node, state=FencingState.UNDECIDED, from_s=derived.from_s, text=doubt)
     if derived.state is FencingState.SAFE:
         return derived
@@ -57,22 +59,28 @@ def _reset_of(
     return next((reset for reset in resets if reset.host == owner and since_s <= reset.at_s <= until_s), None)
 
 
-def _describe_inactive_software(observed: Availability, policy: FencingPolicy, node: str) -> str:
-    """Name the nodes whose software could have fenced ``node`` but never took effect, if there are any."""
+def _describe_inactive_watchdog(observed: Availability, derived: NodeFencing) -> str:
+    """State that a Proxmox node did not have an active watchdog during its outage, if that is the case."""
+    node = derived.node
+    active_s = _starts_s(observed).get(node)
+    if not observed.running[node]:
+        return ""
+    if active_s is None:
+        return f"{node} never works with quorum, so its watchdog never becomes active"
+    if derived.state is not FencingState.SAFE and derived.from_s is not None and derived.from_s < active_s:
+        return f"the outage of {node} begins before its watchdog is active; start the fault later"
+    return ""
+
+
+def _describe_inactive_pacemaker(observed: Availability) -> str:
+    """Name a running node on which Pacemaker never took effect, if there is one."""
     history, starts_s = observed.history, _starts_s(observed)
     reset = {record.host for record in history.resets}
-    needed = (node,) if policy.kind is FencingKind.PROXMOX else observed.cluster.hosts
-    inactive = [
-        name
-        for name in needed
-        if observed.running[name] and name not in starts_s and history.plan.host(name).owner not in reset
-    ]
-    if not inactive:
-        return ""
-    if policy.kind is FencingKind.PROXMOX:
-        return f"{node} never works with quorum, so its watchdog never becomes active"
-    log = f"{observed.cluster.name}-{inactive[0]}.txt"
-    return f"Pacemaker on {inactive[0]} never finishes starting; use a longer duration, or see {log}"
+    for node in observed.cluster.hosts:
+        if observed.running[node] and node not in starts_s and history.plan.host(node).owner not in reset:
+            log = f"{observed.cluster.name}-{node}.txt"
+            return f"Pacemaker on {node} never finishes starting; use a longer duration, or see {log}"
+    return ""
 
 
 def _describe_short_run(observed: Availability, policy: FencingPolicy, derived: NodeFencing) -> str:
