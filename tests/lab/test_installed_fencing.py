@@ -49,7 +49,7 @@ def write(tmp_path):
 
 
 def resets_of(outcome):
-    return [record for record in read(outcome.folder / FILE_NAME).records if isinstance(record, NodeReset)]
+    return [record for record in read(outcome.folder / FILE_NAME) if isinstance(record, NodeReset)]
 
 
 @pytest.mark.usefixtures("kernel")
