@@ -3,8 +3,6 @@
 Each annotated type combines a Python type, a parser function and a JSON Schema.
 """
 
-from __future__ import annotations
-
 from ipaddress import IPv4Address, IPv4Network, IPv6Address, IPv6Network
 from typing import Annotated, Any, Literal
 

@@ -6,8 +6,6 @@ I/O. The loader reads the files and converts pydantic's errors to file:line:colu
 the network, traffic, timeline and expectations are in separate modules.
 """
 
-from __future__ import annotations
-
 import datetime
 from enum import StrEnum
 from typing import Any, Literal

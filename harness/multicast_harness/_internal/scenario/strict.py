@@ -1,4 +1,8 @@
-"""The base class of all scenario models."""
+"""The base class of all scenario models.
+
+Modules that define models omit ``from __future__ import annotations``, because pydantic would have to compile
+each field's annotation from its text whenever a command starts.
+"""
 
 from __future__ import annotations
 

@@ -3,8 +3,6 @@
 The key lists the parts of the imported configurations that the scenario does not represent.
 """
 
-from __future__ import annotations
-
 from pydantic import ConfigDict, Field
 
 from multicast_harness._internal.assumptions import Assumption, AssumptionCode, AssumptionKind

@@ -4,8 +4,6 @@ Option names and defaults follow the Linux kernel (Documentation/networking/bond
 ``miimon``: the kernel's default of 0 disables link monitoring, and its documentation recommends 100 ms.
 """
 
-from __future__ import annotations
-
 import re
 from enum import StrEnum
 from typing import Self

@@ -1,7 +1,5 @@
 """Scenario keys for the kronosnet and votequorum options of a corosync cluster."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from typing import Annotated, ClassVar, Literal
 

@@ -1,7 +1,5 @@
 """Scenario models for expectations about delivery, recovery, queries and device state."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from enum import StrEnum
 from typing import Annotated, Any, ClassVar, Literal, Self

@@ -1,7 +1,5 @@
 """The scenario model for the firewall of a node or a bridge."""
 
-from __future__ import annotations
-
 from typing import Self
 
 from pydantic import Field, model_validator

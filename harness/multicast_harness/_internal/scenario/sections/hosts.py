@@ -5,8 +5,6 @@ nodes use the kernel, which neither sends faulty reports nor ignores unusual que
 packet is determined by its addresses.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from typing import Annotated, Literal, Self
 

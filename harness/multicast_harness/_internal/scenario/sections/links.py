@@ -6,8 +6,6 @@ packet sizes in bytes, and durations are in scenario time. This module also has 
 tree and for flapping links.
 """
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from enum import StrEnum
 from typing import Annotated, Any, ClassVar, Self

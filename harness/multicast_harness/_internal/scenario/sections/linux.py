@@ -1,7 +1,5 @@
 """Scenario models for the Linux state of nodes and routers: native commands and files."""
 
-from __future__ import annotations
-
 from typing import Annotated, Self
 
 from pydantic import Discriminator, Field, StringConstraints, Tag, model_validator

@@ -3,8 +3,6 @@
 Names and counts are resolved later, during planning.
 """
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from enum import StrEnum
 from ipaddress import IPv4Network, IPv6Network
@@ -183,7 +181,7 @@ class RouterNic(Plugged):
     )
 
 
-def _check_nics(entry: Nodes | Router) -> None:
+def _check_nics(entry: "Nodes | Router") -> None:
     """Raise ValueError if a node or router with ``nics`` sets a per-interface key outside ``nics``."""
     for key in ("on", *Plugged.model_fields):
         if key in entry.model_fields_set:

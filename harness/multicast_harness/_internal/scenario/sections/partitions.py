@@ -1,7 +1,5 @@
 """Scenario models for the timeline steps that partition hosts from each other and heal the partitions."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from typing import Annotated, Any, ClassVar, Literal, Self
 

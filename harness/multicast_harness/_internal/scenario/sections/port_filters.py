@@ -1,7 +1,5 @@
 """Scenario models for the filters of a switch: IP access control lists (ACLs) and private VLANs."""
 
-from __future__ import annotations
-
 import re
 from ipaddress import IPv4Network
 from typing import Annotated, Any, Literal, Self

@@ -1,7 +1,5 @@
 """Scenario models for expectations about the output and exit statuses of user programs."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Mapping
 from typing import Annotated, ClassVar, Self

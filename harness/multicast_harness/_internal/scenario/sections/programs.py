@@ -1,7 +1,5 @@
 """Scenario models for the user's own programs and for the timeline steps that control them."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from typing import Annotated, Any, ClassVar
 

@@ -1,7 +1,5 @@
 """Scenario models for the IGMP and MLD queriers of switches, routers and nodes."""
 
-from __future__ import annotations
-
 from typing import Annotated, Any, Literal
 
 from pydantic import BeforeValidator, Discriminator, Field, Tag, WithJsonSchema

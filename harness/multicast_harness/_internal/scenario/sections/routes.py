@@ -4,8 +4,6 @@ PIM is not modelled. Like the static routes that an administrator configures, th
 traffic whether or not there are receivers.
 """
 
-from __future__ import annotations
-
 from typing import Annotated, Any
 
 from pydantic import BeforeValidator, Discriminator, Field, Tag, WithJsonSchema

@@ -1,7 +1,5 @@
 """Scenario models for switch ports that are named and configured as in a real switch configuration."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Mapping
 from typing import Annotated, Any, ClassVar, Literal, Self

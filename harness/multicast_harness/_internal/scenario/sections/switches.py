@@ -1,7 +1,5 @@
 """Scenario models for switches and their IGMP, MLD and VLAN settings."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from enum import StrEnum
 from typing import Annotated, ClassVar, Literal, Self

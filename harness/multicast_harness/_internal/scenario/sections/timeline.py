@@ -1,7 +1,5 @@
 """Scenario models for the timeline, in which each step makes one change at one time."""
 
-from __future__ import annotations
-
 from typing import Self
 
 from pydantic import Field, model_validator

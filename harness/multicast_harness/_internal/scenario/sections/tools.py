@@ -1,7 +1,5 @@
 """Scenario models for probe tools, which an engineer runs to diagnose a network."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from ipaddress import IPv4Address, IPv6Address
 from pathlib import Path

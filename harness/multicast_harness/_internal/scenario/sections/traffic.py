@@ -1,7 +1,5 @@
 """Scenario models for traffic: datagram streams, full-mesh pings and probe tools."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from ipaddress import IPv4Address
 from typing import Annotated, Any, ClassVar

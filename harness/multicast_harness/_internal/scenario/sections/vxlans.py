@@ -1,7 +1,5 @@
 """The scenario model for overlay networks between hypervisors: VXLAN over a multicast group (RFC 7348)."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from typing import ClassVar
 

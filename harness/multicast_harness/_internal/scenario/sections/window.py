@@ -1,7 +1,5 @@
 """The scenario model for the time window of an expectation."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from typing import ClassVar, Self
 
