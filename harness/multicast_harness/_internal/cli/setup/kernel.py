@@ -43,7 +43,7 @@ def command() -> None:
     "--jobs", type=click.IntRange(1), help="Number of parallel compile jobs. Defaults to one per core."
 )
 def build(source: Path | None, jobs: int | None) -> ExitCode:
-    """Build a kernel and store it in your cache. This takes about ten minutes on two cores."""
+    """Build a kernel and store it in your cache. This takes about 17 CPU-minutes."""
     line = ProgressLine(on=True)
     began_s = time.monotonic()
     try:
