@@ -89,13 +89,20 @@ def undocumented_keys(data: Any, text: str) -> set[str]:
     return set(keys(data)) - set(re.findall(r"`(\w+)`", text))
 
 
+def field_types(text: str) -> dict[str, str]:
+    """Return the name and type of each field that a table in the text describes."""
+    return dict(re.findall(r"^\| `(\w+)` \| ([\w ]+) \| \S.* \|$", text, re.MULTILINE))
+
+
 @pytest.mark.parametrize("kind", KINDS)
 def test_every_field_of_a_record_is_described_with_its_type(kind: str) -> None:
     record: type[Record] = KINDS[kind]
     hints = typing.get_type_hints(record)
     expected = {field.name: TYPES[hints[field.name]] for field in fields(record)}
-    rows = re.findall(r"^\| `(\w+)` \| ([\w ]+) \| \S.* \|$", section(f"### {kind}"), re.MULTILINE)
-    assert dict(rows) == expected
+    text = section(f"### {kind}")
+    common_types = field_types(section("## run.jsonl").partition("\n### ")[0])
+    common = re.findall(r"`(\w+)`", text.partition("Common fields:")[2].partition("\n")[0])
+    assert {name: common_types[name] for name in common} | field_types(text) == expected
 
 
 def test_only_existing_record_types_are_described() -> None:

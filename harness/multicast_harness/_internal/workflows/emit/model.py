@@ -97,6 +97,10 @@ OPPOSITE = dict(_PAIRS) | {off: on for on, off in _PAIRS}
 class Procedure:
     """A method for making a change, either with commands (``lines``) or in a web interface (``clicks``).
 
+    A procedure has exactly one of these two fields, and ``undo`` reverts it. ``source`` is a key of the
+    platform's ``sources``, and ``verified`` is true if the procedure was checked against that document.
+    ``watch`` contains caveats for the administrator.
+
     ``keep`` holds the configuration file lines that are needed if the commands do not survive a reboot.
     ``proof`` is the command that verifies the change, and ``shows`` is the text to look for in its output.
     ``ports_only`` marks a command that implements a per-port setting but not its switch-wide counterpart.
@@ -139,11 +143,18 @@ def _listed(value: Any) -> Any:
 class Platform:
     """The configuration command templates for a platform.
 
-    ``profiles`` lists the switch profiles that use this platform, and ``versions`` lists the IGMP versions
-    that its querier supports. ``vlan_changes`` is true if the commands are for switches with VLANs and a
-    separate file covers switches without VLANs. ``snoops_first`` is true if the querier can be configured
-    only after snooping is enabled. ``no_querier`` explains why the platform has no querier. ``mtu_header`` is
-    the number of bytes that the platform's MTU setting counts in addition to the IP packet.
+    ``name`` is the name of the file, and ``title`` is the display name. ``profiles`` lists the switch
+    profiles that use this platform, and ``versions`` lists the IGMP versions that its querier supports.
+    ``typed`` specifies where to enter the commands, such as the configuration mode.
+
+    ``changes`` maps each kind of change, such as ``querier on``, to one or more procedures. ``sources`` maps
+    short names to documents, each of which at least one procedure must cite. ``kept_in`` is the configuration
+    file to which the ``keep`` lines must be added.
+
+    ``of_vlans`` is true if the commands are for switches with VLANs and a separate file covers switches
+    without VLANs. ``snoops_first`` is true if the querier can be configured only after snooping is enabled.
+    ``no_querier`` explains why the platform has no querier. ``mtu_header`` is the number of bytes that the
+    platform's MTU setting counts in addition to the IP packet.
     """
 
     __pydantic_config__: ClassVar[ConfigDict] = ConfigDict(extra="forbid", str_strip_whitespace=True)
