@@ -5,9 +5,9 @@ python benchmarks/accuracy/diagnosis.py --keep FOLDER --seeds 0-129    only reco
 python benchmarks/accuracy/diagnosis.py --score FOLDER [--seeds 3,7]   only score
 
 Each seed generates a site with Linux bridges as switches, and either one fault or none. "mcast collect" runs
-on every node, and "mcast diagnose" receives only the archives and the switch configurations. A lab in which
-the fault had no effect, or which was disturbed, is repeated and reported. Recording requires root, corosync,
-corosync-qdevice, corosync-qnetd, nftables and iptables.
+on every node, and "mcast diagnose --no-lab" receives only the archives and the switch configurations. A lab
+in which the fault had no effect, or which was disturbed, is repeated and reported. Recording requires root,
+corosync, corosync-qdevice, corosync-qnetd, nftables and iptables.
 
 The exit code is 1 if a lab could not be recorded, the right cause comes first in fewer than 90% of the faulty
 labs, a wrong cause is called probable in more than 2%, or a healthy lab raises an alarm.

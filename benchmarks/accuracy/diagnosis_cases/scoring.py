@@ -43,9 +43,13 @@ class Score:
 
 
 def diagnose(folder: Path) -> dict[str, Any]:
-    """Run the diagnosis on the archives and switch files alone. The result is empty if it gives no answer."""
+    """Run the diagnosis on the archives and switch files alone. The result is empty if it gives no answer.
+
+    Replicas are turned off, because their causes all have one key and cannot be scored by it.
+    ``benchmarks/accuracy/replica.py`` measures them.
+    """
     inputs = folder / "input"
-    command = [MCAST, "diagnose", "--json", *sorted(path.name for path in inputs.iterdir())]
+    command = [MCAST, "diagnose", "--json", "--no-lab", *sorted(path.name for path in inputs.iterdir())]
     try:
         result = subprocess.run(command, cwd=inputs, capture_output=True, timeout=_TIMEOUT_S, check=False)
         return json.loads(result.stdout) | {"exit_code": result.returncode}
