@@ -35,7 +35,7 @@ OPEN_STATES = {"possible", "race", "undecided"}
 
 
 def generate_ring(rng: random.Random, policy: str, count: int) -> dict[str, Any]:
-    fencing: dict[str, Any] = {"policy": policy, "tool": "system", "boot_time": "10min"}
+    fencing: dict[str, Any] = {"policy": policy, "tool": "system", "boot_time": "10m"}
     ring = {"corosync": "all", "tool": "system", "messages": "1/s", "fencing": fencing}
     ring["transport"] = rng.choice(("knet", "knet", "udpu"))
     if count == 2:

@@ -253,7 +253,7 @@ class Plan:
     @cached_property
     def installed_fencing(self) -> dict[str, FencingPolicy]:
         """The policy of each node on which a lab runs fencing software."""
-        policies = {}
+        policies: dict[str, FencingPolicy] = {}
         for tool in self.tools:
             if (policy := tool.installed_fencing) is not None:
                 policies |= {self.host(name).owner: policy for name in tool.hosts}
