@@ -358,7 +358,7 @@ class _Node:
             print_line("corosync: failed to start")
         application.report()
         if fencing is not None:
-            fencing.stop()
+            (fencing.stop if self._is_interrupted else fencing.lose_corosync)()
         self._stop()
         return status if status >= 0 else 128 - status
 

@@ -34,6 +34,9 @@ class FencingSoftware(Protocol):
     def stop(self) -> None:
         """Stop cleanly, and disable the watchdog."""
 
+    def lose_corosync(self) -> None:
+        """Prepare to be killed after corosync has exited. An active watchdog must still reset the node."""
+
 
 def print_line(line: str) -> None:
     """Write a line in one system call, so that it cannot be interleaved with a daemon's log."""

@@ -96,6 +96,10 @@ class Pacemaker:
         with suppress(OSError, ValueError):
             os.kill(int(_SBD_PROCESS_FILE.read_text(encoding="ascii")), signal.SIGTERM)
 
+    def lose_corosync(self) -> None:
+        """Copy the last messages. SBD stops feeding the watchdog without corosync, so it can be killed."""
+        self.dispatch()
+
     def _start_daemons(self) -> None:
         """Start the next daemon, in the order of their systemd units."""
         if self._has_sbd and self._sbd is None:

@@ -40,7 +40,7 @@ class ProxmoxWatchdog:
             raise OSError("the watchdog device belongs to the host")
         self._settings = settings
         self._device = os.open(WATCHDOG, os.O_WRONLY)
-        fcntl.ioctl(self._device, _WDIOC_SETTIMEOUT, struct.pack("i", round(settings.device_s)))
+        self._set_timeout(settings.device_s)
         self._feed_at_s = 0.0
         self._renew_at_s = 0.0 if settings.has_services else math.inf
         self._expires_at_s = math.inf
@@ -75,6 +75,16 @@ class ProxmoxWatchdog:
         if not self._has_expired:
             os.write(self._device, _MAGIC_CLOSE)
         os.close(self._device)
+
+    def lose_corosync(self) -> None:
+        """Let the device expire when it would after the last renewal, or disable it if there was none."""
+        if self._expires_at_s == math.inf:
+            self.stop()
+        elif not self._has_expired:
+            self._set_timeout(self._expires_at_s - time.monotonic() + self._settings.device_s)
+
+    def _set_timeout(self, timeout_s: float) -> None:
+        fcntl.ioctl(self._device, _WDIOC_SETTIMEOUT, struct.pack("i", round(timeout_s)))
 
     def _renew(self, state: ClusterState, now_s: float) -> None:
         """Try to renew the lock. The write fails without quorum, and blocks while the ring is stalled."""
