@@ -5,8 +5,9 @@ python benchmarks/agreement/fencing.py [--seeds 0-49] [--jobs 2] [--folder FOLDE
 Each seed determines a cluster of two to five nodes, a fencing policy with its timers, and one outage. The
 model predicts the outcome for each node, and a lab shows which nodes are reset. A case agrees if every node
 that the model calls fenced is reset, and no node that it calls safe. The model can also leave the outcome
-open, as in a race; these cases are counted separately. With the proxmox policy, the lab runs a stand-in for
-the HA manager, so only corosync and the watchdog are independent of the model.
+open, as in a race, or state in an assumption that corosync may react differently to a step. These cases are
+counted separately. With the proxmox policy, the lab runs a stand-in for the HA manager, so only corosync and
+the watchdog are independent of the model.
 
 The exit code is 1 if a case disagrees or a lab gives no result. FOLDER keeps the scenarios and run folders.
 """
@@ -28,7 +29,7 @@ from multicast_harness import Outcome, predict, run_scenario
 
 FAULT_S = 35
 OBSERVED_S = {"pacemaker": 45, "sbd": 35, "proxmox": 85}
-"""The time for which a run continues after the outage has ended."""
+"""The time for which a run continues after the outage has ended. A longer watchdog timeout adds to it."""
 LENGTHS_S = {"pacemaker": (1, 3, 6, 10, 14, 25), "sbd": (1, 3, 6, 10, 14, 25), "proxmox": (5, 25, 40, 55, 75)}
 FAULTS = ("silence", "link-down", "split", "one-way", "pair", "pause", "crash", "shutdown", "switch")
 OPEN_STATES = {"possible", "race", "undecided"}
@@ -78,7 +79,7 @@ def generate(seed: int) -> dict[str, Any]:
     length_s = max(rng.choice(LENGTHS_S[policy]), 3 if fault == "shutdown" else 0)
     start, end = generate_steps(rng, fault, count)
     ring = generate_ring(rng, policy, count)
-    end_s = FAULT_S + length_s + OBSERVED_S[policy]
+    end_s = FAULT_S + length_s + OBSERVED_S[policy] + 3 * int(ring["fencing"].get("watchdog", "0s")[:-1])
     return {
         "scenario": f"{policy}, {count} nodes, {ring['transport']}, {fault} for {length_s} s",
         "source": f"seed {seed} of the fencing benchmark",
@@ -98,17 +99,26 @@ def states_of(outcome: Outcome) -> dict[str, str]:
     return {found.node: found.state.value for found in outcome.verdicts[0].fencing}
 
 
+def doubts_a_step(prediction: Outcome) -> bool:
+    """Return whether an assumption states that the installed corosync may react differently to a step."""
+    lines = {action.line for action in prediction.plan.actions}
+    return any(
+        found.code.value == "built-in-program" and found.line in lines for found in prediction.assumptions
+    )
+
+
 def compare(folder: Path, seed: int) -> tuple[str, str]:
     """Run one case, and return its result and a line that describes it."""
     scenario = generate(seed)
     file = folder / f"case-{seed}.scenario.yaml"
     file.write_text(yaml.safe_dump(scenario, sort_keys=False), encoding="utf-8")
-    model = states_of(predict(file).outcome)
+    prediction = predict(file).outcome
+    model = states_of(prediction)
     real = states_of(run_scenario(file, backend="virtual", folder=folder))
     if not model or not real or "undecided" in real.values():
         result = "no result"
     elif any(state not in OPEN_STATES and state != real[node] for node, state in model.items()):
-        result = "disagrees"
+        result = "stated" if doubts_a_step(prediction) else "disagrees"
     else:
         result = "left open" if OPEN_STATES & set(model.values()) else "agrees"
     line = f"{seed:>5} {result:<10} {scenario['scenario']}; model: {describe(model)}; lab: {describe(real)}"

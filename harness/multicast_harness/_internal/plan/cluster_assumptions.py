@@ -45,7 +45,8 @@ _KNET_PAUSE = (
     'can decide whether the node is dropped; use "tool: system" in a lab to run the installed corosync'
 )
 _PARTIAL_PARTITION = (
-    "two separated nodes both reach a third node, and the installed corosync may exclude a different node"
+    "two separated nodes both reach a third node, and the installed corosync may exclude a different node "
+    "or keep forming new rings"
 )
 _CONSENSUS_FACTOR = 1.2
 _ROUNDING_S = 0.0015

@@ -229,3 +229,14 @@ def test_absent_reset_is_inconclusive_if_pacemaker_never_started(planned):
 def test_absent_reset_counts_only_if_the_watchdog_was_active(planned, from_s, status):
     plan = planned("fenced: none", "tool: system, fencing: {policy: proxmox, tool: system}")
     assert observed_verdict(plan, isolation(50, from_s=from_s)).status is status
+
+
+@pytest.mark.parametrize(
+    ("step", "boot_s", "status"),
+    [("crash", 30, INCONCLUSIVE), ("crash", 40, PASSED), ("shutdown", 30, PASSED)],
+)
+def test_crashed_node_that_boots_before_its_fencing_may_be_reset(planned, step, boot_s, status):
+    steps = f"{{at: 20s, {step}: n3}}, {{at: {boot_s}s, boot: n3}}"
+    events = [*ring(0.5), *deliveries(1, 20), *ring(28, ALL[:2]), *deliveries(28, END_S, ALL[:2])]
+    events += [*ring(boot_s + 2), *deliveries(boot_s + 2, END_S)]
+    assert verdict_of(planned("fenced: none", "fencing: pacemaker", steps), events).status is status

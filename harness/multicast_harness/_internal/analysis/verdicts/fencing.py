@@ -23,7 +23,13 @@ from multicast_harness._internal.analysis.verdicts.availability import (
 )
 from multicast_harness._internal.analysis.verdicts.model import FencingState, NodeFencing
 from multicast_harness._internal.analysis.verdicts.resets import observed_fencing
-from multicast_harness._internal.plan.types.fencing import DEVICE_FEED_S, FencingKind, FencingPolicy
+from multicast_harness._internal.plan.types.fencing import (
+    DEVICE_FEED_S,
+    SBD_TIMEOUT_FACTOR,
+    FencingKind,
+    FencingPolicy,
+)
+from multicast_harness._internal.plan.types.outages import find_outages
 from multicast_harness._internal.plan.workloads.corosync import PlanCorosync
 
 _RACE_S = 5.0
@@ -257,6 +263,7 @@ class _Pacemaker:
         hosts = self._observed.cluster.hosts
         for node in hosts:
             yield self._without_request(node, [pause for pause in pauses if pause.node == node])
+            yield from self._early_boots(node)
         until_s = max([self._window[1], *(pause.until_s for pause in pauses)])
         requests = sorted(
             (found for node in hosts for found in self._requests(node) if found.at_s <= until_s),
@@ -293,6 +300,27 @@ class _Pacemaker:
             outage_s=longest.length_s,
             text=f"{describe_pause(longest)}; {rule}",
         )
+
+    def _early_boots(self, node: str) -> Iterator[NodeFencing]:
+        """Yield an outcome for each crash after which the node boots before its fencing has completed."""
+        observed, policy = self._observed, self._policy
+        peers = observed.cluster.peers_of(node)
+        rings_s = [period[0] for peer in peers for period, _ in observed.rings(peer)]
+        for outage in find_outages(observed.history.plan.actions).get(node, ()):
+            is_current = self._window[0] <= outage.until_s and outage.from_s <= self._window[1]
+            if outage.clean or outage.is_reset or outage.until_s >= observed.end_s or not is_current:
+                continue
+            noticed_s = min((at_s for at_s in rings_s if at_s > outage.from_s), default=math.inf)
+            fencing_s = dict(policy.delays).get(node, 0.0) + _RACE_S
+            if policy.kind is FencingKind.SBD:
+                fencing_s += SBD_TIMEOUT_FACTOR * policy.timeout_s
+            if outage.until_s < noticed_s + fencing_s < math.inf:
+                text = (
+                    f"{node} crashes at {_format_time(outage.from_s)} and boots at "
+                    f"{_format_time(outage.until_s)}, before Pacemaker has certainly finished fencing it"
+                )
+                from_s = max(noticed_s, outage.until_s)
+                yield NodeFencing(node=node, state=FencingState.POSSIBLE, from_s=from_s, text=text)
 
     def _requests(self, node: str) -> Iterator[_Request]:
         """Yield a fencing request for each period in which a running peer is missing from a quorate ring.

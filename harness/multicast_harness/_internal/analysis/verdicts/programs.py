@@ -9,7 +9,11 @@ from dataclasses import replace
 from itertools import islice
 
 from multicast_harness._internal.analysis.observations.history import History
-from multicast_harness._internal.analysis.observations.model import ProgramExited, ProgramOutput
+from multicast_harness._internal.analysis.observations.model import (
+    KILLED_BY_RESET,
+    ProgramExited,
+    ProgramOutput,
+)
 from multicast_harness._internal.analysis.observations.phrases import format_time, names
 from multicast_harness._internal.analysis.observations.program_log import (
     Execution,
@@ -130,6 +134,8 @@ def _quoted(line: ProgramOutput) -> str:
 
 
 def _exited(record: ProgramExited) -> str:
+    if record.problem == KILLED_BY_RESET:
+        return f"{record.problem} at {format_time(record.at_s)}"
     return f"exited with {format_status(record.status)} at {format_time(record.at_s)}"
 
 

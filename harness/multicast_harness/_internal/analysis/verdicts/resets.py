@@ -32,11 +32,11 @@ def observed_fencing(
         doubt = _describe_inactive_pacemaker(observed)
     if doubt := doubt or _describe_short_run(observed, policy, derived):
         return NodeFencing(node=node, state=FencingState.UNDECIDED, from_s=derived.from_s, text=doubt)
-    if derived.state is FencingState.SAFE:
-        return derived
     text = f"{node} was not reset"
     if derived.from_s is not None:
-        text += f" after its outage at {format_time(round(derived.from_s, 1))}, although it was at risk"
+        text += f" after its outage at {format_time(round(derived.from_s, 1))}"
+    if derived.state is not FencingState.SAFE:
+        text += ", although it was at risk"
     return NodeFencing(
         node=node,
         state=FencingState.SAFE,
@@ -52,7 +52,7 @@ def _reset_of(
 ) -> NodeReset | None:
     """Return a node's first reset within the window, or a later reset for an outage within the window."""
     since_s, until_s = window
-    if derived.from_s is not None:
+    if derived.state is not FencingState.SAFE and derived.from_s is not None:
         until_s = max(until_s, _decided_s(observed, policy, derived.from_s + derived.outage_s))
     owner = observed.history.plan.host(derived.node).owner
     resets = observed.history.resets

@@ -8,11 +8,9 @@ from dataclasses import dataclass
 from xml.etree.ElementTree import Element, SubElement, tostring
 
 from multicast_harness._internal.engine.node_programs import fence_agent
-from multicast_harness._internal.plan.types.fencing import FencingKind, FencingPolicy
+from multicast_harness._internal.plan.types.fencing import SBD_TIMEOUT_FACTOR, FencingKind, FencingPolicy
 
 _DEFAULT_FENCING_TIMEOUT_S = 60
-_SBD_TIMEOUT_FACTOR = 2
-"""The ratio of stonith-watchdog-timeout to the watchdog timeout that sbd(8) recommends."""
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -56,7 +54,7 @@ def _options(policy: FencingPolicy) -> dict[str, str]:
         "dc-deadtime": _seconds(policy.startup_grace_s),
     }
     if policy.kind is FencingKind.SBD:
-        waits_s = _SBD_TIMEOUT_FACTOR * policy.timeout_s
+        waits_s = SBD_TIMEOUT_FACTOR * policy.timeout_s
         options["stonith-watchdog-timeout"] = _seconds(waits_s)
         options["stonith-timeout"] = _seconds(_DEFAULT_FENCING_TIMEOUT_S + waits_s)
     return options

@@ -17,6 +17,8 @@ PROXMOX_DEVICE_S = 10.0
 DEVICE_FEED_S = 1.0
 """The interval at which the Proxmox multiplexer and SBD feed the watchdog device."""
 SBD_WATCHDOG_S = 5.0
+SBD_TIMEOUT_FACTOR = 2
+"""The ratio of stonith-watchdog-timeout to the watchdog timeout that sbd(8) recommends."""
 SBD_LOOP_S = 1.0
 SBD_OUTDATED_S = 4.0
 """The time that SBD treats the last health report from Pacemaker as valid."""
@@ -92,6 +94,8 @@ class FencingPolicy:
         """The longest time from the start of an outage until the fencing software has reset a node."""
         watchdog_s = self.expiry_s[1] + DEVICE_FEED_S + self.device_timeout_s
         agent_s = max((delay_s for _, delay_s in self.delays), default=0.0) + POWER_SWITCH_S + _DECISION_S
+        if self.kind is FencingKind.SBD:  # a node that has rejoined stops only when it is reported as fenced
+            return SBD_TIMEOUT_FACTOR * self.timeout_s + watchdog_s
         return agent_s if self.kind is FencingKind.PACEMAKER else watchdog_s
 
     @property
